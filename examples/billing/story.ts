@@ -23,7 +23,7 @@ function showLedger(ledger: string, payments: readonly Payment[]): void {
 const engine = await startEngine({ prefer: 'dynoxide', say });
 say(engine.line);
 const client = engineClient(engine.endpoint);
-await createTable({ client, tableName });
+await createTable({ client, tableName, stream: false });
 client.destroy();
 const run = Date.now().toString(36); // a ledger of its own for each run, where the engine outlives the story
 for (const fenced of [false, true]) {

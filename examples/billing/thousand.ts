@@ -19,7 +19,7 @@ const engine = await startEngine({ prefer: 'dynoxide', say: console.log });
 const client = engineClient(engine.endpoint);
 const run = Date.now().toString(36); // tables and ledgers of its own, where the engine outlives the story
 const [tableName, workTable] = [`billing-${run}`, `billing-${run}-work`];
-await createTable({ client, tableName });
+await createTable({ client, tableName, stream: false });
 await createWorkTable({ client, tableName: workTable });
 
 function start(ledger: string, fenced: boolean, more: NodeJS.ProcessEnv = {}): SupervisedProcess<never, never> {

@@ -6,6 +6,14 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
+import { isatty } from 'node:tty';
+
+/**
+ * Whether programs get a session of their own. In a terminal they must: Ctrl-C is for this process, which then ends them itself. Elsewhere
+ * they should not. Linux shares the processors between sessions first (autogroup), so ten busy programs would leave an eleventh to this
+ * process and all others of its session together.
+ */
+export const DETACHED = [0, 1, 2].some((descriptor) => isatty(descriptor));
 
 // Signals are ignored because the reaper has to outlive whatever ends its parent. It cannot linger: the pipe ends.
 // SIGKILL is the one signal that also ends a process stopped by SIGSTOP.

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { engineEnv } from './client.js';
-import { endWithParent } from './end-with-parent.js';
+import { DETACHED, endWithParent } from './end-with-parent.js';
 import { runnable } from './runnable.js';
 
 export class LineProcess {
@@ -19,8 +19,7 @@ export class LineProcess {
   constructor(program: string, args: readonly string[], endpoint: string) {
     const env = { ...process.env, ...engineEnv(endpoint) };
     const child = spawn(process.execPath, [runnable(program), ...args], {
-      // Ctrl-C in the terminal is for this process, which then ends its children itself.
-      detached: true,
+      detached: DETACHED,
       stdio: ['ignore', 'pipe', 'pipe'],
       env,
     });

@@ -7,7 +7,7 @@ import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process'
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { engineEnv } from './client.js';
-import { endWithParent } from './end-with-parent.js';
+import { DETACHED, endWithParent } from './end-with-parent.js';
 import { tailOf } from './engine-server.js';
 import { runnable } from './runnable.js';
 
@@ -54,8 +54,7 @@ export class SupervisedProcess<Report, Order> {
 
   constructor({ program, task, endpoint, env, output = 'keep', ...on }: SupervisedProcessOptions<Report>) {
     this.#child = spawn(process.execPath, [runnable(program), JSON.stringify(task)], {
-      // Ctrl-C in the terminal is for this process, which then ends its children itself.
-      detached: true,
+      detached: DETACHED,
       stdio: STDIO[output],
       env: { ...process.env, ...engineEnv(endpoint), ...env },
     });

@@ -62,7 +62,7 @@ describe.skipIf(chromium === undefined)('the page', () => {
     const client = engineClient(engine.endpoint);
     scene.afterwards(() => client.destroy());
     const tableName = 'tenure';
-    await createTable({ client, tableName });
+    await createTable({ client, tableName, stream: false });
     // A lease that outlives the pause: whatever the page says of its end would be made up.
     const patient = { leaseMs: 600_000, renewMs: 10_000, stepDownMs: 200, requestTimeoutMs: 9_000 };
     const election = new Election({ name: 'billing', tableName, client, id: 'ada', ...patient });

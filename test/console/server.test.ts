@@ -244,9 +244,13 @@ describe.concurrent('a table that cannot be read', () => {
     const source = tableSource({ tableName: 'there-is-none', client, elections: [name] });
     const other = await startConsole({ source, port: 0 });
     try {
-      const seen = await read('/events', (all) => all.filter(({ event }) => event === 'tick').length > 1, {}, other);
+      // Two ticks later, more reads have failed.
+      const hasFailedAgain = (all: Message[]) => {
+        const first = facts(all, 'trouble').find(({ data }) => data.text === 'there is no such table');
+        return first !== undefined && all.slice(all.indexOf(first)).filter(({ event }) => event === 'tick').length > 1;
+      };
+      const seen = await read('/events', hasFailedAgain, {}, other);
       const troubles = facts(seen, 'trouble').map(({ data }) => data.text);
-      expect(troubles).toContain('there is no such table');
       expect(new Set(troubles).size).toBe(troubles.length);
     } finally {
       await other.close();

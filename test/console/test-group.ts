@@ -37,7 +37,7 @@ export async function startTestGroup({
   const engine = given.endpoint === undefined ? await startEngine({ prefer: 'dynoxide' }) : undefined;
   const endpoint = engine?.endpoint ?? given.endpoint!;
   const client = engineClient(endpoint);
-  await createTable({ client, tableName: TABLE });
+  await createTable({ client, tableName: TABLE, stream: false });
   const election = given.election ?? `console-${randomBytes(4).toString('hex')}`;
   const timings = resolveTimings({ leaseMs });
   const group = new CandidateGroup({
