@@ -69,10 +69,15 @@ export class Groups {
     private readonly tasks: Pick<TaskStore, 'read'>,
   ) {}
 
-  /** Makes a task at the end of a group, by one transaction. @returns false if another submission has made a task of that key */
-  append(name: string, key: string, submission: Submission): Promise<boolean> {
+  /**
+   * Makes a task at the end of a group, by one transaction.
+   * @param giveWay waits after so many lost races: each costs as much as a submission
+   * @returns false if another submission has made a task of that key
+   */
+  append(name: string, key: string, submission: Submission, giveWay: (races: number) => unknown): Promise<boolean> {
     return this.#explained(name, async () => {
-      for (let seen = await this.#group(name); ; ) {
+      for (let races = 1; ; races += 1) {
+        const seen = await this.#group(name);
         try {
           await this.client.send(this.#appending(name, seen, key, submission));
           return true;
@@ -81,7 +86,7 @@ export class Groups {
           const [task, now] = await Promise.all([this.tasks.read(key), this.#group(name)]);
           if (task !== undefined) return task.by === submission.by;
           if (now?.last === seen?.last && now?.first === seen?.first) throw error; // no other write came first
-          seen = now;
+          await giveWay(races);
         }
       }
     });

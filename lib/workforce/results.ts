@@ -3,7 +3,7 @@ import { sleep } from '../lease/clock.js';
 import { isTenureError, show, TenureError } from '../lease/errors.js';
 import { anySet, firstOf, type Once } from '../lease/latch.js';
 import { backoffMs } from '../lease/timing.js';
-import { batchesOf } from './batches.js';
+import { batchesOf, checkList } from './batches.js';
 import type { PoolContext } from './context.js';
 import { checkTaskKey } from './submission.js';
 import { MOST_READ, type TaskRecord, type TaskState } from './tasks.js';
@@ -25,7 +25,7 @@ type Found = Map<string, TaskRecord | TenureError | undefined>;
 
 /** In the order of the keys. */
 export async function* resultsOf(context: PoolContext, keys: Iterable<string>, stop: Once): AsyncGenerator<TaskResult> {
-  for (const batch of batchesOf(keys, MOST_READ, '`keys`')) {
+  for (const batch of batchesOf(checkList('`keys`', keys), MOST_READ)) {
     for (const key of batch) checkTaskKey('key', key);
     const found: Found = new Map();
     for (const [at, key] of batch.entries()) {

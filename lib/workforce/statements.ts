@@ -11,6 +11,9 @@ export function insertion(tableName: string, item: Item): BatchStatementRequest 
   };
 }
 
+/** A statement that the answer leaves out is not known to be written. */
+export const UNANSWERED: BatchStatementError = { Code: 'InternalServerError', Message: 'A statement has no answer' };
+
 /** The error of one statement, as the SDK would have thrown it for a request of its own. */
 export const errorOf = ({ Code, Message }: BatchStatementError): Error =>
   Object.assign(new Error(Message), { name: `${Code?.replace(/Error$/, '')}Exception` });

@@ -2,10 +2,10 @@
 import { hash } from 'node:crypto';
 import { bad, checkFlag, checkKeys } from '../election/option-checks.js';
 import { sleep } from '../lease/clock.js';
-import { isTenureError } from '../lease/errors.js';
+import { isTenureError, TenureError } from '../lease/errors.js';
 import { isPlain, PLAINLY } from '../lease/plain-text.js';
 import { backoffMs, wholeNumber } from '../lease/timing.js';
-import { batchesOf } from './batches.js';
+import { allEnded, batchesOf, checkList } from './batches.js';
 import type { PoolContext } from './context.js';
 import { jsonText } from './json-text.js';
 import { dueOf, MOST_SUBMITTED, type Priority, type Submission } from './tasks.js';
@@ -39,11 +39,15 @@ export interface Submitted {
   readonly created: boolean;
 }
 
+/** A task in the list of a `scatter()`. */
+type Listed = { payload: unknown } & SubmitOptions;
+
 const TRIES = 5;
 /** Submitters to one ordered group cancel each other's transactions. That is not an outage: it gets more tries, and short pauses. */
 const CONFLICTS = { tries: 30, longestPauseMs: 500 };
 /** So many batches are submitted at a time. */
 const AT_A_TIME = 4;
+const CHECKED_AT_ONCE = 1_000;
 const YEAR_MS = 366 * 86_400_000;
 const KNOWN = ['key', 'group', 'ordered', 'priority', 'delayMs', 'maxTries', 'maxDeaths'];
 
@@ -69,45 +73,69 @@ export async function submit(context: PoolContext, payload: unknown, options: Su
   return { key, created: applied || task?.by === submission.by };
 }
 
-/** In batches, some at a time. Returns the keys. */
-export async function submitAll(
-  context: PoolContext,
-  tasks: Iterable<{ payload: unknown } & SubmitOptions>,
-): Promise<string[]> {
+/** In batches, some at a time. Returns the keys. Where it fails, it does so only when nothing is sent any more. */
+export async function submitAll(context: PoolContext, tasks: Iterable<Listed>): Promise<string[]> {
   const keys: string[] = [];
   const appending = new Map(context.appending);
-  const batches = batchesOf(tasks, MOST_SUBMITTED, '`tasks`');
+  const resolved = resolveEach(context, tasks);
+  // An array is in memory anyway. Anything else may be too large for that, and is checked as it is sent.
+  const batches = batchesOf(Array.isArray(tasks) ? await collect(context, resolved) : resolved, MOST_SUBMITTED);
   const row = async () => {
     // The rows share one iterator. Where one fails, it ends, and the others begin nothing more.
     for (const batch of batches) {
-      const all = batch.map((task) => {
-        if (typeof task !== 'object' || task === null) throw bad('Each task', 'an object with a `payload`', task);
-        const { payload, ...options } = task;
-        return resolve(context, payload, options);
-      });
-      keys.push(...all.map(({ key }) => key));
-      const appended = all.filter(({ ordered }) => ordered).map((one) => append(context, appending, one));
-      await Promise.all([...appended, submitUnordered(context, all)]);
+      keys.push(...batch.map(({ key }) => key));
+      const appended = batch.filter(({ ordered }) => ordered).map((one) => append(context, appending, one));
+      await allEnded([...appended, submitUnordered(context, batch)]);
     }
   };
-  await Promise.all(Array.from({ length: AT_A_TIME }, row));
+  await allEnded(Array.from({ length: AT_A_TIME }, row));
   return keys;
 }
 
+function* resolveEach(context: PoolContext, tasks: Iterable<Listed>): Generator<Resolved, void, undefined> {
+  let index = 0;
+  for (const task of checkList('`tasks`', tasks)) {
+    try {
+      if (typeof task !== 'object' || task === null) throw bad('Each task', 'an object with a `payload`', task);
+      const { payload, ...options } = task;
+      yield resolve(context, payload, options);
+    } catch (error) {
+      if (!isTenureError(error)) throw error;
+      const details = { ...error.details, index };
+      throw new TenureError(error.code, `Task ${index} of the list: ${error.message}`, { details });
+    }
+    index += 1;
+  }
+}
+
+/** With pauses: a million take seconds, in which this process may have heartbeats to send. */
+async function collect({ cluster }: PoolContext, tasks: Iterable<Resolved>): Promise<Resolved[]> {
+  const all: Resolved[] = [];
+  for (const task of tasks) if (all.push(task) % CHECKED_AT_ONCE === 0) await sleep(cluster.clock, 0);
+  return all;
+}
+
 async function submitUnordered(context: PoolContext, batch: readonly Resolved[]): Promise<void> {
-  const submissions = new Map<string, Submission>();
-  for (const one of batch)
-    if (!one.ordered && !submissions.has(one.key)) submissions.set(one.key, await inLane(context, one));
-  if (submissions.size > 0) await again(context, () => context.tasks.submitAll(submissions));
+  const left = new Map<string, Submission>();
+  for (const one of batch) if (!one.ordered && !left.has(one.key)) left.set(one.key, await inLane(context, one));
+  while (left.size > 0) {
+    const before = left.size;
+    await again(context, () => context.tasks.submitAll(left)).catch((error) => {
+      // A table that is at its limit takes a few of each batch: that is slow, and no outage.
+      if (!isTenureError(error, 'RequestFailed') || left.size === before) throw error;
+    });
+  }
 }
 
 /** After the last submission to its group, and not at all if that fails: sent again, the two would change places. */
 function append(context: PoolContext, appending: PoolContext['appending'], task: Resolved): Promise<boolean> {
   const { group, key } = task;
+  const { clock, chance } = context.cluster;
+  const giveWay = (races: number) => sleep(clock, backoffMs(races, CONFLICTS.longestPauseMs, chance.unit()));
   const appended = Promise.resolve(appending.get(group)).then(async () => {
     try {
       const submission = await inLane(context, task);
-      return await again(context, () => context.groups.append(group, key, submission));
+      return await again(context, () => context.groups.append(group, key, submission, giveWay));
     } catch (error) {
       // Calls from now on begin a new line, or those that try again would pass this failure round for ever. A list stays failed.
       if (appending === context.appending) appending.delete(group);

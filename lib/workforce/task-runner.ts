@@ -25,10 +25,11 @@ const titleOf = ({ due, group }: Indexed): string =>
 export class TaskRunner {
   readonly holder: LaneHolder;
   readonly #turns: Turns;
-  /** The titles of what is attended to, or was a moment ago: the index still shows it. */
-  readonly #busy = new Set<string>();
-  /** Until when those that were seen to stay busy: monotonic ms. Timers would outlive the worker. */
-  readonly #resting = new Map<string, number>();
+  /**
+   * By title, what is attended to, or was a moment ago: the index still shows it. `until` is in monotonic ms, because timers would outlive
+   * the worker.
+   */
+  readonly #busy = new Map<string, { readonly lane: number; readonly until: number }>();
 
   constructor(
     private readonly context: PoolContext,
@@ -61,14 +62,14 @@ export class TaskRunner {
   async #due(): Promise<Found[]> {
     const { tasks, cluster, laneTurns } = this.context;
     const { wall: now, mono } = cluster.clock.now();
-    for (const [title, until] of this.#resting) {
-      if (until > mono) continue;
-      this.#resting.delete(title);
-      this.#busy.delete(title);
+    const busyIn = new Map<number, number>();
+    for (const [title, { lane, until }] of this.#busy) {
+      if (until <= mono) this.#busy.delete(title);
+      else busyIn.set(lane, (busyIn.get(lane) ?? 0) + 1);
     }
-    const least = this.#busy.size + this.#turns.places; // so that what is seen to hides nothing
     const lanes = this.holder.lanes.filter(({ askedBack }) => !askedBack.isSet);
     const found = lanes.map(async (lane): Promise<Found[]> => {
+      const least = this.#turns.places + (busyIn.get(lane.number) ?? 0); // so that what is busy hides nothing
       try {
         const due = await laneTurns.run(async () => (lane.askedBack.isSet ? [] : tasks.due(lane.number, now, least)));
         return due.filter((one) => !this.#busy.has(titleOf(one))).map((one) => ({ lane, ...one }));
@@ -86,7 +87,7 @@ export class TaskRunner {
     const { places } = this.#turns;
     const { lane, group } = found;
     const title = titleOf(found);
-    this.#busy.add(title);
+    this.#busy.set(title, { lane: lane.number, until: Number.POSITIVE_INFINITY });
     let polls = 1;
     try {
       for (let { due } = found; ; ) {
@@ -110,7 +111,7 @@ export class TaskRunner {
       polls = POLLS_AFTER_FAULT;
     } finally {
       leave();
-      this.#resting.set(title, clock.now().mono + polls * pollMs);
+      this.#busy.set(title, { lane: lane.number, until: clock.now().mono + polls * pollMs });
     }
   }
 

@@ -16,7 +16,8 @@ import { absent, all, below, either, is, RAISED, shapeOf, type Update } from '..
 import { explained } from '../lease/failure.js';
 import { type Item, toItem } from '../lease/item.js';
 import { keyOf } from '../lease/place.js';
-import { errorOf, insertion } from './statements.js';
+import { allEnded } from './batches.js';
+import { errorOf, insertion, UNANSWERED } from './statements.js';
 import {
   type Backlog,
   dueOf,
@@ -177,8 +178,7 @@ export class DynamoTaskStore implements TaskStore {
     if (tableName.startsWith('arn:')) {
       // Of a table of another account, DynamoDB takes no statements.
       const submitted = [...all].map(([key, submission]) => this.submit(key, submission).then(() => all.delete(key)));
-      await Promise.all(submitted);
-      return;
+      return allEnded(submitted);
     }
     const Statements = [...all].map(([key, submission]) => {
       // INSERT compares what `submit` compares: that nothing is there.
@@ -187,7 +187,7 @@ export class DynamoTaskStore implements TaskStore {
     await this.#sent(async () => {
       const { Responses = [] } = await this.client.send(new BatchExecuteStatementCommand({ Statements }), PATIENT);
       const errors = [...all.keys()].flatMap((key, at) => {
-        const { Error: error } = Responses[at] ?? {};
+        const { Error: error } = Responses[at] ?? { Error: UNANSWERED };
         if (error !== undefined && error.Code !== 'DuplicateItem') return [error];
         all.delete(key);
         return [];

@@ -141,7 +141,8 @@ export class Workforce implements AsyncDisposable {
   /**
    * Submits many tasks, and returns their keys: for {@link gather}, here or in another process.
    *
-   * @throws TenureError as {@link submit}; some may have been submitted
+   * @param tasks an array is checked before the first task is sent; any other iterable as it is read
+   * @throws TenureError as {@link submit}. After `RequestFailed` some may have been submitted
    * @example const keys = await pool.scatter(pages.map((page) => ({ payload: page })));
    */
   async scatter(tasks: Iterable<{ payload: unknown } & SubmitOptions>): Promise<string[]> {

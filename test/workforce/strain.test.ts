@@ -1,6 +1,7 @@
 /** A pool with many lanes, many callers, or a table that is slow or refuses. */
+import { BatchExecuteStatementCommand, type BatchStatementRequest, type QueryInput } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
-import { WorkWorld } from './world.js';
+import { LANES, WorkWorld } from './world.js';
 
 test.each([
   ['tasks', 'QueryCommand open'],
@@ -72,4 +73,81 @@ test('a worker that cannot begin writes nothing, neither meanwhile nor when it i
   await world.pass(25_000);
   await world.answer(pool.close());
   expect([...world.work.items.keys()].filter((key) => key.includes('#worker#'))).toEqual([]);
+});
+
+const plainTasks = (length: number) => Array.from({ length }, () => ({ payload: { isPlain: true } }));
+const tasksIn = ({ work }: WorkWorld) => [...work.items.values()].filter(({ sk }) => sk!.S === 'task').length;
+
+test('a list with one task that cannot be used submits none, wherever that one is', async () => {
+  const world = new WorkWorld(1);
+  const { pool } = world.hire('a');
+  const scattered = pool.scatter([...plainTasks(5_000), { payload: 'x'.repeat(9_000) }]);
+  const message = expect.stringContaining('Task 5000 of the list');
+  await expect(world.answer(scattered)).rejects.toMatchObject({ code: 'RecordTooLarge', message });
+  await world.pass(5_000);
+  expect(tasksIn(world)).toBe(0);
+});
+
+/** Of each batch, the table answers for the first so many statements as it should, and for the others as given. */
+function takeOnly({ work }: WorkWorld, most: number, others: object | undefined): void {
+  const serve = work.serve.bind(work);
+  work.serve = (command) => {
+    const { Statements } = command.input as { Statements?: BatchStatementRequest[] };
+    if (Statements === undefined) return serve(command);
+    const taken = new BatchExecuteStatementCommand({ Statements: Statements.slice(0, most) });
+    const { Responses } = serve(taken) as { Responses: object[] };
+    return { Responses: [...Responses, ...Statements.slice(most).flatMap(() => others ?? [])] };
+  };
+}
+
+const THROTTLED = { Error: { Code: 'ThrottlingError', Message: 'Throughput exceeds the current capacity' } };
+
+test.each([
+  ['throttles', THROTTLED],
+  ['says nothing of', undefined],
+])('all tasks get into a table that %s most of each batch', async (_, others) => {
+  const world = new WorkWorld(1);
+  takeOnly(world, 2, others);
+  await world.answer(world.hire('a').pool.scatter(plainTasks(60)));
+  expect(tasksIn(world)).toBe(60);
+});
+
+test('a scatter gives up on a table that takes nothing, and sends nothing after it has', async () => {
+  const world = new WorkWorld(1);
+  takeOnly(world, 0, THROTTLED);
+  const hand = world.hire('a');
+  await expect(world.answer(hand.pool.scatter(plainTasks(500)))).rejects.toMatchObject({ code: 'RequestFailed' });
+  const sent: string[] = [];
+  hand.script = (what) => void sent.push(what);
+  await world.pass(30_000);
+  expect(sent.filter((what) => what.startsWith('BatchExecuteStatement'))).toEqual([]);
+});
+
+test('what runs in one lane does not make a worker read more of the others', async () => {
+  const world = new WorkWorld(1);
+  const { pool } = world.hire('a', { concurrency: 20 });
+  const serve = world.work.serve.bind(world.work);
+  const limits = new Map<string, number>();
+  world.work.serve = (command) => {
+    const { IndexName, Limit, ExpressionAttributeValues } = command.input as QueryInput;
+    if (IndexName !== undefined) limits.set(ExpressionAttributeValues![':lane']!.S!, Limit!);
+    return serve(command);
+  };
+  await world.answer(pool.scatter(Array(10).fill({ payload: { takesMs: 60_000 }, group: 'one' })));
+  await world.until('all run', () => world.runs.size === 10);
+  await world.pass(3_000);
+  expect([...limits.values()].sort()).toEqual([...Array(LANES - 1).fill(20), 30]);
+});
+
+test('many processes that submit to one ordered group do not keep refusing each other', async () => {
+  const world = new WorkWorld(1);
+  let transactions = 0;
+  const script = (what: string) => {
+    if (what.startsWith('TransactWriteItems')) transactions += 1;
+    return undefined;
+  };
+  const hands = [...'abcdefghijkl'].map((id) => world.hire(id, { script }));
+  const ofHand = () => plainTasks(10).map((task) => ({ ...task, group: 'g', ordered: true }));
+  await world.answer(Promise.all(hands.map(({ pool }) => pool.scatter(ofHand()))));
+  expect(transactions / tasksIn(world)).toBeLessThan(3); // each costs six write units, also if it is refused
 });

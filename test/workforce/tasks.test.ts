@@ -69,7 +69,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
 
   describe('an ordered group', () => {
     const groups = () => new Groups(given().client, scope(), tasks);
-    const append = (key: string, by = `by-${key}`) => groups().append('g', key, { ...submission(key), by });
+    const append = (key: string, by = `by-${key}`) => groups().append('g', key, { ...submission(key), by }, () => {});
     const shown = async () =>
       (await tasks.due(0, NOW, 9)).map(({ due, group }) => `${group} ${readDue(due).key}`).join();
     async function first(): Promise<string | undefined> {
