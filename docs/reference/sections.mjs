@@ -121,6 +121,7 @@ export const ENTRIES = [
       Cluster: ['Cluster', 'ClusterOptions', 'ClusterEvents', 'ClusterEventName'],
       'Be a member': ['JoinOptions', 'MemberDetails', 'MemberStatus', 'Membership'],
       'Know the members': ['Member', 'WatchOptions', 'MemberChange', 'Change', 'LeftWhy', 'DiscoverOptions', 'Target'],
+      Operate: ['Override', 'OverrideOptions'],
       'Look after each other': ['PeersReport', 'DroppedDatagrams'],
     },
   },

@@ -14,6 +14,7 @@ import type { ClusterEventName, ClusterEvents } from './events.js';
 import { expireSilent } from './expiry.js';
 import { isLive, isStatus, type Member, type MemberStatus } from './member.js';
 import { checkDetails, type Joining, type JoinOptions, Membership, resolveJoining } from './membership.js';
+import { type Override, type OverrideOptions, resolveOverride } from './override.js';
 import { Peers } from './peers/peers.js';
 import { Registrar, registrarElection } from './registrar.js';
 import { Registration } from './registration.js';
@@ -143,19 +144,18 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Chooses a member for the next request: each in turn, without those that are not `up`, have missed two heartbeats, failed in
+   * Chooses a member for the next request: by default each in turn, without those that are not `up`, have missed two heartbeats, failed in
    * the last 10 s, or are suspected by their peers. If no other is left, it chooses among all. It reads the table at most once in
    * `renewMs`.
    *
    * @param options see {@link DiscoverOptions}
    * @returns undefined if the cluster has no members
-   * @throws TenureError `RequestFailed`, or a permanent failure, if the members could never be read
+   * @throws TenureError `BadOption`; `RequestFailed`, or a permanent failure, if the members could never be read
    * @example
    * const target = await cluster.discover({ zone: 'eu-west-1a' });
    * await fetch(`http://${target?.member.address}/`).catch(() => target?.failed());
    */
   async discover(options: DiscoverOptions = {}): Promise<Target | undefined> {
-    checkKeys('discover()', options, ['zone']);
     return this.#directory.next(options);
   }
 
@@ -165,15 +165,23 @@ export class Cluster implements AsyncDisposable {
    *
    * @param id the member's id; it need not be there
    * @param status `undefined` takes the last one back
+   * @param options see {@link OverrideOptions}
    * @throws TenureError `BadOption`, `RequestFailed`, or a permanent failure
-   * @example await cluster.override('web-1', 'down');
+   * @example await cluster.override('web-1', 'down', { why: 'its disk is full' });
    */
-  async override(id: string, status: 'down' | 'draining' | undefined): Promise<void> {
-    checkId('id', id);
-    if (status !== undefined && status !== 'down' && status !== 'draining') {
-      throw bad('`status`', 'down, draining or undefined', status);
-    }
-    await this.#context.store.override(id, status);
+  async override(id: string, status: 'down' | 'draining' | undefined, options: OverrideOptions = {}): Promise<void> {
+    const { store, clock } = this.#context;
+    await store.override(checkId('id', id), resolveOverride(status, options, clock.now().wall));
+  }
+
+  /**
+   * What operators have set, sorted by id: also for ids that no member has at present.
+   *
+   * @throws TenureError `RequestFailed`, or a permanent failure
+   * @example for (const { id, status, why } of await cluster.overrides()) console.log(id, status, why);
+   */
+  async overrides(): Promise<Override[]> {
+    return [...(await this.#context.store.list()).overrides.values()];
   }
 
   /**

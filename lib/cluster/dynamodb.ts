@@ -1,7 +1,7 @@
 /** The `ClusterStore` on DynamoDB: what the registrar reads and notes beside the members' leases, with its conditions. */
 import type { QueryCommandInput, QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
-import { type Attributes, malformed, must, parse, RECORD, text } from '../lease/attributes.js';
+import { type Attributes, malformed, may, must, parse, RECORD, text, time } from '../lease/attributes.js';
 import type { Sender } from '../lease/client.js';
 import { isRefusal, sendUpdate } from '../lease/conditional-update.js';
 import { isTenureError, show, type TenureError } from '../lease/errors.js';
@@ -10,7 +10,8 @@ import { explained } from '../lease/failure.js';
 import { type Item, toItem } from '../lease/item.js';
 import { clusterKey, keyOf, MEMBER_PREFIX, memberPlace } from '../lease/place.js';
 import type { Change } from './changes.js';
-import { type Entry, isStatus, type MemberStatus, NOTED, noteOf, parseEntry } from './member.js';
+import { type Entry, isStatus, NOTED, noteOf, parseEntry } from './member.js';
+import { MAX_REASON_BYTES, type Override } from './override.js';
 import type { ClusterStore, Listed } from './store.js';
 
 const OVERRIDE_PREFIX = 'override#';
@@ -18,7 +19,7 @@ const OVERRIDE_PREFIX = 'override#';
 const AFTER_OVERRIDES = 'override$';
 const AFTER_MEMBERS = 'member$';
 
-const OVERRIDE: Attributes = { status: must(text(1, 16)) };
+const OVERRIDE: Attributes = { status: must(text(1, 16)), why: may(text(1, MAX_REASON_BYTES)), setAt: may(time) };
 
 /** The sort key of the item with the secret of the peers. */
 const PEERS_SK = 'peers';
@@ -51,7 +52,7 @@ export class DynamoClusterStore implements ClusterStore {
       });
     const overrides = new Map(read(OVERRIDE_PREFIX, (item) => this.#override(item)));
     const entries = read(MEMBER_PREFIX, (item) => parseEntry(this.cluster, item, overrides));
-    return { entries: entries.filter((entry) => entry.id === (id ?? entry.id)), malformed }; // an id may hold any sign
+    return { entries: entries.filter((entry) => entry.id === (id ?? entry.id)), overrides, malformed }; // an id may hold any sign
   }
 
   async count(): Promise<number> {
@@ -95,17 +96,20 @@ export class DynamoClusterStore implements ClusterStore {
     return parse(`secret of the peers of cluster ${show(this.cluster)}`, SECRET, item ?? {}).secret as string;
   }
 
-  async override(id: string, status: MemberStatus | undefined): Promise<void> {
+  async override(id: string, set: Omit<Override, 'id'> | undefined): Promise<void> {
     const target = { TableName: this.tableName, Key: keyOf({ pk: clusterKey(this.cluster) }, OVERRIDE_PREFIX + id) };
-    const update = {
-      UpdateExpression: 'SET #status = :status',
-      ExpressionAttributeNames: { '#status': 'status' },
-      ExpressionAttributeValues: toItem({ ':status': status }),
+    if (set === undefined) {
+      await this.#twice(() => this.client.send(new DeleteItemCommand(target)));
+      return;
+    }
+    const remove = set.why === undefined ? ['why'] : []; // of the one before
+    const { update, names, values } = rendered({ when: [], set, remove });
+    const how = {
+      UpdateExpression: update,
+      ExpressionAttributeNames: names,
+      ExpressionAttributeValues: toItem(values),
     };
-    await this.#twice(async () => {
-      if (status === undefined) await this.client.send(new DeleteItemCommand(target));
-      else await this.client.send(new UpdateItemCommand({ ...target, ...update }));
-    });
+    await this.#twice(() => this.client.send(new UpdateItemCommand({ ...target, ...how })));
   }
 
   async #items(first = MEMBER_PREFIX, last = AFTER_OVERRIDES): Promise<Item[]> {
@@ -139,10 +143,10 @@ export class DynamoClusterStore implements ClusterStore {
     } while (from !== undefined);
   }
 
-  #override(item: Item): [string, MemberStatus] {
+  #override(item: Item): [string, Override] {
     const what = `override in cluster ${show(this.cluster)}`;
-    const { status } = parse(what, OVERRIDE, item);
-    if (isStatus(status)) return [item.sk!.S!.slice(OVERRIDE_PREFIX.length), status];
+    const override = { id: item.sk!.S!.slice(OVERRIDE_PREFIX.length), ...parse(what, OVERRIDE, item) } as Override;
+    if (isStatus(override.status)) return [override.id, override];
     throw malformed(what, OVERRIDE, item, 'status', 'down or draining');
   }
 

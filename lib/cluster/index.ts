@@ -10,6 +10,7 @@ export type { DiscoverOptions, Target } from './directory.js';
 export type { ClusterEventName, ClusterEvents } from './events.js';
 export type { GivenDetails, Member, MemberDetails, MemberStatus } from './member.js';
 export type { JoinOptions, Membership } from './membership.js';
+export type { Override, OverrideOptions } from './override.js';
 export type { DroppedDatagrams } from './peers/mail.js';
 export type { PeersReport } from './peers/peers.js';
 export type { MemberChange } from './watch.js';

@@ -60,7 +60,7 @@ export interface Entry {
 }
 
 /** What operators have set, by the ids of members. */
-export type Overrides = ReadonlyMap<string, MemberStatus>;
+export type Overrides = ReadonlyMap<string, Pick<Member, 'status'>>;
 
 const STATUSES: readonly string[] = ['starting', 'up', 'draining', 'down'] satisfies MemberStatus[];
 
@@ -131,7 +131,7 @@ export function parseEntry(cluster: string, item: Item, overrides: Overrides): E
 /** What an operator says of a member comes first. */
 export const overridden = (member: Member, overrides: Overrides): Member => ({
   ...member,
-  status: overrides.get(member.id) ?? member.status,
+  status: overrides.get(member.id)?.status ?? member.status,
 });
 
 /** True for a plain object whose values are texts. */

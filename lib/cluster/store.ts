@@ -1,19 +1,22 @@
 /** The items of one cluster, as an interface: `dynamodb.ts` is the one that ships, a simulation brings its own. */
 import type { TenureError } from '../lease/errors.js';
 import type { Change } from './changes.js';
-import type { Entry, MemberStatus } from './member.js';
+import type { Entry } from './member.js';
+import type { Override } from './override.js';
 
 /** What one strongly consistent look shows. */
 export interface Listed {
   /** The members, with what operators have set. */
   readonly entries: readonly Entry[];
+  /** By the ids of members. */
+  readonly overrides: ReadonlyMap<string, Override>;
   /** One for each item that cannot be read. */
   readonly malformed: readonly TenureError[];
 }
 
 /** What cannot be reached rejects with a `TenureError`, as of a `LeaseStore`. The leases themselves are written through that. */
 export interface ClusterStore {
-  /** @param id only the registrations under this id, of which there are few. Default: all */
+  /** @param id only the registrations under this id, of which there are few, and no overrides. Default: all */
   list(id?: string): Promise<Listed>;
   /** How many registrations there are, some of which may have just ended. Eventually consistent. */
   count(): Promise<number>;
@@ -30,5 +33,5 @@ export interface ClusterStore {
    */
   secret(drawn: string): Promise<string>;
   /** Sets the status of this id, or takes that back. The last one wins. */
-  override(id: string, status: MemberStatus | undefined): Promise<void>;
+  override(id: string, set: Omit<Override, 'id'> | undefined): Promise<void>;
 }

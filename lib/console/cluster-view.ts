@@ -21,8 +21,8 @@ export interface ClusterView {
   readonly name: string;
   /** When it was read, by the console's clock. */
   readonly readAt: number;
-  /** `isSilent`: the console has seen no heartbeat for a whole lease. */
-  readonly members: readonly (Member & { readonly isSilent: boolean })[];
+  /** `isSilent`: the console has seen no heartbeat for a whole lease. `why`: the reason of the operator that has set its status. */
+  readonly members: readonly (Member & { readonly isSilent: boolean; readonly why?: string | undefined })[];
   /** How many items of members cannot be read. */
   readonly unreadable: number;
   readonly registrar?: LeaderView | undefined;

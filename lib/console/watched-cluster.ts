@@ -54,7 +54,7 @@ export class WatchedCluster {
   async #look(): Promise<ClusterView> {
     const { name, context } = this.#cluster;
     const { store, clock } = context;
-    const [{ entries, malformed }, registrar, pools] = await Promise.all([
+    const [{ entries, overrides, malformed }, registrar, pools] = await Promise.all([
       store.list(),
       this.#leader(registrarOf(name)),
       this.#listPools(),
@@ -62,9 +62,11 @@ export class WatchedCluster {
     const now = clock.now();
     this.#expiry.look(entries, now);
     this.#expiry.due(entries, now);
-    const members = entries
-      .filter(isLive)
-      .map((entry) => ({ ...entry.member, isSilent: this.#expiry.isStill(entry, now) }));
+    const members = entries.filter(isLive).map((entry) => ({
+      ...entry.member,
+      isSilent: this.#expiry.isStill(entry, now),
+      why: overrides.get(entry.id)?.why,
+    }));
     const unreadable = malformed.length;
     this.#last = { name, readAt: now.wall, members, unreadable, registrar, brake: this.#brake, pools };
     return this.#last;

@@ -34,19 +34,25 @@ describe.concurrent('members', () => {
 
   test('are set down by an operator, and up again', async ({ cli, scene }) => {
     const cluster = await clusterOf(scene, WEB);
-    const down = await cli.run(['member', 'down', scene.name, 'web-1']);
+    const down = await cli.run(['member', 'down', scene.name, 'web-1', '--why', 'its disk is full']);
     expect(down).toMatchObject({
       code: 0,
       err: '',
       out: expect.stringContaining(`tenure member up ${scene.name} web-1`),
     });
     expect(await cluster.members({ status: 'down' })).toHaveLength(1);
+    expect((await cli.ask(['members', scene.name])).err).toMatch(
+      /^An operator set web-1 to down .* ago: its disk is full\n$/,
+    );
     const draining = await cli.ask(['member', 'draining', scene.name, 'web-1', '--json']);
     expect(JSON.parse(draining.out)).toEqual({ id: 'web-1', status: 'draining', override: 'draining' });
     const up = await cli.ask(['member', 'up', scene.name, 'web-1', '--json']);
     expect(JSON.parse(up.out)).toEqual({ id: 'web-1', status: 'up', override: null });
     const unknown = await cli.ask(['member', 'down', scene.name, 'web-9']);
     expect(unknown).toMatchObject({ code: 0, err: expect.stringContaining('has no member web-9') });
+    expect((await cli.ask(['members', scene.name])).err).toMatch(
+      /^An operator set web-9 \(not a member at present\) to down/,
+    );
     expect((await cli.ask(['member', 'down', scene.name])).code).toBe(2);
     expect((await cli.ask(['members', 'no such name'])).code).toBe(2);
   });

@@ -1,6 +1,6 @@
 /** Calls of users that overlap, or alternate. */
 import { expect, test, vi } from 'vitest';
-import type { MemberChange } from '../../lib/cluster/index.js';
+import type { MemberChange, Target } from '../../lib/cluster/index.js';
 import { sleep } from '../../lib/lease/clock.js';
 import { ClusterWorld } from './world.js';
 
@@ -56,6 +56,33 @@ test('members have their turns, also where a caller alternates between zones', a
   const chosen = [];
   for (const zone of 'xyxy') chosen.push((await world.answer(cluster.discover({ zone })))?.member.id);
   expect(new Set(chosen)).toEqual(new Set(ids));
+});
+
+test('by two choices, a slow member gets few requests, and its share again when it has caught up', async () => {
+  const { world, cluster } = await scene();
+  await world.answer(Promise.all([...'bcd'].map((id) => cluster.join({ id, registrar: false }))));
+  const unanswered: Target[] = [];
+  const sharesOf = async (slow?: string) => {
+    const requests: Record<string, number> = { a: 0, b: 0, c: 0, d: 0 };
+    for (let n = 0; n < 400; n += 1) {
+      const target = (await world.answer(cluster.discover({ by: 'two-choices' })))!;
+      requests[target.member.id]! += 1;
+      if (target.member.id === slow) unanswered.push(target);
+      else target[Symbol.dispose]();
+    }
+    return requests;
+  };
+  const { d, ...others } = await sharesOf('d');
+  expect(d).toBe(1);
+  expect(Math.min(...Object.values(others))).toBeGreaterThan(100);
+  for (const target of [...unanswered, ...unanswered]) target.done(); // twice counts once
+  for (const share of Object.values(await sharesOf())) expect(Math.abs(share - 100)).toBeLessThan(35);
+});
+
+test('by two choices, the only member gets all requests', async () => {
+  const { world, cluster } = await scene();
+  const discovered = async () => (await world.answer(cluster.discover({ by: 'two-choices' })))?.member.id;
+  expect([await discovered(), await discovered()]).toEqual(['a', 'a']);
 });
 
 test('a watch that is resumed at its first cursor does not repeat what happened while it began', async () => {

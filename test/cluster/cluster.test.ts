@@ -61,6 +61,9 @@ describe('options', () => {
     const refusal = { code: 'BadOption' };
     await expect(cluster.members({ status: 'asleep' as never })).rejects.toMatchObject(refusal);
     await expect(cluster.override('a', 'up' as never)).rejects.toMatchObject(refusal);
+    for (const why of ['', 'x'.repeat(201), 'two\nlines', 7 as never])
+      await expect(cluster.override('a', 'down', { why })).rejects.toMatchObject(refusal);
+    await expect(cluster.discover({ zone: 7 as never })).rejects.toMatchObject(refusal);
     await expect(cluster.discover({ by: 'chance' } as never)).rejects.toMatchObject(refusal);
     expect(() => cluster.watch({ from: -1 })).toThrow(expect.objectContaining(refusal));
     expect(() => cluster.watch({ signal: 1 as never })).toThrow(expect.objectContaining(refusal));

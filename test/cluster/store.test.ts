@@ -53,21 +53,27 @@ function contract(fresh: () => Stores): void {
   test('lists the members, as they say and as operators have set', async () => {
     const stores = fresh();
     const { store } = stores;
-    expect(await store.list()).toEqual({ entries: [], malformed: [] });
+    expect(await store.list()).toEqual({ entries: [], overrides: new Map(), malformed: [] });
     await joined(stores, 'a', 'b#1');
-    await store.override('b#1', 'down');
-    await store.override('c', 'draining'); // it has not joined yet
+    await store.override('b#1', { status: 'down', why: 'disk', setAt: 7 });
+    await store.override('c', { status: 'draining' }); // it has not joined yet
     const { entries, malformed } = await store.list();
     expect(malformed).toEqual([]);
     expect(entries.map(({ member, logged }) => ({ member, logged }))).toEqual([
       { member: memberOf('a'), logged: undefined },
       { member: memberOf('b#1', { status: 'down' }), logged: undefined },
     ]);
+    const overrides = async () => [...(await store.list()).overrides.values()];
+    expect(await overrides()).toEqual([
+      { id: 'b#1', status: 'down', why: 'disk', setAt: 7 },
+      { id: 'c', status: 'draining' },
+    ]);
     expect(await store.count()).toBe(2);
     expect((await store.list('b')).entries).toEqual([]);
     expect((await store.list('b#1')).entries.map(({ id }) => id)).toEqual(['b#1']);
-    await store.override('b#1', 'draining');
+    await store.override('b#1', { status: 'draining', setAt: 8 });
     expect((await entryOf(stores, 'b#1'))?.member?.status).toBe('draining');
+    expect((await overrides())[0]).toEqual({ id: 'b#1', status: 'draining', setAt: 8 }); // the old reason has gone
     await store.override('b#1', undefined);
     await store.override('b#1', undefined);
     expect((await entryOf(stores, 'b#1'))?.member?.status).toBe('up');
@@ -202,7 +208,7 @@ onEachEngine('the store of a cluster', (endpoint) => {
   test('an override that is spoilt is reported, and hides no member', async () => {
     const { store } = fresh();
     await joined(stores, 'a');
-    await store.override('a', 'down');
+    await store.override('a', { status: 'down' });
     await spoil('override#a', 'status', { N: '1' });
     const { entries, malformed } = await store.list();
     expect(entries[0]?.member?.status).toBe('up');

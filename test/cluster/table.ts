@@ -3,14 +3,8 @@
  * `dynamodb.ts`. What lands is checked at once: S13, S19 and S21.
  */
 import type { Change } from '../../lib/cluster/changes.js';
-import {
-  type Entry,
-  type Logged,
-  type MemberDetails,
-  type MemberStatus,
-  overridden,
-  registrationAt,
-} from '../../lib/cluster/member.js';
+import { type Entry, type Logged, type MemberDetails, overridden, registrationAt } from '../../lib/cluster/member.js';
+import type { Override } from '../../lib/cluster/override.js';
 import { memberPlace, type Place } from '../../lib/lease/place.js';
 import type { LeaseRecord } from '../../lib/lease/record.js';
 import { MemoryLogStore } from '../../lib/log/memory.js';
@@ -34,13 +28,13 @@ interface Item {
 export class ClusterTable {
   readonly log: MemoryLogStore;
   readonly slots: Slot[] = [];
+  readonly overrides = new Map<string, Override>();
   readonly violations: string[] = [];
   /** The most that may be expired within a lease. */
   mostExpiries = Number.POSITIVE_INFINITY;
   readonly #expiries: number[] = [];
   readonly #items = new Map<string, Item>();
   readonly #offices = new Map<string, Table>();
-  readonly #overrides = new Map<string, MemberStatus>();
   #secret: string | undefined;
 
   constructor(
@@ -66,7 +60,7 @@ export class ClusterTable {
       if (record === undefined) return [];
       const details = record.value as MemberDetails | undefined;
       const member = details && { id, incarnation, joinedAt: record.acquiredAt, ...details };
-      return [{ place, id, incarnation, record, logged, member: member && overridden(member, this.#overrides) }];
+      return [{ place, id, incarnation, record, logged, member: member && overridden(member, this.overrides) }];
     });
   }
 
@@ -89,9 +83,9 @@ export class ClusterTable {
     return this.#secret;
   }
 
-  override(id: string, status: MemberStatus | undefined): void {
-    if (status === undefined) this.#overrides.delete(id);
-    else this.#overrides.set(id, status);
+  override(id: string, set: Omit<Override, 'id'> | undefined): void {
+    if (set === undefined) this.overrides.delete(id);
+    else this.overrides.set(id, { id, ...set });
   }
 
   /** An eventually consistent read may not show yet what was written last. */

@@ -158,11 +158,12 @@ export class ClusterWorld extends NetworkWorld {
         read: (slot, { eventual = false } = {}) => send('read', () => table.readSlot(slot, eventual)),
       },
       store: {
-        list: (id) => send('list', () => ({ entries: table.entries(id), malformed: [] })),
+        list: (id) =>
+          send('list', () => ({ entries: table.entries(id), overrides: new Map(table.overrides), malformed: [] })),
         count: () => send('count', () => table.items),
         note: (slot, change) => send('note', () => table.note(slot, change)),
         remove: (entry) => send('remove', () => table.remove(entry)),
-        override: (id, status) => send('override', () => table.override(id, status)),
+        override: (id, set) => send('override', () => table.override(id, set)),
         secret: (drawn) => send('secret', () => table.secretOr(drawn)),
       },
       leaseAt: (place) => {

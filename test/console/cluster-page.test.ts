@@ -53,6 +53,7 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
     expect(await page.textContent('#registrar')).toMatch(/^web-1, since/);
     expect(await page.textContent('#brake')).toBe('on');
     const rows = await page.locator('.members tbody tr').allTextContents();
+    expect(rows.find((row) => row.startsWith('web-4'))).toContain('down its disk is full');
     expect(rows.filter((row) => /^(No z|Z)one/.test(row))).toEqual([
       'No zone',
       `Zone ${HOSTILE}`,

@@ -21,7 +21,7 @@ export function sampleCluster(turn = 0): ClusterView {
       member('web-1', 'eu-west-1a'),
       member('web-2', 'eu-west-1a', { status: 'draining' }),
       member('a-worker-whose-name-is-as-long-as-names-may-be-0123456789abcdef', 'eu-west-1b', { isSilent: true }),
-      member('web-4', 'eu-west-1b', { status: 'down' }),
+      member('web-4', 'eu-west-1b', { status: 'down', why: 'its disk is full' }),
       member('web-5', 'eu-west-1b', { status: 'starting', address: undefined }),
       member(HOSTILE, HOSTILE, { address: HOSTILE }),
       member('alone', undefined),

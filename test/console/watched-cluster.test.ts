@@ -54,11 +54,13 @@ test('members, registrar and lanes; a pool without its table; and many that are 
     const Item = { ...alive, sk: { S: `${MEMBER_PREFIX}${id}#of-${id}` } }; // as of a process that has died
     await client.send(new PutItemCommand({ TableName: tableName, Item }));
   }
+  await cluster.override('ben', 'down', { why: 'its disk is full' });
   const braked = await until('the brake', async () => {
     const view = await source.clusters.look('shop');
     return view.brake ? view : undefined;
   });
   expect(braked.members.filter(({ isSilent }) => isSilent).length).toBeGreaterThan(1);
   expect(braked.members.find(({ id }) => id === 'ada')?.isSilent).toBe(false);
+  expect(braked.members.find(({ id }) => id === 'ben')).toMatchObject({ status: 'down', why: 'its disk is full' });
   await source.close();
 });

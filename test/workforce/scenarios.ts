@@ -240,8 +240,12 @@ const SCENARIOS = [
     const { store } = a!.cluster.context;
     const list = store.list.bind(store);
     store.list = async () => {
-      const { entries, malformed } = await list();
-      return { entries: entries.filter(({ id }) => id !== 'b'), malformed: [...malformed, new Error() as never] };
+      const { entries, malformed, overrides } = await list();
+      return {
+        overrides,
+        entries: entries.filter(({ id }) => id !== 'b'),
+        malformed: [...malformed, new Error() as never],
+      };
     };
     await world.until('a has all', () => a!.owned.size === LANES, 3 * LEASE_MS);
     must('b has none', b!.owned.size === 0);

@@ -1,6 +1,7 @@
 /** `tenure members <cluster>`: which processes are there, and with --watch which join and leave. */
 import type { Command } from 'commander';
-import type { Member, MemberChange } from '../../cluster/index.js';
+import type { Member, MemberChange, Override } from '../../cluster/index.js';
+import { MAX_REASON_BYTES } from '../../cluster/override.js';
 import { plainText } from '../../lease/plain-text.js';
 import { showMs } from '../../names/durations.js';
 import type { CommandCall, ToAction } from '../command.js';
@@ -19,7 +20,7 @@ export function registerMembers(program: Command, toAction: ToAction): void {
     .command('members')
     .summary('the members of a cluster, a line each')
     .description(
-      'Lists the members of a cluster that hold their lease, by one strongly consistent read. With --watch it prints a line for ' +
+      'Lists the members of a cluster that hold their lease, and what operators have set. With --watch it prints a line for ' +
         'each member that is there, and then for each that joins, changes or leaves, until Ctrl-C.',
     )
     .argument('<cluster>', 'the name of the cluster')
@@ -46,8 +47,16 @@ async function list({ words, connection, options, print, note, json, style }: Co
   } else {
     for (const line of asTable(HEAD, members.map(row), style)) print(line);
   }
+  if (!options.json) for (const override of await cluster.overrides()) note(overrideLine(override, members));
   for (const line of shortened(malformed)) note(`tenure: ${line}`);
   return malformed.length > 0 ? EXIT.failed : EXIT.done;
+}
+
+function overrideLine({ id, status, why, setAt }: Override, members: readonly Member[]): string {
+  const absent = members.some((member) => member.id === id) ? '' : ' (not a member at present)';
+  const ago = setAt === undefined ? '' : ` ${showMs(Math.max(0, Date.now() - setAt))} ago`;
+  const reason = why === undefined ? '.' : `: ${plainText(why, MAX_REASON_BYTES)}`;
+  return `An operator set ${plainText(id, MOST_CHARS)}${absent} to ${status}${ago}${reason}`;
 }
 
 async function watch({ words, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {

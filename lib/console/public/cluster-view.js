@@ -83,10 +83,11 @@ function groupOf(zone, members, registrar) {
 }
 
 function rowOf(member, registrar) {
-  const { id, address = '–', joinedAt, isSilent } = member;
+  const { id, address = '–', joinedAt, isSilent, why } = member;
   const name = element('th', { scope: 'row', textContent: id });
   if (id === registrar && !isSilent) name.append(element('small', { textContent: ' registrar' }));
   const status = element('td', { textContent: statusOf(member) });
+  if (why !== undefined) status.append(element('small', { textContent: ` ${why}` }));
   status.dataset.status = statusOf(member);
   const since = element('td', {}, element('time', { textContent: moment(joinedAt) }));
   return element('tr', {}, name, status, element('td', { textContent: address }), since);
