@@ -1,4 +1,4 @@
-/** What the page of the recipes shows: each function is one recipe in use. */
+/** What the pages of the recipes show: each function is one recipe in use. */
 import { type DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb';
 import { Agreement, Barrier, Configuration, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';
 
