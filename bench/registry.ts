@@ -6,15 +6,17 @@ import { engineClient, startEngine } from '../lib/local/engine.js';
 import type { Options } from './options.js';
 import type { Results } from './results.js';
 import { describeSetting, load, QUICKEST } from './setup.js';
-import { between } from './statistics.js';
+import { between, spread } from './statistics.js';
 
 const TABLE = 'bench-registry';
+
+type Found = NonNullable<Results['registry']>;
 
 export async function registry(
   { quick, engine: asked }: Options,
   args: readonly string[],
   say: (line: string) => void,
-): Promise<NonNullable<Results['registry']>> {
+): Promise<Found> {
   const engine = await startEngine({ engine: asked, prefer: QUICKEST, say });
   const setting = await describeSetting(args, engine.line);
   const client = engineClient(engine.endpoint);
@@ -45,11 +47,47 @@ export async function registry(
     say(`a watcher heard of a join after ${Math.max(...joinedMs).toFixed(0)} ms at most`);
     await watcher.close();
     await watching;
+    const silenced = await (quick ? silence(engine.endpoint, 30, 3_000) : silence(engine.endpoint, 1_000, 30_000));
+    say(
+      `of ${silenced.members} members a third fell silent: the last was reported after ${silenced.heardMs.max.toFixed(0)} ms`,
+    );
     setting.load.after = load();
-    return { setting, joinedMs, leftMs };
+    return { setting, joinedMs, leftMs, silenced };
   } finally {
     await Promise.all([registrar, watcher, others].map((cluster) => cluster.close()));
     client.destroy();
     await engine.stop();
+  }
+}
+
+/** A third of so many members loses the table at once. */
+async function silence(endpoint: string, members: number, leaseMs: number): Promise<Found['silenced']> {
+  const [client, cutOff] = [engineClient(endpoint), engineClient(endpoint)];
+  let silentSince: number | undefined;
+  cutOff.middlewareStack.add((next) => async (request) => {
+    if (silentSince !== undefined) throw new Error('cut off');
+    return next(request);
+  });
+  const clusterOn = (on: typeof client) => new Cluster({ name: 'large', tableName: TABLE, client: on, leaseMs });
+  const [living, silent] = [clusterOn(client), clusterOn(cutOff)];
+  try {
+    const doomed = new Set<string>();
+    for (let n = 0; n < members; n += 1) {
+      const { id } = await (n % 3 === 2 ? silent : living).join({ id: `m${n}`, registrar: n === 0 });
+      if (n % 3 === 2) doomed.add(id);
+    }
+    const heardMs: number[] = [];
+    let joined = 0;
+    for await (const { what, member } of living.watch({ signal: AbortSignal.timeout(20 * leaseMs) })) {
+      if (what === 'joined' && ++joined === members) silentSince = performance.now();
+      if (what !== 'left') continue;
+      if (!doomed.delete(member.id)) throw new Error(`${member.id} has left: it lives, or has left before.`);
+      heardMs.push(performance.now() - silentSince!);
+      if (doomed.size === 0) return { members, leaseMs, heardMs: spread(heardMs)! };
+    }
+    throw new Error(`${doomed.size} silent members were never reported.`);
+  } finally {
+    await Promise.all([living.close(), silent.close()]);
+    for (const one of [client, cutOff]) one.destroy();
   }
 }

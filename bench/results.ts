@@ -78,8 +78,10 @@ export interface Results {
   workforce?: {
     readonly setting: Setting;
     readonly leaseMs: number;
-    /** One at a time, and by `scatter()`, by as many callers at once. */
-    readonly submitted: readonly { readonly callers: number; readonly one: number; readonly many: number }[];
+    /** One at a time, and by `scatter()`, by as many callers at once. `delayMs` was added to each request. */
+    readonly submitted: readonly Readonly<Record<'callers' | 'delayMs' | 'one' | 'many', number>>[];
+    /** How many such items the engine takes a second, without conditions. */
+    readonly enginePerSecond: number;
     readonly done: readonly { readonly workers: number; readonly perSecond: number }[];
     readonly begunMs: readonly number[];
     /** From the claim to the end of tasks that do nothing: thousands of them. */
@@ -87,7 +89,13 @@ export interface Results {
     readonly diedMs: readonly number[];
   };
   /** From a join, or a leave, to the moment when a watcher hears of it: ms. */
-  registry?: { readonly setting: Setting; readonly joinedMs: readonly number[]; readonly leftMs: readonly number[] };
+  registry?: {
+    readonly setting: Setting;
+    readonly joinedMs: readonly number[];
+    readonly leftMs: readonly number[];
+    /** Of so many members, a third fell silent at once: from then until a watcher heard of each, in ms. */
+    readonly silenced: { readonly members: number; readonly leaseMs: number; readonly heardMs: Spread };
+  };
   /** Queues at the same work, so many tasks each: tasks a second. */
   queues?: {
     readonly setting: Setting;

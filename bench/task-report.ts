@@ -10,14 +10,24 @@ const rate = (perSecond: number): string => whole(Math.round(perSecond));
 export function taskTables({ workforce, registry, queues }: Results): string[][] {
   const parts: string[][] = [];
   if (workforce !== undefined) {
-    const { submitted, done, begunMs, claimedMs, diedMs, leaseMs, setting } = workforce;
+    const { submitted, enginePerSecond, done, begunMs, claimedMs, diedMs, leaseMs, setting } = workforce;
     const waits = (what: string, times: readonly number[] | Spread) => [what, ...quantiles(times, true)];
     parts.push([
       'Tasks of a pool',
       table(
-        ['submitted a second by so many callers', 'one at a time', 'by `scatter()`', 'times as many'],
-        submitted.map(({ callers, one, many }) => [`${callers}`, rate(one), rate(many), (many / one).toFixed(1)]),
+        [
+          'submitted a second by so many callers',
+          'added to each request',
+          'one at a time',
+          'by `scatter()`',
+          'times as many',
+        ],
+        submitted.map(({ callers, delayMs, one, many }) => [
+          ...[`${callers}`, `${delayMs} ms`],
+          ...[rate(one), rate(many), (many / one).toFixed(1)],
+        ]),
       ),
+      `The engine takes ${rate(enginePerSecond)} such items a second by a bare \`BatchWriteItem\`. So it is the limit of \`scatter()\` here, however many call it.`,
       table(
         ['workers', 'tasks a second, submitted, done and gathered'],
         done.map(({ workers, perSecond }) => [`${workers}`, rate(perSecond)]),
@@ -35,16 +45,21 @@ export function taskTables({ workforce, registry, queues }: Results): string[][]
     ]);
   }
   if (registry !== undefined) {
-    const { joinedMs, leftMs, setting } = registry;
+    const { joinedMs, leftMs, silenced, setting } = registry;
     parts.push([
       'Members that join and leave: until a watcher hears of it, in ms',
       table(
-        ['from the call of', 'times', 'p50', 'p90', 'p99', 'max'],
+        ['from', 'times', 'p50', 'p90', 'p99', 'max'],
         [
           ['`join()`', ...quantiles(joinedMs, true)],
           ['`leave()`', ...quantiles(leftMs, true)],
+          [
+            `the silence of a third of ${whole(silenced.members)} (lease ${silenced.leaseMs} ms)`,
+            ...quantiles(silenced.heardMs, true),
+          ],
         ],
       ),
+      'The brake holds so many expiries back for two more leases. The bench fails if one is reported twice, or if a member that lives is expired.',
       captionOf(setting),
     ]);
   }

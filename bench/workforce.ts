@@ -1,11 +1,14 @@
 /** How fast a pool is: submitting, tasks a second by the number of workers, and how soon the tasks of a dead worker go on. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { BatchWriteItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { Cluster } from '../lib/cluster/index.js';
 import { createTable } from '../lib/lease/table.js';
 import { engineClient, startEngine } from '../lib/local/engine.js';
 import { SupervisedProcess } from '../lib/local/supervised-process.js';
+import { batchesOf } from '../lib/workforce/batches.js';
 import { createWorkTable, Workforce } from '../lib/workforce/index.js';
+import { MOST_SUBMITTED } from '../lib/workforce/tasks.js';
 import type { Options } from './options.js';
 import type { Results } from './results.js';
 import { bundle, describeSetting, load, QUICKEST } from './setup.js';
@@ -16,6 +19,11 @@ import type { Duty, Said, WorkerTask } from './workforce-program.js';
 const LEASE_MS = 3_000;
 /** Elsewhere: a machine that is busy takes no lane away. */
 const LONG_LEASE_MS = 15_000;
+
+/** What an answer of DynamoDB takes within its Region. An engine on this machine has no such wait. */
+const DYNAMODB_MS = 5;
+/** Rates of submissions are the median of so many. */
+const RUNS = 5;
 
 type Found = NonNullable<Results['workforce']>;
 
@@ -30,12 +38,20 @@ export async function workforce(
   const bench = new Bench(program, engine.endpoint);
   try {
     const submitted: Found['submitted'][number][] = [];
-    for (const callers of quick ? [1] : [1, 2, 4]) {
-      const one = await bench.submitted(callers, quick ? 50 : 200, 'one at a time');
-      const many = await bench.submitted(callers, quick ? 200 : 2_000, 'scattered');
-      submitted.push({ callers, one, many });
-      say(`${callers} callers submit ${one.toFixed(0)} a second one at a time, ${many.toFixed(0)} by scatter()`);
+    await bench.submitted(4, 100, 'one at a time', 0); // nothing is measured before it is compiled
+    for (const delayMs of [0, DYNAMODB_MS]) {
+      for (const callers of quick ? [1] : [1, 2, 4]) {
+        const [ones, manys]: [number[], number[]] = [[], []];
+        for (let run = 0; run < (quick ? 1 : RUNS); run += 1) {
+          ones.push(await bench.submitted(callers, quick ? 50 : 200, 'one at a time', delayMs));
+          manys.push(await bench.submitted(callers, quick ? 200 : 2_000, 'scattered', delayMs));
+        }
+        const [one, many] = [spread(ones)!.p50, spread(manys)!.p50];
+        submitted.push({ callers, delayMs, one, many });
+        say(`${callers} callers submit ${one.toFixed(0)} a second one at a time, ${many.toFixed(0)} by scatter()`);
+      }
     }
+    const enginePerSecond = await bench.bare(quick ? 200 : 8_000);
     const done: { workers: number; perSecond: number }[] = [];
     for (const workers of quick ? [1] : [1, 2, 4]) {
       const perSecond = await bench.done(workers, quick ? 200 : 2_000);
@@ -48,7 +64,16 @@ export async function workforce(
       `a task began after ${Math.max(...begunMs)} ms at most, those of a dead worker after ${Math.max(...diedMs)} ms`,
     );
     setting.load.after = load();
-    return { setting, leaseMs: LEASE_MS, submitted, done, begunMs, claimedMs: spread(bench.claimedMs), diedMs };
+    return {
+      setting,
+      leaseMs: LEASE_MS,
+      submitted,
+      enginePerSecond,
+      done,
+      begunMs,
+      claimedMs: spread(bench.claimedMs),
+      diedMs,
+    };
   } finally {
     await bench.end();
     await engine.stop();
@@ -67,9 +92,14 @@ class Bench {
     private readonly endpoint: string,
   ) {}
 
-  /** Tasks submitted a second, so many by each caller. */
-  async submitted(callers: number, tasks: number, how: 'one at a time' | 'scattered'): Promise<number> {
-    const { pool, close } = await this.#pool(0);
+  /** Tasks submitted a second, so many by each caller. @param delayMs is added to each request */
+  async submitted(
+    callers: number,
+    tasks: number,
+    how: 'one at a time' | 'scattered',
+    delayMs: number,
+  ): Promise<number> {
+    const { pool, close } = await this.#pool(0, LONG_LEASE_MS, delayMs);
     await pool.submit({});
     const began = performance.now();
     const submit = async () => {
@@ -80,6 +110,28 @@ class Bench {
     const seconds = (performance.now() - began) / 1000;
     await close();
     return (callers * tasks) / seconds;
+  }
+
+  /** What the engine takes at all: copies of a task a second, by `BatchWriteItem` without conditions. */
+  async bare(tasks: number): Promise<number> {
+    const { pool, client, close } = await this.#pool(0);
+    await pool.submit({});
+    const { tableName } = pool.context;
+    const [task] = (await client.send(new ScanCommand({ TableName: tableName }))).Items!;
+    const copy = (n: number) => ({ PutRequest: { Item: { ...task, pk: { S: `${task!.pk!.S}${n}` } } } });
+    const batches = batchesOf(
+      Array.from({ length: tasks }, (_, n) => copy(n)),
+      MOST_SUBMITTED,
+    );
+    const write = async () => {
+      for (const batch of batches)
+        await client.send(new BatchWriteItemCommand({ RequestItems: { [tableName]: batch } }));
+    };
+    const began = performance.now();
+    await Promise.all(Array.from({ length: 16 }, write));
+    const seconds = (performance.now() - began) / 1000;
+    await close();
+    return tasks / seconds;
   }
 
   /** Tasks done a second, from the first look at a full pool to the last result. */
@@ -137,8 +189,9 @@ class Bench {
     return this.#begun.get(key)![nth - 1]!;
   }
 
-  async #pool(workers: number, leaseMs = LONG_LEASE_MS): Promise<{ pool: Workforce; close: () => Promise<void> }> {
+  async #pool(workers: number, leaseMs = LONG_LEASE_MS, delayMs = 0) {
     const client = engineClient(this.endpoint);
+    if (delayMs > 0) client.middlewareStack.add((next) => (request) => sleep(delayMs).then(() => next(request)));
     const leases = `bench-${randomBytes(4).toString('hex')}`;
     const tasks = `${leases}-work`;
     await createTable({ client, tableName: leases, stream: false });
@@ -153,7 +206,7 @@ class Bench {
       await cluster.close();
       client.destroy();
     };
-    return { pool, close };
+    return { pool, client, close };
   }
 
   #start(task: WorkerTask): Promise<void> {
