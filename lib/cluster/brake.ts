@@ -8,10 +8,18 @@ const SHARE = 0.2;
 /** For so many leases none is expired, if more than that are silent. */
 const PATIENCE_LEASES = 2;
 
+/**
+ * Whether a member counts towards the brake. Members that fall silent together sent their last heartbeats at different moments, so
+ * their leases end one by one. When the first one ends, the others have been still for half a lease. No healthy member ever is.
+ */
+export const isMissing = (stillMs: number, leaseMs: number): boolean => stillMs >= leaseMs / 2;
+
 /** What the registrar sees. Times are its own monotonic clock, in ms. */
 export interface Silence {
   /** The members that have shown no heartbeat for a whole lease. */
   readonly silent: number;
+  /** Those of which {@link isMissing} holds, the silent ones among them. */
+  readonly missing: number;
   /** Those that hold their lease, the silent ones among them. */
   readonly held: number;
   /** Those that were expired within the last lease, by any registrar. */
@@ -30,9 +38,9 @@ export interface Braked {
 }
 
 /** @param since what the last look returned */
-export function brake({ silent, held, spent, now, waitMs }: Silence, since: number | undefined): Braked {
+export function brake({ silent, missing, held, spent, now, waitMs }: Silence, since: number | undefined): Braked {
   const share = Math.max(1, Math.floor((held + spent) * SHARE));
-  const began = silent > share ? (since ?? now) : undefined;
+  const began = silent > 0 && missing > share ? (since ?? now) : undefined;
   const isPatient = began !== undefined && now - began < PATIENCE_LEASES * waitMs;
   return { allowed: isPatient ? 0 : Math.min(silent, Math.max(0, share - spent)), since: began };
 }

@@ -2,7 +2,7 @@
 import { type Instant, sleep } from '../lease/clock.js';
 import type { Once } from '../lease/latch.js';
 import { waitMs } from '../lease/timing.js';
-import { brake } from './brake.js';
+import { brake, isMissing } from './brake.js';
 import type { ClusterContext } from './context.js';
 import type { Entry } from './member.js';
 import { Sightings } from './sightings.js';
@@ -41,13 +41,14 @@ export class Expiry {
   due(entries: readonly Entry[], now: Instant): readonly Entry[] {
     const held = entries.filter(isHeld);
     const silent = held.filter((entry) => this.isStill(entry, now));
+    const missing = held.filter((entry) => isMissing(this.#sightings.stillMs(entry, now), entry.record.leaseMs));
     const expired = entries.filter((entry) => isExpired(entry) && this.#sightings.stillMs(entry, now) < this.#waitMs);
     const counts = {
-      ...{ silent: silent.length, held: held.length, spent: expired.length },
+      ...{ silent: silent.length, missing: missing.length, held: held.length, spent: expired.length },
       ...{ now: now.mono, waitMs: this.#waitMs },
     };
     const { allowed, since } = brake(counts, this.#braked);
-    this.#tell(since, silent.length, held.length);
+    this.#tell(since, missing.length, held.length);
     return silent.slice(0, allowed);
   }
 

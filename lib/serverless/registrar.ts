@@ -2,7 +2,7 @@
  * What a function does for a cluster once a minute: it counts members and tasks, for metrics, and is the registrar where no member
  * is. And it expires members whose ECS task has stopped.
  */
-import { brake } from '../cluster/brake.js';
+import { brake, isMissing } from '../cluster/brake.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { ClusterContext } from '../cluster/context.js';
 import { type Entry, isLive } from '../cluster/member.js';
@@ -57,7 +57,8 @@ export async function countCluster(cluster: Cluster): Promise<CountedCluster> {
   const silentFor = (limitMs: (record: Entry['record']) => number): number =>
     held.filter(({ record }) => now - record.renewedAt > limitMs(record)).length;
   const silent = silentFor(({ leaseMs }) => waitMs(leaseMs, timings.drift));
-  const { since } = brake({ silent, held: held.length, spent: 0, now, waitMs: timings.leaseMs }, undefined);
+  const missing = held.filter(({ record }) => isMissing(now - record.renewedAt, record.leaseMs)).length;
+  const { since } = brake({ silent, missing, held: held.length, spent: 0, now, waitMs: timings.leaseMs }, undefined);
   return {
     members: held.length,
     suspects: silentFor(({ renewMs }) => SILENT_PERIODS * renewMs),

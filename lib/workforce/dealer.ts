@@ -8,6 +8,7 @@ import type { Leadership } from '../election/candidate/leadership.js';
 import { asTenureError } from '../election/request.js';
 import { sleep } from '../lease/clock.js';
 import { isTenureError, type TenureError } from '../lease/errors.js';
+import { versionKey } from '../lease/record.js';
 import { Waits } from '../lease/waits.js';
 import { deal } from './assign.js';
 import type { PoolContext } from './context.js';
@@ -66,7 +67,9 @@ export class Dealer {
     const isLeaving = (worker: string) => words.get(worker)?.followed === STOPPED;
     const isReady = (worker: string) => {
       const entry = members.get(incarnationOf(worker));
-      return !isLeaving(worker) && entry !== undefined && isLive(entry) && entry.member.status === 'up';
+      if (isLeaving(worker) || entry === undefined || !isLive(entry) || entry.member.status !== 'up') return false;
+      // The brake may keep a silent member for many leases, but its work has stopped: its lanes are asked back, as any others.
+      return !waited(`${worker} is at ${versionKey(entry.record)}`, entry.record.leaseMs);
     };
     const ready = [...words.keys()].filter(isReady);
     const isSuspected = (worker: string) => isDoubted(cluster, incarnationOf(worker));

@@ -4,7 +4,14 @@ import { expect, test } from 'vitest';
 import { brake } from '../../lib/cluster/brake.js';
 
 const WAIT_MS = 1_000;
-const at = (now: number, silent: number, held: number, spent = 0) => ({ silent, held, spent, now, waitMs: WAIT_MS });
+const at = (now: number, silent: number, held: number, spent = 0) => ({
+  silent,
+  missing: silent,
+  held,
+  spent,
+  now,
+  waitMs: WAIT_MS,
+});
 
 test.each([
   ['none is silent', at(0, 0, 10), 0],
@@ -12,9 +19,14 @@ test.each([
   ['a fifth', at(0, 2, 10), 2],
   ['a fifth, of which one was expired already', at(0, 1, 9, 1), 1],
   ['a fifth was expired already', at(0, 1, 8, 2), 0],
+  ['one, and two more are about to be', { ...at(0, 1, 10), missing: 3 }, 0],
   ['two of three: more than a fifth, and more than one', at(0, 2, 3), 0],
 ])('%s', (_, silence, allowed) => {
   expect(brake(silence, undefined).allowed).toBe(allowed);
+});
+
+test('many that have only missed a heartbeat do not set it off', () => {
+  expect(brake({ ...at(0, 0, 10), missing: 9 }, undefined).since).toBeUndefined();
 });
 
 test('more than a fifth: none for two leases, then a fifth', () => {

@@ -268,6 +268,21 @@ const SCENARIOS = [
     must('all that are silent are gone', world.living().length === 4);
   }),
 
+  scenario('a third of the members falls silent, each at another point between two heartbeats', async () => {
+    const [world] = await cluster(1);
+    for (let n = 1; n < 30; n += 1) {
+      world.start(`m${n}`, { registrar: false });
+      await world.pass(110);
+    }
+    await world.until('all agree', () => world.living().length === 30 && world.agrees());
+    world.table.mostExpiries = 6;
+    for (const process of world.processes.filter((_, n) => n % 3 === 2)) world.kill(process);
+    await world.pass(2.5 * LEASE_MS);
+    must('none is expired yet', world.living().length === 30);
+    must('the brake is reported', world.brakes.join() === 'true');
+    await world.until('all that are silent are gone', () => world.living().length === 20, 4 * LEASE_MS);
+  }),
+
   scenario('members that fell silent together and come back are still members', async () => {
     const [world, a, ...others] = await cluster(10);
     for (const { link } of others.slice(3)) Object.assign(link, { sends: false, hears: false });

@@ -164,4 +164,10 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     ],
     by: { scenario: 'the last heartbeat of a member lands while the registrar reads' },
   },
+  {
+    number: 158,
+    name: 'the brake counts only members whose lease has run out',
+    patches: [brake('missing > share', 'silent > share')],
+    by: { scenario: 'a third of the members falls silent, each at another point between two heartbeats' },
+  },
 ];

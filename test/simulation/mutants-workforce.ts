@@ -282,4 +282,10 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     patches: [at('lib/workforce/submission.ts')('Promise.resolve(appending.get(group))', 'Promise.resolve()')],
     by: { scenario: 'a submission that fails is not overtaken by those behind it' },
   },
+  {
+    number: 210,
+    name: 'a silent worker keeps its lanes for as long as it is a member',
+    patches: [dealer('return !waited(', 'return true || waited(')],
+    by: { scenario: 'the lanes of workers that died together move, while the brake keeps them as members' },
+  },
 ];

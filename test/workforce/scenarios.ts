@@ -64,6 +64,13 @@ const SCENARIOS = [
     await world.until('b has some again', () => b!.owned.size > 0, 2 * LEASE_MS);
   }),
 
+  scenario('the lanes of workers that died together move, while the brake keeps them as members', async () => {
+    const [world, a, ...others] = await crew(4, OWNS);
+    for (const hand of others) world.kill(hand);
+    await world.until('a has all', () => a!.owned.size === LANES, 2.5 * LEASE_MS);
+    must('none is expired yet', world.living().length === 4);
+  }),
+
   scenario('a worker that cannot read the plan stops, although its heartbeats go on', async () => {
     const [world, a] = await crew(2);
     const b = world.hands[1]!;

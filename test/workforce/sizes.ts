@@ -24,7 +24,10 @@ const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
 /** A third of the members falls silent at once. */
 async function silence(members: number): Promise<void> {
   const world = new ClusterWorld(1);
-  for (let n = 0; n < members; n += 1) world.start(`m${n}`, { registrar: n < 5 });
+  for (let n = 0; n < members; n += 1) {
+    world.start(`m${n}`, { registrar: n < 5 });
+    if (n % 10 === 0) await world.pass(100); // their heartbeats are not in step
+  }
   await world.until('all have joined', () => world.table.entries().filter(({ logged }) => logged).length === members);
   console.log(`${members} members have joined, and are in the log, after ${seconds(world.world.now)}.`);
   await world.pass(LEASE_MS);
