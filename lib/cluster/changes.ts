@@ -10,8 +10,8 @@ import type { Slot } from '../log/store.js';
 import { type Entry, isLive, isSame, isStatus, isTexts, type Member } from './member.js';
 
 /**
- * Why a member left: it said so (`left`), its lease ran out (`expired`), or another process has joined under the same id
- * (`superseded`).
+ * Why a member left: it said so (`left`), its lease ran out (`expired`), or a later registration has its id (`superseded`): that of
+ * another process, or its own after it had lost its lease.
  */
 export type LeftWhy = 'left' | 'expired' | 'superseded';
 

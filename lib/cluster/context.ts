@@ -31,7 +31,8 @@ export interface ClusterOptions {
   /** Your `DynamoDBClient` or `DynamoDBDocumentClient`, used as an election uses it. Default: one by the SDK's configuration. */
   readonly client?: AnyDynamoDBClient | undefined;
   /**
-   * After how long without a heartbeat a member counts as gone, in ms: 100 to 900 000. Default 30 000. **The same for all members.**
+   * After how long without a heartbeat a member counts as gone, in ms: 100 to 900 000. Default 30 000. Give all members the same one; it
+   * may differ during a deployment.
    */
   readonly leaseMs?: number | undefined;
   /** How often a member renews its lease, in ms. Default `leaseMs * 0.3` (9 000). Each heartbeat is one write unit. */

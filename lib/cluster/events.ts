@@ -7,11 +7,13 @@ export interface ClusterEvents {
   /**
    * Only in the process that is the registrar: so many members fell silent at once that none of them is expired for now (`on: true`),
    * or that is over (`on: false`). As a rule the network or the table has failed then, and not the members. Alert on it.
+   * It also goes off, with counts of 0, when the registrar's term ends: the next one judges anew.
    */
   brake: { readonly on: boolean; readonly silent: number; readonly members: number };
   /**
    * Only in a member that joined with `peers`: a member answers none of the others (`on: true`), or it does so again (`on: false`). A
-   * hint: it keeps its lease and its lanes, and may be well. If it leaves, `watch()` says so.
+   * hint: it keeps its lease and its lanes, and may be well. If it leaves, `watch()` says so. A member that leaves or joins again
+   * takes its reports back.
    */
   unreachable: { readonly on: boolean; readonly member: Member };
   /** Something went wrong; its `code` says what. The cluster goes on. Without a listener it is dropped. */

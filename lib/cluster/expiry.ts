@@ -10,17 +10,18 @@ import { Sightings } from './sightings.js';
 const isHeld = ({ record }: Entry): boolean => record.holder !== undefined;
 const isExpired = (entry: Entry): boolean => !isHeld(entry) && entry.record.reason === 'expired';
 
+/** Members are judged by the leases that they declare. */
+const longestWaitMs = (entries: readonly Entry[], { timings }: ClusterContext): number =>
+  waitMs(Math.max(0, ...entries.map(({ record }) => record.leaseMs)), timings.drift);
+
 /** What one registrar has seen of the members' heartbeats. */
 export class Expiry {
   readonly #sightings: Sightings;
-  readonly #waitMs: number;
   /** Since when too many are silent: monotonic ms. */
   #braked: number | undefined;
 
   constructor(private readonly context: ClusterContext) {
-    const { leaseMs, drift } = context.timings;
-    this.#sightings = new Sightings(drift);
-    this.#waitMs = waitMs(leaseMs, drift);
+    this.#sightings = new Sightings(context.timings.drift);
   }
 
   /** @param now a moment after the read had returned */
@@ -42,14 +43,19 @@ export class Expiry {
     const held = entries.filter(isHeld);
     const silent = held.filter((entry) => this.isStill(entry, now));
     const missing = held.filter((entry) => isMissing(this.#sightings.stillMs(entry, now), entry.record.leaseMs));
-    const expired = entries.filter((entry) => isExpired(entry) && this.#sightings.stillMs(entry, now) < this.#waitMs);
+    const expired = entries.filter((entry) => isExpired(entry) && !this.isStill(entry, now));
     const counts = {
       ...{ silent: silent.length, missing: missing.length, held: held.length, spent: expired.length },
-      ...{ now: now.mono, waitMs: this.#waitMs },
+      ...{ now: now.mono, waitMs: longestWaitMs(silent, this.context) },
     };
     const { allowed, since } = brake(counts, this.#braked);
     this.#tell(since, missing.length, held.length);
     return silent.slice(0, allowed);
+  }
+
+  /** The registrar's term is over, and so is its brake. */
+  end(): void {
+    this.#tell(undefined, 0, 0);
   }
 
   #tell(since: number | undefined, silent: number, members: number): void {
@@ -73,8 +79,7 @@ export async function expireSilent(context: ClusterContext, stop: Once): Promise
     return { now, held: entries.filter(isHeld) };
   };
   const first = await look();
-  const longestMs = Math.max(0, ...first.held.map(({ record }) => record.leaseMs)); // as the members declare it
-  await sleep(clock, waitMs(longestMs, timings.drift), stop);
+  await sleep(clock, longestWaitMs(first.held, context), stop);
   if (stop.isSet) return [];
   const { now, held } = await look();
   const silent = held.filter((entry) => sightings.isStill(entry, now));

@@ -219,7 +219,7 @@ export class Membership implements AsyncDisposable {
     const { clock, chance, timings, emitter } = this.context;
     for (let failures = 1; !this.#stop.isSet; failures += 1) {
       try {
-        this.#isTaken = await this.registration.isTaken();
+        this.#isTaken = await this.registration.isTaken(this.#stop);
         return this.#isTaken ? undefined : await this.registration.register(this.#stop);
       } catch (error) {
         emitter.emit('error', error as TenureError); // also a permanent one: somebody may repair the cause

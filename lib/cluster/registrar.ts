@@ -61,6 +61,7 @@ export class Registrar {
     };
     await Promise.race([this.#rounds(stuck, finished), anySet(stuck, this.leadership.signal)]);
     cancel();
+    this.#expiry.end();
     if (!stuck.isSet) return;
     const message = `The registrar of cluster "${name}" has finished no round for ${timings.leaseMs} ms, and resigns.`;
     emitter.emit('error', new TenureError('RequestFailed', message));

@@ -5,11 +5,14 @@
 import { Candidate } from '../election/candidate/candidate.js';
 import type { Leadership } from '../election/candidate/leadership.js';
 import { contextOf } from '../election/context.js';
+import { sleep } from '../lease/clock.js';
 import { isTenureError } from '../lease/errors.js';
 import { Latch, type Once } from '../lease/latch.js';
 import { memberPlace } from '../lease/place.js';
+import { sameVersion } from '../lease/record.js';
 import { type ClusterContext, registrarOf } from './context.js';
-import { isLive, type MemberDetails } from './member.js';
+import { type Entry, isLive, type MemberDetails } from './member.js';
+import { Sightings } from './sightings.js';
 
 /** A registration that the table has confirmed twice: created, and renewed. */
 export interface Registered {
@@ -46,10 +49,25 @@ export class Registration {
     return undefined;
   }
 
-  /** Another process is a member under this id. */
-  async isTaken(): Promise<boolean> {
-    const { entries } = await this.context.store.list(this.id);
-    return entries.some((entry) => entry.id === this.id && isLive(entry) && !this.#own.has(entry.incarnation));
+  /**
+   * Whether another process lives under this id. An item alone does not say so: it may be that of the dead process before this one.
+   * So it is watched until it shows a heartbeat, or for its whole lease. False if `stop` was set first.
+   */
+  async isTaken(stop: Once): Promise<boolean> {
+    const { store, clock, timings, pollMs } = this.context;
+    const sightings = new Sightings(timings.drift);
+    for (let before: readonly Entry[] = []; !stop.isSet; await sleep(clock, pollMs, stop)) {
+      const { entries } = await store.list(this.id);
+      const now = clock.now();
+      const others = entries.filter((entry) => isLive(entry) && !this.#own.has(entry.incarnation));
+      const hasBeaten = ({ incarnation, record }: Entry) =>
+        before.some((seen) => seen.incarnation === incarnation && !sameVersion(seen.record, record));
+      if (others.some(hasBeaten)) return true;
+      sightings.look(others, now);
+      if (others.every((entry) => sightings.isStill(entry, now))) break;
+      before = others;
+    }
+    return false;
   }
 
   async #tryOnce(stop: Once): Promise<Registered | undefined> {

@@ -40,7 +40,7 @@ export const CLUSTER_EVENT_SCHEMAS = {
     ...MEMBER,
     why: described(
       z.optional(z.enum(['left', 'expired', 'superseded'])),
-      'It said so (left), its lease ran out or its task has stopped (expired), or another process joined under its id (superseded).',
+      'It said so (left), its lease ran out or its task has stopped (expired), or a later registration has its id (superseded).',
     ),
   }),
   'Brake On': z.object({

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { DescribeTableCommand, DescribeTimeToLiveCommand, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
+import { Annotations, Match } from 'aws-cdk-lib/assertions';
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { Vpc } from 'aws-cdk-lib/aws-ec2';
 import * as ecs from 'aws-cdk-lib/aws-ecs';
@@ -245,4 +246,14 @@ test.each([
   [{ cluster: 'shop', monitoring: { alarms: { brake: false } } }, 'there is no alarm "brake"'],
 ])('%o is refused', (props, message) => {
   expect(() => new TenureCluster(makeStack(), 'Shop', props as never)).toThrow(message);
+});
+
+test.each([
+  [200_000, 0],
+  [300_000, 1],
+])("a lease of %i ms: warnings that no invocation outlasts the registrar's brake: %i", (leaseMs, warnings) => {
+  const stack = makeStack();
+  new TenureCluster(stack, 'Shop', { cluster: 'shop', leaseMs, monitoring: false });
+  const found = Annotations.fromStack(stack).findWarning('*', Match.stringLikeRegexp('may never expire a member'));
+  expect(found).toHaveLength(warnings);
 });

@@ -229,6 +229,31 @@ const SCENARIOS = [
     must('both have joined, and the first was superseded', heardOf(a!, 'b') === 'joined,superseded,joined');
   }),
 
+  scenario('a process that was restarted does not lose its id to the dead one before it', async () => {
+    const world = new ClusterWorld(1);
+    const dead = world.start('x', { registrar: false }); // so nobody removes its item
+    await world.until('it is a member', () => dead.membership !== undefined);
+    world.kill(dead);
+    const restarted = world.start('x', { registrar: false });
+    await world.until('the next one is', () => restarted.membership !== undefined);
+    world.outage = true;
+    await world.pass(1.2 * LEASE_MS);
+    world.outage = false;
+    await world.until('it has joined again', () => restarted.membership!.remainingMs() > 0, 3 * LEASE_MS);
+  }),
+
+  scenario('a process that stood still does not take its id back from the one that replaced it', async () => {
+    const [world, a, b] = await cluster(2);
+    b!.machine.freeze(false);
+    await world.until('it is expired', () => heardOf(a!, 'b') === 'joined,expired');
+    const other = world.start('b');
+    await world.until('it is replaced', () => other.membership !== undefined);
+    b!.machine.thaw();
+    await world.until('it knows', () => b!.membership!.signal.reason?.code === 'IdTaken', LEASE_MS);
+    await world.pass(LEASE_MS);
+    must('the other one stays', heardOf(a!, 'b') === 'joined,expired,joined');
+  }),
+
   scenario('a member does not take the heartbeat of its clone for its own', async () => {
     const [world, a, b] = await cluster(2);
     const { place, incarnation } = world.table.entries().find(({ id }) => id === 'b')!;
@@ -281,6 +306,27 @@ const SCENARIOS = [
     must('none is expired yet', world.living().length === 30);
     must('the brake is reported', world.brakes.join() === 'true');
     await world.until('all that are silent are gone', () => world.living().length === 20, 4 * LEASE_MS);
+  }),
+
+  scenario("the brake goes by the leases of the silent members, not by the registrar's", async () => {
+    const [world] = await cluster(1);
+    const leaseMs = 4 * LEASE_MS;
+    const others = [...'bcde'].map((id) => world.start(id, { leaseMs, registrar: false }));
+    await world.until('all agree', () => world.living().length === 5 && world.agrees());
+    for (const process of others.slice(2)) world.kill(process);
+    await world.pass(2.5 * leaseMs);
+    must('none is expired yet', world.living().length === 5);
+    await world.until('one is', () => world.living().length === 4, leaseMs);
+    await world.pass(0.9 * leaseMs);
+    must('the other one waits for a lease', world.living().length === 4);
+  }),
+
+  scenario('a registrar whose term ends says that its brake is off', async () => {
+    const [world, a, ...others] = await cluster(4);
+    for (const process of others) world.kill(process);
+    await world.until('the brake is on', () => world.brakes.length > 0);
+    await world.answer(a!.membership!.leave());
+    must('it is off', world.brakes.join() === 'true,false');
   }),
 
   scenario('members that fell silent together and come back are still members', async () => {

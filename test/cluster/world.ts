@@ -35,6 +35,7 @@ export interface Process {
 interface StartOptions {
   /** How fast its clocks run. */
   readonly rate?: number;
+  readonly leaseMs?: number;
   readonly registrar?: boolean;
   readonly script?: Ask;
 }
@@ -68,12 +69,15 @@ export class ClusterWorld extends NetworkWorld {
   }
 
   /** A process that joins, and watches. */
-  start(id: string, { rate = 1, registrar = true, script = NO_FAULTS }: StartOptions = {}): Process {
+  start(
+    id: string,
+    { rate = 1, leaseMs = LEASE_MS, registrar = true, script = NO_FAULTS }: StartOptions = {},
+  ): Process {
     const machine = new Machine(this.world, rate, 0);
     const link = { ...SOUND };
     const scripted: Pick<Process, 'script'> = { script };
     const effects = this.#effects(machine, link, (what) => scripted.script(what));
-    const cluster = new Cluster({ name: NAME, tableName: 'in-memory', leaseMs: LEASE_MS }, effects);
+    const cluster = new Cluster({ name: NAME, tableName: 'in-memory', leaseMs }, effects);
     const known = { there: new Map<string, string>(), heard: [], membership: undefined };
     const process: Process = Object.assign(scripted, { id, machine, link, cluster, ...known });
     this.processes.push(process);

@@ -126,7 +126,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     patches: [
       expiry(
         'held.filter((entry) => this.isStill(entry, now))',
-        'held.filter(({ record }) => now.wall - record.renewedAt > this.#waitMs)',
+        'held.filter(({ record }) => now.wall - record.renewedAt > record.leaseMs)',
       ),
     ],
     by: CHAOS,

@@ -4,7 +4,7 @@ import { type IEventBus, Rule } from 'aws-cdk-lib/aws-events';
 import { LambdaFunction } from 'aws-cdk-lib/aws-events-targets';
 import type { Function as Handler } from 'aws-cdk-lib/aws-lambda';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
-import { Duration } from 'aws-cdk-lib/core';
+import { Annotations, Duration } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { waitMs } from '../../lease/timing.js';
 import { ENVIRONMENT } from '../../names/environment.js';
@@ -42,6 +42,13 @@ export class Registrar extends Construct {
     const { cluster, variables, timings, tick, bus } = props;
     // As the registrar it has to see a lease run out, and where many members are silent, three of them.
     const neededS = 20 + (4 * waitMs(timings.leaseMs, timings.drift)) / 1000;
+    if (neededS > MAX_TIMEOUT_S) {
+      Annotations.of(this).addWarningV2(
+        'tenure:lease-too-long-for-registrar',
+        `With a lease of ${timings.leaseMs} ms the registrar's function may never expire a member: it needs up to ${Math.ceil(neededS)} s, ` +
+          `and Lambda ends it after ${MAX_TIMEOUT_S} s. Let some members stand as the registrar, as they do by default.`,
+      );
+    }
     this.function = makeFunction(this, 'Registrar', {
       ...settingsOf(props),
       file: 'registrar',

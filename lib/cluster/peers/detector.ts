@@ -103,6 +103,7 @@ export class Detector {
     this.#timers.ask();
     for (const { cancel } of this.#indirect.values()) cancel();
     this.#indirect.clear();
+    this.#suspicions.withdraw(); // nobody would take a report back later
   }
 
   /** @param address where it came from: the registry may not have shown its sender yet */
@@ -182,6 +183,7 @@ export class Detector {
     if (probe === undefined) return;
     if (probe.isAnswered) {
       this.#worsen(-1);
+      this.#suspicions.answered(probe.target);
       return;
     }
     // Those that were asked and did not even say that they are there: this member may be the one that is slow, or cut off.

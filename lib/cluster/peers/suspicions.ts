@@ -84,6 +84,20 @@ export class Suspicions {
     this.hear({ about, is: 'suspected', refuted: peer.refuted, by: this.me });
   }
 
+  /**
+   * A probe was answered, perhaps through others. If its target is still suspected, this member has missed the refutation: those that
+   * hear the old rumor correct it.
+   */
+  answered(about: PeerKey): void {
+    const peer = this.#peers.get(about);
+    if (peer?.suspicion !== undefined) this.#say(this.#opinionOf(peer));
+  }
+
+  /** Ends all suspicions, and takes back what was reported. */
+  withdraw(): void {
+    for (const peer of this.#suspected) if (this.#end(peer)) this.effects.unreachable(peer.key, false);
+  }
+
   hear(rumor: Rumor): void {
     const { about, is, refuted } = rumor;
     if (about === this.me) {

@@ -5,7 +5,7 @@
 import { Mail } from '../../../lib/cluster/peers/mail.js';
 import { peerKey } from '../../../lib/cluster/peers/wire.js';
 import type { Scenario } from '../../simulation/directed-world.js';
-import { WorkWorld } from '../../workforce/world.js';
+import { type Hand, WorkWorld } from '../../workforce/world.js';
 import { chaos } from '../chaos.js';
 import { must, scenario } from '../scenarios.js';
 import { LEASE_MS } from '../table.js';
@@ -63,6 +63,41 @@ const SCENARIOS = [
         group.peers.every(({ key }) => group.suspecting(key).length === 0),
       );
     }
+  }),
+
+  scenario('peers: one that missed a refutation, and reaches its sender only through others, hears of it', async () => {
+    const group = new PeerGroup(SEED, 10);
+    const [a, x] = group.peers;
+    let isAway = false;
+    group.fate = ({ from, to }) =>
+      (from === a!.key && to === x!.key) || (isAway && [from, to].includes(a!.key)) ? 'lost' : undefined;
+    await group.pass(5_000);
+    x!.machine.freeze(false);
+    await group.until(() => a!.detector.isSuspected(x!.key));
+    isAway = true;
+    x!.machine.thaw();
+    await group.pass(15_000);
+    isAway = false;
+    await group.pass(120_000);
+    must('it is trusted again', group.suspecting(x!.key).length === 0 && !a!.unreachable.has(x!.key));
+  }),
+
+  scenario('peers: a member that joins again takes back what it had reported', async () => {
+    const world = await workers(4);
+    const [, { cluster, link, membership }] = world.hands as [Hand, Hand];
+    const reports: string[] = [];
+    cluster.on('unreachable', ({ member, on }) => reports.push(`${member.id} ${on}`));
+    const parted = world.sockets.addresses.at(-1);
+    world.sockets.passes = (from, to) => from !== parted && to !== parted;
+    await world.until('the last is reported', () => reports.length > 0);
+    const { incarnation } = membership!;
+    Object.assign(link, { sends: false, hears: false });
+    await world.pass(1.5 * LEASE_MS);
+    Object.assign(link, { sends: true, hears: true });
+    await world.until('it has joined again', () => membership!.incarnation !== incarnation);
+    world.sockets.passes = () => true;
+    await world.pass(60_000);
+    must('no report stands', reports.join() === 'w3 true,w3 false');
   }),
 
   scenario('peers: one that stood still is trusted again by all, and old rumors change nothing', async () => {
