@@ -15,8 +15,10 @@ import { bundle, describeSetting, load, QUICKEST } from './setup.js';
 import { spread } from './statistics.js';
 import type { Duty, Said, WorkerTask } from './workforce-program.js';
 
-/** Where workers die. */
-const LEASE_MS = 3_000;
+/** Where workers die. From this lease on, polls have their full second. */
+const LEASE_MS = 10_000;
+/** Until all workers have their share of the lanes. */
+const SETTLE_MS = 3_000;
 /** Elsewhere: a machine that is busy takes no lane away. */
 const LONG_LEASE_MS = 15_000;
 
@@ -59,7 +61,7 @@ export async function workforce(
       say(`${workers} workers: ${perSecond.toFixed(0)} tasks a second`);
     }
     const begunMs = await bench.begun(quick ? 20 : 60);
-    const diedMs = await bench.died(quick ? 1 : 3);
+    const diedMs = await bench.died(quick ? 1 : 12);
     say(
       `a task began after ${Math.max(...begunMs)} ms at most, those of a dead worker after ${Math.max(...diedMs)} ms`,
     );
@@ -167,7 +169,7 @@ class Bench {
       const duty: Duty = { says: true, takesMs: 60_000 };
       const keys = await pool.scatter(Array.from({ length: 30 }, () => ({ payload: duty })));
       const first = await Promise.all(keys.map((key) => this.#begins(key, 1)));
-      await sleep(Math.random() * LEASE_MS);
+      await sleep(Math.random() * LEASE_MS * 0.3); // at any point between two heartbeats
       const victim = [...this.#running][2]!; // as a rule the first one deals, and its death takes longer
       const killedAt = Date.now();
       await victim.end('SIGKILL');
@@ -199,7 +201,7 @@ class Bench {
     const cluster = new Cluster({ name: 'bench', tableName: leases, client, leaseMs });
     const pool = new Workforce({ cluster, name: 'work', tableName: tasks });
     for (let n = 0; n < workers; n += 1) await this.#start({ leases, tasks, leaseMs });
-    await sleep(workers > 1 ? LEASE_MS : 0); // all have their share
+    await sleep(workers > 1 ? SETTLE_MS : 0);
     const close = async () => {
       await this.end();
       await pool.close();

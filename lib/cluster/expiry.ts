@@ -53,6 +53,11 @@ export class Expiry {
     return silent.slice(0, allowed);
   }
 
+  /** Until the next look, in ms. */
+  pauseMs(): number {
+    return this.#sightings.pauseMs(this.context.clock.now(), this.context.pollMs);
+  }
+
   /** The registrar's term is over, and so is its brake. */
   end(): void {
     this.#tell(undefined, 0, 0);

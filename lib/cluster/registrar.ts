@@ -68,7 +68,7 @@ export class Registrar {
   }
 
   async #rounds(stuck: Latch, finished: () => void): Promise<void> {
-    const { clock, pollMs, emitter } = this.context;
+    const { clock, emitter } = this.context;
     const { signal } = this.leadership;
     while (!signal.aborted && !stuck.isSet) {
       let isDone = true;
@@ -79,7 +79,7 @@ export class Registrar {
         if (signal.aborted || isTenureError(cause, 'LeadershipLost')) return;
         emitter.emit('error', asTenureError(cause, 'A round of the registrar'));
       }
-      if (isDone) await sleep(clock, pollMs, signal, stuck);
+      if (isDone) await sleep(clock, this.#expiry.pauseMs(), signal, stuck);
     }
   }
 

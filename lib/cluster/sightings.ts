@@ -1,7 +1,7 @@
 /** Since when each member's item has been at the same version, by the reader's own clock: so silence is found, without comparing clocks. */
 import type { Instant } from '../lease/clock.js';
 import { versionKey } from '../lease/record.js';
-import { judgeWatch } from '../lease/timing.js';
+import { judgeWatch, waitMs } from '../lease/timing.js';
 import type { Entry } from './member.js';
 
 interface Sighting {
@@ -37,6 +37,19 @@ export class Sightings {
   stillMs({ incarnation }: Entry, now: Instant): number {
     const sighting = this.#seen.get(incarnation);
     return sighting === undefined ? 0 : now.mono - sighting.since.mono;
+  }
+
+  /**
+   * How long to wait for the next look, in ms. While a member's lease is about to run out, or just has, it is a fifth of a poll: tasks
+   * wait for that. In a large cluster each look costs more, so it is longer, and a whole poll from a thousand members on.
+   */
+  pauseMs(now: Instant, pollMs: number): number {
+    const isNearItsEnd = ({ since, entry: { record } }: Sighting) => {
+      const leftMs = waitMs(record.leaseMs, this.drift) - (now.mono - since.mono);
+      return record.holder !== undefined && leftMs < pollMs && leftMs > -2 * pollMs;
+    };
+    const share = Math.min(1, Math.max(1 / 5, this.#seen.size / 1_000));
+    return [...this.#seen.values()].some(isNearItsEnd) ? share * pollMs : pollMs;
   }
 
   #judge({ since, entry }: Sighting, now: Instant) {

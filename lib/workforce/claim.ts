@@ -44,6 +44,12 @@ export class GiveBack extends Error {
 /** When the table may forget what ends now: epoch seconds. */
 export const expiresAt = (now: number): number => Math.floor((now + KEPT_MS) / 1000);
 
+/**
+ * With so many claims, the present one included, it may be what kills its workers. It then runs alone, and so kills no more of other
+ * tasks' claims: these have died with it at most half as often as they may. One death makes no suspect: as a rule it was the machine.
+ */
+const isSuspect = (claims: number, { maxDeaths }: TaskRecord): boolean => claims > maxDeaths / 2;
+
 export class Claim {
   private constructor(
     private readonly context: PoolContext,
@@ -51,23 +57,32 @@ export class Claim {
     private readonly task: TaskRecord,
   ) {}
 
-  /** @returns undefined if there is nothing to do: it has ended, is due later, or another has its lane */
-  static async take(context: PoolContext, lane: HeldLane, worker: string, due: string): Promise<Claim | undefined> {
+  /**
+   * A suspect is not even claimed beside other tasks: if one of those killed the worker, that would count as another of its deaths. So
+   * the first try is for a task without claims, and its refusal shows any other.
+   * @returns undefined if there is nothing to do: it has ended, is due later, or another has its lane
+   */
+  static async take(
+    context: PoolContext,
+    lane: HeldLane,
+    { worker, due, isAlone }: { readonly worker: string; readonly due: string; readonly isAlone: boolean },
+  ): Promise<Claim | 'must be alone' | undefined> {
     const { key } = readDue(due);
     const write = { due, token: lane.token, attempt: context.cluster.chance.attempt(), worker };
-    const reply = await insist(context, lane, () => context.tasks.claim(key, write));
-    const task = reply?.task;
-    // Refused, but claimed under this token: by an earlier request of this very worker, whose answer was lost or which landed late.
-    const isMine = task?.state === 'open' && task.token === lane.token && task.attempt !== undefined;
-    return isMine ? new Claim(context, lane, task) : undefined;
-  }
-
-  /**
-   * It may be what kills its workers. It then runs alone, and so kills no more of other tasks' claims: these have died with it at
-   * most half as often as they may. One death makes no suspect: as a rule it was the machine.
-   */
-  get isSuspect(): boolean {
-    return this.task.claims > this.task.maxDeaths / 2;
+    for (let mostClaims = isAlone ? Number.MAX_SAFE_INTEGER : 0; ; ) {
+      const reply = await insist(context, lane, () => context.tasks.claim(key, { ...write, mostClaims }));
+      const task = reply?.task;
+      // Refused, but claimed under this token: by an earlier request of this very worker, whose answer was lost or which landed late.
+      const isMine = task?.state === 'open' && task.token === lane.token && task.attempt !== undefined;
+      if (isMine) {
+        const claim = new Claim(context, lane, task);
+        return isAlone || !isSuspect(task.claims, task) ? claim : claim.release().then(() => 'must be alone');
+      }
+      if (task?.state !== 'open' || task.due !== due || task.token > lane.token || task.claims <= mostClaims)
+        return undefined;
+      if (isSuspect(task.claims + 1, task)) return 'must be alone';
+      mostClaims = task.claims;
+    }
   }
 
   /** Runs it to its end; or gives it back, or puts it off. */

@@ -2,13 +2,14 @@
  * The leader of a pool: it deals the lanes. It holds nothing that another could not read from the table, but for how long it has
  * seen what it has to wait for. Without a leader the workers go on, and no lane moves.
  */
+import { superseded } from '../cluster/changes.js';
 import { isDoubted } from '../cluster/context.js';
 import { isLive } from '../cluster/member.js';
+import { Sightings } from '../cluster/sightings.js';
 import type { Leadership } from '../election/candidate/leadership.js';
 import { asTenureError } from '../election/request.js';
 import { sleep } from '../lease/clock.js';
 import { isTenureError, type TenureError } from '../lease/errors.js';
-import { versionKey } from '../lease/record.js';
 import { Waits } from '../lease/waits.js';
 import { deal } from './assign.js';
 import type { PoolContext } from './context.js';
@@ -36,25 +37,29 @@ export class Dealer {
   async run(leadership: Leadership): Promise<void> {
     const { clock, pollMs, emitter, timings } = this.context.cluster;
     const waits = new Waits(timings.drift);
+    const sightings = new Sightings(timings.drift);
     this.#finishedAt = clock.now().mono;
     while (!leadership.signal.aborted) {
       try {
-        await this.#round(leadership, waits);
+        await this.#round(leadership, waits, sightings);
         this.#finishedAt = clock.now().mono;
       } catch (cause) {
         if (isTenureError(cause, 'LeadershipLost')) return;
         emitter.emit('error', asTenureError(cause, 'Dealing lanes'));
       }
-      await sleep(clock, pollMs, leadership.signal);
+      await sleep(clock, sightings.pauseMs(clock.now(), pollMs), leadership.signal);
     }
   }
 
-  async #round(leadership: Leadership, waits: Waits): Promise<void> {
+  async #round(leadership: Leadership, waits: Waits, sightings: Sightings): Promise<void> {
     const { plans, cluster } = this.context;
     // The members are read last: a worker that has a lane, or has asked for one, was registered before.
     const { plan, words, malformed } = await plans.look();
     const { entries, malformed: unreadable } = await cluster.store.list();
-    const waited = waits.look(cluster.clock.now());
+    const now = cluster.clock.now();
+    const waited = waits.look(now);
+    sightings.look(entries, now);
+    const replaced = new Set(superseded(entries));
     for (const error of malformed) this.#report(error);
     if (plan === undefined) return;
     const members = new Map(entries.map((entry) => [entry.incarnation, entry]));
@@ -68,8 +73,8 @@ export class Dealer {
     const isReady = (worker: string) => {
       const entry = members.get(incarnationOf(worker));
       if (isLeaving(worker) || entry === undefined || !isLive(entry) || entry.member.status !== 'up') return false;
-      // The brake may keep a silent member for many leases, but its work has stopped: its lanes are asked back, as any others.
-      return !waited(`${worker} is at ${versionKey(entry.record)}`, entry.record.leaseMs);
+      // The registrar may keep these for a while, with its brake for many leases. Their lanes are asked back, as any others.
+      return !sightings.isStill(entry, now) && !replaced.has(entry);
     };
     const ready = [...words.keys()].filter(isReady);
     const isSuspected = (worker: string) => isDoubted(cluster, incarnationOf(worker));

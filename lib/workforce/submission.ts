@@ -42,6 +42,14 @@ export interface Submitted {
 /** A task in the list of a `scatter()`. */
 type Listed = { payload: unknown } & SubmitOptions;
 
+/** What the requests of one call share. */
+interface Sending {
+  /** Of each ordered group, the last submission that is under way. */
+  readonly appending: PoolContext['appending'];
+  /** How many of its tasks the table has taken. While that rises, the table is at its limit, and not out of reach. */
+  taken: number;
+}
+
 const TRIES = 5;
 /** Submitters to one ordered group cancel each other's transactions. That is not an outage: it gets more tries, and short pauses. */
 const CONFLICTS = { tries: 30, longestPauseMs: 500 };
@@ -65,7 +73,7 @@ export async function submit(context: PoolContext, payload: unknown, options: Su
   const { key, group } = resolved;
   if (resolved.ordered) {
     const { appending } = context;
-    const appended = append(context, appending, resolved);
+    const appended = append(context, { appending, taken: 0 }, resolved);
     return { key, created: await appended.finally(() => appending.get(group) === appended && appending.delete(group)) };
   }
   const submission = await inLane(context, resolved);
@@ -76,7 +84,7 @@ export async function submit(context: PoolContext, payload: unknown, options: Su
 /** In batches, some at a time. Returns the keys. Where it fails, it does so only when nothing is sent any more. */
 export async function submitAll(context: PoolContext, tasks: Iterable<Listed>): Promise<string[]> {
   const keys: string[] = [];
-  const appending = new Map(context.appending);
+  const sending = { appending: new Map(context.appending), taken: 0 };
   const resolved = resolveEach(context, tasks);
   // An array is in memory anyway. Anything else may be too large for that, and is checked as it is sent.
   const batches = batchesOf(Array.isArray(tasks) ? await collect(context, resolved) : resolved, MOST_SUBMITTED);
@@ -84,8 +92,8 @@ export async function submitAll(context: PoolContext, tasks: Iterable<Listed>): 
     // The rows share one iterator. Where one fails, it ends, and the others begin nothing more.
     for (const batch of batches) {
       keys.push(...batch.map(({ key }) => key));
-      const appended = batch.filter(({ ordered }) => ordered).map((one) => append(context, appending, one));
-      await allEnded([...appended, submitUnordered(context, batch)]);
+      const appended = batch.filter(({ ordered }) => ordered).map((one) => append(context, sending, one));
+      await allEnded([...appended, submitUnordered(context, sending, batch)]);
     }
   };
   await allEnded(Array.from({ length: AT_A_TIME }, row));
@@ -115,27 +123,30 @@ async function collect({ cluster }: PoolContext, tasks: Iterable<Resolved>): Pro
   return all;
 }
 
-async function submitUnordered(context: PoolContext, batch: readonly Resolved[]): Promise<void> {
+async function submitUnordered(context: PoolContext, sending: Sending, batch: readonly Resolved[]): Promise<void> {
   const left = new Map<string, Submission>();
   for (const one of batch) if (!one.ordered && !left.has(one.key)) left.set(one.key, await inLane(context, one));
-  while (left.size > 0) {
+  const send = () => {
     const before = left.size;
-    await again(context, () => context.tasks.submitAll(left)).catch((error) => {
-      // A table that is at its limit takes a few of each batch: that is slow, and no outage.
-      if (!isTenureError(error, 'RequestFailed') || left.size === before) throw error;
+    return context.tasks.submitAll(left).finally(() => {
+      sending.taken += before - left.size;
     });
-  }
+  };
+  if (left.size > 0) await again(context, send, sending);
 }
 
 /** After the last submission to its group, and not at all if that fails: sent again, the two would change places. */
-function append(context: PoolContext, appending: PoolContext['appending'], task: Resolved): Promise<boolean> {
+function append(context: PoolContext, sending: Sending, task: Resolved): Promise<boolean> {
+  const { appending } = sending;
   const { group, key } = task;
   const { clock, chance } = context.cluster;
   const giveWay = (races: number) => sleep(clock, backoffMs(races, CONFLICTS.longestPauseMs, chance.unit()));
   const appended = Promise.resolve(appending.get(group)).then(async () => {
     try {
       const submission = await inLane(context, task);
-      return await again(context, () => context.groups.append(group, key, submission, giveWay));
+      const created = await again(context, () => context.groups.append(group, key, submission, giveWay), sending);
+      sending.taken += 1;
+      return created;
     } catch (error) {
       // Calls from now on begin a new line, or those that try again would pass this failure round for ever. A list stays failed.
       if (appending === context.appending) appending.delete(group);
@@ -150,14 +161,15 @@ async function inLane(context: PoolContext, { group, submission }: Resolved): Pr
   return { ...submission, lane: laneOf(group, await again(context, context.lanes)) };
 }
 
-/** Sends it until there is an answer, but not for ever. */
-async function again<T>({ cluster }: PoolContext, send: () => Promise<T>): Promise<T> {
+/** Sends it until there is an answer, but not for ever: only failures count between which the table has taken nothing. */
+async function again<T>({ cluster }: PoolContext, send: () => Promise<T>, sending = { taken: 0 }): Promise<T> {
   const { clock, chance, timings } = cluster;
-  for (let failures = 0, conflicts = 0; ; ) {
+  for (let failures = 0, conflicts = 0, { taken } = sending; ; ) {
     try {
       return await send();
     } catch (error) {
       if (!isTenureError(error, 'RequestFailed')) throw error;
+      if (sending.taken > taken) [taken, failures] = [sending.taken, 0];
       const pauseMs = isConflict(error.cause)
         ? backoffMs(++conflicts, CONFLICTS.longestPauseMs, chance.unit())
         : backoffMs(++failures, timings.renewMs, chance.unit());

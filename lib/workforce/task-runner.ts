@@ -2,7 +2,7 @@
 import type { Membership } from '../cluster/membership.js';
 import { asTenureError } from '../election/request.js';
 import { sleep } from '../lease/clock.js';
-import type { Once } from '../lease/latch.js';
+import { Latch, type Once } from '../lease/latch.js';
 import { Claim, expiresAt, type Handler, insist } from './claim.js';
 import type { PoolContext } from './context.js';
 import type { HeldLane } from './held-lane.js';
@@ -30,6 +30,8 @@ export class TaskRunner {
    * the worker.
    */
   readonly #busy = new Map<string, { readonly lane: number; readonly until: number }>();
+  /** Set when a lane is given to this worker: its tasks have waited long enough. */
+  #given = new Latch();
 
   constructor(
     private readonly context: PoolContext,
@@ -40,13 +42,14 @@ export class TaskRunner {
     this.#turns = new Turns(concurrency);
     // A worker that cannot read the tasks would only keep its lanes from others.
     const prepare = () => context.tasks.due(0, 0, 1);
-    this.holder = new LaneHolder(context, member, () => {}, prepare);
+    this.holder = new LaneHolder(context, member, () => this.#given.set(), prepare);
   }
 
   /** Takes tasks until `stop` is set. */
   async run(stop: Once): Promise<void> {
     const { clock, pollMs } = this.context.cluster;
     while (!stop.isSet) {
+      this.#given = new Latch();
       const found = await this.#due();
       const lookedAt = clock.now().mono; // after the look, which may itself take longer than a poll
       for (const one of found) {
@@ -54,7 +57,7 @@ export class TaskRunner {
         if (!this.#busy.has(titleOf(one))) void this.#attend(one, await this.#turns.enter(1));
         if (clock.now().mono - lookedAt > pollMs) break; // something more urgent may have come
       }
-      if (found.length === 0) await sleep(clock, pollMs, stop);
+      if (found.length === 0) await sleep(clock, pollMs, stop, this.#given);
     }
   }
 
@@ -68,17 +71,21 @@ export class TaskRunner {
       else busyIn.set(lane, (busyIn.get(lane) ?? 0) + 1);
     }
     const lanes = this.holder.lanes.filter(({ askedBack }) => !askedBack.isSet);
+    let lastPriority = 3;
     const found = lanes.map(async (lane): Promise<Found[]> => {
       const least = this.#turns.places + (busyIn.get(lane.number) ?? 0); // so that what is busy hides nothing
       try {
         const due = await laneTurns.run(async () => (lane.askedBack.isSet ? [] : tasks.due(lane.number, now, least)));
+        // There may be more of that priority in this lane: what is less urgent waits for the next look.
+        if (due.length >= least) lastPriority = Math.min(lastPriority, readDue(due.at(-1)!.due).priority);
         return due.filter((one) => !this.#busy.has(titleOf(one))).map((one) => ({ lane, ...one }));
       } catch (cause) {
         cluster.emitter.emit('error', asTenureError(cause, 'Looking for tasks'));
         return [];
       }
     });
-    return (await Promise.all(found)).flat().sort((a, b) => (a.due < b.due ? -1 : 1));
+    const all = (await Promise.all(found)).flat();
+    return all.filter(({ due }) => readDue(due).priority <= lastPriority).sort((a, b) => (a.due < b.due ? -1 : 1));
   }
 
   /** @param leave gives its turn back */
@@ -125,13 +132,13 @@ export class TaskRunner {
     }
   }
 
-  /** A task that may kill its worker is given back unless it is alone, so that no other dies with it. Undefined if it was not claimed. */
+  /** Undefined if it was not claimed. */
   #run(lane: HeldLane, due: string, isAlone: boolean): Promise<'ran' | 'must be alone' | undefined> {
     return lane.work(async () => {
-      const claim = await Claim.take(this.context, lane, this.holder.name, due);
-      const mustBeAlone = !isAlone && claim?.isSuspect === true;
-      await (mustBeAlone ? claim?.release() : claim?.run(this.handler));
-      return claim && (mustBeAlone ? 'must be alone' : 'ran');
+      const claim = await Claim.take(this.context, lane, { worker: this.holder.name, due, isAlone });
+      if (!(claim instanceof Claim)) return claim;
+      await claim.run(this.handler);
+      return 'ran';
     });
   }
 }

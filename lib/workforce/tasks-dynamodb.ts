@@ -12,7 +12,7 @@ import { type Attributes, malformed, may, must, parse, text, time, whole } from 
 import type { Sender } from '../lease/client.js';
 import { sendUpdate } from '../lease/conditional-update.js';
 import { isTenureError, show, type TenureError } from '../lease/errors.js';
-import { absent, all, below, either, is, RAISED, shapeOf, type Update } from '../lease/expression.js';
+import { absent, all, atMost, below, either, is, RAISED, shapeOf, type Update } from '../lease/expression.js';
 import { explained } from '../lease/failure.js';
 import { type Item, toItem } from '../lease/item.js';
 import { keyOf } from '../lease/place.js';
@@ -20,6 +20,7 @@ import { allEnded } from './batches.js';
 import { errorOf, insertion, UNANSWERED } from './statements.js';
 import {
   type Backlog,
+  type ClaimWrite,
   dueOf,
   type Ending,
   flawOf,
@@ -104,11 +105,12 @@ export const submit = (scope: TaskScope, { lane, at, ...said }: Submission): Upd
   remove: [],
 });
 
-const claim = ({ due, token, attempt, worker }: Parameters<TaskStore['claim']>[1]): Update => ({
+const claim = ({ due, token, attempt, worker, mostClaims }: ClaimWrite): Update => ({
   // Under the same token once more only after a retry or a release.
   when: [
     isOpen,
     is('due', due),
+    atMost('claims', mostClaims),
     either(below('token', token), all(is('token', token), absent('attempt'))),
     ...READABLE,
   ],
@@ -177,13 +179,11 @@ export class DynamoTaskStore implements TaskStore {
     const { tableName } = this.scope;
     if (tableName.startsWith('arn:')) {
       // Of a table of another account, DynamoDB takes no statements.
-      const submitted = [...all].map(([key, submission]) => this.submit(key, submission).then(() => all.delete(key)));
-      return allEnded(submitted);
+      return allEnded([...all].map(([key, submission]) => this.submit(key, submission).then(() => all.delete(key))));
     }
-    const Statements = [...all].map(([key, submission]) => {
-      // INSERT compares what `submit` compares: that nothing is there.
-      return insertion(tableName, { ...this.#key(key), ...toItem(submit(this.scope, submission).set) });
-    });
+    // INSERT compares what `submit` compares: that nothing is there.
+    const items = [...all].map(([key, one]) => ({ ...this.#key(key), ...toItem(submit(this.scope, one).set) }));
+    const Statements = items.map((item) => insertion(tableName, item));
     await this.#sent(async () => {
       const { Responses = [] } = await this.client.send(new BatchExecuteStatementCommand({ Statements }), PATIENT);
       const errors = [...all.keys()].flatMap((key, at) => {
@@ -196,7 +196,7 @@ export class DynamoTaskStore implements TaskStore {
     });
   }
 
-  claim(key: string, write: Parameters<TaskStore['claim']>[1]) {
+  claim(key: string, write: ClaimWrite) {
     return this.#update(key, claim(write));
   }
 
@@ -272,8 +272,7 @@ export class DynamoTaskStore implements TaskStore {
   }
 
   #key(key: string): Item {
-    const { pk, sk } = taskKey(this.scope, key);
-    return keyOf({ pk }, sk);
+    return keyOf(taskKey(this.scope, key), SK);
   }
 
   #parse(key: string, item: Item): TaskRecord {

@@ -44,6 +44,15 @@ export interface Submission extends Pick<TaskRecord, 'by' | 'payload' | 'maxTrie
   readonly at: number;
 }
 
+/** What a claim says. */
+export interface ClaimWrite {
+  readonly due: string;
+  readonly token: number;
+  readonly attempt: string;
+  readonly worker: string;
+  readonly mostClaims: number;
+}
+
 /** How a claim ends the task. */
 export interface Ending {
   readonly state: Exclude<TaskState, 'open' | 'cancelled'>;
@@ -104,12 +113,9 @@ export interface TaskStore {
   submitAll(all: Map<string, Submission>): Promise<void>;
   /**
    * Takes an open task for a worker, from all that had its lane before. It is refused where the task is not due as it was seen: so a
-   * claim that lands late takes nothing that was put off meanwhile.
+   * claim that lands late takes nothing that was put off meanwhile. And where it has more than `mostClaims` claims.
    */
-  claim(
-    key: string,
-    claim: { readonly due: string; readonly token: number; readonly attempt: string; readonly worker: string },
-  ): Promise<TaskReply>;
+  claim(key: string, claim: ClaimWrite): Promise<TaskReply>;
   /** Ends it, if that claim still stands. */
   end(key: string, attempt: string, ending: Ending): Promise<TaskReply>;
   /** Puts it off, if that claim still stands: it has failed, and is to be tried again. */

@@ -170,4 +170,10 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     patches: [brake('missing > share', 'silent > share')],
     by: { scenario: 'a third of the members falls silent, each at another point between two heartbeats' },
   },
+  {
+    number: 159,
+    name: 'any item under its id is a rival, also that of a dead process',
+    patches: [at('lib/cluster/registration.ts')('others.some(hasBeaten)', 'others.length > 0')],
+    by: { scenario: 'a process that was restarted does not lose its id to the dead one before it' },
+  },
 ];

@@ -159,7 +159,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   {
     number: 188,
     name: 'a task at which a worker has died runs beside others',
-    patches: [runner('!isAlone && claim?.isSuspect === true', '!isAlone && claim?.isSuspect === undefined')],
+    patches: [claim('=> claims > maxDeaths / 2', '=> claims > 1e9 * maxDeaths')],
     by: KILLER,
   },
   {
@@ -285,7 +285,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   {
     number: 210,
     name: 'a silent worker keeps its lanes for as long as it is a member',
-    patches: [dealer('return !waited(', 'return true || waited(')],
+    patches: [dealer('!sightings.isStill(entry, now) && ', '')],
     by: { scenario: 'the lanes of workers that died together move, while the brake keeps them as members' },
   },
 ];

@@ -1,6 +1,8 @@
 /** A pool with many lanes, many callers, or a table that is slow or refuses. */
 import { BatchExecuteStatementCommand, type BatchStatementRequest, type QueryInput } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
+import { LEASE_MS } from '../cluster/table.js';
+import { crew, OWNS } from './crew.js';
 import { LANES, WorkWorld } from './world.js';
 
 test.each([
@@ -112,6 +114,28 @@ test.each([
   expect(tasksIn(world)).toBe(60);
 });
 
+test.each([false, true])('a scatter outlasts a table that takes five tasks a second (ordered: %s)', async (ordered) => {
+  const world = new WorkWorld(1);
+  const hand = world.hire('a');
+  let freeAt = 0;
+  const takes = () => {
+    if (world.world.now < freeAt) return false;
+    freeAt = world.world.now + 200;
+    return true;
+  };
+  const serve = world.work.serve.bind(world.work);
+  world.work.serve = (command) => {
+    const { Statements, TransactItems } = command.input as { Statements?: BatchStatementRequest[]; TransactItems?: [] };
+    if (TransactItems && !takes()) throw Object.assign(new Error('Too many'), { name: 'ThrottlingException' });
+    if (Statements === undefined) return serve(command);
+    const answerTo = (one: BatchStatementRequest) =>
+      (serve(new BatchExecuteStatementCommand({ Statements: [one] })) as { Responses: object[] }).Responses;
+    return { Responses: Statements.flatMap((one) => (takes() ? answerTo(one) : THROTTLED)) };
+  };
+  await world.answer(hand.pool.scatter(plainTasks(200).map((task, n) => ({ ...task, ordered, group: `g${n % 50}` }))));
+  expect(tasksIn(world)).toBe(200);
+});
+
 test('a scatter gives up on a table that takes nothing, and sends nothing after it has', async () => {
   const world = new WorkWorld(1);
   takeOnly(world, 0, THROTTLED);
@@ -150,4 +174,65 @@ test('many processes that submit to one ordered group do not keep refusing each 
   const ofHand = () => plainTasks(10).map((task) => ({ ...task, group: 'g', ordered: true }));
   await world.answer(Promise.all(hands.map(({ pool }) => pool.scatter(ofHand()))));
   expect(transactions / tasksIn(world)).toBeLessThan(3); // each costs six write units, also if it is refused
+});
+
+test('urgent tasks that share a lane all begin before the others', async () => {
+  const world = new WorkWorld(1);
+  const hand = world.hire('a');
+  await world.until('it works', () => hand.worker !== undefined);
+  await world.answer(hand.worker!.close());
+  const urgent = plainTasks(40).map((task, n) => ({ ...task, key: `urgent-${n}`, group: 'one', priority: 1 as const }));
+  await world.answer(hand.pool.scatter([...plainTasks(100), ...urgent]));
+  await world.pass(1_000);
+  void world.employ(hand);
+  await world.until('all have begun', () => world.runs.size === 140);
+  // Three are claimed at a time, and their answers may change places.
+  expect([...world.runs.keys()].findLastIndex((key) => key.startsWith('urgent'))).toBeLessThan(43);
+});
+
+test('a suspect is not claimed while others run: one of them might kill the worker, and that would count', async () => {
+  const world = new WorkWorld(1);
+  const hand = world.hire('a');
+  await world.answer(world.submit(hand, 'long', { takesMs: 20_000 }));
+  await world.until('one runs', () => world.runs.has('long'));
+  await world.answer(hand.pool.submit({}, { key: 'suspect', delayMs: 1_000 }));
+  Object.assign(world.work.items.get('task#shop#work#suspect task')!, { claims: { N: '2' } });
+  await world.pass(10_000);
+  expect(world.task('suspect')).toMatchObject({ token: '0', claims: '2' });
+  await world.until('it is done', () => world.task('suspect').state === 'done');
+});
+
+test("a dead worker's task is claimed within its lease and a second and a half, nine times in ten", async () => {
+  const waitedMs: number[] = [];
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const world = new WorkWorld(seed);
+    const outOfStep = () => world.pass(world.world.random.between(0, 3_000));
+    for (const id of 'abc') {
+      world.hire(id, { concurrency: 20 });
+      await outOfStep();
+    }
+    await world.until('all have lanes', () => world.isOwned() && world.hands.every((one) => one.worker?.lanes.length));
+    await world.answer(world.hands[0]!.pool.scatter(Array(20).fill({ payload: { takesMs: 60_000 } })));
+    await world.until('all run', () => world.runs.size === 20);
+    await outOfStep();
+    const killedAt = world.world.now;
+    world.kill(world.hands[2]!);
+    await world.until('one begins again', () => [...world.runs.values()].includes(2));
+    waitedMs.push(world.world.now - killedAt);
+  }
+  expect(waitedMs.filter((ms) => ms > LEASE_MS + 1_500).length).toBeLessThanOrEqual(2);
+});
+
+test('a worker that is restarted under its id takes no lane from the others', async () => {
+  for (let delayMs = 0; delayMs < 1_000; delayMs += 200) {
+    const [world, ...hands] = await crew(3, OWNS);
+    const before = hands.slice(0, 2).map(({ owned }) => [...owned]);
+    world.kill(hands[2]!);
+    await world.pass(delayMs);
+    const restarted = world.hire('c', OWNS);
+    await world.until('it has a lane', () => {
+      for (const [n, lanes] of before.entries()) expect([...hands[n]!.owned]).toEqual(expect.arrayContaining(lanes));
+      return restarted.owned.size > 0;
+    });
+  }
 });

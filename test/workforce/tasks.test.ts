@@ -38,7 +38,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   let tasks: TaskStore;
   const scope = () => ({ tableName: given().tableName, cluster: 'shop', pool });
   const claimOf = (key: string, token: number, attempt = `${key}-${token}`, due = submission(key).due) =>
-    tasks.claim(key, { due, token, attempt, worker: 'w.1' });
+    tasks.claim(key, { due, token, attempt, worker: 'w.1', mostClaims: 100 });
   /** As a careless operator would. */
   const spoil = ({ pk, sk }: { pk: string; sk: string }, attribute: string, text: string) =>
     given().client.send(
@@ -55,6 +55,14 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   beforeEach(() => {
     pool = `pool-${randomBytes(4).toString('hex')}`;
     tasks = new DynamoTaskStore(given().client, scope());
+  });
+
+  test('a task with more claims than expected is not claimed, and the refusal shows them', async () => {
+    await tasks.submit('a', submission('a'));
+    await claimOf('a', 1);
+    const write = { due: submission('a').due, token: 2, attempt: 'next', worker: 'w.2' };
+    expect(await tasks.claim('a', { ...write, mostClaims: 0 })).toMatchObject({ applied: false, task: { claims: 1 } });
+    expect(await tasks.claim('a', { ...write, mostClaims: 1 })).toMatchObject({ applied: true, task: { claims: 2 } });
   });
 
   test('a key is submitted once, and its writer knows its own task again', async () => {
