@@ -170,7 +170,7 @@ const SCENARIOS = [
   }),
 
   scenario('a claim of the dead lands when another has the task', async () => {
-    const [world, a, b] = await crew(2);
+    const [world, a, b] = await crew(2, { concurrency: 1 }); // their claims do not ask how many came before
     const late = (what: string) =>
       what === 'UpdateItemCommand task' ? { landsAfterMs: 3 * LEASE_MS, answers: false } : undefined;
     for (const hand of [a!, b!]) hand.script = late;
