@@ -66,7 +66,7 @@ async function asWebp(page: Page, png: Buffer): Promise<Buffer> {
     const canvas = Object.assign(document.createElement('canvas'), { width, height });
     const drawing = Object.assign(canvas.getContext('2d'), { imageSmoothingQuality: 'high' });
     drawing.drawImage(image, 0, 0, width, height);
-    return canvas.toDataURL('image/webp', 0.6);
+    return canvas.toDataURL('image/webp', 0.45);
   })()`);
   return Buffer.from(String(data).replace(/^.*,/, ''), 'base64');
 }
