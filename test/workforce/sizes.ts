@@ -40,7 +40,9 @@ async function silence(members: number): Promise<void> {
   console.log(`${silent.length} fell silent at once. The first was expired after ${seconds(world.world.now - began)},`);
   await world.until('all are expired', () => left() === members - silent.length);
   console.log(`the last after ${seconds(world.world.now - began)}, and never more than a fifth within a lease.`);
-  await world.until('all know', () => world.agrees(), 5_000);
+  // A fifth of the reads of a new slot are stale here: among so many watchers, one misses it five times in a row.
+  await world.until('all know', () => world.agrees(), LEASE_MS);
+  console.log(`All watchers knew after ${seconds(world.world.now - began)}.`);
 }
 
 /** Many tasks in a pool of many lanes. */
