@@ -161,7 +161,7 @@ async function inLane(context: PoolContext, { group, submission }: Resolved): Pr
   return { ...submission, lane: laneOf(group, await again(context, context.lanes)) };
 }
 
-/** Sends it until there is an answer, but not for ever: only failures count between which the table has taken nothing. */
+/** Sends it until there is an answer, but not for ever. Failures count anew whenever the table has taken a task of this call. */
 async function again<T>({ cluster }: PoolContext, send: () => Promise<T>, sending = { taken: 0 }): Promise<T> {
   const { clock, chance, timings } = cluster;
   for (let failures = 0, conflicts = 0, { taken } = sending; ; ) {

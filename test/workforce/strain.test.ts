@@ -202,17 +202,22 @@ test('a suspect is not claimed while others run: one of them might kill the work
   await world.until('it is done', () => world.task('suspect').state === 'done');
 });
 
-test("a dead worker's task is claimed within its lease and a second and a half, nine times in ten", async () => {
+test.each([
+  ['nine times in ten', 1_000, 2],
+  ['always', 400, 0],
+])("a dead worker's task begins again within lease + 1.5 s: %s, with polls of %i ms", async (_, pollMs, mostLate) => {
   const waitedMs: number[] = [];
   for (let seed = 1; seed <= 20; seed += 1) {
     const world = new WorkWorld(seed);
+    world.pollMs = pollMs;
     const outOfStep = () => world.pass(world.world.random.between(0, 3_000));
     for (const id of 'abc') {
       world.hire(id, { concurrency: 20 });
       await outOfStep();
     }
     await world.until('all have lanes', () => world.isOwned() && world.hands.every((one) => one.worker?.lanes.length));
-    await world.answer(world.hands[0]!.pool.scatter(Array(20).fill({ payload: { takesMs: 60_000 } })));
+    const tasks = Array.from({ length: 20 }, (_, n) => ({ key: `t${n}`, payload: { takesMs: 60_000 } })); // some in each lane
+    await world.answer(world.hands[0]!.pool.scatter(tasks));
     await world.until('all run', () => world.runs.size === 20);
     await outOfStep();
     const killedAt = world.world.now;
@@ -220,7 +225,7 @@ test("a dead worker's task is claimed within its lease and a second and a half, 
     await world.until('one begins again', () => [...world.runs.values()].includes(2));
     waitedMs.push(world.world.now - killedAt);
   }
-  expect(waitedMs.filter((ms) => ms > LEASE_MS + 1_500).length).toBeLessThanOrEqual(2);
+  expect(waitedMs.filter((ms) => ms > LEASE_MS + 1_500).length).toBeLessThanOrEqual(mostLate);
 });
 
 test('a worker that is restarted under its id takes no lane from the others', async () => {
