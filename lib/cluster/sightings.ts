@@ -39,17 +39,22 @@ export class Sightings {
     return sighting === undefined ? 0 : now.mono - sighting.since.mono;
   }
 
+  /** The lease of this member is held, and runs out within `beforeMs`, or has within the last `afterMs`. */
+  isExpiring(incarnation: string, now: Instant, beforeMs: number, afterMs = beforeMs): boolean {
+    const sighting = this.#seen.get(incarnation);
+    if (sighting?.entry.record.holder === undefined) return false;
+    const leftMs = waitMs(sighting.entry.record.leaseMs, this.drift) - (now.mono - sighting.since.mono);
+    return leftMs < beforeMs && leftMs > -afterMs;
+  }
+
   /**
-   * How long to wait for the next look, in ms. While a member's lease is about to run out, or just has, it is a fifth of a poll: tasks
+   * How long to wait for the next look, in ms. While a member's lease is about to run out, or just has, it is a tenth of a poll: tasks
    * wait for that. In a large cluster each look costs more, so it is longer, and a whole poll from a thousand members on.
    */
   pauseMs(now: Instant, pollMs: number): number {
-    const isNearItsEnd = ({ since, entry: { record } }: Sighting) => {
-      const leftMs = waitMs(record.leaseMs, this.drift) - (now.mono - since.mono);
-      return record.holder !== undefined && leftMs < pollMs && leftMs > -2 * pollMs;
-    };
-    const share = Math.min(1, Math.max(1 / 5, this.#seen.size / 1_000));
-    return [...this.#seen.values()].some(isNearItsEnd) ? share * pollMs : pollMs;
+    const isUrgent = [...this.#seen.keys()].some((member) => this.isExpiring(member, now, pollMs, 2 * pollMs));
+    const share = Math.min(1, Math.max(1 / 10, this.#seen.size / 1_000));
+    return isUrgent ? share * pollMs : pollMs;
   }
 
   #judge({ since, entry }: Sighting, now: Instant) {

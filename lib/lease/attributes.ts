@@ -42,7 +42,7 @@ export const must = (bounds: Bounds): Attribute => ({ bounds, optional: false })
 export const may = (bounds: Bounds): Attribute => ({ bounds, optional: true });
 export const whole = (least: number, most = Number.MAX_SAFE_INTEGER): Bounds => ({ type: 'N', least, most });
 export const text = (least: number, most: number): Bounds => ({ type: 'S', least, most });
-const flag: Bounds = { type: 'BOOL' };
+export const flag: Bounds = { type: 'BOOL' };
 export const any: Bounds = { type: 'any', most: MAX_READ_VALUE_BYTES };
 const rank = whole(Number.MIN_SAFE_INTEGER);
 const id = text(1, MAX_ID_BYTES);

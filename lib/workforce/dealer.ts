@@ -16,6 +16,9 @@ import type { PoolContext } from './context.js';
 import { isFree } from './free-lane.js';
 import { incarnationOf, type Lane, STOPPED } from './plan.js';
 
+/** All workers read the same item. More than these would bring its partition to its limit by reading it five times as often. */
+const MOST_QUICK_READERS = 50;
+
 export class Dealer {
   /** When a round was last finished: monotonic ms. */
   #finishedAt = 0;
@@ -79,8 +82,13 @@ export class Dealer {
     const ready = [...words.keys()].filter(isReady);
     const isSuspected = (worker: string) => isDoubted(cluster, incarnationOf(worker));
     const lanes = deal(plan.lanes, plan.rev + 1, ready, isLaneFree, isSuspected, isLeaving);
+    // Two polls ahead: one may pass until this is written, and one until a worker reads it.
+    const isExpiring = ({ owner }: Lane) =>
+      owner !== undefined && sightings.isExpiring(incarnationOf(owner), now, 2 * cluster.pollMs);
+    const next = { term: leadership.term, lanes: lanes ?? plan.lanes };
+    const expiring = words.size <= MOST_QUICK_READERS && next.lanes.some(isExpiring);
     leadership.assertHeld();
-    if (lanes !== undefined) await plans.replace(plan, { term: leadership.term, lanes });
+    if (lanes !== undefined || expiring !== plan.expiring) await plans.replace(plan, { ...next, expiring });
     const gone = [...words.keys()].filter((worker) => leaseOf(worker) === 'gone');
     await Promise.all(gone.map((worker) => plans.forget(worker)));
   }

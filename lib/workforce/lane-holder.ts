@@ -73,6 +73,7 @@ export class LaneHolder {
       this.#forgetEnded();
       if (isEnding && this.#lanes.size === 0) break;
       this.#stopped = new Latch();
+      let pauseMs = pollMs;
       try {
         if (said === undefined) {
           await lanes(); // makes the plan of a new pool
@@ -82,6 +83,7 @@ export class LaneHolder {
         const plan = await plans.read();
         readAt = sentAt;
         leaseMs = plan?.leaseMs ?? leaseMs;
+        if (plan?.expiring) pauseMs = pollMs / 5;
         if (plan !== undefined) this.#follow(plan, readAt, isEnding);
         const word = this.#word(plan?.lanes ?? [], said?.followed ?? 0, isEnding);
         if (!isDeepStrictEqual(word, said)) {
@@ -93,7 +95,7 @@ export class LaneHolder {
         emitter.emit('error', asTenureError(cause, 'Following the plan'));
       }
       const news = isEnding ? [] : [stop, this.member.signal];
-      await sleep(clock, pollMs, this.#stopped, ...news);
+      await sleep(clock, pauseMs, this.#stopped, ...news);
     }
     if (nth > 0) await this.#sayStopped(); // else no leader knows of it
   }

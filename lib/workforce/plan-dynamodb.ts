@@ -3,7 +3,7 @@
  * so that the leader reads them at once.
  */
 import { DeleteItemCommand, GetItemCommand } from '#dynamodb';
-import { type Attributes, malformed, must, parse, text, whole } from '../lease/attributes.js';
+import { type Attributes, flag, malformed, may, must, parse, text, whole } from '../lease/attributes.js';
 import type { Sender } from '../lease/client.js';
 import { sendUpdate } from '../lease/conditional-update.js';
 import { isTenureError, show, type TenureError } from '../lease/errors.js';
@@ -28,6 +28,7 @@ const PLAN: Attributes = {
   leaseMs: must(whole(1)),
   table: must(text(3, 255)),
   lanes: must(text(2, 200_000)),
+  expiring: may(flag),
 };
 const WORKER: Attributes = { nth: must(whole(1)), followed: must(whole(0)), atWork: must(text(2, 10_000)) };
 
@@ -98,9 +99,9 @@ export class DynamoPlanStore implements PlanStore {
     return planOf(this.#title, item!);
   }
 
-  async replace(seen: Plan, { term, lanes }: Pick<Plan, 'term' | 'lanes'>): Promise<void> {
+  async replace(seen: Plan, { term, lanes, expiring }: Parameters<PlanStore['replace']>[1]): Promise<void> {
     const when = [is('rev', seen.rev), atMost('term', term), ...shapeOf(PLAN)];
-    await this.#update('plan', { when, set: { rev: seen.rev + 1, term, lanes: textOf(lanes) }, remove: [] });
+    await this.#update('plan', { when, set: { rev: seen.rev + 1, term, lanes: textOf(lanes), expiring }, remove: [] });
   }
 
   async say(worker: string, { followed, atWork }: Word, nth: number): Promise<void> {
@@ -154,8 +155,8 @@ function textOf(lanes: readonly Lane[]): string {
 }
 
 function planOf(title: string, item: Item): Plan {
-  const read = parse(title, PLAN, item) as Omit<Plan, 'lanes'> & { lanes: string };
-  const { rev, term, leaseMs, table, lanes: text } = read;
+  const read = parse(title, PLAN, item) as Omit<Plan, 'lanes' | 'expiring'> & { lanes: string; expiring?: boolean };
+  const { rev, term, leaseMs, table, lanes: text, expiring = false } = read;
   const data = fromJsonText(text);
   if (!isLanes(data)) {
     throw malformed(title, PLAN, item, 'lanes', 'JSON: { owners, lanes: [[owner, token, drain]] }');
@@ -164,7 +165,7 @@ function planOf(title: string, item: Item): Plan {
     const owner = data.owners[place];
     return { ...(owner !== undefined && { owner }), token, ...(drain !== undefined && { drain }) };
   });
-  return { rev, term, leaseMs, table, lanes };
+  return { rev, term, leaseMs, table, lanes, expiring };
 }
 
 function wordOf(title: string, item: Item): Word {

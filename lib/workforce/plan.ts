@@ -25,6 +25,8 @@ export interface Plan {
   readonly table: string;
   /** As many as when the pool was made. */
   readonly lanes: readonly Lane[];
+  /** The lease of an owner is about to run out: workers read the plan more often meanwhile. Only their speed depends on it. */
+  readonly expiring: boolean;
 }
 
 /** What a worker says of the lanes that it is to give back. */
@@ -57,7 +59,7 @@ export interface PlanStore {
    * Replaces the plan if it is still the one that was seen, and not of a later term. Whether it was replaced is seen at the next
    * look: all that a plan follows from stays true until then.
    */
-  replace(seen: Plan, next: Pick<Plan, 'term' | 'lanes'>): Promise<void>;
+  replace(seen: Plan, next: Pick<Plan, 'term' | 'lanes' | 'expiring'>): Promise<void>;
   /** @param nth rises from word to word: one that lands late never replaces a later one */
   say(worker: string, word: Word, nth: number): Promise<void>;
   /** Removes what a worker has said whose registration is gone. */

@@ -51,8 +51,6 @@ export class ClusterWorld extends NetworkWorld {
   readonly sockets: SimulatedSockets;
   /** Whether processes that start from now on look after each other. */
   peers = false;
-  /** Of processes that start from now on. Default: the cluster's own. */
-  pollMs: number | undefined;
   protected override readonly lookEveryMs = 100;
 
   constructor(seed: number, rates: Partial<Record<Fault, number>> = {}, ring = 4096) {
@@ -79,7 +77,7 @@ export class ClusterWorld extends NetworkWorld {
     const link = { ...SOUND };
     const scripted: Pick<Process, 'script'> = { script };
     const effects = this.#effects(machine, link, (what) => scripted.script(what));
-    const cluster = new Cluster({ name: NAME, tableName: 'in-memory', leaseMs, pollMs: this.pollMs }, effects);
+    const cluster = new Cluster({ name: NAME, tableName: 'in-memory', leaseMs }, effects);
     const known = { there: new Map<string, string>(), heard: [], membership: undefined };
     const process: Process = Object.assign(scripted, { id, machine, link, cluster, ...known });
     this.processes.push(process);

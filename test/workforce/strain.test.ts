@@ -3,7 +3,7 @@ import { BatchExecuteStatementCommand, type BatchStatementRequest, type QueryInp
 import { expect, test } from 'vitest';
 import { LEASE_MS } from '../cluster/table.js';
 import { crew, OWNS } from './crew.js';
-import { LANES, WorkWorld } from './world.js';
+import { type Hand, LANES, WorkWorld } from './world.js';
 
 test.each([
   ['tasks', 'QueryCommand open'],
@@ -202,14 +202,10 @@ test('a suspect is not claimed while others run: one of them might kill the work
   await world.until('it is done', () => world.task('suspect').state === 'done');
 });
 
-test.each([
-  ['nine times in ten', 1_000, 2],
-  ['always', 400, 0],
-])("a dead worker's task begins again within lease + 1.5 s: %s, with polls of %i ms", async (_, pollMs, mostLate) => {
-  const waitedMs: number[] = [];
-  for (let seed = 1; seed <= 20; seed += 1) {
+test("a dead worker's task begins again within lease + 1.5 s", async () => {
+  const lateSeeds: number[] = [];
+  for (let seed = 1; seed <= 40; seed += 1) {
     const world = new WorkWorld(seed);
-    world.pollMs = pollMs;
     const outOfStep = () => world.pass(world.world.random.between(0, 3_000));
     for (const id of 'abc') {
       world.hire(id, { concurrency: 20 });
@@ -223,9 +219,48 @@ test.each([
     const killedAt = world.world.now;
     world.kill(world.hands[2]!);
     await world.until('one begins again', () => [...world.runs.values()].includes(2));
-    waitedMs.push(world.world.now - killedAt);
+    if (world.world.now - killedAt > LEASE_MS + 1_500) lateSeeds.push(seed);
   }
-  expect(waitedMs.filter((ms) => ms > LEASE_MS + 1_500).length).toBeLessThanOrEqual(mostLate);
+  expect(lateSeeds).toEqual([]);
+});
+
+/** How often this worker reads the plan in so many seconds. */
+async function readsOfPlan(world: WorkWorld, hand: Hand, seconds: number): Promise<number> {
+  let reads = 0;
+  hand.script = (what) => {
+    if (what === 'GetItemCommand plan') reads += 1;
+    return undefined;
+  };
+  await world.pass(seconds * 1_000);
+  return reads;
+}
+
+const isExpiring = ({ work }: WorkWorld) => work.items.get('cluster#shop pool#work#plan')!.expiring!.BOOL;
+
+test.each(['the silent worker stays dead', 'the leader dies, too'])(
+  'workers read the plan more often while a lease runs out, and once a poll afterwards: %s',
+  async (how) => {
+    const [world, leader, reader, silent] = await crew(4, OWNS);
+    expect(await readsOfPlan(world, reader!, 30)).toBeLessThanOrEqual(30);
+    world.kill(silent!);
+    await world.until('the plan says so', () => isExpiring(world) === true);
+    if (how === 'the leader dies, too') world.kill(leader!);
+    expect(await readsOfPlan(world, reader!, 4)).toBeGreaterThan(4);
+    await world.pass(6 * LEASE_MS);
+    expect(world.isOwned()).toBe(true);
+    expect(await readsOfPlan(world, reader!, 30)).toBeLessThanOrEqual(30);
+  },
+);
+
+test('in a pool of more than fifty workers, a death adds no reads of the plan', async () => {
+  const world = new WorkWorld(1);
+  world.lanes = 51;
+  for (let n = 0; n < 51; n += 1) world.hire(`w${n}`, OWNS);
+  await world.until('all have a lane', () => world.hands.every(({ owned }) => owned.size === 1));
+  const [reader, silent] = world.hands.slice(-2);
+  world.kill(silent!);
+  expect(await readsOfPlan(world, reader!, 15)).toBeLessThanOrEqual(16);
+  expect(world.isOwned()).toBe(true);
 });
 
 test('a worker that is restarted under its id takes no lane from the others', async () => {

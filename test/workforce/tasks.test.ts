@@ -290,14 +290,15 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect(await plans.read()).toBeUndefined();
     const made = await plans.create({ leaseMs: 10_000, lanes: 3, table: 'tasks' });
     const unowned = { token: 0 };
-    expect(made).toEqual({ rev: 1, term: 0, leaseMs: 10_000, table: 'tasks', lanes: [unowned, unowned, unowned] });
+    const fixed = { leaseMs: 10_000, table: 'tasks' };
+    expect(made).toEqual({ ...fixed, rev: 1, term: 0, lanes: [unowned, unowned, unowned], expiring: false });
     expect(await plans.create({ leaseMs: 1, lanes: 9, table: 'others' })).toEqual(made);
     const lanes = [{ owner: 'w.1', token: 2 }, { owner: 'w.2', token: 2, drain: 2 }, unowned];
-    await plans.replace(made, { term: 3, lanes });
-    const next = { rev: 2, term: 3, leaseMs: 10_000, table: 'tasks', lanes };
+    await plans.replace(made, { term: 3, lanes, expiring: true });
+    const next = { ...fixed, rev: 2, term: 3, lanes, expiring: true };
     expect(await plans.read()).toEqual(next);
-    await plans.replace(made, { term: 4, lanes: [] }); // it has seen another
-    await plans.replace(next, { term: 2, lanes: [] }); // it leads no more
+    await plans.replace(made, { term: 4, lanes: [], expiring: false }); // it has seen another
+    await plans.replace(next, { term: 2, lanes: [], expiring: false }); // it leads no more
     expect(await plans.read()).toEqual(next);
   });
 
@@ -344,7 +345,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     const fault = expect.objectContaining({ code: 'MalformedRecord' });
     expect(malformed).toEqual([fault, fault]);
     await spoil(itemOf('plan'), 'leaseMs', 'long');
-    await expect(plans.replace(plan, { term: 1, lanes: [] })).resolves.toBeUndefined();
+    await expect(plans.replace(plan, { term: 1, lanes: [], expiring: false })).resolves.toBeUndefined();
     await expect(plans.read()).rejects.toThrow('`leaseMs` must be a whole number');
   });
 }
