@@ -26,11 +26,12 @@ async function thePackage(steps) {
   await steps.together([used, site].map((step) => steps.modest(step))); // the emulator's leases run meanwhile
 }
 
-async function everything(steps) {
+/** @param {Promise<void> | false} systemPackages their installation, which is under way */
+async function everything(steps, systemPackages) {
   const types = steps.of('types', 'tsc', ['-p', 'tsconfig.json']);
   const lint = steps.of('lint and format', 'biome', ['check', '--error-on-warnings', '.']);
   const engine = steps.of('DynamoDB Local', 'tsx', ['test/support/prepare.ts']);
-  await Promise.all([steps.together([types, lint]), steps.check(engine), ci && installSystemPackages(steps)]);
+  await Promise.all([steps.together([types, lint]), steps.check(engine), systemPackages]);
   if (!ci) return tests(steps, chosen);
 
   // What computes and times nothing takes what other steps leave: they wait for the registry, and for the emulator, most of the time.
@@ -57,13 +58,16 @@ async function everything(steps) {
   await steps.check(steps.of('real faults', 'tsx', ['test/nemesis/main.ts', '--seconds', '60']));
 }
 
+const tally = new Tally();
+const steps = new Steps(root, tally);
+const systemPackages = ci && installSystemPackages(steps); // beside npm, which uses one core
 try {
   await ensureInstalled(root);
 } catch (error) {
+  await systemPackages; // apt must not be left half done
   console.error(error.message);
   console.log('0 passed, 1 failed');
   process.exit(1);
 }
-const tally = new Tally();
-await everything(new Steps(root, tally));
+await everything(steps, systemPackages);
 process.exitCode = tally.close();

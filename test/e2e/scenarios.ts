@@ -58,6 +58,7 @@ export async function runScenarios(world: World, only: ReadonlySet<number>): Pro
   ]);
   // The last one: its duties are counted from the first, and watched from then on.
   const dutiful = chosen(5) ? await world.deploy('duty', { mode: 'duty' }) : undefined;
+  dutiful?.watch.relax(); // its times are read from the events
   await Promise.all([
     steady && watchSteady(world, steady, run),
     failing && fail(world, failing, run),
@@ -115,6 +116,7 @@ async function fail(world: World, failing: Deployed, run: Run): Promise<void> {
   await run('a challenge, and a named successor', 5, () => handOver(world, failing));
   await run('proof of death', 5, () => proofOfDeath(world, failing));
   await run('the leader is killed, notices and events are lost', 4, () => tickRecovers(world, failing));
+  failing.watch.relax();
 }
 
 async function byHttp(world: World, api: DeployedApi, run: Run): Promise<void> {

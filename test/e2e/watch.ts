@@ -12,6 +12,8 @@ import { type LeaseRecord, versionKey } from '../../lib/lease/record.js';
 import { until } from '../support/until.js';
 
 const EVERY_MS = 50;
+/** Where only the terms are of interest: each stays in the record until the next tick. */
+const RELAXED_MS = 1_000;
 /** Ends what will never come: how long something may take is asked for itself. */
 const LIMIT_MS = 120_000;
 
@@ -42,6 +44,7 @@ export class Watch {
   failures = 0;
   readonly #stop = new AbortController();
   readonly #done: Promise<void>;
+  #everyMs = EVERY_MS;
   #lastReadAt: number | undefined;
   /** Until when the lease of the last heartbeat seen is valid, counted from the read that showed it. */
   #coveredUntil: number | undefined;
@@ -95,6 +98,11 @@ export class Watch {
     return seen.filter((now) => now.holder !== holder || (now.term !== term && now.reason !== 'yielded'));
   }
 
+  /** Nothing is timed from now on. Twenty reads a second take a tenth of a core, here and in the emulator. */
+  relax(): void {
+    this.#everyMs = RELAXED_MS;
+  }
+
   async stop(): Promise<void> {
     this.#stop.abort();
     await this.#done;
@@ -104,7 +112,7 @@ export class Watch {
   async #run(): Promise<void> {
     for (let next = performance.now(); !this.#stop.signal.aborted; ) {
       await this.#read();
-      next = Math.max(next + EVERY_MS, performance.now());
+      next = Math.max(next + this.#everyMs, performance.now());
       await sleep(next - performance.now());
     }
   }

@@ -175,8 +175,9 @@ async function run(
 
 async function plantIn({ name, patches }: Plant, settings: Settings, ground: Ground): Promise<Caught> {
   console.log(`\nplanted: ${name}`);
-  // One of its own: the more changes the streams of an engine have kept, the slower it is.
-  const engine = await startEngine({ engine: settings.engine });
+  // One of its own: the more changes the streams of an engine have kept, the slower it is. Here it is the nemesis that is tested,
+  // and dynoxide is quick from its first request.
+  const engine = await startEngine({ engine: settings.engine, prefer: 'dynoxide' });
   const { engine: _, ...rest } = ground;
   const field = await fieldOf(settings, { ...rest, engine }, ROUNDS, PLANT_ELECTIONS);
   const program = await bundle(PROGRAM, patches);

@@ -41,46 +41,79 @@ export async function patched(patches: readonly Patch[]): Promise<ReadonlyMap<st
   return texts;
 }
 
+/** Within the repository, so that packages are found; and where nobody looks. */
+async function freshFolder(): Promise<{ folder: string; remove(): Promise<void> }> {
+  const cache = join(ROOT, 'node_modules', '.cache');
+  await mkdir(cache, { recursive: true });
+  const folder = await mkdtemp(join(cache, 'tenure-simulation-'));
+  return { folder, remove: () => rm(folder, { recursive: true, force: true }) };
+}
+
+const FOR_NODE = {
+  outExtension: { '.js': '.mjs' },
+  bundle: true,
+  platform: 'node',
+  format: 'esm',
+  target: 'node20',
+  logLevel: 'error',
+} as const;
+
+const exactly = (text: string): RegExp => new RegExp(`^${text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`);
+
+/** Packages, joined into a few files: of each name, the file to import. */
+export interface Packages {
+  readonly files: ReadonlyMap<string, string>;
+  remove(): Promise<void>;
+}
+
+/** For many bundles that each run for a moment. As they are installed, the SDK and zod take longer to load than most scenarios to play. */
+export async function joinPackages(names: readonly string[]): Promise<Packages> {
+  const { folder, remove } = await freshFolder();
+  await build({
+    ...FOR_NODE,
+    entryPoints: names.map((name, n) => ({ in: name, out: String(n) })),
+    absWorkingDir: ROOT,
+    outdir: folder,
+    splitting: true, // what they share is there once
+    mainFields: ['module', 'main'],
+    minifyWhitespace: true,
+  });
+  return { files: new Map(names.map((name, n) => [name, join(folder, `${n}.mjs`)])), remove };
+}
+
 /**
  * @param entry the module to bundle, relative to the repository
  * @param threads the programs of its threads, which it looks for beside itself
+ * @param packages are imported in place of those that are installed
  * @throws Error as {@link patched}
  */
 export async function bundle(
   entry: string,
   patches: readonly Patch[] = [],
   threads: readonly string[] = [],
+  packages?: Packages,
 ): Promise<Bundle> {
-  // Within the repository, so that packages are found; and where nobody looks.
-  const cache = join(ROOT, 'node_modules', '.cache');
-  await mkdir(cache, { recursive: true });
-  const folder = await mkdtemp(join(cache, 'tenure-simulation-'));
-  const file = join(folder, `${parse(entry).name}.mjs`);
   const texts = await patched(patches);
+  const { folder, remove } = await freshFolder();
   await build({
+    ...FOR_NODE,
     entryPoints: [entry, ...threads].map((path) => join(ROOT, path)),
     outdir: folder,
     entryNames: '[name]',
-    outExtension: { '.js': '.mjs' },
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'node20',
     packages: 'external',
-    logLevel: 'error',
     plugins: [
       {
         name: 'patches',
-        setup({ onLoad }) {
-          onLoad({ filter: /\.ts$/ }, ({ path }) => {
-            const contents = texts.get(path);
-            return contents === undefined ? undefined : { contents, loader: 'ts' };
-          });
+        setup({ onLoad, onResolve }) {
+          for (const [path, contents] of texts) onLoad({ filter: exactly(path) }, () => ({ contents, loader: 'ts' }));
+          for (const [name, path] of packages?.files ?? []) {
+            onResolve({ filter: exactly(name) }, () => ({ path: pathToFileURL(path).href, external: true }));
+          }
         },
       },
     ],
   });
-  return { file, remove: () => rm(folder, { recursive: true, force: true }) };
+  return { file: join(folder, `${parse(entry).name}.mjs`), remove };
 }
 
 /**

@@ -13,12 +13,20 @@ import type { Violated } from '../../lib/simulation/seeds.js';
 import { inThreads } from '../../lib/simulation/threads.js';
 import type { Totals } from '../../lib/simulation/totals.js';
 import { sideBySide } from '../../spec/programs.js';
-import { bundle } from './build.js';
+import { bundle, joinPackages, type Packages } from './build.js';
 import { MUTANTS, type Mutant } from './mutants.js';
 import type { KillTask, Worlds } from './worker.js';
 import { WORLD_MUTANTS } from './world-mutants.js';
 
 const WORKER = 'test/simulation/worker.ts';
+/** What it imports. Whatever is missing here is loaded as it is installed. */
+const PACKAGES = [
+  '#dynamodb',
+  '@aws-sdk/client-dynamodb',
+  '@aws-sdk/lib-dynamodb',
+  '@aws-sdk/util-dynamodb',
+  'zod/mini',
+];
 const KINDS: readonly Worlds[] = ['cell', 'cell-with-pokes', 'cluster', 'workforce'];
 const HELP = `npm run simulate -- [options]     runs the shipping election in simulated worlds, and asks every invariant
   --seeds N       how many (default 2000)
@@ -74,8 +82,8 @@ async function simulateOne(seed: number, only: readonly Fault[] | undefined): Pr
 }
 
 /** How it died, or that it lives. */
-async function kill(mutant: Mutant, endpoint: string): Promise<{ killed: boolean; how: string }> {
-  const built = await bundle(WORKER, mutant.patches);
+async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promise<{ killed: boolean; how: string }> {
+  const built = await bundle(WORKER, mutant.patches, [], packages);
   let seeds = 0;
   let first: Violated | undefined;
   const { by } = mutant;
@@ -114,16 +122,21 @@ async function killAll(only: readonly string[]): Promise<boolean> {
   if (chosen.length === 0) throw new Error(`There is no variant ${only.join(', ')}.`);
   let killed = 0;
   const began = performance.now();
+  const packages = await joinPackages(PACKAGES);
   const engine = await startEngine({ engine: 'dynoxide' });
   try {
     await sideBySide(chosen, async (mutant) => {
       // One that cannot be built lives, and the others are tried all the same.
-      const result = await kill(mutant, engine.endpoint).catch((error) => ({ killed: false, how: error.message }));
+      const result = await kill(mutant, engine.endpoint, packages).catch((error) => ({
+        killed: false,
+        how: error.message,
+      }));
       if (result.killed) killed += 1;
       console.log(`${String(mutant.number).padStart(2)} ${mutant.name}\n     ${result.how.slice(0, 160)}`);
     });
   } finally {
     await engine.stop();
+    await packages.remove();
   }
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   console.log(`${killed} of ${chosen.length} known-bad variants killed, in ${seconds} s`);

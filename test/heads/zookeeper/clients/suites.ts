@@ -50,6 +50,7 @@ async function bundle(folder: string): Promise<string> {
     banner: {
       js: "import { createRequire as makeRequire } from 'node:module'; const require = makeRequire(import.meta.url);",
     },
+    minifyWhitespace: true,
     logLevel: 'error',
   });
   execFileSync(process.execPath, [outfile, '--version']); // what cannot start would make all tests wait for it
