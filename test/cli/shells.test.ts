@@ -17,6 +17,10 @@ const SHELLS: Readonly<Record<string, { readonly start: string; readonly load: (
   bash: { start: 'bash --norc --noprofile -i', load: (script) => `source ${script}` },
   zsh: { start: 'zsh -f -i', load: (script) => `autoload -Uz compinit; compinit -u -D; source ${script}` },
   fish: { start: 'fish --no-config -i', load: (script) => `source ${script}` },
+  powershell: {
+    start: 'pwsh -NoProfile -NoLogo',
+    load: (script) => `Get-Content -Raw ${script} | Invoke-Expression`,
+  },
 };
 
 const isHere = (program: string): boolean => {
@@ -28,16 +32,18 @@ const isHere = (program: string): boolean => {
   }
 };
 /** `script` gives each shell a terminal of its own. */
-const tested = Object.keys(SHELLS).filter((shell) => isHere('script') && isHere(shell));
+const tested = Object.keys(SHELLS).filter((shell) => isHere('script') && isHere(SHELLS[shell]!.start.split(' ')[0]!));
 for (const shell of Object.keys(SHELLS)) {
-  if (!tested.includes(shell)) console.log(`[completion] ${shell} is not tested: apt-get install ${shell} bsdutils`);
+  const install = shell === 'powershell' ? 'put pwsh on the PATH' : `apt-get install ${shell} bsdutils`;
+  if (!tested.includes(shell)) console.log(`[completion] ${shell} is not tested: ${install}`);
 }
-console.log('[completion] powershell is not tested: no package of Debian has it');
 
 /** Everything that a shell takes for more than text, with commands that would leave a trace. */
 const HOSTILE = 'a$(touch x)`touch x` \'b\' "c" \\d;touch x&|<>(e){f,g}*?[h]~#!i\u2019\u201c=%: $HOME {y} ^j end';
 /** Never offered: what a terminal obeys, and what would be taken for an option. */
 const UNSEEN = ['one\r\ntouch x\r', '\u001b]0;x\u0007', 'ab\u202ecd', '--dead'];
+
+const WHERE_IS_THE_CURSOR = '\u001b[6n';
 
 /** A shell whose `tenure` completes as the real one does, and writes down what else it is called with. */
 async function open(cli: Cli, shell: string) {
@@ -57,16 +63,25 @@ printf '%s\\0' "$@" >> '${calls}'; printf '\\1' >> '${calls}'\n`,
     { mode: 0o755 },
   );
   const env = { ...cli.env, PATH: `${folder}:${process.env.PATH}`, HOME: folder, TERM: 'xterm', LC_ALL: 'C.UTF-8' };
-  const child: ChildProcess = spawn('script', ['-qfc', SHELLS[shell]!.start, '/dev/null'], { env, cwd: folder });
+  const start = `stty rows 24 cols 200; exec ${SHELLS[shell]!.start}`;
+  const child: ChildProcess = spawn('script', ['-qfc', start, '/dev/null'], { env, cwd: folder });
   endWithParent(child);
   let out = '';
+  const type = (text: string) => void child.stdin!.write(text);
   child.stdout!.setEncoding('utf8').on('data', (text: string) => {
     out += text;
+    if (text.includes(WHERE_IS_THE_CURSOR)) type('\u001b[1;1R'); // PowerShell waits for the answer
   });
-  const type = (text: string) => void child.stdin!.write(text);
+  // PowerShell asks for the cursor after each prompt, and loses what is typed before the answer.
+  const prompts = (count: number) =>
+    until('its prompt', () => shell !== 'powershell' || out.split(/PS \S+> \S*\[6n/).length > count, {
+      limitMs: 60_000,
+    });
+  await prompts(1);
   // In two parts, so that the echo of the line is not taken for its output.
   type(`${SHELLS[shell]!.load(script)}; echo rea''dy\r`);
   await until(`${shell} is ready`, () => out.includes('ready'), { limitMs: 60_000 });
+  await prompts(2);
   const read = () => (existsSync(calls) ? readFileSync(calls, 'utf8') : '');
   return {
     type,
