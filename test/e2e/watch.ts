@@ -1,6 +1,6 @@
 /**
  * Looks at an election's record every 50 ms, as nobody in the design does: to see each change of office when it happens,
- * and to prove that no moment passed without a valid lease.
+ * and to prove that no moment passed without a valid lease. Once it is relaxed, it looks once a second and proves that no more.
  */
 
 import { performance } from 'node:perf_hooks';
