@@ -3,10 +3,10 @@
  * the functions. It speaks TLS, because clients sign differently without.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { createServer } from 'node:net';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { packageRoot } from '../../lib/local/package-root.js';
 import { LeftOut, type PythonPackages, withoutAws } from '../support/python.js';
 import { until } from '../support/until.js';
@@ -45,8 +45,7 @@ export async function startEmulator(python: string, folder: string): Promise<Emu
   mkdirSync(tmp, { recursive: true });
   const env: NodeJS.ProcessEnv = {
     ...withoutAws(),
-    // The functions run in this very Node.
-    PATH: `${dirname(process.execPath)}:${process.env.PATH ?? ''}`,
+    PATH: `${nodeOfFunctions(folder)}:${process.env.PATH ?? ''}`,
     GATEWAY_PORT: String(port),
     AUTH: 'true',
     USE_SSL: '1',
@@ -91,6 +90,18 @@ export async function startEmulator(python: string, folder: string): Promise<Emu
       return false; // it is gone, or somebody else's
     }
   }
+}
+
+/**
+ * Functions run in this very Node, at a lower priority than the emulator. A tick starts a dozen of them cold. On AWS that does not
+ * slow the table down; here it would, until leaders lose their leases.
+ * @returns the folder of the `node` that the emulator is to find
+ */
+function nodeOfFunctions(folder: string): string {
+  const bin = join(folder, 'bin');
+  mkdirSync(bin);
+  writeFileSync(join(bin, 'node'), `#!/bin/sh\nexec nice -n 15 '${process.execPath}' "$@"\n`, { mode: 0o755 });
+  return bin;
 }
 
 /** What the emulator needs besides Python. */

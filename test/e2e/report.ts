@@ -26,8 +26,9 @@ export class Report {
       this.#passed += 1;
       this.say(`  ok      ${what}`);
     } else {
-      this.#failed.push(what);
-      this.say(`  FAILED  ${what}${came === undefined ? '' : `\n          came: ${show(came)}`}`);
+      const failure = came === undefined ? what : `${what}\ncame: ${show(came)}`.replaceAll('\n', '\n    ');
+      this.#failed.push(failure);
+      this.say(`  FAILED  ${failure}`);
     }
     return passed;
   }

@@ -1,6 +1,6 @@
 /**
- * Which scenarios there are, and in which order they run. Three deployments of the app stand side by side, so that the
- * relay is watched for its five minutes while leaders of another election are killed.
+ * Which scenarios there are, and in which order they run. The relay and the duties are only watched, for minutes. The others run
+ * meanwhile, one after the other: each starts functions cold, on the cores that the emulator needs to answer every leader in time.
  */
 import { join } from 'node:path';
 import { inventory } from './inventory.js';
@@ -59,14 +59,17 @@ export async function runScenarios(world: World, only: ReadonlySet<number>): Pro
   // The last one: its duties are counted from the first, and watched from then on.
   const dutiful = chosen(5) ? await world.deploy('duty', { mode: 'duty' }) : undefined;
   dutiful?.watch.relax(); // its times are read from the events
+  const inTurn = async () => {
+    if (shared) await run('elections that share a table', 10, () => sharedTable(world, shared));
+    if (failing) await fail(world, failing, run);
+    if (api) await byHttp(world, api, run);
+    if (members) await run('a cluster: members, events, tasks', 11, () => cluster(world, members));
+    if (zookeeper) await run('a cell: a stock ZooKeeper client', 12, () => cell(world, zookeeper));
+  };
   await Promise.all([
     steady && watchSteady(world, steady, run),
-    failing && fail(world, failing, run),
     dutiful && run('duty: leads now and then', 5, () => duty(world, dutiful)),
-    api && byHttp(world, api, run),
-    shared && run('elections that share a table', 10, () => sharedTable(world, shared)),
-    members && run('a cluster: members, events, tasks', 11, () => cluster(world, members)),
-    zookeeper && run('a cell: a stock ZooKeeper client', 12, () => cell(world, zookeeper)),
+    inTurn(),
   ]);
 
   if (steady !== undefined) {

@@ -94,7 +94,8 @@ export function sign(asked: Asked, service: string, credentials: Credentials): A
 /** Sends a request to the account's endpoint as it is, whichever host it asks for. */
 export function exchange({ endpoint, agent }: Account, { method, path, headers, body }: Asked): Promise<Answer> {
   return new Promise((resolve, reject) => {
-    const options = { method, agent, headers, timeout: 60_000, servername: new URL(endpoint).hostname };
+    // No server name: the certificate is that of the endpoint's address, and not of the host that is asked for.
+    const options = { method, agent, headers, timeout: 60_000, servername: '' };
     const sent = request(new URL(path, endpoint), options, (response) => {
       let text = '';
       response.setEncoding('utf8').on('data', (part: string) => {

@@ -15,7 +15,7 @@ export async function endToEnd({ root, tally }) {
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (text) => {
     process.stdout.write(text);
-    output = (output + text).slice(-20_000);
+    output += text;
   });
   const code = await new Promise((resolve) => {
     child.on('error', () => resolve(1));
@@ -24,9 +24,9 @@ export async function endToEnd({ root, tally }) {
   tally.took(TITLE, (performance.now() - began) / 1000);
   const counts = /^(\d+) passed, (\d+) failed$/m.exec(output);
   tally.passed += Number(counts?.[1] ?? 0);
-  // It lists what has failed before that line.
-  const failures = /^failed:\n((?:- .*\n)+)/m.exec(output)?.[1]?.trim().split('\n') ?? [];
-  for (const failure of failures) tally.fail(`${TITLE}: ${failure.slice(2)}`);
+  // It lists what has failed before that line, each with what came indented below it.
+  const failures = [...(output.split(/^failed:$/m)[1] ?? '').matchAll(/^- (.*)\n((?: {4}.*\n)*)/gm)];
+  for (const [, what, came] of failures) tally.fail(`${TITLE}: ${what}`, came);
   if (code !== 0 && failures.length === 0) tally.fail(TITLE, output.slice(-2_000));
   else if (code === 0 && /^e2e: left out/m.test(output)) tally.skipped += 1;
 }

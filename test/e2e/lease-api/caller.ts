@@ -1,5 +1,6 @@
 /** A caller of a deployed lease API, by the URL of its function: signed, as somebody else, or not signed at all. */
 import { randomBytes } from 'node:crypto';
+import { until } from '../../support/until.js';
 import type { Cloud } from '../cloud.js';
 import { type Credentials, exchange, sign } from '../signed.js';
 
@@ -7,6 +8,16 @@ import { type Credentials, exchange, sign } from '../signed.js';
 export interface Answer {
   readonly status: number;
   readonly body: Readonly<Record<string, unknown>>;
+}
+
+/** Asks again while the outcome is unknown, as docs/http.md says that every client must. */
+function repeated(ask: () => Promise<Answer>): Promise<Answer> {
+  return until('an answer other than RequestFailed', async () => {
+    const answer = await ask();
+    if (answer.body.code !== 'RequestFailed') return answer;
+    console.log(`         asked again: ${answer.body.detail}`);
+    return undefined;
+  });
 }
 
 export class Caller {
@@ -17,11 +28,12 @@ export class Caller {
   ) {}
 
   get(path: string): Promise<Answer> {
-    return this.#ask('GET', path, undefined);
+    return repeated(() => this.#ask('GET', path, undefined));
   }
 
-  post(path: string, body: object): Promise<Answer> {
-    return this.#ask('POST', path, body);
+  /** @param body makes the body of each try */
+  post(path: string, body: () => object): Promise<Answer> {
+    return repeated(() => this.#ask('POST', path, body()));
   }
 
   /** By the host's own name, as on AWS: the emulator finds the function by it. */
@@ -53,7 +65,7 @@ export class Candidate {
 
   async acquire(wishes: object): Promise<Answer> {
     const { id, attempt } = this;
-    const answer = await this.caller.post(`/elections/${this.election}/acquire`, { id, attempt, ...wishes });
+    const answer = await this.caller.post(`/elections/${this.election}/acquire`, () => ({ id, attempt, ...wishes }));
     if (answer.status === 200) {
       this.term = Number(answer.body.term);
       this.#beat = Number(answer.body.beat);
@@ -72,12 +84,11 @@ export class Candidate {
   /** Whether a write of its term may go, as far as a question can show. */
   check(): Promise<Answer> {
     const { term, attempt } = this;
-    return this.caller.post(`/elections/${this.election}/fence/check`, { term, attempt });
+    return this.caller.post(`/elections/${this.election}/fence/check`, () => ({ term, attempt }));
   }
 
   #write(what: string): Promise<Answer> {
-    this.#beat += 1;
     const { id, term, attempt } = this;
-    return this.caller.post(`/elections/${this.election}/${what}`, { id, term, attempt, beat: this.#beat });
+    return this.caller.post(`/elections/${this.election}/${what}`, () => ({ id, term, attempt, beat: ++this.#beat }));
   }
 }
