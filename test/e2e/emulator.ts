@@ -94,13 +94,13 @@ export async function startEmulator(python: string, folder: string): Promise<Emu
 
 /**
  * Functions run in this very Node, at a lower priority than the emulator. A tick starts a dozen of them cold. On AWS that does not
- * slow the table down; here it would, until leaders lose their leases.
+ * slow the table down; here it would, until leaders lose their leases. They stay ahead of the steps that `.ci/run` runs beside them.
  * @returns the folder of the `node` that the emulator is to find
  */
 function nodeOfFunctions(folder: string): string {
   const bin = join(folder, 'bin');
   mkdirSync(bin);
-  writeFileSync(join(bin, 'node'), `#!/bin/sh\nexec nice -n 15 '${process.execPath}' "$@"\n`, { mode: 0o755 });
+  writeFileSync(join(bin, 'node'), `#!/bin/sh\nexec nice -n 8 '${process.execPath}' "$@"\n`, { mode: 0o755 });
   return bin;
 }
 
