@@ -10,7 +10,7 @@ import { endWithParent } from '../lib/local/end-with-parent.js';
 import { engineClient, startEngine } from '../lib/local/engine.js';
 import { SupervisedProcess } from '../lib/local/supervised-process.js';
 import { createWorkTable } from '../lib/workforce/index.js';
-import { EMULATOR, startEmulator } from '../test/e2e/emulator.js';
+import { EMULATOR, startEmulator } from '../test/e2e/aws/emulator.js';
 import { ensurePython, LeftOut } from '../test/support/python.js';
 import type { Options } from './options.js';
 import type { QueueRates, QueueSaid, QueueTask } from './queue-program.js';

@@ -8,7 +8,7 @@ import { createTable } from '../lib/lease/table.js';
 import { type Engine, engineClient, startEngine } from '../lib/local/engine.js';
 import { SupervisedProcess } from '../lib/local/supervised-process.js';
 import { DynamoLogStore } from '../lib/log/dynamodb.js';
-import { missingHere, startZooKeeper } from '../test/heads/zookeeper/real/server.js';
+import { missingHere, startZooKeeper } from '../test/robustness/zookeeper/real/server.js';
 import type { GatewayReady, GatewayTask } from './gateway-program.js';
 import type { Options } from './options.js';
 import type { Results } from './results.js';

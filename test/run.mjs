@@ -21,8 +21,8 @@ async function thePackage(steps) {
   const build = { title: 'build', command: 'npm', args: ['run', '--silent', 'build'] };
   const unused = steps.of('unused files, exports and dependencies (knip)', 'knip');
   if (!(await steps.together([build, unused]))) return;
-  const used = steps.of('package (installed, and used on each Node)', 'tsx', ['test/package/smoke.ts']);
-  const site = steps.of('documentation as a site', 'tsx', ['test/site/main.ts']);
+  const used = steps.of('package (installed, and used on each Node)', 'tsx', ['test/e2e/package/smoke.ts']);
+  const site = steps.of('documentation as a site', 'tsx', ['test/e2e/site/main.ts']);
   await steps.together([used, site].map((step) => steps.modest(step))); // the emulator's leases run meanwhile
 }
 
@@ -36,15 +36,16 @@ async function everything(steps, systemPackages) {
 
   // What computes and times nothing takes what other steps leave: they wait for the registry, and for the emulator, most of the time.
   const worlds = steps.of('simulated worlds', 'tsx', [
-    'test/simulation/main.ts',
+    'test/robustness/simulation/main.ts',
     '--seeds',
     '12000',
     '--from',
     '100001',
   ]);
-  const variants = steps.of('known-bad variants', 'tsx', ['test/simulation/main.ts', 'mutants']);
+  const variants = steps.of('known-bad variants', 'tsx', ['test/robustness/simulation/main.ts', 'mutants']);
   const models = steps.of('models', 'tsx', ['spec/main.ts']);
-  const onGateways = (name) => steps.of(`${name}, on gateways`, 'tsx', ['test/heads/zookeeper/clients/main.ts', name]);
+  const onGateways = (name) =>
+    steps.of(`${name}, on gateways`, 'tsx', ['test/robustness/zookeeper/clients/main.ts', name]);
   await steps.beside([[worlds, variants], [models]], async () => {
     const others = async () => {
       await thePackage(steps);
@@ -55,7 +56,7 @@ async function everything(steps, systemPackages) {
   });
   await tests(steps, chosen); // they need a core when they ask for one
   // Last and alone: it asks how quick the machine is, and takes all that it can get.
-  await steps.check(steps.of('real faults', 'tsx', ['test/nemesis/main.ts', '--seconds', '60']));
+  await steps.check(steps.of('real faults', 'tsx', ['test/robustness/nemesis/main.ts', '--seconds', '60']));
 }
 
 const tally = new Tally();

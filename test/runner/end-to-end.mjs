@@ -8,7 +8,7 @@ const TITLE = 'end to end on an emulated AWS';
 export async function endToEnd({ root, tally }) {
   console.log(`\n== ${TITLE}`);
   const began = performance.now();
-  const child = spawn(process.execPath, [join(root, 'test', 'e2e', 'run.mjs')], {
+  const child = spawn(process.execPath, [join(root, 'test', 'e2e', 'aws', 'run.mjs')], {
     cwd: root,
     stdio: ['ignore', 'pipe', 'inherit'],
   });

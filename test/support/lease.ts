@@ -115,7 +115,7 @@ export const documentClient = (client: DynamoDBClient): DynamoDBDocumentClient =
 /**
  * The client that the functions have in their bundles, for the same table. It finds that by the environment, which is set from
  * now on. A bundle has commands of its own as well; here they are the SDK's. A request takes half the time of the SDK's client:
- * where thousands are sent, and the contract (`test/lease/contract.test.ts`) says that the answers are the same, it is the one to use.
+ * where thousands are sent, and the contract (`test/contract/lease/contract.test.ts`) says that the answers are the same, it is the one to use.
  */
 export function functionClient({ endpoint }: Pick<TestTable, 'endpoint'>): DynamoDBClient {
   for (const [name, value] of Object.entries(engineEnv(endpoint))) vi.stubEnv(name, value);

@@ -1,9 +1,0 @@
-/** Cells in worlds of their own time. After every slot, and at every answer to a client, the promises of docs/cell.md are asked. */
-import { expect, test } from 'vitest';
-import { importBundled } from '../simulation/build.js';
-
-const { CELL_SCENARIOS } = await importBundled<typeof import('./scenarios.js')>('test/cell/scenarios.ts');
-
-test.each(Object.values(CELL_SCENARIOS))('$title', async ({ play }) => {
-  expect(await play()).toEqual([]);
-});

@@ -1,5 +1,0 @@
-/** The program of the thread that makes a snapshot of the tests' own machine. */
-import { runSnapshotThread } from '../../lib/cell/snapshot-thread.js';
-import { ledger } from './ledger.js';
-
-await runSnapshotThread(ledger);

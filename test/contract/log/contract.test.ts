@@ -1,0 +1,138 @@
+/** The contract of the log, on both engines and in memory: slots are written once, in order, over those of a lap before. */
+import { randomBytes } from 'node:crypto';
+import { PutItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { DynamoLogStore } from '../../../lib/log/dynamodb.js';
+import { MemoryLogStore } from '../../../lib/log/memory.js';
+import type { LogStore, Slot } from '../../../lib/log/store.js';
+import { onEachEngine } from '../../support/lease.js';
+import { freshTable, type TestTable } from '../../support/table.js';
+
+const RING = 4;
+const slot = (number: number, by = `w${number}`): Slot => ({ slot: number, by, body: { said: number, of: [by] } });
+
+function contract(fresh: () => LogStore): void {
+  const filled = async (slots: number) => {
+    const log = fresh();
+    for (let n = 1; n <= slots; n += 1) expect(await log.put(slot(n))).toEqual({ applied: true, found: slot(n) });
+    return log;
+  };
+
+  test('is empty, then shows what was written, for a lap', async () => {
+    expect(await fresh().read(1)).toBeUndefined();
+    const log = await filled(6);
+    for (const n of [3, 4, 5, 6]) expect(await log.read(n)).toEqual(slot(n));
+    expect(await log.read(6, { eventual: true })).toEqual(slot(6));
+    expect(await log.read(1)).toEqual(slot(5)); // lapped
+    expect(await log.read(7)).toEqual(slot(3)); // not yet
+  });
+
+  test.each([2, 6])('slot %s is written once: a second writer is refused, and shown what is there', async (n) => {
+    const log = await filled(n);
+    expect(await log.put(slot(n, 'late'))).toEqual({ applied: false, found: slot(n) });
+    expect(await log.read(n)).toEqual(slot(n));
+  });
+
+  test('a write that lands a lap late, or more, wins nothing', async () => {
+    const log = await filled(11);
+    for (const n of [3, 7]) expect(await log.put(slot(n, 'late'))).toEqual({ applied: false, found: slot(11) });
+  });
+
+  test('a slot of the next lap cannot be written before the one of this lap', async () => {
+    const log = await filled(2);
+    expect(await log.put(slot(7))).toEqual({ applied: false, found: undefined });
+    expect(await log.put(slot(10))).toEqual({ applied: false, found: slot(2) });
+  });
+
+  test('what follows a slot comes in order, up to the end, and round the ring', async () => {
+    const log = await filled(6);
+    const after = async (from: number, most: number) => {
+      const { slots, lapped, isEnd } = await log.readOn(from, most);
+      expect(slots).toEqual(slots.map((_, n) => slot(from + n)));
+      return { slots: slots.length, lapped, isEnd };
+    };
+    expect(await after(5, 9)).toEqual({ slots: 2, lapped: false, isEnd: true });
+    expect(await after(5, 1)).toEqual({ slots: 1, lapped: false, isEnd: false });
+    expect(await after(7, 9)).toEqual({ slots: 0, lapped: false, isEnd: true });
+    expect(await after(2, 9)).toEqual({ slots: 0, lapped: true, isEnd: false });
+    const round = await after(3, 9);
+    // One read may end with the ring: then there is more.
+    expect(round).toEqual({ slots: round.isEnd ? 4 : 2, lapped: false, isEnd: round.isEnd });
+    expect(await fresh().readOn(1, 9)).toMatchObject({ slots: [], lapped: false });
+  });
+
+  test('writers that race make one log without a hole: each slot has one writer, and all see the same', async () => {
+    const log = fresh();
+    const race = async (name: string) => {
+      const won: string[] = [];
+      for (let n = 1; n <= RING; ) {
+        const { applied, found } = await log.put(slot(n, name));
+        expect(found?.slot).toBe(n);
+        won[n] = found!.by;
+        if (applied) expect(found!.by).toBe(name);
+        n += 1;
+      }
+      return won;
+    };
+    const [first, ...others] = await Promise.all(['a', 'b', 'c'].map(race));
+    for (const other of others) expect(other).toEqual(first);
+  });
+}
+
+describe('in memory', () => contract(() => new MemoryLogStore(RING)));
+
+onEachEngine('the log', (endpoint) => {
+  let table: TestTable;
+  let pk: string;
+  beforeAll(async () => {
+    table = await freshTable(endpoint);
+  });
+  const fresh = () => {
+    pk = `test#${randomBytes(6).toString('hex')}`;
+    return new DynamoLogStore(table.client, table.tableName, { title: 'a test', pk }, RING);
+  };
+  contract(fresh);
+
+  const spoil = (attribute: string, value: object) =>
+    table.client.send(
+      new UpdateItemCommand({
+        TableName: table.tableName,
+        Key: { pk: { S: pk }, sk: { S: 'slot#00000' } },
+        UpdateExpression: 'SET #a = :v',
+        ExpressionAttributeNames: { '#a': attribute },
+        ExpressionAttributeValues: { ':v': value as never },
+      }),
+    );
+
+  test.each([
+    ['slot', { S: '1' }],
+    ['by', { N: '7' }],
+    ['body', { S: 'text' }],
+    ['body', { B: Buffer.from('not deflated') }],
+    ['format', { N: '2' }, 'NewerFormat'],
+  ])(
+    'a slot whose `%s` is %o is refused, and not overwritten in the next lap',
+    async (attribute, value, code = 'MalformedRecord') => {
+      const log = fresh();
+      for (let n = 1; n <= RING; n += 1) await log.put(slot(n));
+      await spoil(attribute, value);
+      const refusal = expect.objectContaining({ code, message: expect.stringContaining('a test') });
+      await expect(log.read(1)).rejects.toEqual(refusal);
+      const isSeenByCondition = !('B' in value); // no condition can unpack a body
+      if (isSeenByCondition) await expect(log.put(slot(RING + 1))).rejects.toEqual(refusal);
+    },
+  );
+
+  test('a foreign item in the place of a first slot is left alone', async () => {
+    const log = fresh();
+    const Item = { pk: { S: pk }, sk: { S: 'slot#00000' }, mine: { BOOL: true } };
+    await table.client.send(new PutItemCommand({ TableName: table.tableName, Item }));
+    await expect(log.put(slot(1))).rejects.toMatchObject({ code: 'MalformedRecord' });
+    await expect(log.read(1)).rejects.toMatchObject({ details: { item: { pk } } });
+  });
+
+  test('refuses a body that is too large for a slot', async () => {
+    const body = randomBytes(300_000).toString('base64');
+    await expect(fresh().put({ slot: 1, by: 'w', body })).rejects.toMatchObject({ code: 'RecordTooLarge' });
+  });
+});

@@ -1,0 +1,371 @@
+/**
+ * The contract of tasks and plans, on both engines and on the table of the simulated worlds: what is written lands once, and nothing
+ * that lands late undoes it.
+ */
+import { randomBytes } from 'node:crypto';
+import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import type { Sender } from '../../../lib/lease/client.js';
+import { engineClient } from '../../../lib/local/engine.js';
+import { Groups } from '../../../lib/workforce/groups.js';
+import { DynamoPlanStore, poolsOf } from '../../../lib/workforce/plan-dynamodb.js';
+import { dueOf, type Priority, readDue, type Submission, type TaskStore } from '../../../lib/workforce/tasks.js';
+import { DynamoTaskStore, taskKey } from '../../../lib/workforce/tasks-dynamodb.js';
+import { createWorkTable } from '../../../lib/workforce/work-table.js';
+import { onEachEngine } from '../../support/lease.js';
+import { MemoryTable } from '../../support/simulation/workforce/memory-table.js';
+import { until } from '../../support/until.js';
+
+const NOW = 1_800_000_000_000;
+const EXPIRES = { expiresAt: 1_900_000_000 };
+let pool = '';
+
+const submission = (
+  key: string,
+  { priority = 2, at = NOW, lane = 0 }: { priority?: Priority; at?: number; lane?: number } = {},
+) =>
+  ({
+    by: `by-${key}`,
+    payload: '{"n":1}',
+    maxTries: 5,
+    maxDeaths: 5,
+    lane,
+    at: NOW,
+    due: dueOf(priority, at, key, at > NOW ? '!' : '#'),
+  }) satisfies Submission;
+
+function contract(given: () => { client: Sender; tableName: string }): void {
+  let tasks: TaskStore;
+  const scope = () => ({ tableName: given().tableName, cluster: 'shop', pool });
+  const claimOf = (key: string, token: number, attempt = `${key}-${token}`, due = submission(key).due) =>
+    tasks.claim(key, { due, token, attempt, worker: 'w.1', mostClaims: 100 });
+  /** As a careless operator would. */
+  const spoil = ({ pk, sk }: { pk: string; sk: string }, attribute: string, text: string) =>
+    given().client.send(
+      new UpdateItemCommand({
+        TableName: given().tableName,
+        Key: { pk: { S: pk }, sk: { S: sk } },
+        UpdateExpression: 'SET #attribute = :text',
+        ConditionExpression: 'attribute_exists(#pk)',
+        ExpressionAttributeNames: { '#attribute': attribute, '#pk': 'pk' },
+        ExpressionAttributeValues: { ':text': { S: text } },
+      }),
+    );
+
+  beforeEach(() => {
+    pool = `pool-${randomBytes(4).toString('hex')}`;
+    tasks = new DynamoTaskStore(given().client, scope());
+  });
+
+  test('a task with more claims than expected is not claimed, and the refusal shows them', async () => {
+    await tasks.submit('a', submission('a'));
+    await claimOf('a', 1);
+    const write = { due: submission('a').due, token: 2, attempt: 'next', worker: 'w.2' };
+    expect(await tasks.claim('a', { ...write, mostClaims: 0 })).toMatchObject({ applied: false, task: { claims: 1 } });
+    expect(await tasks.claim('a', { ...write, mostClaims: 1 })).toMatchObject({ applied: true, task: { claims: 2 } });
+  });
+
+  test('a key is submitted once, and its writer knows its own task again', async () => {
+    const first = await tasks.submit('a', submission('a'));
+    expect(first).toMatchObject({ applied: true, task: { key: 'a', state: 'open', token: 0, claims: 0, tries: 0 } });
+    const again = await tasks.submit('a', { ...submission('a'), by: 'another', payload: '2' });
+    expect(again).toEqual({ applied: false, task: first.task });
+    expect(again.task?.by).toBe('by-a');
+    expect(await tasks.read('a')).toEqual(first.task);
+    expect(await tasks.read('b')).toBeUndefined();
+  });
+
+  describe('an ordered group', () => {
+    const groups = () => new Groups(given().client, scope(), tasks);
+    const append = (key: string, by = `by-${key}`) => groups().append('g', key, { ...submission(key), by }, () => {});
+    const shown = async () =>
+      (await tasks.due(0, NOW, 9)).map(({ due, group }) => `${group} ${readDue(due).key}`).join();
+    async function first(): Promise<string | undefined> {
+      const next = await groups().advance('g', EXPIRES.expiresAt);
+      return next === 'again' ? first() : next && readDue(next.due).key;
+    }
+
+    test('shows its first open task alone, leaves the index when it is empty, and comes back', async () => {
+      for (const key of ['z', 'g', 'a']) expect(await append(key)).toBe(true);
+      expect([await append('z'), await append('z', 'another')]).toEqual([true, false]);
+      await tasks.cancel('g', EXPIRES);
+      expect(await first()).toBe('z');
+      await until('z alone', async () => (await shown()) === 'g z');
+      expect(await tasks.backlog(0, 9)).toMatchObject({ open: 1, isMore: true });
+      await tasks.cancel('z', EXPIRES);
+      expect(await first()).toBe('a');
+      await tasks.cancel('a', EXPIRES);
+      expect(await first()).toBeUndefined();
+      await until('an empty index', async () => (await shown()) === '');
+      await append('b');
+      await until('b alone', async () => (await shown()) === 'g b');
+    });
+
+    test('has each task of submitters that race, once', async () => {
+      const keys = [...'abcde'];
+      await Promise.all([...keys, ...keys].map((key) => append(key)));
+      const found: string[] = [];
+      for (let key = await first(); key !== undefined; key = await first()) {
+        found.push(key);
+        await tasks.cancel(key, EXPIRES);
+      }
+      expect(found.sort()).toEqual(keys);
+    });
+
+    test('passes a task that is gone', async () => {
+      for (const key of 'ab') await append(key);
+      await spoil({ ...taskKey(scope(), 'g'), sk: 'entry#1' }, 'key', 'gone');
+      expect(await first()).toBe('b');
+    });
+
+    test('that is spoilt is refused, and no task is left half submitted', async () => {
+      await append('a');
+      await spoil({ ...taskKey(scope(), 'g'), sk: 'entry#1' }, 'format', 'one');
+      await expect(first()).rejects.toMatchObject({ code: 'MalformedRecord' });
+      await spoil({ ...taskKey(scope(), 'g'), sk: 'group' }, 'last', 'many');
+      await expect(append('b')).rejects.toMatchObject({ code: 'MalformedRecord' });
+      expect(await tasks.read('b')).toBeUndefined();
+    });
+  });
+
+  test('many are submitted at once, each once: what is there stays as it is', async () => {
+    await tasks.submit('b', submission('b'));
+    const all = new Map(['a', 'b', 'c'].map((key) => [key, { ...submission(key), by: 'another' }]));
+    await tasks.submitAll(all);
+    expect(all.size).toBe(0);
+    const found = await tasks.readAll(['c', 'none', 'a', 'b', 'a']);
+    expect([...found.keys()]).toEqual(['c', 'none', 'a', 'b']);
+    expect(found.get('none')).toBeUndefined();
+    expect(found.get('b')).toMatchObject({ by: 'by-b' });
+    await tasks.submit('d', { ...submission('d'), by: 'another' });
+    const { key, due, ...alone } = (await tasks.read('d'))!;
+    expect(found.get('a')).toEqual({ ...alone, key: 'a', due: submission('a').due });
+    await until('the index to know them', async () => (await tasks.due(0, NOW, 9)).length === 4);
+  });
+
+  test('one that cannot be read keeps no other from being read', async () => {
+    for (const key of ['a', 'b']) await tasks.submit(key, submission(key));
+    await spoil(taskKey(scope(), 'a'), 'tries', 'none');
+    const found = await tasks.readAll(['a', 'b']);
+    expect(found.get('a')).toMatchObject({ code: 'MalformedRecord' });
+    expect(found.get('b')).toMatchObject({ key: 'b', state: 'open' });
+  });
+
+  test('a claim takes it from all that had the lane before, and from nobody after', async () => {
+    await tasks.submit('a', submission('a'));
+    expect(await claimOf('a', 5)).toMatchObject({ applied: true, task: { token: 5, claims: 1, worker: 'w.1' } });
+    expect((await claimOf('a', 5, 'again')).applied).toBe(false);
+    expect((await claimOf('a', 4, 'late')).applied).toBe(false);
+    expect(await claimOf('a', 7)).toMatchObject({ applied: true, task: { token: 7, claims: 2 } });
+    expect(await claimOf('none', 7)).toEqual({ applied: false, task: undefined });
+  });
+
+  test('it ends once, by the claim that stands, and its end never changes', async () => {
+    await tasks.submit('a', submission('a'));
+    await claimOf('a', 5);
+    await claimOf('a', 7);
+    const done = { state: 'done', result: '"here"', ...EXPIRES } as const;
+    expect((await tasks.end('a', 'a-5', done)).applied).toBe(false);
+    const { applied, task } = await tasks.end('a', 'a-7', done);
+    expect(applied).toBe(true);
+    expect(task).toMatchObject({ state: 'done', result: '"here"', attempt: 'a-7' });
+    expect(task).not.toHaveProperty('due');
+    for (const late of [
+      tasks.end('a', 'a-7', { ...done, result: '"other"' }),
+      tasks.retry('a', 'a-7', { claims: 0, tries: 1, due: dueOf(2, NOW, 'a') }),
+      tasks.release('a', 'a-7', { claims: 0 }),
+      tasks.cancel('a', EXPIRES),
+      claimOf('a', 9),
+      tasks.submit('a', submission('a')),
+    ]) {
+      expect(await late).toEqual({ applied: false, task });
+    }
+  });
+
+  test('the dead leave their lane, and are found by the time of their death: the last first', async () => {
+    for (const [at, key] of ['a', 'b', 'c'].entries()) {
+      await tasks.submit(key, submission(key));
+      await claimOf(key, 5);
+      const due = dueOf(1, NOW + at, key);
+      const { task } = await tasks.end(key, `${key}-5`, { state: 'dead', error: 'gone', due, ...EXPIRES });
+      expect(task).toMatchObject({ state: 'dead', due });
+    }
+    await until('the index to know them', async () => (await tasks.dead(0, 9)).length === 3);
+    expect(await tasks.due(0, NOW + 9, 9)).toEqual([]);
+    expect((await tasks.dead(NOW + 1, 9)).map((due) => readDue(due).key)).toEqual(['c', 'b']);
+    expect(await tasks.dead(0, 1)).toHaveLength(1);
+  });
+
+  test('what failed is due later, and the same worker may claim it again: but not by a claim from before', async () => {
+    await tasks.submit('a', submission('a'));
+    await claimOf('a', 5);
+    const due = dueOf(2, NOW + 1_000, 'a');
+    const put = await tasks.retry('a', 'a-5', { claims: 0, tries: 1, error: 'no paper', due });
+    expect(put).toMatchObject({ applied: true, task: { state: 'open', claims: 0, tries: 1, token: 5, due } });
+    expect((await claimOf('a', 5)).applied).toBe(false); // delivered twice by the network
+    expect(await claimOf('a', 5, 'second', due)).toMatchObject({ applied: true, task: { claims: 1, tries: 1 } });
+    const ended = await tasks.end('a', 'second', { state: 'done', result: '1', ...EXPIRES });
+    expect(ended.task).not.toHaveProperty('error');
+  });
+
+  test('what is given back is as if it had not been claimed, but for its token', async () => {
+    await tasks.submit('a', submission('a'));
+    await claimOf('a', 5);
+    expect(await tasks.release('a', 'a-5', { claims: 0 })).toMatchObject({
+      applied: true,
+      task: { claims: 0, token: 5 },
+    });
+    expect((await claimOf('a', 4)).applied).toBe(false);
+    expect(await claimOf('a', 5, 'second')).toMatchObject({ applied: true, task: { claims: 1 } });
+  });
+
+  test('what is cancelled refuses the worker that has it', async () => {
+    await tasks.submit('a', submission('a'));
+    await claimOf('a', 5);
+    expect(await tasks.cancel('a', EXPIRES)).toMatchObject({ applied: true, task: { state: 'cancelled' } });
+    expect(await tasks.end('a', 'a-5', { state: 'done', result: '1', ...EXPIRES })).toMatchObject({
+      applied: false,
+      task: { state: 'cancelled' },
+    });
+  });
+
+  test('the index shows what is due in a lane: by priority, then by time; what has ended leaves it', async () => {
+    await Promise.all([
+      tasks.submit('late', submission('late', { at: NOW + 1 })),
+      tasks.submit('low', submission('low', { priority: 3, at: NOW - 9 })),
+      tasks.submit('first', submission('first', { at: NOW - 2 })),
+      tasks.submit('second', submission('second', { at: NOW - 1 })),
+      tasks.submit('urgent', submission('urgent', { priority: 1 })),
+      tasks.submit('elsewhere', submission('elsewhere', { lane: 1 })),
+    ]);
+    const keys = async (now: number, least = 10) =>
+      (await tasks.due(0, now, least)).map(({ due }) => readDue(due).key).join(' ');
+    await until('the index', async () => (await keys(NOW)) === 'urgent first second low');
+    expect(await keys(NOW + 1)).toBe('urgent first second late low');
+    expect(await keys(NOW, 2)).toBe('urgent first');
+    await tasks.cancel('urgent', EXPIRES);
+    await until('the index', async () => (await keys(NOW)) === 'first second low');
+  });
+
+  test('a lane full of tasks that are not due yet does not hide those of the next priority', async () => {
+    for (const n of [1, 2, 3]) await tasks.submit(`later-${n}`, submission(`later-${n}`, { priority: 1, at: NOW + n }));
+    await tasks.submit('now', submission('now', { priority: 3 }));
+    await until('the index', async () => (await tasks.due(0, NOW, 2)).length === 1);
+    expect(await tasks.due(0, NOW, 2)).toEqual([{ due: dueOf(3, NOW, 'now') }]);
+  });
+
+  test('what failed under a clock that is an hour ahead waits no longer than any other; what was put off does', async () => {
+    for (const [key, waits] of [
+      ['failed', 0],
+      ['failed-often', 20],
+      ['put-off', '!'],
+    ] as const) {
+      await tasks.submit(key, submission(key));
+      await claimOf(key, 5);
+      const hourAhead = dueOf(2, NOW + 3_600_000, key, waits);
+      await tasks.retry(key, `${key}-5`, { claims: 0, tries: 1, due: hourAhead });
+    }
+    const keys = async (now: number) => (await tasks.due(0, now, 9)).map(({ due }) => readDue(due).key).join(' ');
+    await until('the index', async () => (await keys(NOW)) === 'failed failed-often');
+    // Minutes may be meant: so it waits.
+    expect(await keys(NOW + 3_600_000 - 300_000)).toBe('failed');
+    expect(await keys(NOW + 3_600_000 - 1_000)).toBe('');
+  });
+
+  test('a malformed task is shown, and neither read as one nor overwritten', async () => {
+    await tasks.submit('a', submission('a'));
+    await spoil(taskKey(scope(), 'a'), 'state', 'opne');
+    const refused = expect.objectContaining({ code: 'MalformedRecord', message: expect.stringContaining('"opne"') });
+    await expect(tasks.read('a')).rejects.toEqual(refused);
+    await expect(claimOf('a', 5)).rejects.toEqual(refused);
+    await expect(tasks.submit('a', submission('a'))).rejects.toEqual(refused);
+    await spoil(taskKey(scope(), 'a'), 'state', 'open');
+    expect((await claimOf('a', 5)).applied).toBe(true);
+  });
+
+  const plansOf = () => new DynamoPlanStore(given().client, { ...scope(), tableName: given().tableName });
+
+  test('a plan is made once, and replaced by who has seen it last and is not of an earlier term', async () => {
+    const plans = plansOf();
+    expect(await plans.read()).toBeUndefined();
+    const made = await plans.create({ leaseMs: 10_000, lanes: 3, table: 'tasks' });
+    const unowned = { token: 0 };
+    const fixed = { leaseMs: 10_000, table: 'tasks' };
+    expect(made).toEqual({ ...fixed, rev: 1, term: 0, lanes: [unowned, unowned, unowned], expiring: false });
+    expect(await plans.create({ leaseMs: 1, lanes: 9, table: 'others' })).toEqual(made);
+    const lanes = [{ owner: 'w.1', token: 2 }, { owner: 'w.2', token: 2, drain: 2 }, unowned];
+    await plans.replace(made, { term: 3, lanes, expiring: true });
+    const next = { ...fixed, rev: 2, term: 3, lanes, expiring: true };
+    expect(await plans.read()).toEqual(next);
+    await plans.replace(made, { term: 4, lanes: [], expiring: false }); // it has seen another
+    await plans.replace(next, { term: 2, lanes: [], expiring: false }); // it leads no more
+    expect(await plans.read()).toEqual(next);
+  });
+
+  test('the pools of a cluster are found, with their tables', async () => {
+    const { client, tableName } = given();
+    await plansOf().create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
+    await plansOf().say('w.1', { followed: 0, atWork: [] }, 1);
+    expect(await poolsOf(client, { tableName, cluster: scope().cluster })).toContainEqual({
+      name: pool,
+      tableName: 'tasks',
+    });
+  });
+
+  test('the leader sees the plan with its workers, and of each the last word', async () => {
+    const plans = plansOf();
+    const plan = await plans.create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
+    const [ready, stopped] = [
+      { followed: 0, atWork: [] },
+      { followed: 7, atWork: [0, 12] },
+    ];
+    await plans.say('w.1', ready, 1);
+    await plans.say('w.2', stopped, 2);
+    await plans.say('w.2', ready, 1); // late
+    const seen = async () => {
+      const looked = await plans.look();
+      return { ...looked, words: Object.fromEntries(looked.words) };
+    };
+    expect(await seen()).toEqual({ plan, words: { 'w.1': ready, 'w.2': stopped }, malformed: [] });
+    await plans.forget('w.1');
+    await plans.forget('w.1');
+    expect((await seen()).words).toEqual({ 'w.2': stopped });
+  });
+
+  test('a malformed word of a worker hides no other, and a malformed plan is not overwritten', async () => {
+    const plans = plansOf();
+    const itemOf = (what: string) => ({ pk: 'cluster#shop', sk: `pool#${pool}#${what}` });
+    const plan = await plans.create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
+    const word = { followed: 1, atWork: [] };
+    for (const worker of ['w.1', 'w.2', 'w.3']) await plans.say(worker, word, 1);
+    await spoil(itemOf('worker#w.1'), 'followed', 'far');
+    await spoil(itemOf('worker#w.3'), 'atWork', 'here');
+    const { words, malformed } = await plans.look();
+    expect([...words]).toEqual([['w.2', word]]);
+    const fault = expect.objectContaining({ code: 'MalformedRecord' });
+    expect(malformed).toEqual([fault, fault]);
+    await spoil(itemOf('plan'), 'leaseMs', 'long');
+    await expect(plans.replace(plan, { term: 1, lanes: [], expiring: false })).resolves.toBeUndefined();
+    await expect(plans.read()).rejects.toThrow('`leaseMs` must be a whole number');
+  });
+}
+
+describe('in memory', () => {
+  const table = new MemoryTable();
+  const client = { send: async (command: never) => table.serve(command) } as unknown as Sender;
+  contract(() => ({ client, tableName: 'in-memory' }));
+});
+
+onEachEngine('tasks', (endpoint) => {
+  const client = engineClient(endpoint);
+  const tableName = `work-${randomBytes(4).toString('hex')}`;
+
+  beforeAll(() => createWorkTable({ client, tableName }));
+
+  contract(() => ({ client, tableName }));
+
+  test('its table can be asked for again, and one without the index is refused', async () => {
+    await createWorkTable({ client, tableName });
+    await expect(createWorkTable({ client, tableName: 'x' })).rejects.toThrow('must be the name of a table');
+  });
+});

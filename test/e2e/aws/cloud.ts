@@ -1,0 +1,206 @@
+/** The cloud as this run uses it: a user with rights, SDK clients, the stock CDK CLI, and what a stack holds. */
+import { join } from 'node:path';
+import {
+  CloudFormationClient,
+  DescribeStacksCommand,
+  ListStackResourcesCommand,
+  type StackResourceSummary,
+} from '@aws-sdk/client-cloudformation';
+import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
+import { EventBridgeClient } from '@aws-sdk/client-eventbridge';
+import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
+import { SQSClient } from '@aws-sdk/client-sqs';
+import { packageRoot } from '../../../lib/local/package-root.js';
+import { withoutAws } from '../../support/python.js';
+import type { Emulator } from './emulator.js';
+import { runGroup } from './processes.js';
+import { type Account, type Credentials, query, REGION, texts } from './signed.js';
+
+const CDK = join(packageRoot(), 'node_modules', '.bin', 'cdk');
+/** The emulator's only account, unless others are made. */
+const ACCOUNT = '000000000000';
+const CDK_LIMIT_MS = 5 * 60_000;
+/** A real account is in no hurry. */
+const AWS_CDK_LIMIT_MS = 30 * 60_000;
+/** What the emulator takes for the account's root before there is a user. */
+const ROOT = { accessKeyId: 'test', secretAccessKey: 'test' };
+const ALLOW_ALL = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: '*', Resource: '*' }] };
+
+/** Settings by which the app is deployed: `--context name=value` each. */
+export type Context = Readonly<Record<string, string>>;
+
+/** How a cloud is reached: by the SDK, and by child processes. */
+interface Access {
+  readonly client: Pick<DynamoDBClientConfig, 'endpoint' | 'region' | 'credentials' | 'requestHandler'>;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+export class Cloud {
+  readonly dynamodb: DynamoDBClient;
+  readonly sqs: SQSClient;
+  readonly lambda: LambdaClient;
+  readonly events: EventBridgeClient;
+  readonly formation: CloudFormationClient;
+
+  private constructor(
+    readonly folder: string,
+    private readonly access: Access,
+    private readonly emulated?: { readonly emulator: Emulator; readonly account: Account },
+  ) {
+    const config = access.client;
+    this.dynamodb = new DynamoDBClient(config);
+    this.sqs = new SQSClient(config);
+    this.lambda = new LambdaClient(config);
+    this.events = new EventBridgeClient(config);
+    this.formation = new CloudFormationClient(config);
+  }
+
+  /** Makes a user that may do everything: as on AWS, roles are not for the root user. */
+  static async open(emulator: Emulator, folder: string): Promise<Cloud> {
+    return Cloud.#emulated(emulator, folder, await makeUser(emulator, 'e2e', ALLOW_ALL));
+  }
+
+  /** A real account, as the SDK and the CLI find it by themselves in this environment. */
+  static ofAws(folder: string, region: string, profile?: string): Cloud {
+    if (profile !== undefined) {
+      process.env.AWS_PROFILE = profile;
+      for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN']) delete process.env[name];
+    }
+    const env = { ...process.env, AWS_REGION: region, CDK_DISABLE_CLI_TELEMETRY: 'true', NO_COLOR: '1' };
+    return new Cloud(folder, { client: { region }, env });
+  }
+
+  static #emulated(emulator: Emulator, folder: string, credentials: Credentials): Cloud {
+    const { endpoint, agent } = emulator;
+    const client = { endpoint, region: REGION, credentials, requestHandler: { httpsAgent: agent } };
+    const access = { client, env: environmentOf(emulator, credentials) };
+    return new Cloud(folder, access, { emulator, account: { endpoint, agent, credentials } });
+  }
+
+  get emulator(): Emulator {
+    return this.#inside.emulator;
+  }
+
+  /** For requests to services that no SDK client is installed for. */
+  get account(): Account {
+    return this.#inside.account;
+  }
+
+  get #inside() {
+    if (this.emulated === undefined) throw new Error('This can be asked of the emulator, and not of a real account.');
+    return this.emulated;
+  }
+
+  /** The same cloud, for a user that may do nothing. */
+  async stranger(): Promise<Cloud> {
+    return Cloud.#emulated(this.emulator, this.folder, await makeUser(this.emulator, 'stranger'));
+  }
+
+  /** The temporary credentials of a role. */
+  async assume(roleArn: string): Promise<Credentials> {
+    const input = { Action: 'AssumeRole', RoleArn: roleArn, RoleSessionName: 'e2e' };
+    const answer = await query(this.account, 'sts', '2011-06-15', input);
+    const [accessKeyId, secretAccessKey, sessionToken] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map(
+      (element) => texts(answer, element)[0],
+    );
+    if (accessKeyId && secretAccessKey && sessionToken) return { accessKeyId, secretAccessKey, sessionToken };
+    throw new Error(`The emulator gave no credentials for ${roleArn}: ${answer}`);
+  }
+
+  /** The environment of a child process that is to reach this cloud. */
+  env(): NodeJS.ProcessEnv {
+    return this.access.env;
+  }
+
+  /** Prepares the account for deploys; the app plays no part in that. */
+  async bootstrap(): Promise<void> {
+    const log = join(this.folder, 'cdk-bootstrap.log');
+    const args = ['bootstrap', `aws://${ACCOUNT}/${REGION}`, '--ci', '--no-notices'];
+    await runGroup('cdk bootstrap', CDK, args, { cwd: this.folder, env: this.env(), log, limitMs: CDK_LIMIT_MS });
+  }
+
+  /** Runs the stock CDK CLI on the app as it stands in the clone; returns what it said. */
+  async cdk(command: string, args: readonly string[], context: Context = {}): Promise<string> {
+    const settings = Object.entries(context).flatMap(([name, value]) => ['--context', `${name}=${value}`]);
+    const name = [command, context.stackName].filter(Boolean).join('-');
+    const all = [command, ...args, ...settings, '--output', this.#assembly(name), '--ci', '--no-notices'];
+    const log = join(this.folder, `cdk-${name}.log`);
+    const limitMs = this.emulated ? CDK_LIMIT_MS : AWS_CDK_LIMIT_MS;
+    return runGroup(`cdk ${command}`, CDK, all, { cwd: packageRoot(), env: this.env(), log, limitMs });
+  }
+
+  /** `cdk destroy`, of the assembly that was deployed: the app need not be synthesised again for it. */
+  async destroy(stackName: string): Promise<void> {
+    await this.cdk('destroy', ['--force', '--app', this.#assembly(`deploy-${stackName}`)], { stackName });
+  }
+
+  #assembly(name: string): string {
+    return join(this.folder, `cdk.out-${name}`);
+  }
+
+  async resourcesOf(stackName: string): Promise<StackResourceSummary[]> {
+    const all: StackResourceSummary[] = [];
+    let NextToken: string | undefined;
+    do {
+      const page = await this.formation.send(new ListStackResourcesCommand({ StackName: stackName, NextToken }));
+      all.push(...(page.StackResourceSummaries ?? []));
+      NextToken = page.NextToken;
+    } while (NextToken !== undefined);
+    return all;
+  }
+
+  async outputsOf(stackName: string): Promise<Record<string, string>> {
+    const { Stacks = [] } = await this.formation.send(new DescribeStacksCommand({ StackName: stackName }));
+    return Object.fromEntries((Stacks[0]?.Outputs ?? []).map((one) => [one.OutputKey ?? '', one.OutputValue ?? '']));
+  }
+
+  /** Invokes a function and waits for its result. */
+  async invoke<T>(functionName: string, event: unknown): Promise<{ result: T; ms: number }> {
+    const startedAt = performance.now();
+    const { Payload, FunctionError } = await this.lambda.send(
+      new InvokeCommand({ FunctionName: functionName, Payload: JSON.stringify(event) }),
+    );
+    const text = Payload === undefined ? '' : Buffer.from(Payload).toString();
+    if (FunctionError !== undefined) throw new Error(`${functionName} failed (${FunctionError}): ${text}`);
+    return { result: (text === '' ? undefined : JSON.parse(text)) as T, ms: performance.now() - startedAt };
+  }
+
+  /** Invokes a function without waiting for it, as an event rule does. */
+  async wake(functionName: string): Promise<void> {
+    await this.lambda.send(
+      new InvokeCommand({ FunctionName: functionName, InvocationType: 'Event', Payload: JSON.stringify({}) }),
+    );
+  }
+}
+
+/** The environment of a child process that is to reach the emulator, and no other cloud. */
+const environmentOf = ({ endpoint, ca }: Emulator, credentials: Credentials): NodeJS.ProcessEnv => ({
+  ...withoutAws(),
+  AWS_ENDPOINT_URL: endpoint,
+  AWS_REGION: REGION,
+  AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+  AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
+  // No profile of the user's can lead elsewhere.
+  AWS_CONFIG_FILE: '/dev/null',
+  AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
+  AWS_EC2_METADATA_DISABLED: 'true',
+  AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
+  NODE_EXTRA_CA_CERTS: ca,
+  // The CLI looks here first, and then at the variables of other programs.
+  AWS_CA_BUNDLE: ca,
+  CDK_DISABLE_CLI_TELEMETRY: 'true',
+  NO_COLOR: '1',
+});
+
+async function makeUser(emulator: Emulator, name: string, policy?: object): Promise<Credentials> {
+  const root: Account = { endpoint: emulator.endpoint, agent: emulator.agent, credentials: ROOT };
+  const iam = (input: Record<string, string>) => query(root, 'iam', '2010-05-08', { ...input, UserName: name });
+  await iam({ Action: 'CreateUser' });
+  if (policy !== undefined) {
+    await iam({ Action: 'PutUserPolicy', PolicyName: 'all', PolicyDocument: JSON.stringify(policy) });
+  }
+  const key = await iam({ Action: 'CreateAccessKey' });
+  const [accessKeyId, secretAccessKey] = [texts(key, 'AccessKeyId')[0], texts(key, 'SecretAccessKey')[0]];
+  if (!accessKeyId || !secretAccessKey) throw new Error(`The emulator gave no access key for ${name}: ${key}`);
+  return { accessKeyId, secretAccessKey };
+}

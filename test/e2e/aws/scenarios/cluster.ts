@@ -1,0 +1,81 @@
+/**
+ * 11: a cluster, deployed. Members are processes with the rights of a role; one of them is killed. The bus tells who joins and leaves, the
+ * function counts, and another one does the tasks.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Cluster } from '../../../../lib/cluster/index.js';
+import { packageRoot } from '../../../../lib/local/package-root.js';
+import type { CountedCluster } from '../../../../lib/serverless/registrar.js';
+import { Workforce } from '../../../../lib/workforce/index.js';
+import { until } from '../../../support/until.js';
+import { Hearing } from '../bus.js';
+import { linesOf } from '../logs.js';
+import { startGroup } from '../processes.js';
+import { REGION } from '../signed.js';
+import type { World } from '../world.js';
+import { type DeployedApp, deployApp } from './deployed-app.js';
+
+const MEMBER = join(packageRoot(), 'examples', 'cluster', 'member.ts');
+
+export const deployCluster = (world: World): Promise<DeployedApp> => deployApp(world, 'Tenure-cluster', 'cluster');
+
+export async function cluster(world: World, { stack, outputs }: DeployedApp): Promise<void> {
+  const { cloud, report } = world;
+  const { Table = '', WorkTable = '', Bus = '', Registrar = '', Worker = '', MemberArn = '' } = outputs;
+  const hearing = await Hearing.of(cloud, Bus, 'cluster-heard');
+  const { accessKeyId, secretAccessKey, sessionToken } = await cloud.assume(MemberArn);
+  const start = (name: string) => {
+    const log = join(cloud.folder, `${name}.log`);
+    const credentials = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
+    const env = { ...cloud.env(), ...credentials, AWS_SESSION_TOKEN: sessionToken, AWS_REGION: REGION };
+    const group = startGroup(process.execPath, ['--import', 'tsx', MEMBER], {
+      env: { ...env, TENURE_TABLE: Table },
+      log,
+    });
+    return { group, said: () => readFileSync(log, 'utf8') };
+  };
+  const members = ['member-1', 'member-2'].map(start);
+  const heard = (type: string) => hearing.heard.filter((event) => event.type === type);
+  const shop = new Cluster({ name: 'shop', tableName: Table, client: cloud.dynamodb, leaseMs: 10_000 });
+  const pool = new Workforce({ cluster: shop, name: 'sums', tableName: WorkTable, lanes: 4 });
+  try {
+    await until('both members to be announced', () => heard('Member Joined').length === 2);
+    const counted = (await cloud.invoke<CountedCluster>(Registrar, {})).result;
+    report.equal('cluster: the function counts both members', [counted.members, counted.isBraked], [2, false]);
+
+    members[0]!.group.child.kill('SIGKILL');
+    const killedAt = performance.now();
+    const keys = await pool.scatter(
+      [
+        [1, 2],
+        [3, 4],
+        [5, 6],
+      ].map((payload) => ({ payload })),
+    );
+    await cloud.wake(Worker); // the minute tick would do it, too
+    const values: unknown[] = [];
+    for await (const { value } of pool.gather(keys)) values.push(value);
+    report.equal('a function has done the tasks', values, [3, 7, 11]);
+
+    const left = await until('the death to be announced', () =>
+      heard('Member Left').find(({ detail }) => detail.why === 'expired'),
+    );
+    report.time('a member was killed; its leaving is heard', left.at - killedAt);
+    report.check('not before its lease had run out', left.at - killedAt > 6_000, left.at - killedAt);
+    await until('the other member to see it', () => members[1]!.said().includes('expired'));
+    const logGroup = stack.functions.find(({ name }) => name === Registrar)?.logGroup ?? '';
+    const isCounted = async () => (await linesOf(cloud.account, logGroup)).some(({ message }) => isMetric(message));
+    report.check('the metric Members is in the log', await until('the metric', isCounted));
+  } finally {
+    await pool.close();
+    await shop.close();
+    for (const { group } of members) await group.stop();
+    await hearing.stop();
+  }
+}
+
+/** A line of the embedded metric format that says: two members. */
+function isMetric(message: string): boolean {
+  return /"Dimensions":\[\["Cluster"\]\]/.test(message) && /"Members":2\b/.test(message);
+}

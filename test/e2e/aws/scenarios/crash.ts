@@ -1,0 +1,141 @@
+/** 3 and 4: the leader's process is killed. Its notice comes due; or, where notices and events are lost, the tick finds it. */
+import { until } from '../../../support/until.js';
+import type { Held, Sighting } from '../watch.js';
+import type { Deployed, World } from '../world.js';
+
+/** What is promised beyond the lease where notices are on. */
+export const BEYOND_MS = 2_000;
+const TICK_LIMIT_MS = 120_000;
+
+/**
+ * Whether a failover that was a little late is measured again. The emulator starts functions on the cores on which other scenarios
+ * deploy, so a cold start may take seconds. One that is much later, or late for the third time, fails.
+ */
+export function isMeasuredAgain({ report }: World, beyondMs: number, tries: number): boolean {
+  const isAgain = beyondMs > BEYOND_MS && beyondMs <= 3 * BEYOND_MS && tries < 3;
+  if (isAgain) report.say(`  the failover took ${seconds(beyondMs)} beyond the lease: it is measured again`);
+  return isAgain;
+}
+
+/** What came of a kill. */
+export interface Failover {
+  readonly dead: Held;
+  /** The last heartbeat that was seen. */
+  readonly last: Sighting;
+  readonly next: Held;
+}
+
+/** Kills the leader in mid-invocation and measures until another leads. */
+export async function killLeader(world: World, deployed: Deployed, what: string, tries = 1): Promise<Failover> {
+  const { watch, stack } = deployed;
+  // Not before it has written a heartbeat: one that dies in the moment of its election may take its notice with it.
+  const dead = (await watch.until(
+    'a heartbeat of the leader',
+    ({ holder, beat }) => holder !== undefined && stack.candidates.has(holder) && beat > 0,
+    { since: watch.sightings.length, limitMs: TICK_LIMIT_MS + 60_000 },
+  )) as Held;
+  return kill(world, deployed, dead, what, tries);
+}
+
+async function kill(world: World, deployed: Deployed, dead: Held, what: string, tries = 1): Promise<Failover> {
+  const { report } = world;
+  const { watch, stack } = deployed;
+  const { term, holder } = dead.record;
+  const killedAt = performance.now();
+  const processes = stack.kill(holder);
+  report.check(`${what}: ${holder} is killed in term ${term} (kill -9, ${processes} processes)`, processes > 0);
+  const limitMs = stack.leaseMs + 60_000;
+  const next = (await watch.until('the next leader', (now) => now.term > term && now.holder !== undefined, {
+    limitMs,
+  })) as Held;
+  if (next.record.reason === 'yielded') {
+    report.say(`  ${holder} had just handed over to its next runner, as each does when its time is up: once more`);
+    return killLeader(world, deployed, what, tries);
+  }
+  const last = watch.sightings.findLast(({ record }) => record.term === term && record.holder === holder) ?? dead;
+  const vacancy = watch.sightings.find(({ record }) => record.term === term && record.holder === undefined);
+  const expired = vacancy === undefined ? 'without a vacancy' : `${seconds(vacancy.at - last.at)} to the vacancy`;
+  report.say(`  ${next.record.holder} leads term ${next.record.term}; from the last heartbeat ${expired}`);
+  if (isMeasuredAgain(world, next.at - last.at - stack.leaseMs, tries))
+    return killLeader(world, deployed, `${what}, then once more`, tries + 1);
+  report.time(`${what}, from the kill`, next.at - killedAt);
+  report.time(`${what}, from the last heartbeat seen`, next.at - last.at, stack.leaseMs + BEYOND_MS);
+  report.check(
+    `${what}: another runner leads, for the last one expired`,
+    next.record.attempt !== dead.record.attempt && next.record.reason === 'expired' && next.record.term === term + 1,
+    next.record,
+  );
+  return { dead, last, next };
+}
+
+export async function crash(world: World, deployed: Deployed): Promise<void> {
+  const { report } = world;
+  const first = await killLeader(world, deployed, 'killed in mid-invocation');
+  // The one that has just been elected has written nothing since. But its work has begun: a process that dies in the very
+  // moments of its election may take its notice with it, and is then found by the tick.
+  const { term } = first.next.record;
+  await until(
+    'its work to begin',
+    async () => (await deployed.stack.work())?.[`fence:${deployed.stack.election}`] === term,
+    {
+      everyMs: 10,
+    },
+  );
+  const again = await kill(world, deployed, first.next, 'killed right after its election');
+  report.say(`  it had written ${again.last.record.beat} heartbeats`);
+  for (const { dead } of [first, again]) await expiryIsPublished(world, deployed, dead.record.term);
+  await forgedNotices(world, deployed);
+}
+
+async function expiryIsPublished({ report }: World, { hearing }: Deployed, term: number): Promise<void> {
+  const heard = await hearing
+    .until(`Leader Expired of term ${term}`, ({ type, detail }) => type === 'Leader Expired' && detail.term === term)
+    .catch((error: Error) => error.message);
+  report.check(`Leader Expired of term ${term} went over the bus`, typeof heard === 'object', heard);
+}
+
+/** A reader of the record that may write to the queue has all that a notice says, but for its key. */
+async function forgedNotices({ report }: World, { watch, stack, hearing }: Deployed): Promise<void> {
+  const { record } = await watch.leader();
+  const { term, beat, attempt, mark } = record;
+  const { election } = stack;
+  const since = watch.sightings.length;
+  const withoutKey = [beat, beat + 1_000].map((claimed) => ({ election, term, beat: claimed, attempt }));
+  for (const forged of [{ election, key: mark }, ...withoutKey]) await stack.mail(JSON.stringify(forged));
+  const isDone = async () => (await stack.noticesDue()) === 0;
+  const done = await until('the watchdog to take them', isDone).catch(({ message }: Error) => message);
+  report.check('notices that are forged are taken from the queue', done === true, done);
+  await until('three heartbeats after', () => watch.sightings.length >= since + 3);
+  report.equal('they depose nobody', watch.interruptions(record, since), []);
+  const deposed = hearing.heard.filter(({ type, detail }) => type !== 'Leader Elected' && detail.term === term);
+  report.equal('and no vacancy is published', deposed, []);
+}
+
+/** 4: neither a notice nor an event gets through. */
+export async function tickRecovers(world: World, deployed: Deployed): Promise<void> {
+  const { report } = world;
+  const { stack, watch } = deployed;
+  await watch.leader(stack.candidates);
+  await stack.switch(stack.vacancyRules, false);
+  try {
+    const since = watch.sightings.length;
+    const dead = (await watch.until('a heartbeat', ({ holder }) => stack.candidates.has(holder ?? ''), {
+      since,
+    })) as Held;
+    const processes = stack.kill(dead.record.holder);
+    await stack.purgeNotices();
+    report.check(`${dead.record.holder} is killed, its notices are purged, the vacancy rule is off`, processes > 0);
+    const { term } = dead.record;
+    const next = await watch.until('the next leader', (now) => now.term > term && now.holder !== undefined, {
+      limitMs: TICK_LIMIT_MS + 60_000,
+    });
+    const last = watch.sightings.findLast((one) => one.record.term === term) ?? dead;
+    report.time('killed, notices purged, events off: by the tick', next.at - last.at, TICK_LIMIT_MS);
+    report.check('nobody had seen to the expiry before', last.record.holder === dead.record.holder, last.record);
+    report.equal('the tick took over at the expiry', next.record.reason, 'expired');
+  } finally {
+    await stack.switch(stack.vacancyRules, true);
+  }
+}
+
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`;

@@ -1,0 +1,32 @@
+/** A CDK app of this run's own, deployed as one stack: `test/e2e/aws/FOLDER/app.ts`. */
+import { join } from 'node:path';
+import { packageRoot } from '../../../../lib/local/package-root.js';
+import type { Context } from '../cloud.js';
+import { Stack } from '../stack.js';
+import type { World } from '../world.js';
+
+/** The deployed stack, and how to take it away again. */
+export interface DeployedApp {
+  readonly stack: Stack;
+  readonly outputs: Readonly<Record<string, string>>;
+  destroy(): Promise<void>;
+}
+
+export async function deployApp(
+  { cloud, report }: World,
+  stackName: string,
+  folder: string,
+  more: Context = {},
+): Promise<DeployedApp> {
+  const app = `${process.execPath} --import tsx ${join(packageRoot(), 'test', 'e2e', 'aws', folder, 'app.ts')}`;
+  const context = { stackName, ...more };
+  report.say(`cdk deploy ${stackName} ...`);
+  const startedAt = performance.now();
+  await cloud.cdk('deploy', ['--require-approval', 'never', '--app', app], context);
+  report.time(`cdk deploy ${stackName}`, performance.now() - startedAt);
+  return {
+    stack: await Stack.of(cloud, stackName),
+    outputs: await cloud.outputsOf(stackName),
+    destroy: () => cloud.destroy(stackName),
+  };
+}

@@ -1,0 +1,75 @@
+/** 1: somebody leads after the deploy, by the tick or by a call; heartbeats go on; standbys cost next to nothing. */
+import { GetItemCommand } from '@aws-sdk/client-dynamodb';
+import { until } from '../../../support/until.js';
+import type { Deployed, World } from '../world.js';
+
+/** The first tick comes up to a minute after the rule is made, and the emulator takes some seconds more. */
+const TICK_LIMIT_MS = 90_000;
+/** Much less than the next tick would take. */
+const AT_ONCE_MS = 20_000;
+
+/** Nobody calls: the tick does. */
+export async function firstByTick({ report }: World, { watch, at }: Deployed): Promise<void> {
+  // Seen since the deploy: other stacks were deployed meanwhile.
+  const first = await watch.until('the first leader', ({ holder }) => holder !== undefined);
+  report.time('first leader by the tick, from the end of the deploy', first.at - at, TICK_LIMIT_MS);
+  report.equal('the first term is 1', watch.sightings[0]?.record.term, 1);
+}
+
+/** One call by hand, right after the deploy. */
+export async function firstByCall(world: World, deployed: Deployed): Promise<void> {
+  const { report, cloud } = world;
+  const { stack, watch } = deployed;
+  const [id, one] = [...stack.candidates][1]!;
+  const calledAt = performance.now();
+  const isVacant = watch.latest === undefined;
+  await cloud.wake(one.name);
+  const first = await watch.leader();
+  if (isVacant) {
+    report.time('first leader by a call, cold', first.at - calledAt, AT_ONCE_MS);
+    report.equal('the candidate that was called leads', first.record.holder, id);
+  } else report.say('  the deploy took so long that the tick came before the call');
+  await watch.until('three heartbeats of one term', ({ beat }) => beat >= 3);
+  report.check('heartbeats go on in the same term', true);
+  await workIsVisible(world, deployed);
+  await standbysEndAtOnce(world, deployed);
+}
+
+async function workIsVisible({ report }: World, { stack, watch }: Deployed): Promise<void> {
+  const { record } = await watch.leader();
+  const first = await until('the work to show', () => stack.work());
+  const later = await until('the work to go on', async () => {
+    const now = await stack.work();
+    return now && Number(now.count) > Number(first.count) ? now : undefined;
+  });
+  report.equal('its work goes on, by the leader', later.leader, record.holder);
+  const carried = await until("the work to carry the leader's term", async () => {
+    const term = (await stack.work())?.[`fence:${stack.election}`];
+    return term === watch.latest?.record.term ? term : undefined;
+  });
+  report.check("its work carries the leader's term", Number(carried) >= record.term, carried);
+}
+
+async function standbysEndAtOnce({ report, cloud }: World, { stack, watch }: Deployed): Promise<void> {
+  const { record } = await watch.leader();
+  const standbys = [...stack.candidates].filter(([id]) => id !== record.holder);
+  for (const [id, { name }] of standbys) {
+    await cloud.invoke(name, {}); // the first one is cold
+    const { result, ms } = await cloud.invoke<{ led: boolean; why?: string }>(name, {});
+    report.check(`${id} is called, and does not lead`, result.led === false, result);
+    report.check(`${id} names the leader`, result.why?.includes(record.holder) === true, result);
+    // One that waited for the lease to run out would take longer than all of it.
+    report.time(`standby ${id}, invoked while another leads`, ms, stack.leaseMs);
+  }
+}
+
+/** IAM holds: a user without grants may do nothing. */
+export async function strangersAreRefused({ report, cloud }: World, { stack }: Deployed): Promise<void> {
+  const stranger = await cloud.stranger();
+  const Key = { pk: { S: `election#${stack.election}` }, sk: { S: 'leader' } };
+  const refusal = await stranger.dynamodb.send(new GetItemCommand({ TableName: stack.table, Key })).then(
+    () => 'it was answered',
+    (error: Error) => error.name,
+  );
+  report.equal('IAM is enforced: a user without rights is refused', refusal, 'AccessDeniedException');
+}

@@ -1,0 +1,50 @@
+/** Projects of other people: their compiler's settings, and their bundlers. */
+import { join } from 'node:path';
+import { build, type Format } from 'esbuild';
+import type { Engine } from '../../../lib/local/engine.js';
+import { type Checks, run } from './checks.js';
+import { engineOfAUser, NOTICE_OF_THE_SDK } from './elections.js';
+import type { NodeRelease } from './nodes.js';
+import { ROOT } from './packed.js';
+
+/** How a project may resolve imports; both are strict, and look into the package's own declarations. */
+const RESOLUTIONS: Readonly<Record<string, readonly string[]>> = {
+  node16: ['--module', 'node16'],
+  bundler: ['--module', 'preserve', '--moduleResolution', 'bundler'],
+};
+
+export async function checkTypes(checks: Checks, project: string): Promise<void> {
+  const tsc = join(ROOT, 'node_modules', '.bin', 'tsc');
+  for (const [name, settings] of Object.entries(RESOLUTIONS)) {
+    const types = await run(tsc, ['-p', 'strict', ...settings], project);
+    checks.ended(`a strict project with ${name} resolution compiles, declarations included`, types, /^$/);
+  }
+}
+
+/** A bundle holds all it needs: it runs where nothing is installed. */
+export async function checkBundles(
+  checks: Checks,
+  releases: readonly NodeRelease[],
+  project: string,
+  folder: string,
+  engine: Engine,
+): Promise<void> {
+  const formats: readonly [Format, string][] = [
+    ['esm', 'mjs'],
+    ['cjs', 'cjs'],
+  ];
+  for (const [format, extension] of formats) {
+    const outfile = join(folder, `bundle.${extension}`);
+    const entryPoints = [join(project, 'bundled.mjs')];
+    // The SDK's CommonJS build asks for Node's modules in a way that an ES module does not have.
+    const mainFields = format === 'esm' ? ['module', 'main'] : ['main', 'module'];
+    await build({ entryPoints, outfile, format, mainFields, bundle: true, platform: 'node', logLevel: 'error' });
+    for (const { version, file } of releases) {
+      const table = `bundle-${format}-${version}`;
+      const led = await run(file, [outfile, table], folder, engineOfAUser(engine));
+      checks.ended(`Node ${version}: a bundle in ${format} leads`, led, /^leads term 1\n$/, {
+        err: led.err.replace(NOTICE_OF_THE_SDK, ''),
+      });
+    }
+  }
+}

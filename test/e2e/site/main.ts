@@ -1,0 +1,106 @@
+/**
+ * Builds the documentation as a site, which fails on a dead link, and uses it in a browser: a page and its code, the search, and
+ * the page on which elections run. Needs a browser, as the tests of the console do.
+ */
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { extname, join } from 'node:path';
+import type { Page } from 'playwright-core';
+import { packageRoot } from '../../../lib/local/package-root.js';
+import { findChromium, NO_CHROMIUM, openBrowser } from '../../integration/console/browser.js';
+import { until } from '../../support/until.js';
+import { Checks, must, run } from '../package/checks.js';
+
+const ROOT = packageRoot();
+const VITEPRESS = join(ROOT, 'node_modules', '.bin', 'vitepress');
+const checks = new Checks();
+
+/** Counts what `doing` does; an error is what went wrong. */
+async function check(what: string, doing: () => Promise<void>): Promise<void> {
+  checks.that(what, await doing().then(() => undefined, String));
+}
+
+const TYPES: Readonly<Record<string, string>> = {
+  '.html': 'text/html',
+  '.js': 'text/javascript',
+  '.css': 'text/css',
+  '.svg': 'image/svg+xml',
+};
+
+/** The built site, as any server of files has it. */
+async function serve(): Promise<{ url: string; stop: () => void }> {
+  const server = createServer(({ url = '/' }, response) => {
+    const { pathname } = new URL(url, 'http://site');
+    const file = join(ROOT, 'docs', 'site', 'dist', pathname.endsWith('/') ? `${pathname}index.html` : pathname);
+    readFile(file).then(
+      (content) => response.setHeader('content-type', TYPES[extname(file)] ?? 'text/plain').end(content),
+      () => response.writeHead(404).end(),
+    );
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const { port } = server.address() as AddressInfo;
+  return { url: `http://127.0.0.1:${port}`, stop: () => server.close() };
+}
+
+/** Kills the leader by its button, and waits for the next one. */
+async function electionsRun(page: Page, url: string): Promise<void> {
+  await page.goto(`${url}/try.html`);
+  const leader = async () => /^(\w+) leads term (\d+)$/.exec((await page.textContent('#world .headline')) ?? '');
+  const first = await until('a leader', leader);
+  await page.click(`#world [data-id="${first[1]}"] >> text=Kill`);
+  const next = await until('the next leader', async () => {
+    const now = await leader();
+    return now !== null && now[1] !== first[1] ? now : undefined;
+  });
+  if (Number(next[2]) <= Number(first[2])) throw new Error(`term ${next[2]} follows term ${first[2]}`);
+  // One that was paused sends what it had ready, and is refused.
+  const lane = `#world [data-id="${next[1]}"]`;
+  await page.click(`${lane} >> text=Pause`);
+  await until('a leader after the paused one', async () => {
+    const now = await leader();
+    return now !== null && now[1] !== next[1];
+  });
+  await page.click(`${lane} >> text=Resume`);
+  await until('a refused write', async () => (await page.textContent('#world ol'))?.includes('is refused'));
+}
+
+const program = findChromium();
+if (program === undefined) {
+  console.log(`The site is built, but not opened: that ${NO_CHROMIUM}`);
+}
+if (!process.argv.includes('--built')) {
+  await must('vitepress build', run(VITEPRESS, ['build', 'docs/site'], ROOT));
+  checks.that('the site builds, and no link is dead', undefined);
+}
+if (program !== undefined) {
+  const site = await serve();
+  const browser = await openBrowser(program);
+  try {
+    const page = await browser.newPage({ colorScheme: 'dark' });
+    const errors: string[] = [];
+    page.on('pageerror', (error) => errors.push(String(error)));
+    await check('the first page is the README, and follows the dark mode', async () => {
+      await page.goto(site.url);
+      await page.locator('h1', { hasText: 'Tenure' }).waitFor();
+      await page.locator('html.dark').waitFor({ state: 'attached' });
+    });
+    await check('the search finds a page', async () => {
+      await page.click('.VPNavBarSearch button');
+      await page.fill('.VPLocalSearchBox input', 'fencing token');
+      await page.locator('.VPLocalSearchBox .result').first().waitFor();
+      await page.keyboard.press('Escape');
+    });
+    await check('diagrams are drawn', async () => {
+      await page.goto(`${site.url}/docs/concepts.html`);
+      await page.locator('.diagram svg').first().waitFor();
+    });
+    await check('elections run in the browser: a kill, a pause, a refused write', () => electionsRun(page, site.url));
+    checks.that('no page has an error', errors.join('\n'));
+  } finally {
+    await browser.close();
+    site.stop();
+  }
+}
+console.log(`\n${checks.passed} passed, ${checks.failures.length} failed`);
+process.exitCode = checks.failures.length > 0 ? 1 : 0;

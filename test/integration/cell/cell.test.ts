@@ -1,0 +1,199 @@
+/** What heads rely on: sessions, writes in one order, and the same state at every gateway. In memory, and on both engines. */
+import { beforeAll, describe, expect, test } from 'vitest';
+import type { CellUse, OpenCell } from '../../../lib/cell/options.js';
+import { cellInMemory, openCell, openCellInMemory } from '../../../lib/cell/options.js';
+import type { CellListener, CellView, Then } from '../../../lib/cell/types.js';
+import type { TenureError } from '../../../lib/lease/errors.js';
+import { freshName, onEachEngine } from '../../support/lease.js';
+import {
+  type LedgerCommand,
+  type LedgerEvent,
+  type LedgerState,
+  ledger,
+} from '../../support/simulation/cell/ledger.js';
+import { freshTable, type TestTable } from '../../support/table.js';
+import { until } from '../../support/until.js';
+
+type Use = CellUse<LedgerState, LedgerCommand, number, LedgerEvent>;
+type View = CellView<LedgerState, LedgerCommand, number>;
+type Open = (use: Use) => Promise<OpenCell<LedgerState, LedgerCommand, number, LedgerEvent>>;
+
+const SECRET = Buffer.from('a secret');
+const TTL_MS = 60_000;
+/** Long: a slow machine costs no gateway its place. */
+const TIMINGS = { leaseMs: 20_000, pollMs: 20 };
+
+/** A gateway that notes down what its head would hear. */
+class Noted implements CellListener<LedgerEvent> {
+  readonly heard: unknown[] = [];
+  readonly reported: TenureError[] = [];
+  readonly use: Use = { machine: ledger, listener: this, report: (error) => this.reported.push(error) };
+  events = (events: readonly LedgerEvent[]) => this.heard.push(...events);
+  sessionLost = (session: number, why: string) => this.heard.push({ session, why });
+  hangUp = () => this.heard.push('hang up');
+}
+
+/** The outcome of something that is asked of a cell. */
+const outcome = <T>(ask: (then: Then<T>) => void) => new Promise<Parameters<Then<T>>[0]>((resolve) => ask(resolve));
+const write = (cell: View, session: number, line: string, page = 'a') =>
+  outcome<number>((then) => cell.write(session, { do: 'write', page, line }, then));
+const hold = (cell: View, session: number, name: string) =>
+  outcome<number>((then) => cell.write(session, { do: 'hold', name }, then));
+const synced = (cell: View) => new Promise<void>((resolve) => cell.sync(resolve));
+
+async function session(cell: View, ttlMs = TTL_MS): Promise<number> {
+  const opened = await outcome<{ id: number }>((then) => cell.openSession(ttlMs, SECRET, then));
+  if (!opened.ok) throw new Error(opened.why);
+  return opened.value.id;
+}
+
+function contract(fresh: () => Promise<Open>): void {
+  /** Two gateways of one cell, and what each has heard. */
+  const pair = async () => {
+    const open = await fresh();
+    const notes = [new Noted(), new Noted()] as const;
+    const [one, two] = [await open(notes[0].use), await open(notes[1].use)];
+    return { one, two, notes, close: () => Promise.all([one.close(), two.close()]) };
+  };
+
+  test('what was answered is in the state of every gateway after a sync, in one order, with its events', async () => {
+    const { one, two, notes, close } = await pair();
+    const writers = [one.cell, two.cell, one.cell].map(async (cell, n) => {
+      const id = await session(cell);
+      for (let line = 1; line <= 10; line += 1)
+        expect(await write(cell, id, `${n}.${line}`)).toMatchObject({ ok: true });
+    });
+    await Promise.all(writers);
+    await Promise.all([synced(one.cell), synced(two.cell)]);
+    const lines = one.cell.state.pages.get('a')!;
+    expect(lines).toHaveLength(30);
+    expect(two.cell.state).toEqual(one.cell.state);
+    expect(two.cell.index).toBe(one.cell.index);
+    for (const n of [0, 1, 2]) expect(lines.filter((line) => line.startsWith(`${n}.`))).toHaveLength(10);
+    for (const { heard } of notes) expect(heard).toMatchObject(lines.map((line) => ({ written: line, on: 'a' })));
+    await close();
+  });
+
+  test('a session moves to the gateway to which its client connects: the one before hangs up, and writes no more for it', async () => {
+    const { one, two, notes, close } = await pair();
+    const id = await session(one.cell);
+    expect(await hold(one.cell, id, 'x')).toMatchObject({ ok: true, value: 1 });
+    const attach = (secret: string) => outcome((then) => two.cell.attachSession(id, TTL_MS, Buffer.from(secret), then));
+    expect(await attach('another secret')).toEqual({ ok: false, why: 'expired' });
+    expect(await attach('a secret')).toMatchObject({ ok: true, value: { id, ttlMs: TTL_MS } });
+    expect(two.cell.heard(id)).toBe(true);
+    expect(two.cell.state.held.get('x')).toBe(id);
+    expect(await write(one.cell, id, 'late')).toEqual({ ok: false, why: 'moved' });
+    expect(notes[0].heard).toEqual([{ session: id, why: 'moved' }]);
+    expect(one.cell.heard(id)).toBe(false);
+    await close();
+  });
+
+  test('a session that ends takes what it holds with it, and stays ended', async () => {
+    const { one, two, notes, close } = await pair();
+    const ended = await session(one.cell);
+    await hold(one.cell, ended, 'x');
+    expect(await outcome((then) => one.cell.endSession(ended, then))).toMatchObject({ ok: true });
+    const silent = await session(one.cell, 1_000);
+    await hold(one.cell, silent, 'y');
+    await until('the silent session has expired', () =>
+      notes[0].heard.some((what) => JSON.stringify(what).includes('expired')),
+    );
+    expect(notes[0].heard).toEqual([{ released: 'x' }, { released: 'y' }, { session: silent, why: 'expired' }]);
+    for (const id of [ended, silent]) {
+      expect(await outcome((then) => two.cell.attachSession(id, TTL_MS, SECRET, then))).toEqual({
+        ok: false,
+        why: 'expired',
+      });
+      expect(await write(one.cell, id, 'late')).toEqual({ ok: false, why: 'expired' });
+    }
+    expect(two.cell.state.held.size).toBe(0);
+    await close();
+  });
+
+  test('a command that is too long for a slot arrives whole, between others', async () => {
+    const { one, two, close } = await pair();
+    const id = await session(one.cell);
+    const long = 'ä€𝄞"\\'.repeat(60_000);
+    const written = await Promise.all(['before', long, 'after'].map((line) => write(one.cell, id, line)));
+    expect(written.map((each) => each.ok && each.value)).toEqual([1, 2, 3]);
+    await synced(two.cell);
+    expect(two.cell.state.pages.get('a')).toEqual(['before', long, 'after']);
+    await close();
+  });
+
+  test('a gateway that closes leaves its sessions to the others, with all of their time', async () => {
+    const { one, two, notes } = await pair();
+    const id = await session(one.cell);
+    await hold(one.cell, id, 'x');
+    await one.close();
+    await one.close(); // once more changes nothing
+    expect(notes[0].heard.at(-1)).toBe('hang up');
+    expect(one.cell.isServing).toBe(false);
+    expect(await outcome((then) => two.cell.attachSession(id, TTL_MS, SECRET, then))).toMatchObject({ ok: true });
+    expect(two.cell.state.held.get('x')).toBe(id);
+    await two.close();
+  });
+
+  // Caught: a number that readers of the log refuse stopped every gateway of the cell for ever.
+  test('what a client may send harms no cell: sessions of other servers, and invalid time-outs', async () => {
+    const { one, two, notes, close } = await pair();
+    for (const id of [-1, 0.5, 2 ** 62, 72_057_601_234_567_890]) {
+      expect(await outcome((then) => one.cell.attachSession(id, TTL_MS, SECRET, then))).toEqual({
+        ok: false,
+        why: 'expired',
+      });
+    }
+    for (const ttlMs of [-1, 0.5, Number.NaN]) {
+      expect(() => one.cell.openSession(ttlMs, SECRET, () => {})).toThrow(
+        expect.objectContaining({ code: 'BadOption' }),
+      );
+    }
+    const id = await session(one.cell);
+    expect(await write(one.cell, id, 'well')).toMatchObject({ ok: true });
+    await synced(two.cell);
+    expect(two.cell.state).toEqual(one.cell.state);
+    expect(notes.flatMap(({ reported }) => reported)).toEqual([]);
+    await close();
+  });
+
+  test('a callback that throws is reported, and the state is as sound as before', async () => {
+    const { one, notes, close } = await pair();
+    const id = await session(one.cell);
+    one.cell.write(id, { do: 'write', page: 'a', line: '1' }, () => {
+      throw new Error('a mistake of the head');
+    });
+    expect(await write(one.cell, id, '2')).toMatchObject({ ok: true, value: 2 });
+    expect(notes[0].reported).toEqual([expect.objectContaining({ code: 'ListenerFailed' })]);
+    await close();
+  });
+}
+
+describe.concurrent('a cell', () => {
+  describe('in memory', () =>
+    contract(async () => {
+      const effects = cellInMemory();
+      return (use) => openCellInMemory({ name: 'test', ...TIMINGS }, effects, use);
+    }));
+
+  onEachEngine('in a table', (endpoint) => {
+    let table: TestTable;
+    beforeAll(async () => {
+      table = await freshTable(endpoint);
+    });
+    contract(async () => {
+      const { client, tableName } = table;
+      const name = freshName();
+      return (use) => openCell({ name, tableName, client, ...TIMINGS }, use);
+    });
+  });
+});
+
+test('a log of many small writes is in a snapshot before it has grown large, so that a gateway starts quickly', async () => {
+  const effects = cellInMemory();
+  const { cell, close } = await openCellInMemory({ name: 'test', pollMs: 20 }, effects, new Noted().use);
+  const id = await session(cell);
+  for (let line = 1; line <= 1_100; line += 1) await write(cell, id, '.');
+  await until('a snapshot', async () => (await effects.snapshots.pointer()) !== undefined);
+  await close();
+});

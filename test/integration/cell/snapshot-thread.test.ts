@@ -1,0 +1,95 @@
+/** Snapshots in a thread of their own, of a log that is so short that writes wait for them. */
+import { expect, vi } from 'vitest';
+import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
+import { openCell } from '../../../lib/cell/options.js';
+import { inThread } from '../../../lib/cell/snapshot-thread.js';
+import type { TenureError } from '../../../lib/lease/errors.js';
+import { Latch } from '../../../lib/lease/latch.js';
+import { programBeside } from '../../../lib/lease/thread.js';
+import { runnable } from '../../../lib/local/runnable.js';
+import { gate, type Scene, test } from '../../support/scene.js';
+import { ledger } from '../../support/simulation/cell/ledger.js';
+
+const SOURCES = programBeside(import.meta.url, 'snapshot-program');
+const PROGRAM = runnable(SOURCES);
+const HEAD = { machine: ledger.name, incarnation: 'first', ring: 16 };
+const listener = { events: () => {}, sessionLost: () => {}, hangUp: () => {} };
+
+/** @param beforePut called before each `PutItem`, which snapshots alone send */
+async function cellOf(scene: Scene, snapshotProgram: string, beforePut: () => unknown = () => {}) {
+  const client = scene.client(undefined, 60_000);
+  client.middlewareStack.add((next, { commandName }) => async (request) => {
+    if (commandName === 'PutItemCommand') await beforePut();
+    return next(request);
+  });
+  const place = { client, tableName: scene.table.tableName, name: scene.name };
+  await headOf(place, HEAD);
+  const reported: TenureError[] = [];
+  const report = (error: TenureError) => reported.push(error);
+  const savesHere = vi.fn(ledger.save);
+  const open = async () => {
+    const use = { machine: { ...ledger, save: savesHere }, listener, report, snapshotProgram };
+    const { cell, close } = await openCell({ ...place, leaseMs: 20_000 }, use);
+    scene.afterwards(close);
+    return cell;
+  };
+  const cell = await open();
+  /** Writes so many lines, and expects them at a gateway that starts afterwards. */
+  const keeps = async (count: number) => {
+    const lines = Array.from({ length: count }, (_, n) => `line ${n}`);
+    for (const line of lines) await new Promise((resolve) => cell.write(0, { do: 'write', page: 'a', line }, resolve));
+    expect((await open()).state.pages.get('a')).toEqual(lines);
+  };
+  const make = (stop: Latch) => inThread(snapshotProgram, place, HEAD, report)(1, stop, () => expect.unreachable());
+  return { keeps, make, reported, savesHere, snapshots: new DynamoSnapshots(place, HEAD.ring, () => 'another') };
+}
+
+test('the log goes round, and the serving thread saves nothing', async ({ scene }) => {
+  const { keeps, savesHere } = await cellOf(scene, PROGRAM);
+  await keeps(3 * HEAD.ring + 4); // the third snapshot sweeps the first
+  expect(savesHere).not.toHaveBeenCalled();
+});
+
+test('a table that refuses snapshots costs one thread, not one for each try; afterwards threads make them again', async ({
+  scene,
+}) => {
+  const denied = Object.assign(new Error('not authorized'), { name: 'AccessDeniedException' });
+  const beforePut = vi.fn();
+  for (let tries = 0; tries < 3; tries += 1) beforePut.mockRejectedValueOnce(denied);
+  const { keeps, reported, savesHere } = await cellOf(scene, PROGRAM, beforePut);
+  await keeps(2 * HEAD.ring + 4);
+  const refusals = reported.filter(({ message }) => message.includes('not authorized'));
+  expect(refusals).toMatchObject([
+    { message: expect.stringContaining('snapshot thread') },
+    { code: 'AccessDenied', cause: denied },
+    { code: 'AccessDenied', cause: denied },
+  ]);
+  expect(savesHere).toHaveBeenCalledTimes(1); // the first snapshot, but not the second
+});
+
+test('a thread that cannot start is reported, and stops no write', async ({ scene }) => {
+  const { keeps, reported } = await cellOf(scene, '/no/such/program.js');
+  await keeps(HEAD.ring);
+  expect(reported.join()).toMatch(/snapshot thread of cell .* failed.*no\/such\/program/);
+});
+
+test("a newer snapshot of another gateway stays, and is the thread's answer", async ({ scene }) => {
+  const beforePut = vi.fn();
+  const { make, snapshots } = await cellOf(scene, SOURCES, beforePut);
+  async function* parts() {
+    yield 'newer';
+  }
+  beforePut.mockImplementationOnce(() => snapshots.save({ slot: 99, logBytes: 1 }, parts()));
+  expect(await make(new Latch())).toMatchObject({ slot: 99, id: 'another' });
+});
+
+test('a gateway that ends does not wait for its snapshot', async ({ scene }) => {
+  const stop = new Latch();
+  const { make, reported, snapshots } = await cellOf(scene, PROGRAM, () => {
+    stop.set();
+    return gate().release;
+  });
+  await make(stop);
+  expect(await snapshots.pointer()).toBeUndefined();
+  expect(reported.join()).not.toContain('snapshot thread');
+});

@@ -1,0 +1,174 @@
+/**
+ * The servers as processes, ended by SIGTERM at awkward moments: each refuses what is new, answers what is under way, gives
+ * its offices back, and ends.
+ */
+import { randomBytes } from 'node:crypto';
+import { Agent, request } from 'node:http';
+import { describe, expect } from 'vitest';
+import { createTable } from '../../../lib/index.js';
+import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine.js';
+import { OUTSIDE, type Scene } from '../../support/scene.js';
+import { until } from '../../support/until.js';
+import { type Cli, type Tenure, test } from './cli.js';
+
+/** Longer than a busy machine stands still. */
+const LEASE = { leaseMs: 30_000, renewMs: 2_000 };
+
+interface Reply {
+  readonly status: number;
+  // biome-ignore lint/suspicious/noExplicitAny: tests read any field of any answer
+  readonly body: any;
+}
+
+interface Served {
+  readonly server: Tenure;
+  readonly url: string;
+  ask(path: string, body?: object): Promise<Reply>;
+}
+
+async function serve(cli: Cli, args: readonly string[]): Promise<Served> {
+  const server = cli.start([...args, '--port', '0', '--json']);
+  await server.says('url', 'out');
+  const { url } = JSON.parse(server.out);
+  return {
+    server,
+    url,
+    async ask(path, body) {
+      const headers = { 'content-type': 'application/json' };
+      const sent = body && { method: 'POST', headers, body: JSON.stringify(body) };
+      const answer = await fetch(new URL(path, url), sent);
+      return { status: answer.status, body: await answer.json() };
+    },
+  };
+}
+
+/** An agent that leads for a program. */
+async function leading(cli: Cli, scene: Scene, contactMs: number) {
+  const served = await serve(cli, ['agent', '--no-token']);
+  const program = randomBytes(12).toString('hex');
+  const path = `/elections/${scene.name}`;
+  await until('the office', async () => {
+    // Again where a busy machine kept the program from asking in time.
+    await served.ask(`${path}/campaign`, { program, id: 'p', contactMs, ...LEASE });
+    return (await served.ask(`${path}/leadership?program=${program}&waitMs=1000`)).body.held;
+  });
+  return { ...served, program, path };
+}
+
+/** Opens a stream of events, waits for the first one, and reads it to its end. */
+async function openStream(url: string): Promise<{ readonly ended: Promise<string> }> {
+  const answer = await fetch(url, { headers: { accept: 'text/event-stream' } });
+  expect(answer.status).toBe(200);
+  let text = '';
+  const read = async () => {
+    for await (const part of answer.body!.pipeThrough(new TextDecoderStream())) text += part;
+    return text;
+  };
+  const ended = read();
+  await until('the first event', () => text.includes('event: '));
+  return { ended };
+}
+
+/** Sends one request on a connection of its own, and keeps that for a next one. */
+function keepConnection(scene: Scene, url: string): Promise<void> {
+  const agent = new Agent({ keepAlive: true });
+  scene.afterwards(() => agent.destroy());
+  return new Promise((resolve, reject) => {
+    const asking = request(url, { agent }, (answer) => answer.resume().once('end', resolve));
+    asking.on('error', reject).end();
+  });
+}
+
+describe.concurrent('agent', () => {
+  test('while a program waits for the office: it is answered, and the agent ends', async ({ cli, scene }) => {
+    const ada = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
+    const { server, ask } = await serve(cli, ['agent', '--no-token']);
+    const program = randomBytes(12).toString('hex');
+    const path = `/elections/${scene.name}`;
+    await ask(`${path}/campaign`, { program, contactMs: 60_000, ...LEASE });
+    const waiting = ask(`${path}/leadership?program=${program}&waitMs=25000`);
+    const acquiring = ask(`${path}/acquire`, { id: 'q', attempt: randomBytes(12).toString('hex'), waitMs: 25_000 });
+    await until('the requests under way', async () => (await ask(`${path}/leader`)).body.holder === 'ada');
+    server.kill('SIGTERM');
+    expect((await waiting).body).toMatchObject({ held: false, ended: 'the agent was closed' });
+    expect(await acquiring).toMatchObject({ status: 503, body: { code: 'Closed' } });
+    expect(await server.ended).toMatchObject({ code: 0 });
+    expect((await scene.item())?.holder).toEqual({ S: 'ada' });
+    await ada.resign();
+  });
+
+  test('while its program works: nothing new is taken, and the office is free when the work has ended', async ({
+    cli,
+    scene,
+  }) => {
+    const { server, ask, program, path } = await leading(cli, scene, 25_000);
+    server.kill('SIGTERM');
+    await until('its program to see it', async () => !(await ask(`${path}/leadership?program=${program}`)).body.held);
+    const closed = { status: 503, body: { code: 'Closed' } };
+    const other = `/elections/${scene.name}-2`;
+    expect(await ask(`${other}/campaign`, { program, ...LEASE })).toMatchObject(closed);
+    expect(await ask(`${path}/campaign`, { program, ...LEASE })).toMatchObject(closed);
+    expect(await ask(`${other}/acquire`, { id: 'q', attempt: randomBytes(12).toString('hex') })).toMatchObject(closed);
+    expect(await ask(`${path}/observe`)).toMatchObject(closed);
+    expect((await scene.item())?.holder).toEqual({ S: 'p' });
+    expect((await ask(`${path}/leadership/resign`, { program })).body).toMatchObject({ released: true });
+    expect(await server.ended).toMatchObject({ code: 0 });
+    expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
+  });
+
+  test('while its program is silent: it ends when its promise is over, and the office is free', async ({
+    cli,
+    scene,
+  }) => {
+    const { server } = await leading(cli, scene, 3_000);
+    server.kill('SIGTERM');
+    expect(await server.ended).toMatchObject({ code: 0 });
+    expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
+  });
+
+  test('with an open stream, and a connection that is kept for the next request', async ({ cli, scene }) => {
+    const { server, url } = await serve(cli, ['agent', '--no-token']);
+    const stream = await openStream(`${url}/elections/${scene.name}/observe`);
+    await keepConnection(scene, `${url}/openapi.json`);
+    server.kill('SIGTERM');
+    expect(await stream.ended).toContain('event: office');
+    expect(await server.ended).toMatchObject({ code: 0 });
+  });
+
+  test('a second SIGTERM ends it at once: the lease runs out by itself', async ({ cli, scene }) => {
+    const { server, ask, program, path } = await leading(cli, scene, 25_000);
+    server.kill('SIGTERM');
+    await until('the first one', async () => !(await ask(`${path}/leadership?program=${program}`)).body.held);
+    server.kill('SIGTERM');
+    expect(await server.ended).toMatchObject({ signal: 'SIGTERM' });
+    expect((await scene.item())?.holder).toEqual({ S: 'p' });
+  });
+});
+
+describe.concurrent('console', () => {
+  test('with an open stream, and a connection that is kept: the page is sent the end', async ({ cli, scene }) => {
+    const { server, url } = await serve(cli, ['console', scene.name]);
+    const stream = await openStream(new URL('/events', url).href);
+    await keepConnection(scene, url);
+    server.kill('SIGTERM');
+    expect(await stream.ended).toContain('event: end');
+    expect(await server.ended).toMatchObject({ code: 0 });
+  });
+
+  test('while its table does not answer', async ({ cli, scene }) => {
+    const engine = await startEngine({ engine: 'dynoxide' });
+    scene.afterwards(() => engine.stop());
+    const client = engineClient(engine.endpoint);
+    await createTable({ client, tableName: 'tenure' });
+    client.destroy();
+    const server = cli.start(['console', 'billing', '--port', '0', '--json'], {
+      env: { ...engineEnv(engine.endpoint), TENURE_TABLE: 'tenure' },
+    });
+    await server.says('url', 'out');
+    const stream = await openStream(new URL('/events', JSON.parse(server.out).url).href);
+    process.kill(engine.pid!, 'SIGSTOP');
+    server.kill('SIGTERM');
+    expect(await stream.ended).toContain('event: end');
+    expect(await server.ended).toMatchObject({ code: 0 });
+  });
+});

@@ -1,0 +1,126 @@
+/**
+ * Whatever one candidate writes into the table: the commands that show it end in order, show text alone, show it briefly, and
+ * show the other elections as ever. The table is a server of the test's own, because no engine would take all of this.
+ */
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import fc from 'fast-check';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { changeRow } from '../../../lib/cli/office-changes.js';
+import type { Item } from '../../../lib/lease/item.js';
+import { changeOf } from '../../../lib/serverless/office-event.js';
+import { spoilt, texts, UNSEEN } from '../../support/hostile.js';
+import { tenure } from './in-process.js';
+
+const SEED = Number(process.env.TENURE_SEED ?? Math.floor(Math.random() * 2 ** 31));
+/** Each runs a command; the seed is another each time. */
+const RUNS = 30;
+/** Of a whole answer to one hostile record among others. */
+const MOST_CHARS = 20_000;
+const record = (): Item => ({
+  format: { N: '1' },
+  term: { N: '7' },
+  beat: { N: '5' },
+  holder: { S: 'ada' },
+  attempt: { S: 'an-attempt' },
+  leaseMs: { N: '10000' },
+  renewMs: { N: '3000' },
+  priority: { N: '0' },
+  acquiredAt: { N: `${Date.now()}` },
+  renewedAt: { N: `${Date.now()}` },
+});
+
+const hostile = spoilt(record);
+
+let server: Server;
+let evil: Item = {};
+let evilName = 'evil';
+
+/** What DynamoDB would answer. */
+function answer(operation: string | undefined): object {
+  const item = { pk: { S: `election#${evilName}` }, sk: { S: 'leader' }, ...evil };
+  const other = { pk: { S: 'election#healthy' }, sk: { S: 'leader' }, ...record() };
+  if (operation === 'Scan') return { Items: [item, other] };
+  if (operation === 'GetItem') return { Item: item };
+  if (operation === 'Query') {
+    const member = {
+      order: { S: 'ring' },
+      seq: { N: '1' },
+      beat: { N: '1' },
+      everyMs: { N: '900000' },
+      joinedAt: { N: '1' },
+    };
+    const ids = [...Array(4_000).keys()].map((n) => ({ S: `candidate#${n}\u001b[2J` }));
+    const aliveAt = { N: `${Date.now()}` };
+    const items = ids.map((sk) => ({ ...member, priority: { N: '0' }, aliveAt, sk }));
+    return { Items: [{ ...items[0], ...evil, sk: { S: 'candidate#evil' } }, ...items] };
+  }
+  return { Table: {} };
+}
+
+beforeAll(async () => {
+  console.log(
+    `[hostile records] seed ${SEED}; to repeat it: TENURE_SEED=${SEED} npx vitest run test/integration/cli/hostile-records.test.ts`,
+  );
+  server = createServer((request, response) => {
+    const operation = request.headers['x-amz-target']?.toString().split('.').at(-1);
+    request.resume().on('end', () => response.end(JSON.stringify(answer(operation))));
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+});
+afterAll(() => server.close());
+
+/** Runs the command line here, and returns all that it wrote. */
+async function run(...args: string[]): Promise<string> {
+  const { port } = server.address() as AddressInfo;
+  const { out, err } = await tenure(...args, '--endpoint', `http://127.0.0.1:${port}`);
+  return out + err;
+}
+
+const check = (said: string, most = MOST_CHARS) => {
+  expect(said).not.toMatch(UNSEEN);
+  expect(said).not.toMatch(/^ {4}at |TypeError|RangeError/m);
+  expect(said.length).toBeLessThan(most);
+};
+
+test('ls and status of a table: a hostile record is shown as text, or reported, and hides no other', async () => {
+  await fc.assert(
+    fc.asyncProperty(hostile, fc.oneof(fc.constant('evil'), texts), async (item, name) => {
+      [evil, evilName] = [item, name];
+      for (const command of ['ls', 'status']) {
+        const said = await run(command);
+        check(said);
+        expect(said).toMatch(/^healthy/m);
+      }
+      const json = await run('ls', '--json');
+      expect(json).not.toMatch(UNSEEN);
+      expect(JSON.parse(json.split('\n')[0]!)).toContainEqual(expect.objectContaining({ election: 'healthy' }));
+    }),
+    { seed: SEED, numRuns: RUNS },
+  );
+});
+
+test('status of a hostile election with 4,000 candidates names the first 50, and all of them if asked', async () => {
+  evilName = 'evil';
+  await fc.assert(
+    fc.asyncProperty(hostile, async (item) => {
+      evil = item;
+      check(await run('status', 'evil'));
+    }),
+    { seed: SEED, numRuns: 5 },
+  );
+  evil = record();
+  expect(await run('status', 'evil')).toMatch(/, then \.\.\. and 3,951 more\n/);
+  expect(await run('status', 'evil', '--all')).toContain('3999\\u001b[2J');
+});
+
+test('changes of office from a hostile stream are rows of text, or counted as malformed', () => {
+  fc.assert(
+    fc.property(hostile, hostile, (OldImage, NewImage) => {
+      const change = changeOf({ dynamodb: { Keys: { pk: { S: 'election#evil' } }, OldImage, NewImage } });
+      if ('malformed' in change) check(change.malformed);
+      else for (const event of change.events) expect(changeRow(event)).toHaveLength(3);
+    }),
+    { seed: SEED, numRuns: 1_000 },
+  );
+});

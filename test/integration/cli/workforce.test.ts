@@ -1,0 +1,228 @@
+/**
+ * Pools and tasks on the command line: what is printed, the JSON and the exit codes for scripts, and how the command of a task
+ * ends. The program runs in this process, but for `tenure work`, which is killed here.
+ */
+import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import { beforeAll, describe, expect, inject, vi } from 'vitest';
+import { suggest } from '../../../lib/cli/completion-suggestions.js';
+import { makeProgram } from '../../../lib/cli/program.js';
+import { Cluster } from '../../../lib/cluster/index.js';
+import { engineClient, engineEnv } from '../../../lib/local/engine.js';
+import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import { taskKey } from '../../../lib/workforce/tasks-dynamodb.js';
+import type { Scene } from '../../support/scene.js';
+import { until } from '../../support/until.js';
+import { isAlive, linesOf, PROGRAM, test } from './cli.js';
+import { type Said, tenure as tenureHere } from './in-process.js';
+
+const tasksTable = `tasks-${process.pid}`;
+
+beforeAll(() => createWorkTable({ client: engineClient(inject('engines').main.endpoint), tableName: tasksTable }));
+
+/** `tenure` in this process, on the scene's table. */
+async function tenure(scene: Scene, args: readonly string[], input = ''): Promise<Said> {
+  vi.stubEnv('TENURE_TABLE', scene.table.tableName);
+  for (const [name, value] of Object.entries(engineEnv(scene.table.endpoint))) vi.stubEnv(name, value);
+  const stdin = Readable.from([input]) as unknown as typeof process.stdin;
+  const spy = vi.spyOn(process, 'stdin', 'get').mockReturnValue(stdin);
+  try {
+    return await tenureHere(...args);
+  } finally {
+    spy.mockRestore();
+    vi.unstubAllEnvs();
+  }
+}
+
+/** A pool that was used, named as on the command line. */
+async function poolOf(scene: Scene) {
+  const { client, tableName } = scene.table;
+  const cluster = new Cluster({ name: scene.name, tableName, client, leaseMs: 4_000 });
+  const pool = new Workforce({ cluster, name: 'sums', tableName: tasksTable, lanes: 2 });
+  scene.afterwards(async () => {
+    await pool.close();
+    await cluster.close();
+  });
+  await pool.submit('made', { key: 'made', delayMs: 3_600_000 });
+  return { cluster, pool, title: `${scene.name}/sums` };
+}
+
+describe('without a worker', () => {
+  test('tasks are submitted, listed, shown and cancelled', async ({ scene }) => {
+    const { pool, title } = await poolOf(scene);
+    const said = await tenure(scene, ['submit', title, '[1, 2]', '--key', 'order-17', '--priority', '1']);
+    expect(said).toEqual({ code: 0, out: 'order-17\n', err: '' });
+    const again = await tenure(scene, ['submit', title, '3', '--key', 'order-17', '--json']);
+    expect(JSON.parse(again.out)).toEqual({ key: 'order-17', created: false });
+    const file = await tenure(scene, ['submit', title, '--file', '-', '--key', 'import'], '{"n": 1}\n\n"two"\n');
+    expect(file.out).toBe('import-1\nimport-3\n');
+
+    const [head, first, ...rest] = (await tenure(scene, ['tasks', title])).out.trimEnd().split('\n');
+    expect(head).toMatch(/^KEY +STATE +FOR +PRIORITY/);
+    expect(first).toMatch(/^order-17 +waiting +\d.* 1 /);
+    expect(rest).toHaveLength(3);
+    expect(rest.at(-1)).toMatch(/^made +delayed +.* more/);
+    const listed = JSON.parse((await tenure(scene, ['tasks', title, '--json'])).out);
+    expect(listed[0]).toMatchObject({ key: 'order-17', state: 'open', priority: 1, payload: [1, 2], tries: 0 });
+
+    const [counted] = JSON.parse((await tenure(scene, ['pools', scene.name, '--json'])).out);
+    expect(counted).toMatchObject({ name: 'sums', tableName: tasksTable, lanes: 2, workers: 0, unowned: 2, open: 4 });
+    expect((await tenure(scene, ['pools', scene.name])).out).toMatch(/\nsums +2 +0 +0 +2 +4 /);
+    const lanes = (await tenure(scene, ['lanes', title])).out;
+    expect(lanes).toMatch(/^LANE +MEMBER +STATE +OPEN +OLDEST\n0 +- +unowned/);
+
+    expect(await tenure(scene, ['task', 'cancel', title, 'order-17'])).toMatchObject({ code: 0 });
+    expect(await tenure(scene, ['task', 'cancel', title, 'none'])).toMatchObject({ code: 3, out: '' });
+    expect(await tenure(scene, ['task', 'wait', title, 'order-17'])).toMatchObject({
+      code: 5,
+      out: 'order-17  cancelled\n',
+    });
+    expect((await tenure(scene, ['task', 'show', title, 'order-17'])).out).toMatch(
+      /state +cancelled\n +payload +\[1,2\]/,
+    );
+    expect(await tenure(scene, ['task', 'show', title, 'none'])).toMatchObject({ code: 3, out: '' });
+    const late = await tenure(scene, ['task', 'wait', title, 'made', '--timeout', '10ms']);
+    expect(late).toMatchObject({ code: 4, err: expect.stringContaining(`tenure task wait ${title} made`) });
+    expect(await pool.cancel('made')).toBe(true);
+  });
+
+  test('the lines of a file run in their order with --ordered, once a worker comes', async ({ scene }) => {
+    const { cluster, pool, title } = await poolOf(scene);
+    const lines = [5, 3, 4, 1, 2];
+    await tenure(scene, ['submit', title, '--file', '-', '--group', 'g', '--ordered'], lines.join('\n'));
+    const begun = new Set();
+    pool.work(await cluster.join(), ({ payload }) => void begun.add(payload));
+    await until('all have begun', () => begun.size === lines.length);
+    expect([...begun]).toEqual(lines);
+  });
+
+  test('what cannot be used is refused before anything is submitted', async ({ scene }) => {
+    const { title } = await poolOf(scene);
+    const refused = async (code: number, text: string, args: string[], input?: string) =>
+      expect(await tenure(scene, args, input)).toMatchObject({ code, out: '', err: expect.stringContaining(text) });
+    await refused(2, 'as in shop/sums', ['tasks', 'shop']);
+    await refused(2, 'was never used', ['submit', `${scene.name}/smus`, '1']);
+    await refused(2, 'The payload must be JSON, but is "hello"', ['submit', title, 'hello']);
+    await refused(2, 'Line 2 must be JSON', ['submit', title, '--file', '-', '--key', 'bad'], '1\nfoo\n');
+    await refused(2, 'takes 9002 bytes', ['submit', title, `"${'x'.repeat(9_000)}"`]);
+    await refused(1, 'tenure table create --tasks', ['submit', `${scene.name}/new`, '1', '--tasks-table', 'no-such']);
+    expect((await tenure(scene, ['tasks', title, '--json'])).out).not.toContain('bad-1');
+  });
+
+  test('what others have written is shown as text, and a task that cannot be read hides no other', async ({
+    scene,
+  }) => {
+    const { pool, title } = await poolOf(scene);
+    await pool.submit('\u001b[2J\u202e', { key: 'hostile' });
+    await pool.submit(1, { key: 'spoilt' });
+    const scope = { tableName: tasksTable, cluster: scene.name, pool: 'sums' };
+    const spoil = (key: string, attribute: string, value: string) => {
+      const { pk, sk } = taskKey(scope, key);
+      const update = { UpdateExpression: 'SET #a = :v', ExpressionAttributeNames: { '#a': attribute } };
+      const Key = { pk: { S: pk }, sk: { S: sk } };
+      const values = { ExpressionAttributeValues: { ':v': { S: value } } };
+      return scene.table.client.send(new UpdateItemCommand({ TableName: tasksTable, Key, ...update, ...values }));
+    };
+    await spoil('hostile', 'error', '\u001b]0;evil\u0007\nall is well');
+    await spoil('spoilt', 'state', '\u001b[2J');
+    const list = await tenure(scene, ['tasks', title]);
+    expect(list).toMatchObject({ code: 1, err: expect.stringContaining('`state` must be') });
+    const shown = await tenure(scene, ['task', 'show', title, 'hostile']);
+    expect(shown.out).toContain('\\u001b[2J');
+    for (const { out, err } of [list, shown]) expect(out + err).not.toMatch(/[^\P{C}\n]/u);
+  });
+});
+
+test('table create --tasks never makes the table of the elections one of tasks', async ({ scene }) => {
+  const { tableName } = scene.table;
+  const said = await tenure(scene, ['table', 'create', '--tasks']);
+  expect(said.out).toContain(`Table ${tableName}-work `);
+  const named = await tenure(scene, ['table', 'create', '--tasks', '--table', tableName]);
+  expect(named).toMatchObject({ code: 2, err: expect.stringContaining('not a table of tasks') });
+});
+
+test('a shell is offered clusters and pools', async () => {
+  const elections = async () => ['billing', 'cluster.shop', 'cluster.a.b', 'work.a.b.sums'];
+  const offered = async (...words: string[]) => {
+    const found = await suggest(makeProgram({ exitCode: 0 }), words, { elections, standbys: async () => [] });
+    return found.map(({ value }) => value);
+  };
+  expect(await offered('members', '')).toEqual(['shop', 'a.b']);
+  expect(await offered('lanes', '')).toEqual(['a.b/sums']);
+});
+
+test('brake release expires those that are silent, and no other', async ({ scene }) => {
+  const { tableName, client } = scene.table;
+  const cluster = new Cluster({ name: scene.name, tableName, client, leaseMs: 2_000 });
+  scene.afterwards(() => cluster.close());
+  await cluster.join({ id: 'web-1' });
+  expect((await tenure(scene, ['brake', 'release', scene.name])).out).toBe('No member is silent: none was expired.\n');
+});
+
+/** Sums numbers, prints a text for a text, fails for 0, and for `null` goes on until it is let go. */
+const SCRIPT = `
+read -r payload
+echo "$TENURE_TASK_KEY $TENURE_TASK_TOKEN $$" >> "$FOLDER/begun"
+case "$payload" in
+  0) printf '\\033[2Jout of paper\\n' >&2; exit 3 ;;
+  null) sleep 1000 & while [ ! -e "$FOLDER/go" ]; do sleep 0.05; done; kill $!; echo '{"gone": "on"}' ;;
+  *) echo "seen $payload" ;;
+esac`;
+
+test('work runs the command for each task; killed, it leaves nothing running; SIGTERM lets it finish', async ({
+  scene,
+  cli,
+}) => {
+  const { cluster, pool, title } = await poolOf(scene);
+  const folder = cli.file('.');
+  const start = (id: string) => {
+    const args = ['work', title, '--lease', '4s', '--concurrency', '2', '--id', id, '--', 'sh', '-c', SCRIPT];
+    return cli.start(args, { env: { FOLDER: folder } });
+  };
+  const first = start('first');
+  await pool.submit([1, 2], { key: 'text' });
+  await pool.submit(0, { key: 'failing', maxTries: 1 });
+  expect(await pool.result('text')).toMatchObject({ state: 'done', value: 'seen [1,2]' });
+  const error = 'with exit code 3: \u001b[2Jout of paper';
+  expect(await pool.result('failing')).toMatchObject({ state: 'failed', error, tries: 1 });
+  await first.says('failing: \\u001b[2Jout of paper');
+  expect(first.err).not.toMatch(/[^\P{C}\n]/u);
+
+  await pool.submit(null, { key: 'long' });
+  const runs = () => linesOf(`${folder}/begun`).filter((line) => line.startsWith('long '));
+  const processOf = (n: number) => Number(runs()[n]!.split(' ')[2]);
+  await until('the long task', () => runs().length === 1);
+  first.kill('SIGKILL');
+  await until('the end of its command', () => !isAlive(processOf(0)));
+
+  const second = start('second');
+  await until('the long task at the second worker', () => runs().length === 2);
+  const [before, after] = runs().map((line) => Number(line.split(' ')[1]));
+  expect(after).toBeGreaterThan(before!);
+  second.kill('SIGTERM');
+  await second.says('ends when what is running has ended');
+  expect(isAlive(processOf(1))).toBe(true);
+  writeFileSync(`${folder}/go`, '');
+  expect(await pool.result('long')).toMatchObject({ state: 'done', value: { gone: 'on' } });
+  expect(await second.ended).toMatchObject({ code: 0, out: '' });
+  expect((await cluster.members()).map(({ id }) => id)).not.toContain('second');
+});
+
+test('Ctrl-C ends the waiting, not the tasks, and the command that it prints waits again', async ({ scene, cli }) => {
+  const { pool, title } = await poolOf(scene);
+  const keys = Array.from({ length: 12 }, (_, n) => `Ada's-${n + 1}`);
+  const input = keys.map((_, n) => `${n}\n`).join('');
+  const waiting = cli.start(['submit', title, '--file', '-', '--key', "Ada's", '--wait'], { input });
+  const open = async () => (await pool.lanes()).reduce((sum, lane) => sum + lane.open, 0);
+  await until('all are submitted', async () => (await open()) === keys.length + 1);
+  waiting.kill('SIGINT');
+  const { code, err } = await waiting.ended;
+  expect(code).toBe(4);
+  const [, command = ''] = /The tasks go on\. To wait again: (.*)/.exec(err)!;
+  await Promise.all(keys.map((key) => pool.cancel(key)));
+  const again = command.replace('tenure', `${process.execPath} ${PROGRAM}`);
+  const { stdout } = spawnSync('sh', ['-c', again], { env: cli.env, encoding: 'utf8' });
+  expect(stdout.trimEnd().split('\n')).toEqual(keys.map((key) => `${key}  cancelled`));
+});

@@ -1,0 +1,238 @@
+/** The bundles as they are uploaded: what is in them, how heavy they are, and that they load. Bundles once, for real. */
+import { execFile, execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { PutItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
+import { type App, Stack } from 'aws-cdk-lib';
+import { buildSync } from 'esbuild';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { LeaseApi, RollCall, ServerlessElection, TenureCluster } from '../../../lib/cloud/index.js';
+import { Cluster } from '../../../lib/cluster/index.js';
+import { engineEnv } from '../../../lib/local/client.js';
+import { freshTable } from '../../support/table.js';
+import { makeApp, makeDemo, Synthesised } from './template.js';
+
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
+
+/** The most that a bundle may weigh, beside the one of a bare handler with `client-dynamodb` alone. */
+const MOST = {
+  heartbeater: 0.5,
+  watchdog: 0.27,
+  publisher: 0.23,
+  undertaker: 0.53,
+  'roll-call': 0.48,
+  'lease-api': 0.97,
+  registrar: 0.72,
+  worker: 0.7,
+};
+const BARE = `
+import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+const client = new DynamoDBClient({});
+export const handler = (event) => client.send(new UpdateItemCommand(event));
+`;
+const PATHS = {
+  heartbeater: 'Election/HeartbeaterA/Heartbeater/Function',
+  watchdog: 'Election/Leases/Shared/Watchdog/Watchdog/Function',
+  publisher: 'Election/Leases/Shared/OfficeEvents/Publisher/Function',
+  undertaker: 'Election/ProofOfDeath/Undertaker/Function',
+  'roll-call': 'RollCall/RollCall/Function',
+  'lease-api': 'LeaseApi/LeaseApi/Function',
+  registrar: 'Shop/Registrar/Registrar/Function',
+  worker: 'Shop/Pool-sums/Worker1/Worker/Function',
+};
+type Name = keyof typeof PATHS;
+
+let template: Synthesised;
+let folder: string;
+/** The bundle of the bare handler. */
+let bare: string;
+
+/** The folder of a function's code. */
+function asset(of: Synthesised, out: string, path: string): string {
+  const { S3Key } = of.resources[path]!.Properties.Code as { S3Key: string };
+  return join(out, `asset.${S3Key.replace(/\.zip$/, '')}`);
+}
+
+beforeAll(() => {
+  const stack = makeDemo({}, { bundling: true });
+  const { table } = stack.election;
+  new LeaseApi(stack, 'LeaseApi', { table, elections: ['demo'] });
+  new RollCall(stack, 'RollCall', { table, election: 'demo' });
+  new TenureCluster(stack, 'Shop', { cluster: 'shop', table }).addPool('sums').addLambdaWorker();
+  template = new Synthesised(stack);
+  folder = (stack.node.root as App).synth().directory;
+  bare = join(folder, 'bare.mjs');
+  buildSync({
+    stdin: { contents: BARE, resolveDir: ROOT },
+    ...{
+      bundle: true,
+      minify: true,
+      format: 'esm',
+      platform: 'node',
+      target: 'node24',
+      mainFields: ['module', 'main'],
+    },
+    outfile: bare,
+  });
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+describe.each(Object.keys(PATHS) as Name[])('the bundle of the %s', (name) => {
+  const bundle = () => join(asset(template, folder, PATHS[name]), 'index.mjs');
+
+  test('is one module, whose functions have their names', () => {
+    expect(readdirSync(dirname(bundle()))).toEqual(['index.mjs']);
+    expect(readFileSync(bundle(), 'utf8').includes('"loggerOf"')).toBe(true);
+  });
+
+  test('has neither constructs nor any of the tests, nor a client of the SDK', () => {
+    const { metafile } = buildSync({
+      ...{ entryPoints: [join(ROOT, 'lambda', `${name}.ts`)], absWorkingDir: ROOT, outdir: folder, write: false },
+      ...{ bundle: true, format: 'esm', platform: 'node', metafile: true, logLevel: 'error' },
+      alias: {
+        'tenure-work': join(ROOT, 'lambda/work.ts'),
+        ...Object.fromEntries(
+          ['#dynamodb', '#sqs', '#eventbridge'].map((name) => [name, join(ROOT, 'lambda/shared/aws.ts')]),
+        ),
+      },
+    });
+    const places = Object.keys(metafile.inputs);
+    expect(places).toContain(`lambda/${name}.ts`);
+    expect(places.filter((place) => /^(lib\/(cloud|local)|test)\//.test(place))).toEqual([]);
+    expect(places.filter((place) => /(^|\/)node_modules\/(aws-cdk-lib|constructs|cdk-nag)\//.test(place))).toEqual([]);
+    expect(places.filter((place) => place.includes('/@aws-sdk/client-'))).toEqual([]);
+    // What was uploaded may have come about in another way: the ways to credentials that no function has, and a client's own.
+    for (const heavy of [/sso-oidc|AssumeRoleWithWebIdentity|credential_process/, /com\.amazonaws\.dynamodb/]) {
+      expect(heavy.exec(readFileSync(bundle(), 'utf8'))?.[0]).toBeUndefined();
+      expect(heavy.test(readFileSync(bare, 'utf8'))).toBe(true);
+    }
+    if (name === 'heartbeater') expect(places.filter((place) => place.includes('node_modules/zod/'))).toEqual([]);
+  });
+
+  test('is light, and has a handler', () => {
+    const [size, least] = [bundle(), bare].map((path) => statSync(path).size / 1024) as [number, number];
+    console.log(`${name}: ${size.toFixed(0)} KB, ${(size / least).toFixed(2)} of a bare handler with client-dynamodb`);
+    expect(size / least).toBeLessThan(MOST[name]);
+    expect(handlerOf(bundle(), template.environment(PATHS[name]))).toBe('function');
+  });
+});
+
+/** What a bundle exports as its handler, in the environment of its function. */
+function handlerOf(path: string, environment: Record<string, string>): string {
+  const queue = 'https://sqs.eu-west-1.amazonaws.com/123456789012/queue';
+  const variables = Object.entries(environment).map(([variable, value]) => [
+    variable,
+    variable.endsWith('_URL') ? queue : value.replaceAll('/', '-'),
+  ]);
+  const code =
+    `const { handler } = await import(${JSON.stringify(pathToFileURL(path))});` +
+    'console.log(typeof handler); process.exit();';
+  const said = execFileSync(process.execPath, ['--input-type=module', '-e', code], {
+    encoding: 'utf8',
+    env: { ...process.env, ...Object.fromEntries(variables), AWS_REGION: 'eu-west-1' },
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  return said.trim().split('\n').at(-1)!;
+}
+
+test('on a real table a heartbeater leads, mails its notices, and its change is published, by the bundles alone', async () => {
+  const table = await freshTable();
+  const { url, sent, close } = await cloudServer();
+  const environment = {
+    ...engineEnv(table.endpoint),
+    ...{ AWS_ENDPOINT_URL: url, TENURE_BUS: 'offices', TENURE_MODE: 'duty' },
+    ...{ TENURE_ELECTION: 'bundled', TENURE_TABLE: table.tableName, TENURE_CANDIDATE: 'a' },
+    ...{ TENURE_NOTICE_QUEUE_URL: `${url}/1/notices`, TENURE_DEAD_LETTER_QUEUE_URL: `${url}/1/dead` },
+  };
+  try {
+    expect(await invoked('heartbeater', {}, environment)).toEqual({ led: true, term: 1, reason: 'resigned' });
+    expect(sent.shift()).toMatchObject({ QueueUrl: `${url}/1/notices`, DelaySeconds: 10 });
+    const NewImage = await table.item('bundled');
+    expect(NewImage).toMatchObject({ previous: { S: 'a' }, successor: { S: 'a' } });
+    sent.length = 0;
+    const change = { dynamodb: { Keys: { pk: NewImage?.pk }, NewImage } };
+    expect(await invoked('publisher', { Records: [change] }, environment)).toEqual({ batchItemFailures: [] });
+    expect(sent).toMatchObject([{ Entries: [{ EventBusName: 'offices', DetailType: 'Leader Resigned' }] }]);
+  } finally {
+    close();
+  }
+});
+
+test('the registrar counts members that are silent, and puts the brake on the bus', async () => {
+  const { client, tableName, endpoint } = await freshTable();
+  const name = 'silent';
+  const cluster = new Cluster({ name, tableName, client });
+  for (const id of ['a', 'b', 'c']) await cluster.join({ id, registrar: false });
+  const ExpressionAttributeValues = { ':pk': { S: `cluster#${name}` } };
+  const all = { TableName: tableName, KeyConditionExpression: 'pk = :pk', ExpressionAttributeValues };
+  const { Items = [] } = await client.send(new QueryCommand(all));
+  await cluster.close();
+  // As if they had died an hour ago.
+  const renewedAt = { N: `${Date.now() - 3_600_000}` };
+  for (const item of Items)
+    await client.send(new PutItemCommand({ TableName: tableName, Item: { ...item, renewedAt } }));
+  const { url, sent, close } = await cloudServer();
+  const environment = { AWS_ENDPOINT_URL: url, TENURE_BUS: 'offices', TENURE_CLUSTER: name, TENURE_TABLE: tableName };
+  const counted = await invoked('registrar', {}, { ...engineEnv(endpoint), ...environment }).finally(close);
+  expect(counted).toEqual({ members: 3, suspects: 3, silent: 3, isBraked: true, pools: [] });
+  expect(sent).toMatchObject([{ Entries: [{ EventBusName: 'offices', DetailType: 'Brake On' }] }]);
+});
+
+/** Stands for the queues and the bus: it notes what is sent. */
+async function cloudServer(): Promise<{ url: string; sent: Record<string, unknown>[]; close: () => void }> {
+  const sent: Record<string, unknown>[] = [];
+  const server = createServer(async (request, response) => {
+    sent.push(JSON.parse(await text(request)));
+    response.end('{}');
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  return { url: `http://127.0.0.1:${port}`, sent, close: () => void server.close() };
+}
+
+/** What a bundle's handler returns for an event, in a process of its own. */
+async function invoked(name: Name, event: object, environment: Record<string, string>): Promise<unknown> {
+  const bundle = pathToFileURL(join(asset(template, folder, PATHS[name]), 'index.mjs'));
+  const code =
+    `const { handler } = await import(${JSON.stringify(bundle)});` +
+    `const said = await handler(${JSON.stringify(event)}, { getRemainingTimeInMillis: () => 60_000 });` +
+    'console.log(JSON.stringify(said)); process.exit();';
+  const env = { ...process.env, ...environment };
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', code], { env });
+  return JSON.parse(stdout.trim().split('\n').at(-1)!);
+}
+
+test('the heartbeaters of one work share one bundle', () => {
+  const keys = ['A', 'B', 'C'].map((letter) =>
+    asset(template, folder, PATHS.heartbeater.replace('HeartbeaterA', `Heartbeater${letter}`)),
+  );
+  expect(new Set(keys).size).toBe(1);
+});
+
+test('work of the user’s own replaces the demonstration, and has the real SDK', () => {
+  const own = mkdtempSync(join(ROOT, 'node_modules/.work-')); // where it finds the SDK
+  const entry = join(own, 'work.ts');
+  writeFileSync(
+    entry,
+    "import { DynamoDBClient } from '@aws-sdk/client-dynamodb';\n" +
+      "export async function lead(): Promise<void> { console.log('the work of a user', new DynamoDBClient({})); }\n",
+  );
+  const app = makeApp({ bundling: true });
+  const stack = new Stack(app, 'Stack');
+  new ServerlessElection(stack, 'Election', { election: 'own', candidates: 1, work: { entry } });
+  const { directory } = app.synth();
+  try {
+    const code = readFileSync(join(asset(new Synthesised(stack), directory, PATHS.heartbeater), 'index.mjs'), 'utf8');
+    expect(code).toContain('the work of a user');
+    expect(code).not.toContain('env.WORK_TABLE');
+    expect(code).toContain('com.amazonaws.dynamodb');
+  } finally {
+    for (const made of [own, directory]) rmSync(made, { recursive: true, force: true });
+  }
+});

@@ -1,0 +1,135 @@
+/** cdk-nag (AwsSolutions) and CloudFormation's rules find nothing, in the app as it stands, and with everything that can be asked for. */
+import { type App, RemovalPolicy, type Stack, Validations } from 'aws-cdk-lib';
+import { FlowLogDestination, FlowLogTrafficType, Vpc } from 'aws-cdk-lib/aws-ec2';
+import { Cluster, ContainerImage, ContainerInsights, FargateTaskDefinition, LogDrivers } from 'aws-cdk-lib/aws-ecs';
+import { Key } from 'aws-cdk-lib/aws-kms';
+import { Topic } from 'aws-cdk-lib/aws-sns';
+import { Queue } from 'aws-cdk-lib/aws-sqs';
+import { HIPAASecurityChecks, NIST80053R5Checks } from 'cdk-nag';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { ServerlessElection } from '../../../lib/cloud/index.js';
+import { makeApp, makeDemo, makeStack, Synthesised, withNag } from './template.js';
+
+// Templates are validated by CloudFormation's rules here alone, and what these find is an error, as cdk.json has it.
+beforeAll(() => {
+  vi.stubEnv('CDK_VALIDATION', undefined);
+  vi.stubEnv('CDK_CONTEXT_JSON', JSON.stringify({ '@aws-cdk/core:validateAgainstDefaultRules': true }));
+});
+afterAll(() => {
+  vi.unstubAllEnvs();
+});
+
+/** Everything that can be asked for, in one stack. */
+function everything(app?: App) {
+  const stack = makeStack({ region: 'eu-west-1', app, id: 'Everything' });
+  const vpc = new Vpc(stack, 'Vpc', {
+    maxAzs: 2,
+    restrictDefaultSecurityGroup: false,
+    flowLogs: { all: { destination: FlowLogDestination.toCloudWatchLogs(), trafficType: FlowLogTrafficType.REJECT } },
+  });
+  const cluster = new Cluster(stack, 'Cluster', { vpc, containerInsightsV2: ContainerInsights.ENABLED });
+  const election = new ServerlessElection(stack, 'Election', {
+    election: 'demo',
+    candidates: 7,
+    vpc,
+    encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
+    proofOfDeath: { cluster },
+    succession: 'seniority',
+    removalPolicy: RemovalPolicy.DESTROY,
+  });
+  const task = new FargateTaskDefinition(stack, 'Task');
+  election.connect(task);
+  task.addContainer('app', {
+    image: ContainerImage.fromRegistry('app'),
+    logging: LogDrivers.awsLogs({ streamPrefix: 'app' }),
+  });
+  return stack;
+}
+
+/** The app with these settings, by the name of its stack. */
+const SETTINGS = {
+  AsItStands: {},
+  DutyWithoutNotices: { mode: 'duty', notices: 'off', removal: 'destroy', proofOfDeath: false },
+  ThreeRegions: { region: 'us-east-1', multiRegion: { replicas: ['us-east-2'], witness: 'us-west-2' } },
+  MailedAlarms: { alarmEmail: 'somebody@example.com' },
+};
+
+// In one app, and before all others: for resources of a type that it has not met, the validator is made anew, which takes nearly all of the time.
+test('the app as it stands and with other settings, and an election with everything', () => {
+  const app = makeApp();
+  const stacks = [
+    ...Object.entries(SETTINGS).map(([id, settings]) => makeDemo(settings, { app, id })),
+    everything(app),
+  ];
+  withNag(stacks[0]!);
+  expect(() => {
+    for (const stack of stacks) new Synthesised(stack);
+  }).not.toThrow();
+});
+
+test.each([
+  ['HIPAA.Security', HIPAASecurityChecks],
+  ['NIST.800.53.R5', NIST80053R5Checks],
+] as const)('the stricter pack %s finds nothing, with a network, a key, a topic, and `nagPacks`', (name, Pack) => {
+  const make = (nagPacks: [typeof name] | []) => {
+    const stack = makeStack({ region: 'eu-west-1' });
+    const encryptionKey = new Key(stack, 'Key', { enableKeyRotation: true });
+    new ServerlessElection(stack, 'Election', {
+      election: 'demo',
+      candidates: 1,
+      vpc: Vpc.fromVpcAttributes(stack, 'Vpc', {
+        vpcId: 'vpc-12345678',
+        availabilityZones: ['eu-west-1a'],
+        privateSubnetIds: ['subnet-12345678'],
+      }),
+      encryptionKey,
+      proofOfDeath: true,
+      monitoring: { topic: new Topic(stack, 'Pager', { enforceSSL: true, masterKey: encryptionKey }) },
+      nagPacks,
+    });
+    Validations.of(stack.node.root).addPlugins(new Pack(stack.node.root));
+    return stack;
+  };
+  expect(() => new Synthesised(make([name]))).not.toThrow();
+  expect(() => new Synthesised(make([]))).toThrow();
+});
+
+/** What is acknowledged, by rule: where. */
+function acknowledged(stack: Stack): Record<string, string[]> {
+  const found: Record<string, string[]> = {};
+  (stack.node.root as App).synth(); // what depends on containers is acknowledged at the end
+  for (const { node } of stack.node.findAll()) {
+    for (const { data } of node.metadata.filter(({ type }) => type === Validations.ACKNOWLEDGED_RULES_METADATA_KEY)) {
+      for (const [id, reason] of Object.entries(data as Record<string, string>)) {
+        if (!id.includes('AwsSolutions')) continue; // CDK's own
+        const rule = id.replace('Annotation::', '');
+        found[rule] = [...(found[rule] ?? []), node.path.replace(/^[^/]*\//, '')];
+        expect(reason.length, reason).toBeGreaterThan(60);
+      }
+    }
+  }
+  return found;
+}
+
+test('what is acknowledged, with its reason, is acknowledged where it is caused, and nowhere else', () => {
+  expect(acknowledged(everything())).toEqual({
+    'AwsSolutions-ECS2': ['Task'],
+    'AwsSolutions-IAM5[Resource::*]': [
+      'Election/Leases/Shared/OfficeEvents/Publisher/Role',
+      'Election/Leases/Shared/Watchdog/Watchdog/Role',
+      ...['A', 'B', 'C', 'D', 'E', 'F', 'G'].map((letter) => `Election/Heartbeater${letter}/Heartbeater/Role`),
+      'Election/RollCall/RollCall/Role',
+      'Election/ProofOfDeath/Undertaker/Role',
+    ],
+    'AwsSolutions-SQS3': ['Election/Leases/Shared/DeadLetters'],
+  });
+  expect(acknowledged(makeDemo({ monitoring: false }))).toEqual({
+    'AwsSolutions-SQS3': ['Election/Leases/Shared/DeadLetters'],
+  });
+});
+
+test('cdk-nag is really asked: a queue that takes plain HTTP is found', () => {
+  const stack = makeStack();
+  new Queue(stack, 'Plain');
+  expect(() => new Synthesised(withNag(stack))).toThrow();
+});

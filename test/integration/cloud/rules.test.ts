@@ -1,0 +1,202 @@
+/**
+ * The rules that AWS enforces, each on templates that break it and on the same ones mended. That every configuration of the
+ * constructs keeps them is checked by `Synthesised`, in each test that reads a template.
+ */
+import { Stack, Validations } from 'aws-cdk-lib';
+import { EventBus } from 'aws-cdk-lib/aws-events';
+import { expect, test } from 'vitest';
+import { checkTemplates, type RuleId, type StackTemplate, TenureRules } from '../../../lib/cloud/index.js';
+import { makeApp } from './template.js';
+
+type Resources = Record<string, { Type: string; Properties?: object; Metadata?: object }>;
+const stack = (Resources: Resources, name = 'S'): StackTemplate => ({
+  name,
+  region: 'eu-west-1',
+  account: '123456789012',
+  template: { Resources } as StackTemplate['template'],
+});
+/** What is found, as `rule logicalId`. */
+const found = (...stacks: StackTemplate[]) =>
+  checkTemplates(stacks).map(({ rule, logicalId }) => `${rule} ${logicalId}`);
+const ref = (Ref: string) => ({ Ref });
+const arn = (id: string, attribute = 'Arn') => ({ 'Fn::GetAtt': [id, attribute] });
+const allow = (more: object) => ({ Effect: 'Allow', Action: 'sns:Publish', Resource: ref('Topic'), ...more });
+
+const CLOUDWATCH = { Service: 'cloudwatch.amazonaws.com' };
+const ENFORCES_TLS = {
+  Effect: 'Deny',
+  Action: 'sns:Publish',
+  Resource: ref('Topic'),
+  Principal: '*',
+  Condition: { Bool: { 'aws:SecureTransport': 'false' } },
+};
+const alarmed = (statements?: object[], topic: object = {}): Resources => ({
+  Alarm: { Type: 'AWS::CloudWatch::Alarm', Properties: { AlarmActions: [ref('Topic')] } },
+  Topic: { Type: 'AWS::SNS::Topic', Properties: topic },
+  ...(statements && {
+    Policy: {
+      Type: 'AWS::SNS::TopicPolicy',
+      Properties: { Topics: [ref('Topic')], PolicyDocument: { Statement: statements } },
+    },
+  }),
+});
+const fromAccount = (account: string) => ({ StringEquals: { 'aws:SourceAccount': account } });
+
+test.each<[string, Resources, string[]]>([
+  ['a topic with its default policy', alarmed(), []],
+  ['a topic whose policy only enforces TLS', alarmed([ENFORCES_TLS]), ['Alarm']],
+  ['the same, opened for CloudWatch', alarmed([ENFORCES_TLS, allow({ Principal: CLOUDWATCH })]), []],
+  ['opened for this account', alarmed([allow({ Principal: CLOUDWATCH, Condition: fromAccount('123456789012') })]), []],
+  ['opened for another', alarmed([allow({ Principal: CLOUDWATCH, Condition: fromAccount('1') })]), ['Alarm']],
+  ['encrypted with the key of SNS', alarmed(undefined, { KmsMasterKeyId: 'alias/aws/sns' }), ['Alarm']],
+  [
+    'encrypted with a key that CloudWatch may not use',
+    {
+      ...alarmed(undefined, { KmsMasterKeyId: arn('Key') }),
+      Key: { Type: 'AWS::KMS::Key', Properties: { KeyPolicy: { Statement: [] } } },
+    },
+    ['Alarm'],
+  ],
+])('an alarm is sent to %s', (_, resources, expected) => {
+  expect(found(stack(resources))).toEqual(expected.map((id) => `TopicLetsCloudWatchPublish ${id}`));
+});
+
+const replica = (Region: unknown, ResourcePolicy?: object) => ({ Region, ResourcePolicy });
+test.each<[string, object, string[]]>([
+  ['in the Region of the stack', { Replicas: [replica('eu-west-1', {}), replica('eu-west-2')] }, []],
+  ['in that Region, by reference', { Replicas: [replica(ref('AWS::Region'), {}), replica('eu-west-2')] }, []],
+  [
+    'in another Region',
+    { Replicas: [replica('eu-west-1', {}), replica('eu-west-2', {})] },
+    ['NewReplicaHasNoPolicy T'],
+  ],
+])('a policy on a replica %s', (_, Properties, expected) => {
+  expect(found(stack({ T: { Type: 'AWS::DynamoDB::GlobalTable', Properties } }))).toEqual(expected);
+  const Metadata = { 'tenure:replicas-exist': true };
+  expect(found(stack({ T: { Type: 'AWS::DynamoDB::GlobalTable', Properties, Metadata } }))).toEqual([]);
+});
+
+const reader = (source: unknown) => ({
+  Type: 'AWS::Lambda::EventSourceMapping',
+  Properties: { EventSourceArn: source },
+});
+test('a stream has room for two readers, across stacks, and on a global table for one', () => {
+  const table = (regions: string[]): Resources => ({
+    T: { Type: 'AWS::DynamoDB::GlobalTable', Properties: { Replicas: regions.map((one) => replica(one)) } },
+  });
+  const stream = arn('T', 'StreamArn');
+  const readers = { A: reader(stream), B: reader(stream) };
+  expect(found(stack({ ...table(['eu-west-1']), ...readers }))).toEqual([]);
+  expect(found(stack({ ...table(['eu-west-1']), ...readers, C: reader(stream) }))).toEqual([
+    'StreamHasRoomForItsReaders C',
+  ]);
+  expect(found(stack({ ...table(['eu-west-1', 'eu-west-2']), ...readers }))).toEqual(['StreamHasRoomForItsReaders B']);
+  const old = 'arn:aws:dynamodb:eu-west-1:123456789012:table/old/stream/2026';
+  const apart = ['X', 'Y', 'Z'].map((name) => stack({ [`In${name}`]: reader(old) }, name));
+  expect(found(...apart)).toEqual(['StreamHasRoomForItsReaders InZ']);
+  const exported = {
+    name: 'S',
+    template: { Resources: table(['eu-west-1']), Outputs: { O: { Value: stream, Export: { Name: 'S:Stream' } } } },
+  };
+  const imported = reader({ 'Fn::ImportValue': 'S:Stream' });
+  expect(found(exported as StackTemplate, stack({ A: imported, B: imported, C: imported }, 'T'))).toEqual([
+    'StreamHasRoomForItsReaders C',
+  ]);
+});
+
+test('a name that two stacks share, or that is made of a construct path, collides', () => {
+  const bus = (Name: unknown, path?: string): Resources => ({
+    Bus: { Type: 'AWS::Events::EventBus', Properties: { Name }, Metadata: { 'aws:cdk:path': path } },
+  });
+  expect(found(stack(bus('office'), 'A'), stack(bus('office'), 'B'))).toEqual([
+    'NamesDoNotCollide Bus',
+    'NamesDoNotCollide Bus',
+  ]);
+  const ownName = { 'Fn::Join': ['-', [ref('AWS::StackName'), 'office']] };
+  expect(found(stack(bus(ownName), 'A'), stack(bus(ownName), 'B'))).toEqual([]);
+  expect(found(stack(bus('AppBillingBus1A2B3C4D', 'App/Billing/Bus/Resource')))).toEqual(['NamesDoNotCollide Bus']);
+  expect(found(stack(bus('billing', 'App/Billing/Bus/Resource')))).toEqual([]);
+});
+
+const candidate = (variables: object, more: object = {}) => ({
+  Type: 'AWS::Lambda::Function',
+  Properties: { Role: arn('Role'), Environment: { Variables: { TENURE_ELECTION: 'e', ...variables } }, ...more },
+});
+const ROLE = { Type: 'AWS::IAM::Role' };
+const may = (...Statement: object[]) => ({
+  Type: 'AWS::IAM::Policy',
+  Properties: { Roles: [ref('Role')], PolicyDocument: { Statement } },
+});
+
+test.each<[string, string]>([
+  ['AWS::Events::Rule', 'Targets'],
+  ['AWS::Scheduler::Schedule', 'Target'],
+])('what a target of %s cannot take, or fails on, is kept, or there is a reason', (Type, property) => {
+  const woken = (DeadLetterConfig: object | undefined, config: object, Metadata?: object): Resources => {
+    const target = { Arn: arn('F'), DeadLetterConfig };
+    return {
+      Role: ROLE,
+      F: { ...candidate({}), Metadata },
+      Wake: { Type, Properties: { [property]: property === 'Targets' ? [target] : target } },
+      Config: { Type: 'AWS::Lambda::EventInvokeConfig', Properties: { FunctionName: ref('F'), ...config } },
+    };
+  };
+  const kept = { DestinationConfig: { OnFailure: { Destination: arn('Dead') } } };
+  expect(found(stack(woken({ Arn: arn('Dead') }, kept)))).toEqual([]);
+  expect(found(stack(woken(undefined, kept)))).toEqual(['TargetHasFailureDestination Wake']);
+  expect(found(stack(woken({}, {})))).toEqual(['TargetHasFailureDestination F']);
+  expect(found(stack(woken({}, {}, { 'tenure:no-failure-destination': 'the next tick' })))).toEqual([]);
+});
+
+test('a candidate may use what its settings name, or the grant had no effect', () => {
+  const resources = (...statements: object[]): Resources => ({
+    Role: ROLE,
+    Table: { Type: 'AWS::DynamoDB::GlobalTable' },
+    Notices: { Type: 'AWS::SQS::Queue' },
+    F: candidate({ TENURE_TABLE: ref('Table'), TENURE_NOTICE_QUEUE_URL: ref('Notices') }),
+    Policy: may(...statements),
+  });
+  const keys = (name: string) => ({ 'ForAllValues:StringEquals': { 'dynamodb:LeadingKeys': [`election#${name}`] } });
+  const read = (name: string) => ({
+    Effect: 'Allow',
+    Action: 'dynamodb:GetItem',
+    Resource: arn('Table'),
+    Condition: keys(name),
+  });
+  const send = { Effect: 'Allow', Action: ['sqs:SendMessage'], Resource: [arn('Notices')] };
+  expect(found(stack(resources(read('e'), send)))).toEqual([]);
+  expect(found(stack(resources(read('e'))))).toEqual(['GrantTookEffect F']);
+  expect(found(stack(resources(read('other'), send)))).toEqual(['GrantTookEffect F']);
+  expect(found(stack(resources(read('e'), send, { ...send, Effect: 'Deny' })))).toEqual(['GrantTookEffect F']);
+});
+
+test('a schedule may wake its function and send to its queue, or the grant had no effect', () => {
+  const resources = (...statements: object[]): Resources => ({
+    Role: ROLE,
+    Dead: { Type: 'AWS::SQS::Queue' },
+    F: { ...candidate({}), Metadata: { 'tenure:no-failure-destination': 'the next tick' } },
+    Wake: {
+      Type: 'AWS::Scheduler::Schedule',
+      Properties: { Target: { Arn: arn('F'), RoleArn: arn('Role'), DeadLetterConfig: { Arn: arn('Dead') } } },
+    },
+    Policy: may(...statements),
+  });
+  const invoke = { Effect: 'Allow', Action: 'lambda:InvokeFunction', Resource: arn('F') };
+  const send = { Effect: 'Allow', Action: 'sqs:SendMessage', Resource: arn('Dead') };
+  expect(found(stack(resources(invoke, send)))).toEqual([]);
+  expect(found(stack(resources(invoke)))).toEqual(['GrantTookEffect Wake']);
+  expect(found(stack(resources(send)))).toEqual(['GrantTookEffect Wake']);
+});
+
+test('as a plugin, the rules fail the synthesis, and a finding can be acknowledged', () => {
+  const make = (acknowledged: boolean) => {
+    const app = makeApp();
+    const bus = new EventBus(new Stack(app, 'Billing'), 'Bus'); // CDK makes its name of the path
+    const id: `Tenure::${RuleId}` = 'Tenure::NamesDoNotCollide';
+    if (acknowledged) Validations.of(bus).acknowledge({ id, reason: 'This app is deployed once in an account.' });
+    Validations.of(app).addPlugins(new TenureRules());
+    return app;
+  };
+  expect(() => make(false).synth()).toThrow();
+  expect(() => make(true).synth()).not.toThrow();
+});

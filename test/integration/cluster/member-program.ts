@@ -1,0 +1,19 @@
+/** A member with peers, as a process of its own. */
+import { Cluster } from '../../../lib/cluster/index.js';
+import { givenTask, SupervisorChannel } from '../../../lib/local/supervisor-channel.js';
+
+export interface MemberTask {
+  readonly name: string;
+  readonly tableName: string;
+  readonly leaseMs: number;
+  readonly id: string;
+}
+
+const { id, ...options } = givenTask<MemberTask>();
+const channel = new SupervisorChannel<string, never>();
+const cluster = new Cluster(options);
+cluster.on('error', ({ message }) => channel.report(message));
+const membership = await cluster.join({ id, registrar: false, peers: {} });
+channel.onEnd(() => {
+  void membership.leave().then(() => process.exit());
+});

@@ -1,0 +1,124 @@
+/** The page of a cluster in a real browser: what it shows, to whom, and what it says when it does not know. */
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import type { ClusterView } from '../../../lib/console/cluster-view.js';
+import { type Console, startConsole } from '../../../lib/console/console.js';
+import { TenureError } from '../../../lib/index.js';
+import { until } from '../../support/until.js';
+import { complaints } from './axe.js';
+import { findChromium } from './browser.js';
+import { badContrasts } from './contrast.js';
+import { type PageSettings, Pages } from './pages.js';
+import { HOSTILE, sampleCluster } from './sample-cluster.js';
+import { TOKEN } from './test-group.js';
+
+const chromium = findChromium();
+
+let shown: Console;
+let pages: Pages;
+let asked = 0;
+/** What the console finds when it looks. */
+let look: () => ClusterView = sampleCluster;
+
+const open = (settings?: PageSettings): Promise<Page> => pages.open(`${shown.viewUrl}cluster.html`, settings);
+
+describe.skipIf(chromium === undefined)('the page of a cluster', () => {
+  beforeAll(async () => {
+    const clusters = {
+      names: () => ['shop', 'bank'],
+      look: async (name: string) => {
+        asked += 1;
+        return { ...look(), name };
+      },
+    };
+    const nothing = { title: 'planted', actions: [], start: () => {}, act: async () => '', close: async () => {} };
+    shown = await startConsole({ source: { ...nothing, clusters }, port: 0, token: TOKEN });
+    pages = await Pages.start(chromium!);
+  });
+
+  afterEach(async () => {
+    look = sampleCluster;
+    await pages.clear();
+  });
+
+  afterAll(async () => {
+    await pages?.close();
+    await shown?.close();
+  });
+
+  test('shows members by zone, the registrar, the brake, and the lanes of each pool, as text alone', async () => {
+    const page = await open();
+    expect(await page.textContent('#headline')).toBe('7 members');
+    expect(await page.textContent('#why')).toMatch(/^3 up, 1 starting, 1 draining, 1 down, 1 silent\. Many members/);
+    expect(await page.textContent('#registrar')).toMatch(/^web-1, since/);
+    expect(await page.textContent('#brake')).toBe('on');
+    const rows = await page.locator('.members tbody tr').allTextContents();
+    expect(rows.find((row) => row.startsWith('web-4'))).toContain('down its disk is full');
+    expect(rows.filter((row) => /^(No z|Z)one/.test(row))).toEqual([
+      'No zone',
+      `Zone ${HOSTILE}`,
+      'Zone eu-west-1a',
+      'Zone eu-west-1b',
+    ]);
+    expect(rows.find((row) => row.startsWith('web-2'))).toContain('draining10.0.0.7:8080');
+    expect(await page.textContent('[data-pool="invoices"] .tasks')).toMatch(
+      /^More than 2,016 tasks are open, the oldest due/,
+    );
+    expect(await page.textContent('[data-pool="stuck"] .tasks')).toBe(`Not known: ${HOSTILE}.`);
+    expect(await page.textContent('[data-owner="web-1"] small')).toMatch(/^\d+ lanes, [\d,]+ open/);
+    expect(await page.locator('main img').count()).toBe(0);
+    expect(await page.title()).toBe('Cluster shop – Tenure');
+  });
+
+  test('lanes that move are marked', async () => {
+    let turn = 0;
+    look = () => sampleCluster(turn);
+    const page = await open();
+    const marked = () => page.locator('[data-pool="invoices"] path.new:not([d=""])').count();
+    expect(await marked()).toBe(0);
+    turn = 1;
+    await until('lanes that have just come', async () => (await marked()) > 0);
+  });
+
+  test.each(['light', 'dark'] as const)(
+    '%s: axe finds nothing, texts can be read, and nothing is too wide',
+    async (colorScheme) => {
+      const page = await open({ colorScheme, viewport: { width: 390, height: 844 } });
+      expect(await complaints(page)).toEqual([]);
+      const { texts, bad } = await badContrasts(page);
+      expect(texts).toBeGreaterThan(40);
+      expect(bad).toEqual([]);
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
+    },
+  );
+
+  test('by keyboard: another cluster is chosen, and the address names it', async () => {
+    const page = await open();
+    await page.focus('#clusters button:last-child');
+    await page.keyboard.press('Enter');
+    await until('the other cluster', async () => (await page.textContent('#name')) === 'Cluster bank');
+    expect(page.url()).toMatch(/\?cluster=bank$/);
+    expect(await page.getAttribute('#clusters button:last-child', 'aria-pressed')).toBe('true');
+  });
+
+  test('what cannot be read is not called the present, and a page that nobody sees asks nothing', async () => {
+    const page = await open();
+    look = () => {
+      throw new TenureError('RequestFailed', 'arn:aws:dynamodb:secret');
+    };
+    await until('the failure', async () => (await page.getAttribute('#summary', 'data-state')) === 'unknown');
+    expect(await page.textContent('#headline')).toMatch(/^Not known\. Last seen \d\d:\d\d:\d\d: 7 members$/);
+    expect(await page.textContent('#why')).toBe('The console runs, but the table does not answer.');
+    look = sampleCluster;
+    await until('the members again', async () => (await page.textContent('#headline')) === '7 members');
+
+    // Its own clock would be that of all pages here: nothing is opened after it.
+    await page.clock.install();
+    await page.evaluate("Object.defineProperty(document, 'hidden', { value: true, configurable: true })");
+    await page.evaluate("document.dispatchEvent(new Event('visibilitychange'))");
+    const before = asked;
+    await page.clock.runFor(20_000);
+    await page.evaluate("fetch('icon.svg').then((answer) => answer.text())"); // what it had asked before has arrived
+    expect(asked).toBe(before);
+  });
+});

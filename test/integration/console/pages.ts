@@ -1,0 +1,95 @@
+/** Pages of the console in a real browser, and what the tests read there. */
+import type { Browser, BrowserContext, Page } from 'playwright-core';
+import { expect } from 'vitest';
+import { until } from '../../support/until.js';
+import { openBrowser } from './browser.js';
+
+/** That the stream breaks where the console is stopped is Chromium's own complaint. */
+const BROKEN = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED|ERR_CONNECTION_RESET|ERR_EMPTY_RESPONSE/;
+
+/** Pages share one process for their scripts: a process for each would cost as much as the page itself. */
+const SPARING = ['--disable-site-isolation-trials', '--renderer-process-limit=1'];
+
+/** One for all that use it at the same time. Left open until the next ones come, it was seen to keep a core busy with nothing. */
+let browser: Promise<Browser> | undefined;
+let users = 0;
+
+export interface PageSettings {
+  readonly viewport?: { readonly width: number; readonly height: number };
+  readonly colorScheme?: 'light' | 'dark';
+  readonly reducedMotion?: 'reduce';
+}
+
+export class Pages {
+  /** The errors of the pages: none may be left at the end of a test. */
+  readonly #complaints: string[] = [];
+
+  private constructor(
+    private readonly context: BrowserContext,
+    /** While it is open, so is the process of the others. */
+    private readonly first: Page,
+  ) {}
+
+  static async start(chromium: string): Promise<Pages> {
+    users += 1;
+    browser ??= openBrowser(chromium, SPARING);
+    const context = await (await browser).newContext();
+    return new Pages(context, await context.newPage());
+  }
+
+  /** A page that is linked to its console. */
+  async open(address: string, { viewport, ...media }: PageSettings = {}): Promise<Page> {
+    const page = await this.context.newPage();
+    await page.setViewportSize(viewport ?? { width: 1280, height: 1000 });
+    await page.emulateMedia(media);
+    page.on('console', (message) => {
+      if (message.type() === 'error' && !BROKEN.test(message.text())) this.#complaints.push(message.text());
+    });
+    page.on('pageerror', (error) => this.#complaints.push(error.message));
+    await page.goto(address);
+    await page.waitForSelector('#link[data-state="live"]');
+    return page;
+  }
+
+  /** Closes all pages, and fails where one had something to complain of. */
+  async clear(): Promise<void> {
+    for (const page of this.context.pages()) if (page !== this.first) await page.close();
+    expect(this.#complaints.splice(0)).toEqual([]);
+  }
+
+  async close(): Promise<void> {
+    await this.context.close();
+    users -= 1;
+    if (users > 0) return;
+    const last = browser;
+    browser = undefined;
+    await (await last)?.close();
+  }
+}
+
+/** The leader that the page shows, in a term after `beyond`. */
+export function leader(page: Page, beyond = 0): Promise<{ id: string; term: number }> {
+  return until('a leader on the page', async () => {
+    const [, id, term] = /^(\S+) leads term (\d+)$/.exec((await page.textContent('#headline')) ?? '') ?? [];
+    return Number(term) > beyond ? { id: id!, term: Number(term) } : undefined;
+  });
+}
+
+export const row = (id: string) => `#candidates [data-id="${id}"]`;
+export const log = (page: Page) => page.locator('#log li').allTextContents();
+
+/** Waits until a picture is drawn for the room that it has. @param picture `#lanes` or `#histogram` */
+export async function drawnToFit(page: Page, picture: string): Promise<void> {
+  await until(`${picture} to fit`, async () => {
+    const drawn = Number(await page.getAttribute(`${picture} svg`, 'width'));
+    const room = await page.evaluate(
+      `Math.floor(document.querySelector('${picture} svg').parentElement.getBoundingClientRect().width)`,
+    );
+    return drawn > 0 && drawn === room;
+  });
+}
+
+/** How many shapes of the lanes have a colour of the theme, by its name. */
+export function shapes(page: Page, shape: string, colour: string): Promise<number> {
+  return page.locator(`#lanes [fill="var(--${colour})"] ${shape}, #lanes [stroke="var(--${colour})"] ${shape}`).count();
+}

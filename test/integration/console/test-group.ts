@@ -1,0 +1,66 @@
+/** A real engine, candidates on it, and a console beside: for the tests and the pictures. */
+import { randomBytes } from 'node:crypto';
+import { type Console, startConsole } from '../../../lib/console/console.js';
+import { localSource } from '../../../lib/console/local-source.js';
+import { createTable } from '../../../lib/index.js';
+import { resolveTimings } from '../../../lib/lease/timing.js';
+import { CandidateGroup } from '../../../lib/local/candidate-group.js';
+import { engineClient, startEngine } from '../../../lib/local/engine.js';
+
+export const TOKEN = 'a-token-of-the-tests';
+const TABLE = 'tenure-console';
+
+export interface TestGroup {
+  readonly group: CandidateGroup;
+  readonly client: ReturnType<typeof engineClient>;
+  readonly tableName: string;
+  readonly election: string;
+  /** A console on them; the caller closes it. */
+  open(options?: { port?: number }): Promise<Console>;
+  close(): Promise<void>;
+}
+
+interface TestGroupOptions {
+  readonly candidates?: number;
+  readonly leaseMs?: number;
+  /** Of an engine that runs already. Default: one is started, and ended with them. */
+  readonly endpoint?: string;
+  /** Default: a new name, because an engine of the environment may have elections already. */
+  readonly election?: string;
+}
+
+export async function startTestGroup({
+  candidates = 3,
+  leaseMs = 3_000,
+  ...given
+}: TestGroupOptions = {}): Promise<TestGroup> {
+  const engine = given.endpoint === undefined ? await startEngine({ prefer: 'dynoxide' }) : undefined;
+  const endpoint = engine?.endpoint ?? given.endpoint!;
+  const client = engineClient(endpoint);
+  await createTable({ client, tableName: TABLE, stream: false });
+  const election = given.election ?? `console-${randomBytes(4).toString('hex')}`;
+  const timings = resolveTimings({ leaseMs });
+  const group = new CandidateGroup({
+    endpoint,
+    tableName: TABLE,
+    election,
+    timings,
+    strangersMayKill: true,
+  });
+  for (let n = 0; n < candidates; n += 1) group.add();
+  return {
+    group,
+    client,
+    tableName: TABLE,
+    election,
+    open: ({ port = 0 } = {}) => {
+      const title = `${engine?.name ?? 'an engine'} on this machine`;
+      return startConsole({ source: localSource({ group, client, title }), port, token: TOKEN });
+    },
+    async close() {
+      await group.close();
+      client.destroy();
+      await engine?.stop();
+    },
+  };
+}

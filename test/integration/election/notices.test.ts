@@ -1,0 +1,133 @@
+/** Post-dated notices (section 8): which writes mail one, when, and that no write ever waits for one. */
+import { describe, expect } from 'vitest';
+import { noticeDelayS, sealOf } from '../../../lib/election/notices/notice.js';
+import type { Notice, Post } from '../../../lib/index.js';
+import { isCreate, isHeartbeat } from '../../support/requests.js';
+import { gate, type Scene, test, untilAborted } from '../../support/scene.js';
+import { until } from '../../support/until.js';
+
+type Mailed = Notice & { delayS: number; at: number };
+
+/** A queue that notes what it is sent. */
+function mailbox(then: () => Promise<void> = async () => {}): { mailed: Mailed[]; post: Post } {
+  const mailed: Mailed[] = [];
+  const post: Post = async (notice, delayS) => {
+    mailed.push({ ...notice, delayS, at: performance.now() });
+    await then();
+  };
+  return { mailed, post };
+}
+
+/** The notices that carry the key of the version that stands in the table. */
+async function provedBy(mailed: readonly Mailed[], scene: Scene): Promise<readonly Mailed[]> {
+  const { term, beat, mark } = (await scene.item())!;
+  return mailed.filter(({ key }) => sealOf(key, { term: Number(term?.N), beat: Number(beat?.N) }) === mark?.S);
+}
+
+test.each([
+  [10_000, 0.01, 10],
+  [3_000, 0.01, 3],
+  [100, 0.01, 0],
+  [889_999, 0.01, 898],
+  [889_999, 0.25, 900],
+])('a lease of %d ms, drift %d: a delay of %d s', (leaseMs, drift, delayS) => {
+  expect(noticeDelayS(leaseMs, drift)).toBe(delayS);
+});
+
+describe.concurrent('notices', () => {
+  // Caught: a leader that dies before its first heartbeat, and no notice says so.
+  test('every write that begins or extends a lease mails the notice of its version', async ({ scene }) => {
+    const proxy = await scene.proxy();
+    const { mailed, post } = mailbox();
+    const a = scene.candidate({ via: proxy, effects: { post } });
+    const held = gate();
+    const first = proxy.next(isHeartbeat, { kind: 'hold', release: held.release });
+    const leading = a.lead();
+    await first.happened;
+    expect(await provedBy(mailed, scene)).toHaveLength(1); // the acquisition
+    held.open();
+    const leadership = await leading;
+    await leadership.proclaim('here');
+    expect(await provedBy(mailed, scene)).toHaveLength(1);
+    await until('a heartbeat', () => a.seen('heartbeat').length >= 2);
+    await leadership.resign();
+    expect(await provedBy(mailed, scene)).toEqual([]); // nobody's lease
+    expect(mailed[0]).toEqual({ election: scene.name, key: expect.any(String), delayS: 4, at: expect.any(Number) });
+    // Each left together with its write: before the write was answered, and not long before it was sent.
+    const writes = proxy.log.filter((request) => isCreate(request) || isHeartbeat(request));
+    expect(mailed.length).toBeGreaterThanOrEqual(writes.length);
+    expect(new Set(mailed.map(({ key }) => key)).size).toBe(mailed.length);
+  });
+
+  // Caught: a heartbeat that waits for its queue (and so a dead queue that costs the lease).
+  test('a queue that never answers delays nothing', async ({ scene }) => {
+    const { mailed, post } = mailbox(() => new Promise(() => {}));
+    const a = scene.candidate({ effects: { post } });
+    await a.lead();
+    await until('five heartbeats', () => a.seen('heartbeat').length >= 5);
+    expect(mailed.length).toBeGreaterThanOrEqual(5);
+    expect(a.seen('lost')).toEqual([]);
+  });
+
+  test('a queue that fails is reported, and the lease is not touched by it', async ({ scene }) => {
+    const { post } = mailbox(async () => {
+      throw new Error('no such queue');
+    });
+    const a = scene.candidate({ effects: { post } });
+    await a.lead();
+    await until('two heartbeats', () => a.seen('heartbeat').length >= 2);
+    const errors = a.seen('error').filter(({ code }) => code === 'NoticeFailed');
+    expect(errors[0]!.message).toMatch(/term 1, beat 0.*no such queue/);
+    expect(a.seen('lost')).toEqual([]);
+  });
+
+  test('a hand over mails the notice of the office that it hands over', async ({ scene }) => {
+    const { mailed, post } = mailbox();
+    const a = scene.candidate({ effects: { post } });
+    const newcomer = await scene.proxy();
+    const held = gate();
+    const first = newcomer.next(isHeartbeat, { kind: 'hold', release: held.release });
+    const b = scene.candidate({ via: newcomer });
+    const running = a.election.run(untilAborted);
+    await until('a leads', () => a.seen('elected').length === 1);
+    const next = b.lead();
+    await until('b stands', () => b.election.state === 'standby');
+    await b.election.challenge();
+    await first.happened;
+    expect(await scene.item()).toMatchObject({ term: { N: '2' }, holder: { S: b.election.id } });
+    expect(await provedBy(mailed, scene)).toHaveLength(1);
+    held.open();
+    await next;
+    await a.election.close();
+    await running;
+  });
+
+  test('tryRun() resolves when no notice is under way any more: a function that has returned is frozen', async ({
+    scene,
+  }) => {
+    const held = gate();
+    const { mailed, post } = mailbox(() => held.release);
+    const a = scene.candidate({ effects: { post } });
+    let done = false;
+    const trying = a.election
+      .tryRun(() => {})
+      .then(() => {
+        done = true;
+      });
+    await until('the office is given back', () => a.seen('released').length === 1);
+    expect(mailed.length).toBeGreaterThan(0);
+    expect(done).toBe(false);
+    held.open();
+    await trying;
+  });
+
+  test('a lease too long for any delay has none, and says so once', async ({ scene }) => {
+    const { mailed, post } = mailbox();
+    const a = scene.candidate({ leaseMs: 890_000, effects: { post } });
+    await a.lead();
+    await until('two heartbeats', () => a.seen('heartbeat').length >= 2);
+    expect(mailed).toEqual([]);
+    const reported = a.seen('error').filter(({ code }) => code === 'NoticeFailed');
+    expect(reported.map(({ message }) => message)).toEqual([expect.stringMatching(/890000 ms has no notices/)]);
+  });
+});

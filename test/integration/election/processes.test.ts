@@ -1,0 +1,224 @@
+/** Real processes and real signals: what no simulated clock can promise. All share one monotonic clock, so claims are compared exactly. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { type DynamoDBDocumentClient, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb';
+import { describe, expect } from 'vitest';
+import { endWithParent } from '../../../lib/local/end-with-parent.js';
+import { engineEnv } from '../../../lib/local/engine.js';
+import { bundled } from '../../support/bundled.js';
+import type { CandidateTask, Report } from '../../support/candidate.js';
+import { type Scene, TIMINGS, test, WAIT_MS } from '../../support/scene.js';
+import { until } from '../../support/until.js';
+
+const PROGRAM = await bundled('candidate');
+type Of<W extends Report['what']> = Extract<Report, { what: W }>;
+
+interface Member {
+  readonly id: string;
+  readonly child: ChildProcess;
+  readonly exited: Promise<{ code: number | null; signal: string | null }>;
+  of<W extends Report['what']>(what: W): Of<W>[];
+}
+
+const nowMs = () => Number(process.hrtime.bigint()) / 1e6;
+
+/** A cluster of one test; every claim of every process that ever was in it is kept. */
+class Cluster {
+  readonly members: Member[] = [];
+
+  constructor(private readonly scene: Scene) {}
+
+  start(id: string): Member {
+    const { table, name } = this.scene;
+    const task: CandidateTask = { name, tableName: table.tableName, id, ...TIMINGS };
+    const child = spawn(process.execPath, [PROGRAM, JSON.stringify(task)], {
+      env: { ...process.env, ...engineEnv(table.endpoint) },
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    });
+    endWithParent(child);
+    this.scene.afterwards(() => child.kill('SIGKILL'));
+    const reports: Report[] = [];
+    child.on('message', (report: Report) => reports.push(report));
+    const member: Member = {
+      id,
+      child,
+      exited: new Promise((resolve) => {
+        child.once('exit', (code, signal) => resolve({ code, signal }));
+      }),
+      of: <W extends Report['what']>(what: W) => reports.filter((report): report is Of<W> => report.what === what),
+    };
+    this.members.push(member);
+    return member;
+  }
+
+  /** Waits until they have seen the office, and one of them leads. */
+  async ready(): Promise<Member> {
+    await until('all watch', () => this.members.every((member) => member.of('watching').length > 0));
+    return this.leaderAfter(0);
+  }
+
+  /** Waits for a leader of a later term than this one. */
+  leaderAfter(term: number): Promise<Member> {
+    return until(`a leader after term ${term}`, () =>
+      this.members.find((member) => member.of('elected').some((elected) => elected.term > term)),
+    );
+  }
+
+  /** Waits until it has claimed its term, and written under it. */
+  async leads(member: Member): Promise<void> {
+    const term = latestTerm(member);
+    await until('it claims and writes', () => {
+      const wrote = member.of('wrote').some((each) => each.term === term && each.by === 'stamp');
+      return wrote && member.of('held').some((held) => held.term === term);
+    });
+  }
+
+  /** No two claims of different processes overlap, and no term was led by two. */
+  checkClaims(): void {
+    const claims = this.members
+      .flatMap((member) => member.of('held').map((held) => ({ ...held, member })))
+      .sort((a, b) => a.from - b.from);
+    expect(claims.length).toBeGreaterThan(0);
+    let latest = claims[0]!;
+    for (const claim of claims.slice(1)) {
+      if (claim.member !== latest.member && claim.from < latest.to) {
+        expect.fail(
+          `${latest.member.id} held term ${latest.term} until ${latest.to}, and ${claim.member.id} term ${claim.term} ` +
+            `from ${claim.from}`,
+        );
+      }
+      if (claim.to > latest.to) latest = claim;
+    }
+    const terms = this.members.flatMap((member) => member.of('elected').map(({ term }) => term));
+    expect(new Set(terms).size).toBe(terms.length);
+    for (const member of this.members) {
+      const own = member.of('elected').map(({ term }) => term);
+      expect(own).toEqual([...own].sort((a, b) => a - b));
+    }
+  }
+
+  /** The terms of all that was written under the fence, in the order in which the entries were begun. */
+  async checkJournal(): Promise<number[]> {
+    const { tableName, name } = { tableName: this.scene.table.tableName, name: this.scene.name };
+    const documents: DynamoDBDocumentClient = this.scene.documents();
+    const { Item } = await documents.send(
+      new GetCommand({ TableName: tableName, Key: { pk: `account#${name}`, sk: 'balance' }, ConsistentRead: true }),
+    );
+    const stamped: number[] = Item?.terms ?? [];
+    expect(stamped).toEqual([...stamped].sort((a, b) => a - b)); // S6: the order in which they were committed
+    const { Items = [] } = await documents.send(
+      new QueryCommand({
+        TableName: tableName,
+        KeyConditionExpression: 'pk = :pk',
+        ExpressionAttributeValues: { ':pk': `journal#${name}` },
+        ConsistentRead: true,
+      }),
+    );
+    const journal = Items.map(({ term }) => term as number);
+    expect(journal.length).toBeGreaterThan(0);
+    expect(journal).toEqual([...journal].sort((a, b) => a - b));
+    return stamped;
+  }
+}
+
+const latestTerm = (member: Member): number => member.of('elected').at(-1)?.term ?? 0;
+
+describe.concurrent('processes', () => {
+  // Caught: terms that restart, two leaders, and failovers that never come.
+  test('SIGKILL of the leader, six times: the next leads after its lease, and the journal never goes back', async ({
+    scene,
+  }) => {
+    const cluster = new Cluster(scene);
+    for (const id of ['a', 'b', 'c']) cluster.start(id);
+    let leader = await cluster.ready();
+    for (let round = 1; round <= 6; round += 1) {
+      const term = latestTerm(leader);
+      await cluster.leads(leader);
+      leader.child.kill('SIGKILL');
+      const killedAt = nowMs();
+      await leader.exited;
+      cluster.start(`${leader.id}'`); // restarted: a new candidate
+      leader = await cluster.leaderAfter(term);
+      const electedAt = leader.of('elected').find((elected) => elected.term > term)!.at;
+      // The last heartbeat may have been sent up to a period and a call's limit before.
+      expect(electedAt - killedAt).toBeGreaterThan(WAIT_MS - TIMINGS.renewMs - TIMINGS.requestTimeoutMs - 100);
+    }
+    await cluster.leads(leader);
+    cluster.checkClaims();
+    const terms = await cluster.checkJournal();
+    expect(new Set(terms).size).toBeGreaterThanOrEqual(7);
+  });
+
+  // Caught: a leader that goes on from where it was stopped: two leaders, and writes of an old term.
+  test('SIGSTOP of the leader until another leads, then SIGCONT: never two at once, and its fenced writes are refused', async ({
+    scene,
+  }) => {
+    const cluster = new Cluster(scene);
+    for (const id of ['a', 'b']) cluster.start(id);
+    const first = await cluster.ready();
+    const term = latestTerm(first);
+    await until('it writes', () => first.of('wrote').filter((wrote) => wrote.term === term).length >= 4);
+    first.child.kill('SIGSTOP');
+    scene.afterwards(() => first.child.kill('SIGCONT'));
+    const second = await cluster.leaderAfter(term);
+    expect(second).not.toBe(first);
+    const next = latestTerm(second);
+    await until('the next one writes both ways', () =>
+      (['check', 'stamp'] as const).every((by) => second.of('wrote').some((w) => w.term === next && w.by === by)),
+    );
+    expect(first.of('lost')).toEqual([]); // it cannot know
+    first.child.kill('SIGCONT');
+    await until('it knows', () => first.of('lost').length === 1);
+    expect(first.of('lost')[0]).toMatchObject({ term, reason: 'expired' });
+    await until('its writes are refused', () =>
+      (['check', 'stamp'] as const).every((by) =>
+        first.of('wrote').some((wrote) => wrote.term === term && wrote.by === by && wrote.refused),
+      ),
+    );
+    const beats = second.of('wrote').length;
+    await until('the next one goes on', () => second.of('wrote').length >= beats + 10);
+    expect(second.of('lost')).toEqual([]);
+    cluster.checkClaims();
+    await cluster.checkJournal();
+  });
+
+  // Caught: a process that does not end, or ends with the office still in its hands.
+  test('SIGTERM: a timed close, exit code 0, and the next leads without waiting out a lease', async ({ scene }) => {
+    const cluster = new Cluster(scene);
+    for (const id of ['a', 'b']) cluster.start(id);
+    const first = await cluster.ready();
+    const term = latestTerm(first);
+    first.child.kill('SIGTERM');
+    expect(await first.exited).toEqual({ code: 0, signal: null });
+    expect(first.of('lost').map(({ reason }) => reason)).toEqual(['closed']);
+    const second = await cluster.leaderAfter(term);
+    expect(second.of('elected').at(-1)!.at).toBeGreaterThan(first.of('lost')[0]!.at);
+    expect(await scene.item()).toMatchObject({ previous: { S: first.id }, reason: { S: 'resigned' } }); // it was free at once
+    cluster.checkClaims();
+    second.child.kill('SIGTERM');
+    expect(await second.exited).toEqual({ code: 0, signal: null });
+    expect((await scene.item())?.holder).toBeUndefined();
+    await cluster.checkJournal();
+  });
+
+  // Caught: a candidate that recognises itself by its name.
+  test('pitfall 24, two processes under one id: they never lead together, across kill and restart', async ({
+    scene,
+  }) => {
+    const cluster = new Cluster(scene);
+    cluster.start('twin');
+    cluster.start('twin');
+    let leader = await cluster.ready();
+    for (let round = 0; round < 2; round += 1) {
+      const term = latestTerm(leader);
+      await until('it writes', () => leader.of('wrote').filter((wrote) => wrote.term === term).length >= 10);
+      const other = cluster.members.find((member) => member !== leader && member.child.exitCode === null)!;
+      expect(other.of('lost')).toEqual([]);
+      leader.child.kill('SIGKILL');
+      await leader.exited;
+      cluster.start('twin');
+      leader = await cluster.leaderAfter(term);
+    }
+    cluster.checkClaims();
+    await cluster.checkJournal();
+  });
+});

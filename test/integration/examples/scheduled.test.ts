@@ -1,0 +1,150 @@
+/** The scheduled function, in execution environments that are processes: doubled, overlapping, cut off, frozen. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb';
+import { App } from 'aws-cdk-lib';
+import { Template } from 'aws-cdk-lib/assertions';
+import { expect, type TestContext, test } from 'vitest';
+import { StatementsStack } from '../../../examples/scheduled/stack.js';
+import { endWithParent } from '../../../lib/local/end-with-parent.js';
+import { engineEnv } from '../../../lib/local/engine.js';
+import { built } from '../../support/built.js';
+import { freshTable, type TestTable, workTableOf } from '../../support/table.js';
+import { until } from '../../support/until.js';
+import type { Answer } from './environment.js';
+
+const TODAY = { time: '2026-11-21T06:00:00Z' };
+const TOMORROW = { time: '2026-11-22T06:00:00Z' };
+
+class Environment {
+  readonly child: ChildProcess;
+  readonly #answers: Answer[] = [];
+
+  constructor({ endpoint, tableName }: TestTable, workTable: string) {
+    this.child = fork(built('test/integration/examples/environment.ts'), {
+      env: {
+        ...process.env,
+        ...engineEnv(endpoint),
+        TENURE_ELECTION: 'statements',
+        TENURE_TABLE: tableName,
+        TENURE_CANDIDATE: 'statements',
+        TENURE_LEASE_MS: '3000',
+        WORK_TABLE: workTable,
+      },
+    });
+    endWithParent(this.child);
+    this.child.on('message', (answer) => this.#answers.push(answer as Answer));
+  }
+
+  async invoke(event: { time: string }): Promise<Answer> {
+    const answered = this.#answers.length;
+    this.child.send(event);
+    // One that is paused answers when it goes on, whenever that is.
+    return until('an answer', () => this.#answers[answered]);
+  }
+}
+
+/** The tables of one test, and its execution environments. */
+class Stage {
+  readonly #environments: Environment[] = [];
+
+  private constructor(
+    private readonly table: TestTable,
+    private readonly workTable: string,
+    private readonly documents: DynamoDBDocumentClient,
+  ) {}
+
+  static async open({ onTestFinished }: TestContext): Promise<Stage> {
+    const table = await freshTable();
+    const stage = new Stage(table, await workTableOf(table), DynamoDBDocumentClient.from(table.client));
+    onTestFinished(() => {
+      for (const { child } of stage.#environments) child.kill('SIGKILL');
+    });
+    return stage;
+  }
+
+  start(): Environment {
+    const environment = new Environment(this.table, this.workTable);
+    this.#environments.push(environment);
+    return environment;
+  }
+
+  async customers(count: number): Promise<string[]> {
+    const ids = Array.from({ length: count }, (_, n) => `c${n}`);
+    await this.documents.send(new PutCommand({ TableName: this.workTable, Item: { id: 'customers', ids } }));
+    return ids;
+  }
+
+  async item(id: string) {
+    const command = new GetCommand({ TableName: this.workTable, Key: { id }, ConsistentRead: true });
+    return (await this.documents.send(command)).Item;
+  }
+
+  /** How many statements each customer got. */
+  async statements(): Promise<number[]> {
+    const command = new ScanCommand({ TableName: this.workTable, ConsistentRead: true });
+    const { Items = [] } = await this.documents.send(command);
+    return Items.filter(({ id }) => id.startsWith('customer#')).map(({ statements }) => statements as number);
+  }
+}
+
+// Caught: a handler that runs in each invocation, and one that runs again when the schedule fires again.
+test.concurrent('three invocations at a time, and the schedule fires again: each customer gets one statement a day', async (context) => {
+  const stage = await Stage.open(context);
+  await stage.customers(20);
+  const all = [stage.start(), stage.start(), stage.start()];
+  const answers = await Promise.all(all.map((environment) => environment.invoke(TODAY)));
+  expect(answers.map(({ error }) => error)).toEqual([undefined, undefined, undefined]);
+  expect(answers.filter(({ result }) => result?.ran)).toHaveLength(1);
+  expect(answers.find(({ result }) => result?.ran)?.result).toMatchObject({ day: '2026-11-21', sent: 20 });
+
+  const again = await all[0]!.invoke(TODAY);
+  expect(again.result).toMatchObject({ ran: false, why: expect.stringContaining('it was done in term') });
+  expect(await stage.statements()).toEqual(Array(20).fill(1));
+
+  expect((await all[1]!.invoke(TOMORROW)).result).toMatchObject({ day: '2026-11-22', ran: true, sent: 20 });
+  expect(await stage.statements()).toEqual(Array(20).fill(2));
+});
+
+// Caught: work that starts from the beginning, a lease that nobody takes over, and late writes of a frozen invocation.
+test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(
+  '%s in the middle: another invocation finishes the day',
+  async (signal, context) => {
+    const stage = await Stage.open(context);
+    const ids = await stage.customers(400);
+    const [first, second] = [stage.start(), stage.start()];
+    const answered = first.invoke(TODAY);
+    answered.catch(() => {}); // killed, it never answers
+    await until('it is at work', () => stage.item(`customer#${ids[5]}`));
+    first.child.kill(signal);
+    expect(await stage.item(`day#2026-11-21`)).toBeUndefined(); // in the middle, and not afterwards
+
+    let answer = await second.invoke(TODAY);
+    expect(answer.result).toMatchObject({ ran: false, why: 'statements is at it' }); // its lease has not run out
+    await until('the retry leads', async () => {
+      answer = await second.invoke(TODAY);
+      return answer.result?.ran;
+    });
+    expect(answer.result?.sent).toBeGreaterThan(0);
+    expect(answer.result?.sent).toBeLessThan(ids.length - 5);
+    expect(await stage.item('day#2026-11-21')).toMatchObject({ term: 2, sent: answer.result?.sent });
+
+    if (signal === 'SIGSTOP') {
+      first.child.kill('SIGCONT');
+      expect((await answered).error).toBeDefined(); // it does not say that it has done it
+    }
+    expect(await stage.statements()).toEqual(Array(ids.length).fill(1));
+  },
+);
+
+test('stack.ts: the schedule alone wakes the function, which is tried again when it fails', () => {
+  const app = new App({ context: { 'aws:cdk:bundling-stacks': [] } });
+  const env = { account: '123456789012', region: 'us-east-1' };
+  const template = Template.fromStack(new StatementsStack(app, 'Statements', { env }));
+  const schedules = Object.values(template.findResources('AWS::Scheduler::Schedule'));
+  expect(schedules.map(({ Properties }) => Properties.ScheduleExpression)).toEqual(['cron(0 6 * * ? *)']);
+  expect(JSON.parse(schedules[0]!.Properties.Target.Input)).toEqual({ time: '<aws.scheduler.scheduled-time>' });
+  template.hasResourceProperties('AWS::Lambda::EventInvokeConfig', { MaximumRetryAttempts: 2 });
+  template.hasResourceProperties('AWS::Lambda::Function', {
+    Environment: { Variables: { TENURE_ELECTION: 'statements', TENURE_CANDIDATE: 'statements' } },
+  });
+});

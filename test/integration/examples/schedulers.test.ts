@@ -1,0 +1,47 @@
+/** Schedulers on several hosts, with the real node-cron: each time runs once, on one of them. */
+import cron from 'node-cron';
+import { beforeAll, expect, test, vi } from 'vitest';
+import type { TenureCoordinator } from '../../../examples/schedulers/node-cron.js';
+import type { onOneHost } from '../../../examples/schedulers/on-one-host.js';
+import { engineEnv } from '../../../lib/local/engine.js';
+import { freshTable } from '../../support/table.js';
+import { until } from '../../support/until.js';
+
+let Coordinator: typeof TenureCoordinator;
+let once: typeof onOneHost;
+
+beforeAll(async () => {
+  const { endpoint, tableName } = await freshTable();
+  for (const [name, value] of Object.entries({ ...engineEnv(endpoint), TENURE_TABLE: tableName })) {
+    vi.stubEnv(name, value);
+  }
+  ({ TenureCoordinator: Coordinator } = await import('../../../examples/schedulers/node-cron.js'));
+  ({ onOneHost: once } = await import('../../../examples/schedulers/on-one-host.js'));
+});
+
+test('node-cron: each time runs on one host, with a fence', async () => {
+  const runs: { at: string; term: number }[] = [];
+  const tasks = [1, 2, 3].map(() => {
+    const runCoordinator = new Coordinator();
+    const work = ({ date }: { date: Date }) => {
+      runs.push({ at: date.toISOString(), term: runCoordinator.leadership('every second')!.term });
+    };
+    const options = { name: 'every second', distributed: true, runCoordinator, suppressMissedWarning: true };
+    return cron.schedule('* * * * * *', work, options);
+  });
+  await until('three runs', () => runs.length >= 3).finally(() => Promise.all(tasks.map((task) => task.destroy())));
+  expect(new Set(runs.map(({ at }) => at)).size).toBe(runs.length);
+  expect(new Set(runs.map(({ term }) => term)).size).toBe(runs.length);
+});
+
+test('a host that asks late finds the time done, and the next time free', async () => {
+  const [first, second] = [new Date('2026-11-21T03:00:00Z'), new Date('2026-11-22T03:00:00Z')];
+  expect(await once('nightly', first, async () => {})).toBe(true);
+  expect(await once('nightly', first, async () => {})).toBe(false);
+  expect(await once('nightly', second, async () => {})).toBe(true);
+});
+
+test('work that fails is an error of the caller', async () => {
+  const work = () => Promise.reject(new Error('no paper'));
+  await expect(once('printing', new Date(), work)).rejects.toThrow('no paper');
+});

@@ -1,0 +1,81 @@
+/** The unit tests of the how-to run as they stand there, and `tenure/testing` does to candidates what it says. */
+import { execFile } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { TestWorld } from 'tenure/testing';
+import { describe, expect, test } from 'vitest';
+import '../../../examples/testing/vitest.js';
+
+test('with node:test', async () => {
+  const file = fileURLToPath(new URL('../../../examples/testing/node-test.ts', import.meta.url));
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => name !== 'NODE_TEST_CONTEXT'));
+  const { stdout } = await promisify(execFile)(process.execPath, ['--import', 'tsx', '--test', file], { env });
+  expect(stdout).toMatch(/^# pass 1$|^ℹ pass 1$/m);
+});
+
+/** Two candidates that lead until they are deposed, and the first leader. */
+async function scene() {
+  const world = new TestWorld();
+  const candidates = ['ada', 'ben'].map((id) => world.candidate(id, { leaseMs: 10_000 }));
+  const lost: string[] = [];
+  for (const { election } of candidates) {
+    election.on('lost', ({ id, reason }) => lost.push(`${id}: ${reason}`));
+    void election.run(
+      ({ signal }) => new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve())),
+    );
+  }
+  return { world, lost, leader: await world.nextLeader() };
+}
+
+describe('what a test can do', () => {
+  test('a kill costs one lease', async () => {
+    const { world, leader } = await scene();
+    const killedAt = world.nowMs;
+    leader.kill();
+    const next = await world.nextLeader();
+    expect(next).not.toBe(leader);
+    expect(world.nowMs - killedAt).toBeGreaterThan(7_000);
+    expect(world.nowMs - killedAt).toBeLessThan(12_000);
+  });
+
+  test('a lost reply costs nothing', async () => {
+    const { world, leader, lost } = await scene();
+    leader.loseReply();
+    await world.pass(60_000);
+    expect(leader.election.state).toBe('leading');
+    expect(lost).toEqual([]);
+  });
+
+  test('a leader that is cut off steps down before the next one leads, and stands again', async () => {
+    const { world, leader, lost } = await scene();
+    leader.cutOff();
+    const next = await world.nextLeader();
+    expect(next).not.toBe(leader);
+    expect(lost).toEqual([`${leader.id}: expired`]);
+    leader.reconnect();
+    await world.until(() => leader.election.state === 'standby');
+    next.kill();
+    expect(await world.nextLeader()).toBe(leader);
+  });
+
+  test('a wall clock that is set wrong changes nothing', async () => {
+    const { world, leader, lost } = await scene();
+    leader.stepClock(-3_600_000);
+    await world.pass(30_000);
+    expect(lost).toEqual([]);
+  });
+
+  test('while the table does not answer nobody is elected, and then somebody is', async () => {
+    const { world, lost } = await scene();
+    world.outage = true;
+    await world.pass(60_000);
+    expect(lost).toHaveLength(1);
+    world.outage = false;
+    await world.nextLeader();
+  });
+
+  test('what never comes is an error that says so', async () => {
+    const world = new TestWorld();
+    await expect(world.until(() => false, 1_000)).rejects.toThrow('1000 ms have passed');
+  });
+});

@@ -1,0 +1,58 @@
+/** The examples of the workforce, with a real worker. */
+import { randomBytes } from 'node:crypto';
+import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
+import { afterEach, expect, test } from 'vitest';
+import { owning, paying, submitting } from '../../../examples/workforce/submit.js';
+import { Cluster } from '../../../lib/cluster/index.js';
+import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import { freshTable } from '../../support/table.js';
+import { until } from '../../support/until.js';
+import { endPrograms, Program } from './program.js';
+
+afterEach(endPrograms);
+
+async function scene() {
+  const { client, tableName, endpoint } = await freshTable();
+  const work = `work-${randomBytes(4).toString('hex')}`;
+  await createWorkTable({ client, tableName: work });
+  const cluster = new Cluster({ name: 'shop', tableName, client, leaseMs: 3_000 });
+  const poolOf = (name: string) => new Workforce({ cluster, name, tableName: work });
+  return { client, endpoint, tableName, work, cluster, poolOf };
+}
+
+test('tasks are submitted, and a worker does them; it ends in order', async () => {
+  const { endpoint, tableName, work, cluster, poolOf } = await scene();
+  const worker = new Program('workforce/worker.ts', endpoint, { TENURE_TABLE: tableName, TENURE_WORK_TABLE: work });
+  const lines: string[] = [];
+  await using pool = poolOf('sums');
+  await submitting(pool, (line) => lines.push(line));
+  expect(lines).toEqual(['order-17 is done: 6', 'done: 2', 'done: 4', 'done: 6']);
+  worker.child.kill('SIGTERM');
+  expect(await worker.exited, worker.output).toEqual({ code: 0, signal: null });
+  expect(await cluster.members()).toEqual([]);
+  await cluster.close();
+});
+
+test('a payment is booked with its result, and parts have owners', async () => {
+  const { client, work, cluster, poolOf } = await scene();
+  const documents = DynamoDBDocumentClient.from(client);
+  const me = await cluster.join();
+  await using pool = poolOf('payments');
+  paying(pool, me, documents, work);
+  const { key } = await pool.submit({ account: 'a', amount: 5 });
+  expect(await pool.result(key)).toEqual({ key, state: 'done', value: 'paid', tries: 0 });
+  const Key = { pk: 'account#a', sk: 'balance' };
+  const { Item } = await documents.send(new GetCommand({ TableName: work, Key, ConsistentRead: true }));
+  expect(Item?.balance).toBe(5);
+
+  const owned = new Set<number>();
+  await using parts = poolOf('parts');
+  const worker = owning(parts, me, async (part, signal) => {
+    owned.add(part);
+    await new Promise((resolve) => signal.addEventListener('abort', resolve));
+  });
+  await until('all parts are owned', () => owned.size === 64);
+  expect(worker.lanes.length).toBe(64);
+  await Promise.all([parts.close(), pool.close()]);
+  await cluster.close();
+});

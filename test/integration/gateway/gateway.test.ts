@@ -1,0 +1,162 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createConnection } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { connect } from 'node:tls';
+import { afterEach, expect, test } from 'vitest';
+import { cellInMemory } from '../../../lib/cell/options.js';
+import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
+import type { GatewayOptions } from '../../../lib/gateway/options.js';
+import { WireClient } from '../../../lib/heads/zookeeper/client.js';
+import { OPERATION } from '../../../lib/heads/zookeeper/codes.js';
+import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
+import { until } from '../../support/until.js';
+
+const OPEN = [[31, 'world', 'anyone']] as const;
+const EPHEMERAL = 1;
+const NO_NODE = -101;
+
+const gateways: Gateway[] = [];
+afterEach(async () => {
+  await Promise.all(gateways.splice(0).map((gateway) => gateway.close()));
+});
+
+async function start({ zookeeper, ...options }: GatewayOptions = {}): Promise<Gateway> {
+  const gateway = await startGateway({ ...options, zookeeper: { port: 0, ...zookeeper } });
+  gateways.push(gateway);
+  return gateway;
+}
+
+const ask = (client: WireClient, request: Request) =>
+  client.request(OPERATION[request.ask], (body) => writeRequest(body, request));
+
+const create = (client: WireClient, path: string, mode = 0) =>
+  ask(client, { ask: 'create', path, data: 'x', acl: [...OPEN], mode });
+
+test('a session goes on at another gateway when its own closes, and keeps its ephemeral nodes', async () => {
+  const memory = cellInMemory();
+  const [first, second] = [await start({ memory }), await start({ memory })];
+  const before = await WireClient.connect(first.port);
+  expect((await create(before, '/mine', EPHEMERAL)).error).toBe(0);
+  await first.close();
+  await before.closed;
+
+  const after = await WireClient.connect(second.port, { session: before.session });
+  expect(after.session.id).toBe(before.session.id);
+  expect((await ask(after, { ask: 'exists', path: '/mine', watch: false })).error).toBe(0);
+  await after.request(OPERATION.closeSession);
+  const other = await WireClient.connect(second.port);
+  expect((await ask(other, { ask: 'exists', path: '/mine', watch: false })).error).toBe(NO_NODE);
+});
+
+// Caught: recipes look for a node whose creation had no answer, find none, and create another. Then both were there.
+test('once a client has connected again, nothing that it had sent before takes effect any more', async () => {
+  const memory = cellInMemory();
+  let isSlow = false;
+  const answers: (() => void)[] = [];
+  const put: typeof memory.log.put = async (slot) => {
+    if (isSlow) await new Promise<void>((resolve) => answers.push(resolve));
+    return memory.log.put(slot);
+  };
+  const { ring, slotBytes } = memory.log;
+  const log = { ring, slotBytes, put, readOn: memory.log.readOn.bind(memory.log) } as typeof memory.log;
+  const { port } = await start({ memory: { ...memory, log }, leaseMs: 60_000, zookeeper: { tickTimeMs: 60_000 } });
+  const before = await WireClient.connect(port);
+  isSlow = true;
+  const connecting = WireClient.connect(port, { session: before.session });
+  await until('the gateway writes that the session goes on', () => answers.length === 1);
+  const late = create(before, '/late').catch(() => undefined);
+  await ask(before, { ask: 'auth', scheme: 'ip', proof: '' }).catch(() => {}); // answered at once: so `late` has been read
+  answers[0]!();
+  const after = await connecting;
+  const isThere = async () => (await ask(after, { ask: 'exists', path: '/late', watch: false })).error === 0;
+  const wasThere = await isThere();
+  isSlow = false;
+  for (const answer of answers) answer();
+  await create(after, '/next');
+  expect(await isThere()).toBe(wasThere);
+  await late;
+});
+
+test('a gateway tells the others of a write: a watcher there hears of it long before they would look', async () => {
+  const shared = { memory: cellInMemory(), pokes: {}, pollMs: 60_000, leaseMs: 60_000 };
+  const zookeeper = { tickTimeMs: 60_000 };
+  const [first, second] = [await start({ ...shared, zookeeper }), await start({ ...shared, zookeeper })];
+  const watcher = await WireClient.connect(second.port);
+  expect((await ask(watcher, { ask: 'exists', path: '/seen', watch: true })).error).toBe(NO_NODE);
+  await create(await WireClient.connect(first.port), '/seen');
+  // Sooner than a third of the lease, after which it writes by itself, and sees what was written before.
+  await until('the event', () => watcher.packets.some(({ xid }) => xid === -1), { limitMs: 15_000 });
+});
+
+test('it answers operators and monitors: health, metrics, and the commands of ZooKeeper', async () => {
+  const gateway = await start({ admin: { port: 0 } });
+  const client = await WireClient.connect(gateway.port);
+  await create(client, '/a');
+  const answer = async (path: string) => {
+    const response = await fetch(`${gateway.adminUrl}${path}`);
+    return { status: response.status, body: await response.text() };
+  };
+  expect(await answer('/health')).toEqual({ status: 200, body: '{"serving":true}' });
+  expect((await answer('/metrics')).body).toMatch(/^# TYPE num_alive_connections gauge\nnum_alive_connections 1$/m);
+  const { commands } = JSON.parse((await answer('/commands')).body);
+  expect(commands).toContain('server_stats');
+  for (const command of commands) {
+    const { status, body } = await answer(`/commands/${command}`);
+    expect({ status, ...JSON.parse(body) }).toMatchObject({ status: 200, command, error: null });
+  }
+  expect(JSON.parse((await answer('/commands/srvr')).body)).toMatchObject({ read_only: false, node_count: 5 });
+  expect((await answer('/commands/nothing')).status).toBe(404);
+  expect(gateway.meter()).toMatchObject({ Gateways: 1, Clients: 1, Answers: 1 });
+  expect(gateway.meter()).toMatchObject({ Answers: 0, MeanLatency: 0 });
+});
+
+/** A key and a certificate that signs itself: PEM texts. */
+function certificate(): { key: string; cert: string } {
+  const folder = mkdtempSync(join(tmpdir(), 'tenure-tls-'));
+  const [key, cert] = [join(folder, 'key.pem'), join(folder, 'cert.pem')];
+  const made = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-subj', '/CN=localhost'];
+  execFileSync('openssl', ['req', '-x509', ...made, '-days', '2', '-keyout', key, '-out', cert], { stdio: 'ignore' });
+  const texts = { key: readFileSync(key, 'utf8'), cert: readFileSync(cert, 'utf8') };
+  rmSync(folder, { recursive: true });
+  return texts;
+}
+
+test('with TLS it serves clients whose certificate it trusts, and no others', async () => {
+  const [server, known, stranger] = [certificate(), certificate(), certificate()];
+  const gateway = await start({ zookeeper: { tls: { port: 0, ...server, ca: known.cert } } });
+  const port = Number(gateway.tlsAddress!.split(':').at(-1));
+  /** What it answers to `ruok`. */
+  const answerTo = (client: { key?: string; cert?: string }) =>
+    new Promise<string>((resolve) => {
+      const socket = connect({ port, host: '127.0.0.1', ca: server.cert, servername: 'localhost', ...client });
+      let answer = '';
+      socket.on('data', (bytes) => {
+        answer += bytes;
+      });
+      socket.on('error', () => {});
+      socket.on('close', () => resolve(answer));
+      socket.write('ruok');
+    });
+  expect(await answerTo(known)).toBe('imok');
+  expect(await answerTo(stranger)).toBe('');
+  expect(await answerTo({})).toBe('');
+});
+
+test('a client that connects to the port for TLS and says nothing does not keep its place', async () => {
+  const gateway = await start({ zookeeper: { sessionlessMs: 100, tls: { port: 0, ...certificate() } } });
+  const silent = createConnection(Number(gateway.tlsAddress!.split(':').at(-1)), '127.0.0.1').resume();
+  await until('the gateway hangs up', () => silent.destroyed);
+});
+
+test.each<[string, GatewayOptions, RegExp]>([
+  ['a taken port', {}, /port \d+: it is taken/],
+  ['a key that is none', { zookeeper: { port: 0, tls: { port: 0, key: 'x', cert: 'y' } } }, /key and the certificate/],
+  ['a time-out below the lease', { zookeeper: { minSessionTimeoutMs: 1_000 } }, /`minSessionTimeoutMs`/],
+  ['invalid limits', { zookeeper: { maxWatches: -1 } }, /`maxWatches` must be a whole number/],
+])('%s is refused with a clear error', async (_, options, message) => {
+  const { port } = await start();
+  const given = { ...options, zookeeper: { port, ...options.zookeeper } };
+  await expect(startGateway(given)).rejects.toThrow(message);
+});

@@ -1,0 +1,107 @@
+/** Clients that lose their connection again and again, and go on at another gateway, while others write: they miss no change that they watch for. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { cellInMemory } from '../../../lib/cell/options.js';
+import { startGateway } from '../../../lib/gateway/gateway.js';
+import { type Session, WireClient } from '../../../lib/heads/zookeeper/client.js';
+import { OPERATION } from '../../../lib/heads/zookeeper/codes.js';
+import { oneOf, type Random, random } from '../../robustness/nemesis/random.js';
+import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
+import { until } from '../../support/until.js';
+
+const SEED = Number(process.env.WATCHES_SEED ?? Math.floor(Math.random() * 1e6));
+const PATHS = ['/a', '/b', '/c'];
+const WRITES = 150;
+
+const ask = (client: WireClient, request: Request, lastZxid = 0) =>
+  client.request(OPERATION[request.ask], (body) => writeRequest(body, request, lastZxid));
+
+/** Does as stock clients do: it reads again what has changed, and sets its watches again where it connects next. */
+class Watcher {
+  /** The data of each node, as it has read it last; undefined if the node was not there. */
+  readonly known = new Map<string, string | undefined>();
+  readonly #watched = new Map<string, 'there' | 'absent'>();
+  #lastZxid = 0;
+  #session: Session | undefined;
+
+  constructor(
+    private readonly ports: readonly number[],
+    private readonly chance: Random,
+  ) {}
+
+  async run(end: AbortSignal): Promise<void> {
+    while (!end.aborted) {
+      const client = await this.#connect();
+      while (!end.aborted && this.chance() > 0.05) {
+        const path = PATHS.find((one) => !this.#watched.has(one));
+        if (path === undefined) await sleep(1);
+        else await this.#look(client, path);
+      }
+      await client.hangUp();
+    }
+  }
+
+  async #connect(): Promise<WireClient> {
+    const client = new WireClient(oneOf(this.chance, this.ports));
+    client.heard = ({ zxid, body }) => {
+      body.int(); // The type of the event, and the state of the connection.
+      body.int();
+      this.#watched.delete(body.text());
+      this.#lastZxid = Math.max(this.#lastZxid, zxid);
+    };
+    await client.open({ lastZxid: this.#lastZxid, ...(this.#session && { session: this.#session }) });
+    expect(client.session.id, 'its session lives').not.toBe(0n);
+    this.#session = client.session;
+    const those = (are: string) => PATHS.filter((path) => this.#watched.get(path) === are);
+    const watches = { data: those('there'), absent: those('absent'), children: [], persistent: [], recursive: [] };
+    await ask(client, { ask: 'setWatches2', ...watches }, this.#lastZxid);
+    return client;
+  }
+
+  async #look(client: WireClient, path: string): Promise<void> {
+    this.#watched.set(path, 'there'); // before its event can come
+    const exists = await ask(client, { ask: 'exists', path, watch: true });
+    if (exists.error !== 0 && this.#watched.has(path)) this.#watched.set(path, 'absent');
+    const { error, zxid, body } = await ask(client, { ask: 'getData', path, watch: false });
+    this.#lastZxid = zxid;
+    this.known.set(path, error === 0 ? body.bytes()!.toString() : undefined);
+  }
+}
+
+/** Creates, changes and deletes nodes at random. */
+async function write(port: number, chance: Random): Promise<void> {
+  const client = await WireClient.connect(port);
+  for (let n = 0; n < WRITES; n += 1) {
+    const path = oneOf(chance, PATHS);
+    const request: Request = oneOf(chance, [
+      { ask: 'create', path, data: `${port}.${n}`, acl: [[31, 'world', 'anyone']], mode: 0 },
+      { ask: 'setData', path, data: `${port}.${n}`, version: -1 },
+      { ask: 'delete', path, version: -1 },
+    ]);
+    await ask(client, request);
+  }
+}
+
+test(`WATCHES_SEED=${SEED}: each knows the last state in the end, wherever it was connected`, async () => {
+  const memory = cellInMemory();
+  const gateways = await Promise.all([1, 2].map(() => startGateway({ memory, zookeeper: { port: 0 } })));
+  const ports = gateways.map(({ port }) => port);
+  const end = new AbortController();
+  const watchers = Array.from({ length: 4 }, (_, n) => new Watcher(ports, random(SEED + n)));
+  const running = Promise.all(watchers.map((watcher) => watcher.run(end.signal)));
+  try {
+    await Promise.all(ports.map((port, n) => write(port, random(SEED + 10 + n))));
+    const client = await WireClient.connect(ports[0]!);
+    await ask(client, { ask: 'sync', path: '/' });
+    const last = new Map<string, string | undefined>();
+    for (const path of PATHS) {
+      const { error, body } = await ask(client, { ask: 'getData', path, watch: false });
+      last.set(path, error === 0 ? body.bytes()!.toString() : undefined);
+    }
+    const knows = ({ known }: Watcher) => PATHS.every((path) => known.get(path) === last.get(path));
+    await Promise.race([until('each knows the last state', () => watchers.every(knows)), running]);
+  } finally {
+    end.abort();
+    await running.finally(() => Promise.all(gateways.map((gateway) => gateway.close())));
+  }
+});

@@ -1,0 +1,244 @@
+/** Clusters and their pools of work over HTTP: every answer is held against the document. */
+import { randomBytes } from 'node:crypto';
+import { beforeAll, describe, expect, inject } from 'vitest';
+import { Cluster } from '../../../lib/cluster/index.js';
+import { engineClient } from '../../../lib/local/engine.js';
+import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import { type Scene, test } from '../../support/scene.js';
+import { until } from '../../support/until.js';
+import { file, run, says } from './client-processes.js';
+import { agentHost } from './hosts.js';
+
+const tasksTable = `tasks-${randomBytes(4).toString('hex')}`;
+
+beforeAll(() => createWorkTable({ client: engineClient(inject('engines').main.endpoint), tableName: tasksTable }));
+
+const STREAMS = 60;
+/** Longer than a busy machine stands still. */
+const leaseMs = 60_000;
+
+function clusterOf(scene: Scene): Cluster {
+  const { client, tableName } = scene.table;
+  const cluster = new Cluster({ name: scene.name, tableName, client, leaseMs, pollMs: 500 });
+  scene.afterwards(() => cluster.close());
+  return cluster;
+}
+
+/** What a run of a program makes for itself. */
+const drawn = () => randomBytes(12).toString('hex');
+
+/** A pool of work, and programs that do it. */
+async function programsOf(scene: Scene) {
+  const host = await agentHost(scene);
+  const pool = new Workforce({ cluster: clusterOf(scene), name: 'sums', tableName: tasksTable, lanes: 1 });
+  scene.afterwards(() => pool.close());
+  const path = `/clusters/${scene.name}`;
+  const join = async (contactMs: number) => {
+    const program = drawn();
+    await host.ask('POST', `${path}/join`, { program, leaseMs, contactMs });
+    return program;
+  };
+  const claim = (program: string) =>
+    until('a task', async () => {
+      const { body } = await host.ask('POST', `${path}/pools/sums/claim`, { program, waitMs: 25_000 });
+      return body.task;
+    });
+  return { host, pool, path, join, claim };
+}
+
+describe.concurrent('a cluster', () => {
+  test('is listed, and its changes come once, to requests that wait and to streams', async ({ scene }) => {
+    const host = await agentHost(scene);
+    const path = `/clusters/${scene.name}`;
+    expect((await host.ask('GET', `${path}/changes`)).body).toEqual({ cluster: scene.name, changes: [] });
+    expect((await host.ask('GET', `${path}/discover`)).body).toEqual({ cluster: scene.name });
+
+    const cluster = clusterOf(scene);
+    await cluster.join({ id: 'web-1', address: '10.0.0.7:80', zone: 'a' });
+    /** The next changes, however long a busy machine takes. */
+    const next = (after = '') =>
+      until('a change', async () => {
+        const { body } = await host.ask('GET', `${path}/changes?waitMs=25000${after}`);
+        return body.changes.length > 0 && body;
+      });
+    const { changes, after } = await next();
+    expect(changes).toMatchObject([{ what: 'joined', member: { id: 'web-1', zone: 'a' }, gap: false }]);
+    expect((await host.ask('GET', `${path}/changes?after=${after}`)).body).toEqual({
+      cluster: scene.name,
+      changes: [],
+      after,
+    });
+
+    const stream = await fetch(`${host.url}${path}/changes?after=${after}`, {
+      headers: { accept: 'text/event-stream' },
+    });
+    const waiting = next(`&after=${after}`);
+    const other = await cluster.join({ id: 'web-2' });
+    expect((await waiting).changes).toMatchObject([{ what: 'joined', member: { id: 'web-2' } }]);
+    await other.leave();
+    let text = '';
+    for await (const part of stream.body!.pipeThrough(new TextDecoderStream())) {
+      text += part;
+      if (text.includes('"why":"left"')) break;
+    }
+    expect([...text.matchAll(/^event: (\w+)$/gm)].map(([, what]) => what)).toEqual(['joined', 'left']);
+    // A stream that was cut off goes on after the last event that was handled.
+    const [first] = /(?<=^id: )\d+$/m.exec(text)!;
+    const rest = await host.ask('GET', `${path}/changes?after=${first}`);
+    expect(rest.body.changes).toMatchObject([{ what: 'left', member: { id: 'web-2' }, why: 'left' }]);
+    const { members } = (await host.ask('GET', `${path}/members?zone=a`)).body;
+    expect(members).toEqual(JSON.parse(JSON.stringify(await cluster.members())));
+  });
+
+  test('is read for one, however many follow, and a read that fails refuses none', async ({ scene }) => {
+    const proxy = await scene.proxy();
+    proxy.next(({ op }) => op === 'GetItem', { kind: 'reset' });
+    const { url } = await agentHost(scene, { client: scene.client(proxy, 10_000) });
+    const cluster = clusterOf(scene);
+    await cluster.join({ id: 'registrar' });
+    const member = await cluster.join({ id: 'web-1' });
+    const stop = new AbortController();
+    const texts: string[] = Array(STREAMS).fill('');
+    const following = texts.map(async (_, n) => {
+      const how = { headers: { accept: 'text/event-stream' }, signal: stop.signal };
+      const answer = await fetch(`${url}/clusters/${scene.name}/changes`, how);
+      for await (const part of answer.body!.pipeThrough(new TextDecoderStream())) texts[n] += part;
+      throw new Error(`stream ${n} has ended, with status ${answer.status}: ${texts[n]}`);
+    });
+    const allShow = (what: string) =>
+      Promise.race([...following, until(`${what} on all streams`, () => texts.every((text) => text.includes(what)))]);
+    await allShow('web-1');
+    const before = proxy.requests.GetItem!;
+    await member.leave();
+    await allShow('event: left');
+    // Polls go on while the change travels, on a slow machine for long: but none is for a stream of its own.
+    expect(proxy.requests.GetItem! - before).toBeLessThan(STREAMS);
+    stop.abort();
+    await Promise.allSettled(following);
+  });
+
+  test('has a program as a member while it asks, and gives one member after the other', async ({ scene }) => {
+    const host = await agentHost(scene);
+    const path = `/clusters/${scene.name}`;
+    const [first, second, silent] = [drawn(), drawn(), drawn()];
+    const wishes = { program: first, id: 'py-1', address: '10.0.0.1:80', leaseMs, contactMs: 600_000 };
+    const joined = await host.ask('POST', `${path}/join`, wishes);
+    expect(joined.body).toMatchObject({ cluster: scene.name, id: 'py-1', contactMs: 600_000 });
+    expect((await host.ask('POST', `${path}/join`, wishes)).body.incarnation).toBe(joined.body.incarnation);
+    expect((await host.ask('POST', `${path}/join`, { ...wishes, id: 'py-9' })).body.code).toBe('Busy');
+    await host.ask('POST', `${path}/join`, { program: second, id: 'py-2', leaseMs, contactMs: 600_000 });
+
+    const next = async (query = '') => (await host.ask('GET', `${path}/discover${query}`)).body.member;
+    const chosen = [await next(), await next()];
+    expect(chosen.map(({ id }) => id).sort()).toEqual(['py-1', 'py-2']);
+    const left = chosen[1]!;
+    expect((await next(`?failed=${chosen[0]!.incarnation}`)).id).toBe(left.id);
+    expect((await next()).id).toBe(left.id);
+
+    const set = await host.ask('POST', `${path}/membership/set`, { program: second, status: 'draining' });
+    expect(set.status).toBe(200);
+    const members = async () => (await host.ask('GET', `${path}/members`)).body.members;
+    expect(await members()).toMatchObject([{ id: 'py-1' }, { id: 'py-2', status: 'draining' }]);
+    const leaving = await host.ask('POST', `${path}/membership/leave`, { program: second });
+    expect(leaving.body).toEqual({ cluster: scene.name, left: true });
+    // The agent leaves for a program that has stopped asking.
+    await host.ask('POST', `${path}/join`, { program: silent, id: 'py-3', leaseMs, contactMs: 2_000 });
+    await until('its end', async () => (await members()).length === 1);
+    const gone = await host.ask('GET', `${path}/membership?program=${silent}`);
+    expect(gone).toMatchObject({ status: 409, body: { code: 'MembershipLost' } });
+    expect((await host.ask('GET', `${path}/membership?program=${drawn()}`)).body.code).toBe('NoMember');
+  });
+
+  test('takes tasks, and gives their results', async ({ scene }) => {
+    const host = await agentHost(scene);
+    const cluster = clusterOf(scene);
+    const path = `/clusters/${scene.name}/pools/sums/tasks`;
+    expect(await host.ask('POST', path, { payload: 1 })).toMatchObject({ status: 404, body: { code: 'NoTask' } });
+    const pool = new Workforce({ cluster, name: 'sums', tableName: tasksTable, lanes: 1 });
+    scene.afterwards(() => pool.close());
+    await pool.submit(0, { delayMs: 3_600_000 });
+
+    const key = 'orders/17 ü';
+    const task = `${path}/${encodeURIComponent(key)}`;
+    expect((await host.ask('POST', path, { payload: [1, 2], key })).body).toEqual({ key, created: true });
+    expect((await host.ask('POST', path, { payload: [1, 2], key })).body).toEqual({ key, created: false });
+    expect((await host.ask('GET', task)).body).toEqual({ key, state: 'open', tries: 0 });
+    const waiting = until('its end', async () => {
+      const { body } = await host.ask('GET', `${task}?waitMs=25000`);
+      return body.state !== 'open' && body;
+    });
+    const client = [file('tasks.py'), host.url, `${scene.name}/sums`];
+    const worker = run(scene, 'python3', client);
+    expect(await waiting).toEqual({ key, state: 'done', value: 3, tries: 0 });
+    const submitting = run(scene, 'python3', [...client, 'order-18', '4', '5']);
+    await submitting.ended;
+    expect(submitting.output()).toContain("'value': 9");
+    worker.child.kill('SIGINT');
+    await says(worker, 'left');
+    expect((await host.ask('POST', `${task}/cancel`, {})).body).toEqual({ key, cancelled: false });
+    expect((await host.ask('GET', `${path}/none`)).body.code).toBe('NoTask');
+    const long = await host.ask('POST', path, { payload: 'x'.repeat(8_191) });
+    expect(long).toMatchObject({ status: 400, body: { code: 'RecordTooLarge' } });
+  });
+
+  test('has its tasks done by programs: each ends once', async ({ scene }) => {
+    const { host, pool, path, join, claim } = await programsOf(scene);
+    await pool.submit([1, 2], { key: 'first' });
+    const program = await join(600_000);
+    const task = await claim(program);
+    expect(task).toMatchObject({ key: 'first', payload: [1, 2], tries: 0 });
+    expect(await claim(program)).toMatchObject({ key: 'first', claim: task.claim }); // the answer may have been lost
+    const at = `${path}/pools/sums/tasks/first`;
+    const held = await host.ask('GET', `${at}/claim?program=${program}&claim=${task.claim}`);
+    expect(held.body.remainingMs).toBeGreaterThan(0);
+    const ended = { program, claim: task.claim, value: 3 };
+    for (const _ of ['once', 'and again']) {
+      expect((await host.ask('POST', `${at}/complete`, ended)).body).toEqual({ key: 'first', accepted: true });
+    }
+    expect(await pool.result('first')).toMatchObject({ state: 'done', value: 3 });
+
+    await pool.submit(0, { key: 'bad', maxTries: 1 });
+    const bad = await claim(program);
+    const failed = { program, claim: bad.claim, error: 'no paper' };
+    expect((await host.ask('POST', `${path}/pools/sums/tasks/bad/fail`, failed)).body.accepted).toBe(true);
+    expect(await pool.result('bad')).toMatchObject({ state: 'failed', error: 'no paper' });
+  });
+
+  test('has a task back from a program that leaves, and one that dies has failed', async ({ scene }) => {
+    const { host, pool, path, join, claim } = await programsOf(scene);
+    const program = await join(600_000);
+    await pool.submit(0, { key: 'killer', maxTries: 1 });
+    expect(await claim(program)).toMatchObject({ key: 'killer' });
+    await host.ask('POST', `${path}/membership/leave`, { program });
+    expect(await claim(await join(8_000))).toMatchObject({ key: 'killer', tries: 0 });
+    expect(await pool.result('killer')).toMatchObject({
+      state: 'failed',
+      error: 'The program has not asked for 8000 ms.',
+    });
+  });
+
+  test('lets a program end the task that it was promised, when the agent is closed', async ({ scene }) => {
+    const { host, pool, path, join, claim } = await programsOf(scene);
+    await pool.submit(0, { key: 'last' });
+    const last = await join(600_000);
+    const { claim: id } = await claim(last);
+    const closing = host.close();
+    const said = { program: last, claim: id, value: 'in time' };
+    expect((await host.ask('POST', `${path}/pools/sums/tasks/last/complete`, said)).body.accepted).toBe(true);
+    await closing;
+    expect(await pool.result('last')).toMatchObject({ state: 'done', value: 'in time' });
+  });
+
+  test('is not served where only elections are named, nor where another is', async ({ scene }) => {
+    for (const served of [{ elections: ['billing'] }, { clusters: ['shop'] }]) {
+      const host = await agentHost(scene, served);
+      const answers = await Promise.all([
+        host.ask('GET', `/clusters/${scene.name}/members`),
+        host.ask('POST', `/clusters/${scene.name}/join`, { program: drawn() }),
+        host.ask('POST', `/clusters/${scene.name}/pools/sums/tasks`, { payload: 1 }),
+      ]);
+      for (const { status, body } of answers)
+        expect({ status, code: body.code }).toEqual({ status: 404, code: 'NotFound' });
+    }
+  });
+});

@@ -1,0 +1,60 @@
+/** What one client may take of an agent, and what many of them cost the table. */
+import type { HttpBindings } from '@hono/node-server';
+import { Hono } from 'hono';
+import { describe, expect } from 'vitest';
+import { listen } from '../../../lib/http/http-server.js';
+import { limitRequests } from '../../../lib/http/request-limits.js';
+import { test } from '../../support/scene.js';
+import { until } from '../../support/until.js';
+import { agentHost } from './hosts.js';
+
+const STREAMS = 200;
+
+describe.concurrent('an agent', () => {
+  test('reads the table for one, however many follow', async ({ scene }) => {
+    const proxy = await scene.proxy();
+    const { url } = await agentHost(scene, { client: scene.client(proxy, 10_000) });
+    const stop = new AbortController();
+    const texts: string[] = [];
+    const follow = async (n: number) => {
+      const headers = { accept: 'text/event-stream' };
+      const answer = await fetch(`${url}/elections/${scene.name}/observe`, { headers, signal: stop.signal });
+      texts[n] = '';
+      for await (const part of answer.body!.pipeThrough(new TextDecoderStream())) texts[n] += part;
+    };
+    const following = Array.from({ length: STREAMS }, (_, n) => follow(n).catch(() => {}));
+    await until('all streams', () => texts.filter((text) => text !== '').length === STREAMS);
+    const before = proxy.requests.GetItem!;
+    await scene.dead();
+    await until('the change on all streams', () => texts.every((text) => text.includes('ghost')));
+    // Polls go on while the change travels, on a slow machine for long: but none is for a stream of its own.
+    expect(proxy.requests.GetItem! - before).toBeLessThan(STREAMS / 2);
+    stop.abort();
+    await Promise.all(following);
+  });
+});
+
+test('a server refuses more requests at a time than it holds, and has room again when they end', async ({ scene }) => {
+  const app = new Hono<{ Bindings: HttpBindings }>();
+  app.onError((error) => new Response(error.message, { status: 503 }));
+  app.use(limitRequests((code, detail) => new Error(`${code}: ${detail}`), { most: 10, mostPerClient: 2 }));
+  let [open, entered] = [() => {}, 0];
+  const opened = new Promise<void>((resolve) => {
+    open = resolve;
+  });
+  app.get('/', async (c) => {
+    entered += 1;
+    await opened;
+    return c.text('done');
+  });
+  const { server, url } = await listen('A server', app as unknown as Hono, '127.0.0.1', 0);
+  scene.afterwards(() => server.close());
+  const waiting = [fetch(url), fetch(url)];
+  await until('both under way', () => entered === 2);
+  const refused = await fetch(url);
+  expect(refused.status).toBe(503);
+  expect(await refused.text()).toContain('Overloaded: 2 requests from 127.0.0.1 are under way already');
+  open();
+  for (const answer of await Promise.all(waiting)) expect(answer.status).toBe(200);
+  await until('room again', async () => (await fetch(url)).status === 200);
+});

@@ -1,0 +1,149 @@
+/** Real processes on a real engine, killed and stopped while they work. */
+import { randomBytes } from 'node:crypto';
+import { DynamoDBDocumentClient, paginateScan } from '@aws-sdk/lib-dynamodb';
+import { expect, test } from 'vitest';
+import { Cluster } from '../../../lib/cluster/index.js';
+import { SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import { dealerOf } from '../../../lib/workforce/worker.js';
+import { built } from '../../support/built.js';
+import { freshTable } from '../../support/table.js';
+import { until } from '../../support/until.js';
+import type { Held, WorkerReport, WorkerTask } from './worker-program.js';
+
+const PROGRAM = built('test/integration/workforce/worker-program.ts');
+const NAME = 'shop';
+const LEASE_MS = 3_000;
+const TASKS = 300;
+
+/** The workers of one test, and all that they have ever said. */
+class Crew {
+  readonly running = new Map<string, SupervisedProcess<WorkerReport, never>>();
+  /** How often each task was begun. */
+  readonly began = new Map<string, number>();
+  readonly held: (Held & { readonly id: string })[] = [];
+  readonly errors: string[] = [];
+  readonly #ready = new Set<string>();
+  #started = 0;
+
+  private constructor(
+    readonly table: Awaited<ReturnType<typeof freshTable>>,
+    readonly tasks: string,
+    private readonly owns: boolean,
+  ) {}
+
+  static async of(workers: number, { owns }: { owns: boolean }): Promise<Crew> {
+    const table = await freshTable();
+    const tasks = `work-${randomBytes(4).toString('hex')}`;
+    await createWorkTable({ client: table.client, tableName: tasks });
+    const crew = new Crew(table, tasks, owns);
+    for (let n = 0; n < workers; n += 1) crew.start();
+    return crew;
+  }
+
+  start(): void {
+    const { table, tasks, owns } = this;
+    this.#started += 1;
+    const id = `worker-${this.#started}`;
+    const task: WorkerTask = { id, cluster: NAME, leases: table.tableName, tasks, leaseMs: LEASE_MS, owns };
+    const onReport = (report: WorkerReport) => {
+      if ('ready' in report) this.#ready.add(id);
+      else if ('began' in report) this.began.set(report.began, (this.began.get(report.began) ?? 0) + 1);
+      else if ('held' in report) this.held.push({ ...report.held, id });
+      else this.errors.push(report.error);
+    };
+    const { endpoint } = table;
+    this.running.set(id, new SupervisedProcess({ program: PROGRAM, task, endpoint, output: 'show errors', onReport }));
+  }
+
+  async kill(id: string): Promise<void> {
+    await this.running.get(id)!.end();
+    this.running.delete(id);
+  }
+
+  /** The one that deals the lanes. */
+  leader(): Promise<string> {
+    return until('a leader that lives', async () => {
+      const holder = (await this.table.item(dealerOf(NAME, 'work')))?.holder?.S;
+      return holder !== undefined && this.running.has(holder) ? holder : undefined;
+    });
+  }
+
+  /** SIGTERM: each gives back what it has, and ends by itself. */
+  async end(): Promise<void> {
+    await until('the last to be ready', () => [...this.running.keys()].every((id) => this.#ready.has(id)));
+    const exits = await Promise.all([...this.running.values()].map((process) => process.end('SIGTERM')));
+    expect(exits.filter(({ code }) => code !== 0)).toEqual([]);
+  }
+}
+
+// Side by side: both wait for leases most of the time.
+test.concurrent('workers and their leader are killed: each task has one result, and its effects happen once', async () => {
+  const crew = await Crew.of(4, { owns: false });
+  const { client, tableName } = crew.table;
+  const { began, tasks } = crew;
+  await using cluster = new Cluster({ name: NAME, tableName, client, leaseMs: LEASE_MS });
+  await using pool = new Workforce({ cluster, name: 'work', tableName: tasks, lanes: 16 });
+  const keys = await pool.scatter(Array.from({ length: TASKS }, (_, n) => ({ payload: n, key: `task-${n}` })));
+
+  const replace = async (id: string) => {
+    const seen = began.size;
+    await crew.kill(id);
+    crew.start();
+    await until('work goes on', () => began.size > Math.min(TASKS - 1, seen + 20));
+  };
+  await until('work begins', () => began.size > 20);
+  await replace(await crew.leader());
+  await replace([...crew.running.keys()][0]!);
+  await replace(await crew.leader());
+
+  const results = [];
+  for await (const result of pool.gather(keys)) results.push(result);
+  expect(results.map(({ key }) => key)).toEqual(keys);
+  expect(results.filter(({ state }) => state !== 'done')).toEqual([]);
+
+  const items = new Map<string, Record<string, unknown>>();
+  const scan = paginateScan(
+    { client: DynamoDBDocumentClient.from(client) },
+    { TableName: tasks, ConsistentRead: true },
+  );
+  for await (const { Items = [] } of scan) for (const item of Items) items.set(item.pk, item);
+  for (const key of keys) {
+    expect(items.get(`effect#${key}`)).toMatchObject({ times: 1 });
+    expect(items.get(`stamped#${key}`)).toMatchObject({ token: expect.any(Number) });
+  }
+  const again = [...began.values()].filter((times) => times > 1).length;
+  console.log(`${TASKS} tasks, ${again} begun more than once, ${crew.errors.length} errors reported`);
+  await crew.end();
+});
+
+test.concurrent('owners are killed and stopped: no lane has two at a time, and each later one has a higher token', async () => {
+  const crew = await Crew.of(3, { owns: true });
+  const { held, running } = crew;
+  /** Every lane is had by a process that runs, since this moment. */
+  const settled = (what: string) => {
+    const seen = held.length;
+    return until(what, () => {
+      const now = held.slice(seen).filter(({ id }) => running.get(id)?.isPaused === false);
+      return new Set(now.map(({ lane }) => lane)).size === 16;
+    });
+  };
+  await settled('all lanes have owners');
+  const stopped = running.get([...running.keys()].find((id) => held.at(-1)!.id === id)!)!;
+  stopped.pause();
+  await settled('the others have its lanes');
+  stopped.resume();
+  await crew.kill(await crew.leader());
+  crew.start();
+  await settled('all lanes have owners again');
+  await crew.end();
+
+  const claims = [...held].sort((a, b) => a.from - b.from);
+  for (const [n, claim] of claims.entries()) {
+    const next = claims.slice(n + 1).find(({ lane, id }) => lane === claim.lane && id !== claim.id);
+    if (next === undefined) continue;
+    expect(next.from, `${JSON.stringify(claim)} and ${JSON.stringify(next)}`).toBeGreaterThanOrEqual(claim.to);
+    expect(next.token).toBeGreaterThan(claim.token);
+  }
+  console.log(`${claims.length} claims, by ${new Set(claims.map(({ id }) => id)).size} processes`);
+});

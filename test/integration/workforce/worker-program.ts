@@ -1,0 +1,97 @@
+/** A worker as a process of its own, as a user would write one. */
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { DynamoDBDocumentClient, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
+import { Cluster } from '../../../lib/cluster/index.js';
+import { givenTask, SupervisorChannel } from '../../../lib/local/supervisor-channel.js';
+import { type Handler, type LaneWork, Workforce } from '../../../lib/workforce/index.js';
+
+/** What the parent asks for. */
+export interface WorkerTask {
+  readonly id: string;
+  readonly cluster: string;
+  readonly leases: string;
+  readonly tasks: string;
+  readonly leaseMs: number;
+  /** It owns lanes, without tasks. */
+  readonly owns: boolean;
+}
+
+/** A process had this lane at both moments, and at all in between: monotonic ms of the host. */
+export interface Held {
+  readonly lane: number;
+  readonly token: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** `ready`: it ends in order if it is asked to. */
+export type WorkerReport =
+  | { readonly ready: true }
+  | { readonly began: string }
+  | { readonly held: Held }
+  | { readonly error: string };
+
+const { id, cluster: name, leases, tasks, leaseMs, owns } = givenTask<WorkerTask>();
+const channel = new SupervisorChannel<WorkerReport, never>();
+const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
+const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+const now = () => Number(process.hrtime.bigint()) / 1e6;
+
+/** Adds its token to an item by a stamped write, and counts up another one in the transaction that ends the task. */
+const count: Handler = async ({ key, fence }) => {
+  channel.report({ began: key });
+  const effect = {
+    TableName: tasks,
+    Key: { pk: `effect#${key}`, sk: 'x' },
+    UpdateExpression: 'ADD #times :one',
+    ExpressionAttributeNames: { '#times': 'times' },
+    ExpressionAttributeValues: { ':one': 1 },
+  };
+  const stamped = {
+    TableName: tasks,
+    Key: { pk: `stamped#${key}`, sk: 'x' },
+    UpdateExpression: 'SET #tokens = list_append(if_not_exists(#tokens, :none), :tokens)',
+    ExpressionAttributeNames: { '#tokens': 'tokens' },
+    ExpressionAttributeValues: { ':none': [], ':tokens': [fence.token] },
+  };
+  const limit = () => ({ abortSignal: AbortSignal.timeout(leaseMs) }); // a handler that never ends keeps its task
+  await documents.send(new UpdateCommand(fence.stamp(stamped, { attribute: 'token' })), limit());
+  await pause(50);
+  const ending = { TransactItems: [fence.complete(`by ${id}`), { Update: effect }] };
+  await documents.send(new TransactWriteCommand(ending), limit());
+};
+
+/**
+ * Says when it has the lane. The time is taken before it asks: an answer that passes later was true at that time as well. So a pause at
+ * any place lengthens no claim.
+ */
+const claim: LaneWork = async ({ number: lane, token, signal, remainingMs }) => {
+  let from = now();
+  while (!signal.aborted) {
+    const to = now();
+    if (remainingMs() <= 0) return;
+    if (to - from > 50) {
+      channel.report({ held: { lane, token, from, to } });
+      from = to;
+    }
+    await pause(5);
+  }
+};
+
+const cluster = new Cluster({ name, tableName: leases, leaseMs });
+cluster.on('error', ({ message }) => channel.report({ error: message }));
+const pool = new Workforce({ cluster, name: 'work', tableName: tasks, lanes: 16 });
+channel.onEnd(async () => {
+  await pool.close();
+  await cluster.close();
+  documents.destroy();
+  channel.close();
+});
+channel.report({ ready: true });
+const me = await cluster.join({ id }).catch((error) => {
+  if (error.code !== 'Closed') throw error; // it was ended before it had joined
+});
+if (me !== undefined) {
+  if (owns) pool.own(me, claim);
+  else pool.work(me, count);
+}

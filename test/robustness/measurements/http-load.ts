@@ -1,0 +1,149 @@
+/**
+ * A load run of the servers: `npx tsx test/robustness/measurements/http-load.ts [STREAMS] [SECONDS]`. It follows one election with many streams, and
+ * floods the same server with requests, while a leader holds its office through it. All on this machine, for seconds.
+ * It prints the table of docs/http.md.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { Agent, get } from 'node:http';
+import { join } from 'node:path';
+import { performance } from 'node:perf_hooks';
+import { OUTSIDE } from '../../../lib/election/options.js';
+import { createTable, Election } from '../../../lib/index.js';
+import { endWithParent } from '../../../lib/local/end-with-parent.js';
+import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine.js';
+import { packageRoot } from '../../../lib/local/package-root.js';
+import { startProxy } from '../../support/fault-proxy.js';
+import { until } from '../../support/until.js';
+
+const [streams = 1_000, seconds = 5] = process.argv.slice(2).map(Number);
+const FLOODERS = 100;
+const ELECTION = 'billing';
+
+const engine = await startEngine({ engine: 'dynoxide' });
+const proxy = await startProxy({ target: engine.endpoint });
+const direct = engineClient(engine.endpoint);
+await createTable({ client: direct, tableName: 'tenure' });
+const children: ChildProcess[] = [];
+
+interface Figures {
+  readonly server: string;
+  /** Until the last stream had the change of office. */
+  readonly changeMs: number;
+  readonly readsPerSecond: number;
+  readonly answersPerSecond: number;
+  readonly refused: number;
+  readonly megabytes: number;
+}
+
+/** A command that serves, as a process of its own, with the table behind the proxy that counts. */
+async function serve(command: string, ...flags: string[]): Promise<{ child: ChildProcess; url: URL }> {
+  const args = ['--import', 'tsx', join(packageRoot(), 'bin/tenure.ts'), command, ELECTION, '--port', '0', '--json'];
+  const env = { ...process.env, ...engineEnv(proxy.endpoint), TENURE_TABLE: 'tenure' };
+  const child = spawn(process.execPath, [...args, ...flags], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  endWithParent(child);
+  children.push(child);
+  let out = '';
+  child.stdout!.setEncoding('utf8').on('data', (text: string) => {
+    out += text;
+  });
+  await until('its address', () => out.includes('\n'), { limitMs: 60_000 });
+  return { child, url: new URL(JSON.parse(out).url) };
+}
+
+/** A stream, and what came on it. */
+function follow(url: URL): { text: string; ended: boolean } {
+  const seen = { text: '', ended: false };
+  get(url, { agent: false, headers: { accept: 'text/event-stream' } }, (answer) => {
+    answer.setEncoding('utf8').on('data', (part: string) => {
+      seen.text = (seen.text + part).slice(-4_000);
+    });
+    answer.on('end', () => {
+      seen.ended = true;
+    });
+  }).on('error', () => {
+    seen.ended = true;
+  });
+  return seen;
+}
+
+/** Asks again and again on so many connections. */
+async function flood(url: URL): Promise<{ answers: number; refused: number }> {
+  const agent = new Agent({ keepAlive: true, maxSockets: FLOODERS });
+  const endsAt = performance.now() + seconds * 1_000;
+  const count = { answers: 0, refused: 0 };
+  const ask = () =>
+    new Promise<void>((resolve) => {
+      get(url, { agent }, (answer) => {
+        count[answer.statusCode === 200 ? 'answers' : 'refused'] += 1;
+        answer.resume().on('end', resolve);
+      }).on('error', () => resolve());
+    });
+  const flooder = async () => {
+    while (performance.now() < endsAt) await ask();
+  };
+  await Promise.all(Array.from({ length: FLOODERS }, flooder));
+  agent.destroy();
+  return count;
+}
+
+const megabytesOf = ({ pid }: ChildProcess): number =>
+  Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024);
+
+const reads = () => Object.values(proxy.requests).reduce((sum, one) => sum + one, 0);
+
+async function measure(server: string, flags: string[], streamPath: string, askPath: string): Promise<Figures> {
+  const { child, url } = await serve(server, ...flags);
+  const all = Array.from({ length: streams }, () => follow(new URL(streamPath, url)));
+  await until('all streams', () => all.every(({ text }) => text !== ''), { limitMs: 60_000 });
+  const [readsBefore, began] = [reads(), performance.now()];
+  await new Promise((resolve) => setTimeout(resolve, seconds * 1_000));
+  const readsPerSecond = (reads() - readsBefore) / ((performance.now() - began) / 1_000);
+  const id = `${server}-leader`;
+  const election = new Election({ name: ELECTION, tableName: 'tenure', client: direct, id, ...OUTSIDE });
+  const leadership = await election.campaign();
+  const elected = performance.now();
+  await until('the change on all streams', () => all.every(({ text }) => text.includes(id)), {
+    limitMs: 60_000,
+    everyMs: 5,
+  });
+  const changeMs = performance.now() - elected;
+  const { answers, refused } = await flood(new URL(askPath, url));
+  if (all.some(({ ended }) => ended)) throw new Error('A stream has ended under the flood.');
+  leadership.assertHeld();
+  await leadership.resign();
+  await election.close();
+  const figures = { server, changeMs, readsPerSecond, answersPerSecond: answers / seconds, refused };
+  const megabytes = megabytesOf(child);
+  child.kill('SIGTERM');
+  await until('its end', () => child.exitCode !== null, { limitMs: 60_000 });
+  return { ...figures, megabytes };
+}
+
+try {
+  const rows = [
+    await measure('agent', ['--no-token'], `/elections/${ELECTION}/observe`, `/elections/${ELECTION}/leader`),
+    await measure('console', [], '/events', '/main.js'),
+  ];
+  console.log(`${streams} streams; ${FLOODERS} connections that ask for ${seconds} s`);
+  console.log(
+    '| server | a change of leader is on every stream after | reads of the table a second | answers a second | refused | memory at most |',
+  );
+  console.log('| --- | --- | --- | --- | --- | --- |');
+  for (const { server, changeMs, readsPerSecond, answersPerSecond, refused, megabytes } of rows) {
+    const cells = [
+      server,
+      `${Math.round(changeMs)} ms`,
+      readsPerSecond.toFixed(1),
+      Math.round(answersPerSecond),
+      refused,
+      `${megabytes} MB`,
+    ];
+    console.log(`| ${cells.join(' | ')} |`);
+  }
+} finally {
+  for (const child of children) child.kill('SIGKILL');
+  direct.destroy();
+  await proxy.stop();
+  await engine.stop();
+}

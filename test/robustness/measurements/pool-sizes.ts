@@ -1,0 +1,109 @@
+/**
+ * `npm run sizes`: the largest clusters and pools, in worlds of their own time. It fails if a member is expired too soon, a task is
+ * lost, or a task costs more than it should. docs/verification.md has its figures.
+ */
+import { parseArgs } from 'node:util';
+import { type Item, itemBytes } from '../../../lib/lease/item.js';
+import { LEASE_MS } from '../../support/simulation/cluster/table.js';
+import { ClusterWorld } from '../../support/simulation/cluster/world.js';
+import { WorkWorld } from '../../support/simulation/workforce/world.js';
+
+/** Of these, docs/workforce.md says what a task costs. */
+const MOST_WRITE_UNITS = 5.1;
+
+const { values } = parseArgs({
+  options: {
+    members: { type: 'string', default: '1000' },
+    tasks: { type: 'string', default: '100000' },
+    lanes: { type: 'string', default: '64' },
+  },
+});
+
+const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
+
+/** A third of the members falls silent at once. */
+async function silence(members: number): Promise<void> {
+  const world = new ClusterWorld(1);
+  for (let n = 0; n < members; n += 1) {
+    world.start(`m${n}`, { registrar: n < 5 });
+    if (n % 10 === 0) await world.pass(100); // their heartbeats are not in step
+  }
+  await world.until('all have joined', () => world.table.entries().filter(({ logged }) => logged).length === members);
+  console.log(`${members} members have joined, and are in the log, after ${seconds(world.world.now)}.`);
+  await world.pass(LEASE_MS);
+  const began = world.world.now;
+  const left = () => world.table.entries().filter(({ record }) => record.holder !== undefined).length;
+  const silent = world.processes.slice(5).filter((_, n) => n % 3 === 0);
+  world.table.mostExpiries = Math.floor(members / 5);
+  for (const process of silent) world.kill(process);
+  await world.until('the first is expired', () => left() < members);
+  console.log(`${silent.length} fell silent at once. The first was expired after ${seconds(world.world.now - began)},`);
+  await world.until('all are expired', () => left() === members - silent.length);
+  console.log(`the last after ${seconds(world.world.now - began)}, and never more than a fifth within a lease.`);
+  // A fifth of the reads of a new slot are stale here: among so many watchers, one misses it five times in a row.
+  await world.until('all know', () => world.agrees(), LEASE_MS);
+  console.log(`All watchers knew after ${seconds(world.world.now - began)}.`);
+}
+
+/** Many tasks in a pool of many lanes. */
+async function flood(tasks: number, lanes: number): Promise<void> {
+  const world = new WorkWorld(1);
+  world.lanes = lanes;
+  const units = metered(world);
+  for (const id of ['a', 'b', 'c', 'd']) world.hire(id, { concurrency: 200 });
+  const run = (ms: number) => world.world.runUntil(world.world.now + ms, () => {});
+  while (!world.isOwned()) await run(1_000);
+  console.log(`${lanes} lanes are dealt to 4 workers after ${seconds(world.world.now)}.`);
+  const idle = { ...units };
+  const began = world.world.now;
+  const keys = world.hands[0]!.pool.scatter(Array.from({ length: tasks }, () => ({ payload: { isPlain: true } })));
+  let submitted: string[] | undefined;
+  void keys.then((all) => {
+    submitted = all;
+  });
+  while (submitted === undefined || units.ended < tasks) await run(1_000);
+  const states = new Set(submitted.map((key) => world.task(key).state));
+  const twice = [...world.runs.values()].filter((runs) => runs > 1).length;
+  if (states.size !== 1 || !states.has('done') || world.runs.size !== tasks || twice > 0) {
+    throw new Error(
+      `Of ${tasks} tasks ${world.runs.size} were begun, ${twice} more than once; they are ${[...states]}.`,
+    );
+  }
+  const [writes, reads] = [units.writes - idle.writes, units.reads - idle.reads].map((all) => all / tasks);
+  console.log(
+    `${tasks} tasks were done in ${seconds(world.world.now - began)}, each once: ` +
+      `${writes!.toFixed(2)} write units and ${reads!.toFixed(2)} read units for each.`,
+  );
+  if (writes! > MOST_WRITE_UNITS) throw new Error(`That is more than ${MOST_WRITE_UNITS}.`);
+}
+
+/** What DynamoDB would count for the table of the tasks. */
+function metered({ work }: WorkWorld) {
+  const units = { writes: 0, reads: 0, ended: 0 };
+  const sizeOf = (item: Item | undefined) => Math.max(1, Math.ceil((item === undefined ? 0 : itemBytes(item)) / 1024));
+  const { changed } = work;
+  work.changed = (was, is) => {
+    changed(was, is);
+    if (is.sk!.S !== 'task') return;
+    units.writes += Math.max(sizeOf(was), sizeOf(is));
+    if (was?.due?.S !== is.due?.S) units.writes += (was?.due ? 1 : 0) + (is.due ? 1 : 0); // the index
+    if (is.state!.S !== 'open') units.ended += 1;
+  };
+  const serve = work.serve.bind(work);
+  work.serve = (command) => {
+    const { Key, IndexName } = command.input as { Key?: Item; IndexName?: string };
+    try {
+      const reply = serve(command) as { Items?: Item[] };
+      const bytes = (reply.Items ?? []).reduce((sum, item) => sum + itemBytes(item) + 250, 0); // the keys
+      if (IndexName !== undefined) units.reads += Math.max(1, Math.ceil(bytes / 4096)) / 2;
+      return reply;
+    } catch (error) {
+      if (Key?.sk?.S === 'task') units.writes += 1; // refused
+      throw error;
+    }
+  };
+  return units;
+}
+
+await silence(Number(values.members));
+await flood(Number(values.tasks), Number(values.lanes));

@@ -1,0 +1,255 @@
+/**
+ * Known-bad variants of the cell: its log, who takes part, and what a snapshot holds. What has no place in
+ * the code has no variant: nothing is deleted from the log, no gateway writes without taking part, and sessions are attached by the log alone.
+ */
+import { at, type Mutant } from './mutant.js';
+
+const appender = at('lib/cell/appender.ts');
+const cell = at('lib/cell/cell.ts');
+const fold = at('lib/cell/fold.ts');
+const parcel = at('lib/cell/parcel.ts');
+const replica = at('lib/cell/replica.ts');
+const snapshots = at('lib/cell/snapshots.ts');
+const snapshotter = at('lib/cell/snapshotter.ts');
+const turns = at('lib/cell/turns.ts');
+const ring = at('lib/log/ring.ts');
+const memory = at('lib/log/memory.ts');
+
+const CHAOS = { scenario: 'cells under faults of all kinds' };
+const TURNS = { scenario: 'two gateways that write without a pause both get their turn' };
+
+export const CELL_MUTANTS: readonly Mutant[] = [
+  {
+    number: 301,
+    name: 'a slot of a cell is written over whatever stands there',
+    patches: [memory('const applied = isNext &&', 'const applied = (isNext || true) &&')],
+    by: CHAOS,
+  },
+  {
+    number: 302,
+    name: 'the log goes round without a snapshot',
+    patches: [snapshotter('return slot - this.context.log.ring <=', 'return -this.context.log.ring <=')],
+    by: CHAOS,
+  },
+  {
+    number: 303,
+    name: 'a gateway does not notice that the log has gone round',
+    patches: [
+      ring("return found === awaited ? 'there' : 'lapped';", "return found === awaited ? 'there' : 'not yet';"),
+      appender('if (found?.slot !== slot) throw new OutOfStep();', 'if (found?.slot !== slot) return;'),
+    ],
+    by: CHAOS,
+  },
+  {
+    number: 304,
+    name: 'a slot that was read twice is applied twice',
+    patches: [replica('if (slot.slot === this.fold.slot + 1)', 'if (slot.slot >= this.fold.slot)')],
+    by: CHAOS,
+  },
+  {
+    number: 305,
+    name: 'a parcel that lands twice takes effect twice',
+    patches: [
+      fold(
+        'if (gateway === undefined || seq !== gateway.accepted + 1) return [];',
+        'if (gateway === undefined) return [];',
+      ),
+    ],
+    by: { scenario: 'a part of a long write that has landed without an answer, and is sent again, counts once' },
+  },
+  {
+    number: 306,
+    name: 'a write without an answer is taken for done',
+    patches: [
+      appender(
+        'await log.put({ slot, by, body: { ...parcel, digest: fold.digest } });',
+        'await log.put({ slot, by, body: { ...parcel, digest: fold.digest } }).catch(() => ({ applied: true, found: { slot, by, body: { ...parcel, digest: fold.digest } } }));',
+      ),
+    ],
+    by: CHAOS,
+  },
+  {
+    number: 307,
+    name: 'a parcel grows after it was sent',
+    patches: [
+      appender(
+        'return this.#frozen[0]!;',
+        `const [first] = this.#frozen;
+    for (const { entry, then } of this.#waiting.splice(0)) {
+      (first!.entries as unknown[]).push(entry);
+      (this.#answers.thens as unknown[]).push(then);
+    }
+    return first!;`,
+      ),
+    ],
+    by: { scenario: 'what is asked while a write has no outcome is answered, and nothing takes effect twice' },
+  },
+  {
+    number: 308,
+    name: 'a parcel that the log has accepted is sent for ever',
+    patches: [appender('this.#frozen[0]!.seq <= accepted', 'this.#frozen[0]!.seq < accepted')],
+    by: CHAOS,
+  },
+  {
+    number: 309,
+    name: 'commands that wait together run in another order',
+    patches: [parcel('this.#entries.push(entry);', 'this.#entries.unshift(entry);')],
+    by: CHAOS,
+  },
+  {
+    number: 310,
+    name: 'the number of a gateway that has left is given again',
+    patches: [
+      fold('this.gateways.set(this.index, {', 'const id = 1 + this.gateways.size;\n    this.gateways.set(id, {'),
+      fold('pieces: [] });\n    return this.index;', 'pieces: [] });\n    return id;'),
+    ],
+    by: CHAOS,
+  },
+  {
+    number: 311,
+    name: 'a gateway that was closed goes on writing',
+    patches: [fold('this.gateways.delete(id);', '')],
+    by: CHAOS,
+  },
+  {
+    number: 312,
+    name: 'a gateway is closed although it has written meanwhile',
+    patches: [fold('(id !== by && gateway.accepted !== accepted)', '(id !== by && gateway.accepted < accepted)')],
+    by: CHAOS,
+  },
+  {
+    number: 326,
+    name: 'a sync takes the answer of a read that was under way',
+    patches: [
+      replica(
+        'this.#next = undefined;\n        return this.#readOn(false);',
+        'return this.#readOn(false).finally(() => {\n          this.#next = undefined;\n        });',
+      ),
+    ],
+    by: { scenario: 'a sync asks anew, whatever read is under way' },
+  },
+  {
+    number: 327,
+    name: 'a sync reads what may be stale',
+    patches: [replica('return this.#readOn(false);', 'return this.#readOn(true);')],
+    by: CHAOS,
+  },
+  {
+    number: 328,
+    name: 'a command is answered before its events',
+    patches: [
+      cell('if (events.length > 0) this.#outside(() => this.listener.events(events, index));', ''),
+      cell(
+        '    life.appender.ran(ran);\n',
+        '    life.appender.ran(ran);\n    if (events.length > 0) this.#outside(() => this.listener.events(events, index));\n',
+      ),
+    ],
+    by: CHAOS,
+  },
+  {
+    number: 329,
+    name: 'a snapshot does not know which parcels were accepted',
+    patches: [
+      fold(
+        'gateways: [...this.gateways] };',
+        'gateways: [...this.gateways].map(([id, one]) => [id, { ...one, accepted: 0 }]) };',
+      ),
+    ],
+    by: CHAOS,
+  },
+  {
+    number: 330,
+    name: 'a snapshot is without sessions',
+    patches: [fold('yield { sessions: sessions.slice(from, from + 1_000) };', 'yield { sessions: [] };')],
+    by: CHAOS,
+  },
+  {
+    number: 331,
+    name: 'a command sees the clock of the gateway that applies it',
+    patches: [
+      fold(
+        'return { index: this.index, at, session,',
+        'return { index: this.index, at: at + performance.now(), session,',
+      ),
+    ],
+    by: CHAOS,
+  },
+  {
+    number: 332,
+    name: 'the pieces of a long command stay for the next one',
+    patches: [fold('    gateway.pieces = [];\n', '')],
+    by: CHAOS,
+  },
+  {
+    number: 335,
+    name: 'a gateway that is closed while it loads its state never ends',
+    patches: [cell('if (this.#closing.isSet) return; //', '//')],
+    by: { scenario: 'a gateway that is closed while it loads its state ends' },
+  },
+  {
+    number: 336,
+    name: 'a gateway runs commands after it has left',
+    patches: [fold('if (gateway !== 0 && !this.gateways.has(gateway)) break;', '')],
+    by: { scenario: 'a gateway that leaves runs nothing after that' },
+  },
+  {
+    number: 337,
+    name: 'a gateway without clients writes nothing',
+    patches: [appender('timings.leaseMs / 3 - clock.now().mono', 'timings.leaseMs * 3 - clock.now().mono')],
+    by: { scenario: 'gateways that have nothing to write keep their places' },
+  },
+  {
+    number: 338,
+    name: 'a gateway that is near to the table leaves no slot to others',
+    patches: [appender('if (leftMs > 0) await sleep(clock, leftMs, stop);', 'void [leftMs, stop];')],
+    by: TURNS,
+  },
+  {
+    number: 351,
+    name: 'the winner of a slot waits until the others have read it and written the next one',
+    patches: [turns('(missed(slot) + 1 / 8) * tookMs', '2 * tookMs')],
+    by: { scenario: 'two gateways that write without a pause write nearly as much as one' },
+  },
+  {
+    number: 339,
+    name: 'a gateway that is behind learns one slot at a time',
+    patches: [appender('if (this.#refused > this.replica.fold.gateways.size) await this.replica.catchUp();', '')],
+    by: TURNS,
+  },
+  {
+    number: 342,
+    name: 'a snapshot counts before all of its parts are there',
+    patches: [
+      at('test/support/simulation/cell/stores.ts')(
+        "await send('save', () => table.putPart(at.slot, id, place, text));",
+        "void send('save', () => table.putPart(at.slot, id, place, text)).catch(() => {});",
+      ),
+    ],
+    by: CHAOS,
+  },
+  {
+    number: 343,
+    name: 'a snapshot is removed as soon as a newer one is there',
+    patches: [
+      at('test/support/simulation/cell/stores.ts')('slot < pointer.slot - this.log.ring', 'slot < pointer.slot'),
+    ],
+    by: { scenario: 'a gateway that loads slowly is not overtaken by newer snapshots' },
+  },
+  {
+    number: 345,
+    name: 'a snapshot is saved at a slot that it does not hold',
+    patches: [snapshots('const at = { slot: fold.slot,', 'const at = { slot: fold.slot + 1,')],
+    by: CHAOS,
+  },
+  {
+    number: 352,
+    name: 'a poke is trusted: the gateway reads on from the slot that it names',
+    patches: [
+      cell(
+        'appender.writing) replica.poke();',
+        'appender.writing) { if (slot < Infinity) replica.fold.slot = slot - 1; replica.poke(); }',
+      ),
+    ],
+    by: { scenario: 'C17: pokes that are lost, late, doubled or wrong change nothing' },
+  },
+];

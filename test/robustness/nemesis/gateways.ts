@@ -1,0 +1,178 @@
+/**
+ * Gateways of a cell under real faults: killed, stopped, cut off from the table and from each other, with wrong clocks and requests that
+ * land late or twice, while clients of ZooKeeper's protocol write and watch through them.
+ * What the clients were promised is compared with what is there in the end.
+ */
+import { randomBytes } from 'node:crypto';
+import type { GatewayReady, GatewayTask } from '../../../bench/gateway-program.js';
+import { create } from '../../../bench/zookeeper-client.js';
+import { WireClient } from '../../../lib/heads/zookeeper/client.js';
+import { OPERATION } from '../../../lib/heads/zookeeper/codes.js';
+import { anySignal } from '../../../lib/lease/latch.js';
+import { createTable } from '../../../lib/lease/table.js';
+import { engineClient } from '../../../lib/local/engine.js';
+import { SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import { until } from '../../support/until.js';
+import { CellClient, judgeWrites, type Shared, WATCHED } from './cell-client.js';
+import { type Fake, sweep } from './clocks.js';
+import { Network } from './network.js';
+import { PokeNetwork } from './poke-network.js';
+import { random } from './random.js';
+import { strike } from './strike.js';
+import { judgeWatches } from './watch-checker.js';
+import type { WorkOptions } from './workforce.js';
+
+const CLIENTS = 6;
+/** Not all: those that roam soon wait at a gateway that is stopped. */
+const ROAMING = 2;
+/** A gateway that starts anew reads the whole log, and on a busy machine that takes its time. */
+const PEACE_LIMIT_MS = 120_000;
+
+export interface GatewayOptions extends WorkOptions {
+  /** How long it may take after the faults until each client is served again, in ms. Default: 120,000. */
+  readonly peaceLimitMs?: number | undefined;
+}
+
+export interface GatewayOutcome {
+  readonly writes: number;
+  readonly sessions: number;
+  readonly faults: number;
+  readonly watches: { readonly fired: number; readonly moved: number };
+  readonly pokes: { readonly passed: number; readonly dropped: number };
+  /** How long it took after the faults until each client was served again, in ms. */
+  readonly peaceMs: number;
+  readonly violations: readonly string[];
+}
+
+export async function unleashGateways(options: GatewayOptions): Promise<GatewayOutcome> {
+  const { endpoint, processes, leaseMs, seed, signal, peaceLimitMs = PEACE_LIMIT_MS } = options;
+  const tableName = `nemesis-${randomBytes(4).toString('hex')}`;
+  const dynamo = engineClient(endpoint);
+  await createTable({ client: dynamo, tableName, stream: false });
+  dynamo.destroy();
+  const network = await Network.open(endpoint, processes, leaseMs, random(seed + 5));
+  const pokes = await PokeNetwork.open(processes);
+  const chance = random(seed);
+  const crew: Place[] = [];
+  const ports = () => crew.flatMap(({ port }) => port ?? []);
+  const shared: Shared = { ports, violations: [], writes: [], newest: 0 };
+  const onCrash = (output: string) => shared.violations.push(`L1: a gateway ended by itself: ${output}`);
+  for (let slot = 0; slot < processes; slot += 1) {
+    const fake = await options.clocks.fake(slot, chance, true);
+    const task = { tableName, leaseMs, advertise: pokes.address(slot) };
+    const onReady = ({ pokePort }: GatewayReady) => pokes.listensAt(slot, pokePort);
+    crew.push(new Place(options.program, task, network.endpoint(slot), fake, onReady, onCrash));
+  }
+  const clients = Array.from(
+    { length: CLIENTS },
+    (_, n) => new CellClient(`c${n + 1}`, shared, random(seed + 10 + n), n < ROAMING),
+  );
+  const rest = new AbortController();
+  try {
+    await until('a gateway serves', () => ports().length > 0);
+    await prepare(ports()[0]!);
+    const running = clients.map((client) => client.run(anySignal(rest.signal, signal).signal));
+    const end = AbortSignal.timeout(options.seconds * 1_000);
+    const striking = anySignal(end, signal).signal;
+    const [faults] = await Promise.all([
+      strike({ ...options, signal: striking }, crew, network, chance),
+      pokes.strike(random(seed + 6), striking),
+    ]);
+    signal.throwIfAborted();
+    const { violations } = shared;
+    const peaceFrom = performance.now();
+    // Where something is wrong already, nobody may ever be served again.
+    if (violations.length === 0) await everyoneWrites(shared, peaceLimitMs);
+    const peaceMs = performance.now() - peaceFrom;
+    rest.abort();
+    await Promise.all(running);
+    if (violations.length === 0) violations.push(...(await judge(clients, shared, peaceLimitMs)));
+    violations.push(...judgeWatches(clients));
+    const fired = clients.flatMap(({ received }) => received).filter(({ is }) => is === 'event').length;
+    const moved = clients.reduce((sum, client) => sum + client.watchesMoved, 0);
+    const sessions = clients.reduce((sum, client) => sum + client.sessions, 0);
+    return { writes: shared.writes.length, sessions, faults, watches: { fired, moved }, pokes, peaceMs, violations };
+  } finally {
+    rest.abort();
+    await Promise.all(crew.map((place) => place.process.end()));
+    pokes.close();
+    await network.close();
+  }
+}
+
+/** L1: once faults cease, each client is served again. */
+async function everyoneWrites({ writes, violations }: Shared, limitMs: number): Promise<void> {
+  const since = performance.now();
+  const served = () =>
+    new Set(writes.filter(({ endedAt = 0 }) => endedAt > since).map(({ name }) => name.split('.')[0]));
+  await until('each client is served again', () => served().size === CLIENTS, { limitMs }).catch((error: Error) =>
+    violations.push(`L1: ${error.message}`),
+  );
+}
+
+async function prepare(port: number): Promise<void> {
+  const client = await WireClient.connect(port);
+  for (const path of ['/log', '/held', WATCHED]) await create(client, path);
+  await client.hangUp();
+}
+
+async function judge(clients: readonly CellClient[], { ports, writes }: Shared, limitMs: number): Promise<string[]> {
+  const shown = () => shownAt(ports()[0]!);
+  const found = await until('a gateway shows what is there', shown, { limitMs }).catch((error: Error) => error);
+  if (found instanceof Error) return [`L1: ${found.message}`];
+  const [logs, held] = found;
+  const violations = judgeWrites(writes, logs);
+  const alive = clients.flatMap((client) => client.held ?? []);
+  for (const name of alive) if (!held.includes(name)) violations.push(`C9: ${name} is gone, and its session lives`);
+  return violations;
+}
+
+/** What was written, and what sessions hold. */
+async function shownAt(port: number): Promise<readonly [string[], string[]]> {
+  const client = await WireClient.connect(port);
+  try {
+    await client.request(OPERATION.sync, (body) => body.text('/'));
+    return [await childrenOf(client, '/log'), await childrenOf(client, '/held')];
+  } finally {
+    await client.hangUp();
+  }
+}
+
+async function childrenOf(client: WireClient, path: string): Promise<string[]> {
+  const { body } = await client.request(OPERATION.getChildren, (request) => request.text(path).boolean(false));
+  return body.list(() => body.text());
+}
+
+/** One place for a gateway. */
+class Place {
+  process: SupervisedProcess<GatewayReady, never>;
+  /** Where its clients connect; undefined while it starts. */
+  port: number | undefined;
+
+  constructor(
+    private readonly program: string,
+    private readonly task: GatewayTask,
+    private readonly endpoint: string,
+    private readonly fake: Fake,
+    private readonly onReady: (ready: GatewayReady) => void,
+    private readonly onCrash: (output: string) => void,
+  ) {
+    this.process = this.start();
+  }
+
+  start(): SupervisedProcess<GatewayReady, never> {
+    this.port = undefined;
+    const onReport = (ready: GatewayReady) => {
+      this.port = ready.port;
+      this.onReady(ready);
+    };
+    const { program, task, endpoint, fake } = this;
+    const onExit = () => {
+      sweep(started.pid);
+      if (!started.endRequested) this.onCrash(started.lastOutput);
+    };
+    const started = new SupervisedProcess({ program, task, endpoint, env: fake.env, onReport, onExit });
+    this.process = started;
+    return started;
+  }
+}

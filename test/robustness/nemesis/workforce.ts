@@ -1,0 +1,159 @@
+/**
+ * Workers of a pool under real faults: killed, stopped, cut off, with wrong clocks and requests that land late or twice. Whatever
+ * becomes of them, each task has one result, its effect happened once, and no stamped write went back.
+ */
+import { randomBytes } from 'node:crypto';
+import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
+import { Cluster } from '../../../lib/cluster/index.js';
+import { anySignal } from '../../../lib/lease/latch.js';
+import { createTable } from '../../../lib/lease/table.js';
+import { engineClient } from '../../../lib/local/engine.js';
+import { SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import type { WorkerReport, WorkerTask } from '../../integration/workforce/worker-program.js';
+import { type Clocks, type Fake, sweep } from './clocks.js';
+import { Network } from './network.js';
+import { random } from './random.js';
+import { strike } from './strike.js';
+
+const CLUSTER = 'nemesis';
+/** Tasks are submitted in so many rows, each so many at a time when the last ones have their results: as fast as the machine can. */
+const ROWS = 3;
+const AT_A_TIME = 20;
+const RESULTS_LIMIT_MS = 120_000;
+
+export interface WorkOptions {
+  /** The bundled program of a worker. */
+  readonly program: string;
+  readonly endpoint: string;
+  readonly clocks: Clocks;
+  readonly seed: number;
+  readonly seconds: number;
+  readonly processes: number;
+  readonly leaseMs: number;
+  readonly signal: AbortSignal;
+}
+
+export interface WorkOutcome {
+  readonly tasks: number;
+  /** How many were begun more than once. */
+  readonly again: number;
+  readonly faults: number;
+  /** What was found, in sentences. */
+  readonly violations: readonly string[];
+}
+
+export async function unleashWorkers(options: WorkOptions): Promise<WorkOutcome> {
+  const { endpoint, processes, leaseMs, seed, signal } = options;
+  const client = engineClient(endpoint);
+  const tableName = `nemesis-${randomBytes(4).toString('hex')}`;
+  const tasks = `${tableName}-work`;
+  await Promise.all([createTable({ client, tableName }), createWorkTable({ client, tableName: tasks })]);
+  const network = await Network.open(endpoint, processes, leaseMs, random(seed + 3));
+  const chance = random(seed);
+  const crew = await Promise.all(
+    Array.from({ length: processes }, async (_, slot) => {
+      const task = { id: `worker-${slot + 1}`, cluster: CLUSTER, leases: tableName, tasks, leaseMs, owns: false };
+      return new Place(options, task, network.endpoint(slot), await options.clocks.fake(slot, chance, true));
+    }),
+  );
+  const cluster = new Cluster({ name: CLUSTER, tableName, client, leaseMs });
+  const pool = new Workforce({ cluster, name: 'work', tableName: tasks, lanes: 16 });
+  try {
+    const keys: string[] = [];
+    const results = new Map<string, string>();
+    const end = AbortSignal.timeout(options.seconds * 1000);
+    const struck = strike({ ...options, signal: anySignal(end, signal).signal }, crew, network, chance);
+    const rows = Array.from({ length: ROWS }, async (_, row) => {
+      for (let batch = 0; !end.aborted && !signal.aborted; batch += 1) {
+        const keyOf = (n: number) => `${row}-${batch}-${n}`;
+        const some = Array.from({ length: AT_A_TIME }, (_, n) => ({ payload: n, key: keyOf(n), ...PATIENT }));
+        const submitted = await pool.scatter(some);
+        keys.push(...submitted);
+        await read(pool, submitted, results, signal);
+      }
+    });
+    const faults = await struck;
+    await Promise.all(rows);
+    signal.throwIfAborted();
+    await Promise.all(crew.map((place) => place.process.end('SIGTERM')));
+    await network.settled(); // what was held has landed
+    const violations = await judge(pool, tasks, keys, results, DynamoDBDocumentClient.from(client));
+    const began = crew.flatMap((place) => place.began);
+    return { tasks: keys.length, again: began.length - new Set(began).size, faults, violations };
+  } finally {
+    await Promise.all(crew.map((place) => place.process.end()));
+    await network.close();
+    await pool.close();
+    await cluster.close();
+    client.destroy();
+  }
+}
+
+/** Faults are no reason to give a task up. */
+const PATIENT = { maxTries: 100, maxDeaths: 100 };
+
+async function read(pool: Workforce, keys: readonly string[], results: Map<string, string>, signal: AbortSignal) {
+  const late = anySignal(signal, AbortSignal.timeout(RESULTS_LIMIT_MS)).signal;
+  try {
+    for await (const { key, ...result } of pool.gather(keys, { signal: late }))
+      results.set(key, JSON.stringify(result));
+  } catch (error) {
+    if (!late.aborted) throw error; // what has no result is found missing
+  }
+}
+
+/** One place for a worker: whichever process is there has its id, its connection and its clock. */
+class Place {
+  process: SupervisedProcess<WorkerReport, never>;
+  /** The keys of all tasks that were begun here. */
+  readonly began: string[] = [];
+
+  constructor(
+    private readonly options: WorkOptions,
+    private readonly task: WorkerTask,
+    private readonly endpoint: string,
+    private readonly fake: Fake,
+  ) {
+    this.process = this.start();
+  }
+
+  start(): SupervisedProcess<WorkerReport, never> {
+    const { task, endpoint, fake, began } = this;
+    const onReport = (report: WorkerReport) => {
+      if ('began' in report) began.push(report.began);
+    };
+    const { program } = this.options;
+    const onExit = () => sweep(this.process.pid);
+    this.process = new SupervisedProcess({ program, task, endpoint, env: fake.env, onReport, onExit });
+    return this.process;
+  }
+}
+
+async function judge(
+  pool: Workforce,
+  TableName: string,
+  keys: readonly string[],
+  results: ReadonlyMap<string, string>,
+  documents: DynamoDBDocumentClient,
+): Promise<string[]> {
+  const violations: string[] = [];
+  const item = async (pk: string) =>
+    (await documents.send(new GetCommand({ TableName, Key: { pk, sk: 'x' }, ConsistentRead: true }))).Item ?? {};
+  const last = new Map<string, string>();
+  const there = keys.filter((key) => results.has(key));
+  await read(pool, there, last, new AbortController().signal);
+  for (const key of keys) {
+    const result = results.get(key);
+    if (result === undefined) violations.push(`L7: task ${key} has no result`);
+    else if (!result.includes('"state":"done"')) violations.push(`L7: task ${key} was given up: ${result}`);
+    else if (last.get(key) !== result) violations.push(`S16: task ${key} was ${result}, and then ${last.get(key)}`);
+    const { times } = await item(`effect#${key}`);
+    if (times !== 1 && result !== undefined) violations.push(`S16: the effect of task ${key} happened ${times} times`);
+    const { tokens = [] } = (await item(`stamped#${key}`)) as { tokens?: number[] };
+    const fell = tokens.findIndex((token, n) => token < (tokens[n - 1] ?? 0));
+    if (fell > 0)
+      violations.push(`S22: a write of task ${key} with token ${tokens[fell]} came after ${tokens[fell - 1]}`);
+  }
+  return violations;
+}

@@ -1,0 +1,195 @@
+/**
+ * `npm run simulate` (any number of seeds, on all cores) and `npm run mutants` (every known-bad variant must be killed).
+ */
+import { parseArgs } from 'node:util';
+import { runMany } from '../../../lib/cli/simulate/many.js';
+import { grouped, RESTLESS, spreadLines, totalsLines, worldLines } from '../../../lib/cli/simulate/report.js';
+import { startEngine } from '../../../lib/local/engine.js';
+import { showMs } from '../../../lib/names/durations.js';
+import { lineOf } from '../../../lib/simulation/event-log.js';
+import { FAULTS, type Fault } from '../../../lib/simulation/faults.js';
+import { simulate } from '../../../lib/simulation/run.js';
+import type { Violated } from '../../../lib/simulation/seeds.js';
+import { inThreads } from '../../../lib/simulation/threads.js';
+import type { Totals } from '../../../lib/simulation/totals.js';
+import { sideBySide } from '../../../spec/programs.js';
+import { bundle, joinPackages, type Packages } from '../../support/simulation/build.js';
+import { MUTANTS, type Mutant } from '../mutants/mutants.js';
+import { WORLD_MUTANTS } from '../mutants/simulator.js';
+import type { KillTask, Worlds } from './worker.js';
+
+const WORKER = 'test/robustness/simulation/worker.ts';
+/** What it imports. Whatever is missing here is loaded as it is installed. */
+const PACKAGES = [
+  '#dynamodb',
+  '@aws-sdk/client-dynamodb',
+  '@aws-sdk/lib-dynamodb',
+  '@aws-sdk/util-dynamodb',
+  'zod/mini',
+];
+const KINDS: readonly Worlds[] = ['cell', 'cell-with-pokes', 'cluster', 'workforce'];
+const HELP = `npm run simulate -- [options]     runs the shipping election in simulated worlds, and asks every invariant
+  --seeds N       how many (default 2000)
+  --from S        the first one (default 1)
+  --fault NAME    these faults are on, and no others (again and again): ${FAULTS.join(', ')}
+  --timeline      writes down what happens: for one seed
+
+npm run simulate -- KIND [--seeds N] [--from S]     the same for worlds of another kind: ${KINDS.join(', ')}
+
+npm run mutants -- [options]      kills every known-bad variant, and prints how many seeds that took
+  --only N        only this variant (again and again)
+`;
+
+async function simulateMany(seeds: number, from: number, only: readonly Fault[] | undefined): Promise<boolean> {
+  const built = await bundle(WORKER);
+  let totals: Totals;
+  try {
+    totals = await runMany<KillTask>(built.file, { from, end: from + seeds, options: { only } }, console.log);
+  } finally {
+    await built.remove();
+  }
+  console.log(
+    [`seeds ${from} to ${from + seeds - 1}`, ...totalsLines(totals), ...spreadLines(totals, false)].join('\n'),
+  );
+  for (const { seed, violations } of totals.violated.slice(0, 5)) {
+    console.log(`\nseed ${seed}:\n  ${violations.join('\n  ')}`);
+    const faults = (only ?? []).map((fault) => ` --fault ${JSON.stringify(fault)}`).join('');
+    console.log(`  repeat it: npm run simulate -- --seeds 1 --from ${seed} --timeline${faults}`);
+  }
+  if (totals.restless) console.log(RESTLESS);
+  return totals.violated.length === 0 && !totals.restless;
+}
+
+async function simulateWorlds(worlds: Worlds, seeds: number, from: number): Promise<boolean> {
+  const built = await bundle(WORKER);
+  try {
+    const task = { from, end: from + seeds, worlds };
+    const { sums, violated } = await runMany<KillTask>(built.file, task, console.log);
+    console.log(`seeds ${from} to ${from + seeds - 1}: ${grouped(sums.events)} events in ${showMs(sums.simulatedMs)}`);
+    const repeat = ({ seed }: Violated) => `  repeat it: npm run simulate -- ${worlds} --seeds 1 --from ${seed}`;
+    console.log([`worlds with a violation: ${violated.length}`, ...violated.slice(0, 5).map(repeat)].join('\n'));
+    return violated.length === 0;
+  } finally {
+    await built.remove();
+  }
+}
+
+async function simulateOne(seed: number, only: readonly Fault[] | undefined): Promise<boolean> {
+  const { settings, timeline, violations } = await simulate(seed, { only, timeline: true });
+  console.log([`seed ${seed}`, ...worldLines(settings), ...timeline.map(lineOf)].join('\n'));
+  console.log(violations.length === 0 ? 'no violation' : violations.join('\n'));
+  return violations.length === 0;
+}
+
+/** How it died, or that it lives. */
+async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promise<{ killed: boolean; how: string }> {
+  const built = await bundle(WORKER, mutant.patches, [], packages);
+  let seeds = 0;
+  let first: Violated | undefined;
+  const { by } = mutant;
+  const task =
+    'seeds' in by
+      ? { from: by.from ?? 1, end: (by.from ?? 1) + by.seeds, untilViolated: true }
+      : 'scenario' in by
+        ? { from: 1, end: 2, untilViolated: true, scenario: by.scenario }
+        : { from: 1, end: 2, untilViolated: true, scenario: 'a real engine', endpoint };
+  try {
+    await inThreads<KillTask>(
+      built.file,
+      task,
+      (progress) => {
+        seeds += progress.seeds;
+        first ??= progress.violated[0];
+      },
+      { cores: 1 }, // the others have another variant
+    );
+  } finally {
+    await built.remove();
+  }
+  const tried = 'seeds' in by ? `${by.seeds} seeds` : 'scenario' in by ? `scenario "${by.scenario}"` : 'a real engine';
+  if (first === undefined) return { killed: false, how: `SURVIVED ${tried}` };
+  // It must run to be wrong: a name that is gone from the code would break any build.
+  if (/ is not defined\b/.test(first.violations[0]!))
+    return { killed: false, how: `CANNOT RUN: ${first.violations[0]}` };
+  const where = 'seeds' in by ? `${seeds} seeds (seed ${first.seed})` : tried;
+  return { killed: true, how: `${where}: ${first.violations[0]}` };
+}
+
+async function killAll(only: readonly string[]): Promise<boolean> {
+  const chosen = [...MUTANTS, ...WORLD_MUTANTS].filter(
+    ({ number }) => only.length === 0 || only.includes(String(number)),
+  );
+  if (chosen.length === 0) throw new Error(`There is no variant ${only.join(', ')}.`);
+  let killed = 0;
+  const began = performance.now();
+  const packages = await joinPackages(PACKAGES);
+  const engine = await startEngine({ engine: 'dynoxide' });
+  try {
+    await sideBySide(chosen, async (mutant) => {
+      // One that cannot be built lives, and the others are tried all the same.
+      const result = await kill(mutant, engine.endpoint, packages).catch((error) => ({
+        killed: false,
+        how: error.message,
+      }));
+      if (result.killed) killed += 1;
+      console.log(`${String(mutant.number).padStart(2)} ${mutant.name}\n     ${result.how.slice(0, 160)}`);
+    });
+  } finally {
+    await engine.stop();
+    await packages.remove();
+  }
+  const seconds = ((performance.now() - began) / 1000).toFixed(1);
+  console.log(`${killed} of ${chosen.length} known-bad variants killed, in ${seconds} s`);
+  return killed === chosen.length;
+}
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    seeds: { type: 'string', default: '2000' },
+    from: { type: 'string', default: '1' },
+    fault: { type: 'string', multiple: true },
+    only: { type: 'string', multiple: true, default: [] },
+    timeline: { type: 'boolean', default: false },
+    help: { type: 'boolean', default: false },
+  },
+});
+
+function whole(name: string, text: string): number {
+  if (/^\d{1,9}$/.test(text)) return Number(text);
+  throw new Error(`--${name} must be a whole number from 0 to 999999999, but is ${JSON.stringify(text)}.`);
+}
+
+function kindOf(name: string): Worlds {
+  const kind = KINDS.find((one) => one === name);
+  if (kind === undefined)
+    throw new Error(`There are no worlds of the kind ${JSON.stringify(name)}. There are: ${KINDS.join(', ')}.`);
+  return kind;
+}
+
+function faultsOf(names: readonly string[] | undefined): readonly Fault[] | undefined {
+  const unknown = names?.filter((name) => !(FAULTS as readonly string[]).includes(name)) ?? [];
+  if (unknown.length > 0)
+    throw new Error(`There is no fault ${JSON.stringify(unknown[0])}. There are: ${FAULTS.join(', ')}.`);
+  return names as readonly Fault[] | undefined;
+}
+
+async function main(): Promise<boolean> {
+  if (values.help) {
+    console.log(HELP);
+    return true;
+  }
+  if (positionals[0] === 'mutants') return killAll(values.only);
+  const [seeds, from] = [whole('seeds', values.seeds), whole('from', values.from)];
+  if (positionals[0] !== undefined) return simulateWorlds(kindOf(positionals[0]), seeds, from);
+  const only = faultsOf(values.fault);
+  return values.timeline ? simulateOne(from, only) : simulateMany(seeds, from, only);
+}
+
+main().then(
+  (fine) => process.exit(fine ? 0 : 1),
+  (error: Error) => {
+    console.error(error.message);
+    process.exit(1);
+  },
+);

@@ -1,0 +1,81 @@
+/**
+ * Runs seeds in a thread of its own, or a directed scenario, or the comparison with a real engine: whatever kills a
+ * known-bad variant, in the build that has it.
+ */
+import { parentPort, workerData } from 'node:worker_threads';
+import {
+  brokenBy,
+  freshProgress,
+  type Progress,
+  preparedThread,
+  runSeeds,
+  type Task,
+} from '../../../lib/simulation/seeds.js';
+import { chaos as cells, chaosWithPokes } from '../../support/simulation/cell/chaos.js';
+import { CELL_SCENARIOS } from '../../support/simulation/cell/scenarios.js';
+import { chaos as clusters } from '../../support/simulation/cluster/chaos.js';
+import { PEERS_SCENARIOS } from '../../support/simulation/cluster/peers/scenarios.js';
+import { CLUSTER_SCENARIOS } from '../../support/simulation/cluster/scenarios.js';
+import { differences } from '../../support/simulation/election/engine.js';
+import { SCENARIOS } from '../../support/simulation/election/scenarios.js';
+import { RECIPE_SCENARIOS } from '../../support/simulation/recipes/scenarios.js';
+import { chaos as workforces } from '../../support/simulation/workforce/chaos.js';
+import { WORKFORCE_SCENARIOS } from '../../support/simulation/workforce/scenarios.js';
+
+export interface KillTask extends Task {
+  /** Runs this directed scenario instead of seeds. */
+  readonly scenario?: string;
+  /** Compares with the real engine there, instead. */
+  readonly endpoint?: string;
+  /** The seeds are of these worlds, and not of elections. */
+  readonly worlds?: Worlds;
+}
+
+export type Worlds = keyof typeof CHAOS;
+
+const CHAOS = { cell: cells, 'cell-with-pokes': chaosWithPokes, cluster: clusters, workforce: workforces };
+
+const ALL_SCENARIOS = {
+  ...SCENARIOS,
+  ...CLUSTER_SCENARIOS,
+  ...PEERS_SCENARIOS,
+  ...WORKFORCE_SCENARIOS,
+  ...RECIPE_SCENARIOS,
+  ...CELL_SCENARIOS,
+};
+
+/** A scenario that breaks is violated. */
+async function play(scenario: string, endpoint: string | undefined): Promise<readonly string[]> {
+  try {
+    return endpoint === undefined
+      ? await ALL_SCENARIOS[scenario]!.play()
+      : await differences({ operations: 1_000, seed: 1, endpoint });
+  } catch (error) {
+    return [brokenBy(error)];
+  }
+}
+
+async function runWorlds(worlds: Worlds, { from, end, step }: Task, tell: (progress: Progress) => void): Promise<void> {
+  for (let seed = from; seed < end; seed += step) {
+    const progress = { ...freshProgress(), seeds: 1 };
+    try {
+      const { world } = await CHAOS[worlds](seed);
+      tell({ ...progress, events: world.events, simulatedMs: Math.round(world.now) });
+    } catch (error) {
+      tell({ ...progress, violated: [{ seed, violations: [brokenBy(error)] }] });
+    }
+  }
+  tell({ ...freshProgress(), done: true });
+}
+
+async function work(task: KillTask): Promise<void> {
+  const tell = (progress: Progress) => parentPort!.postMessage(progress);
+  if (task.worlds !== undefined) return runWorlds(task.worlds, task, tell);
+  if (task.scenario === undefined) return runSeeds(task, tell);
+  const violations = await play(task.scenario, task.endpoint);
+  const violated = violations.length > 0 ? [{ seed: task.scenario, violations }] : [];
+  tell({ ...freshProgress(), seeds: 1, violated, done: true });
+}
+
+preparedThread();
+void work(workerData as KillTask);

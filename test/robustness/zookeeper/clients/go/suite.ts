@@ -1,0 +1,57 @@
+/** The tests of `go-zookeeper/zk`, the ZooKeeper client of Go. Each server that they start is a gateway here. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+import { isOnPath } from '../../../../../lib/local/dynamodb-local.js';
+import { packageRoot } from '../../../../../lib/local/package-root.js';
+import { LeftOut } from '../../../../support/python.js';
+import { type Outcomes, onATable, verdict } from '../suites.js';
+
+const TITLE = "the Go client's tests";
+const HERE = join(packageRoot(), 'test', 'robustness', 'zookeeper', 'clients', 'go');
+const MODULE = 'github.com/go-zookeeper/zk@v1.0.4';
+const ENDS = { pass: 'passed', fail: 'failed', skip: 'skipped' } as const;
+
+/** What `go test -json` says, line by line. */
+interface Said {
+  readonly Action: string;
+  readonly Test?: string;
+  readonly Output?: string;
+}
+
+/** @param given names of tests; none: all */
+export async function goClient(given: readonly string[]): Promise<boolean> {
+  if (!isOnPath('go')) throw new LeftOut('there is no go on the PATH');
+  // Checked against the sums that Go keeps of all modules.
+  const { stdout } = await promisify(execFile)('go', ['mod', 'download', '-json', MODULE]);
+  const { Dir: source } = JSON.parse(stdout) as { Dir: string };
+  return onATable(async ({ env }) => {
+    const outcomes = await runTests(source, { ...env, ZOOKEEPER_BIN_PATH: HERE }, given);
+    return verdict(TITLE, HERE, outcomes, given.length > 0);
+  });
+}
+
+async function runTests(cwd: string, env: Record<string, string>, given: readonly string[]): Promise<Outcomes> {
+  const chosen = given.length > 0 ? ['-run', `^(${given.join('|')})$`] : [];
+  const child = spawn('go', ['test', '-json', '-count=1', '-timeout', '500s', ...chosen, '.'], {
+    cwd,
+    env: { ...process.env, ...env },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const exit = once(child, 'exit');
+  const outcomes: Record<string, Outcomes[string]> = {};
+  const output: Record<string, string> = {};
+  for await (const line of createInterface(child.stdout)) {
+    if (!line.startsWith('{')) continue;
+    const { Action, Test, Output = '' } = JSON.parse(line) as Said;
+    if (Test === undefined) continue;
+    output[Test] = (output[Test] ?? '') + Output;
+    if (!(Action in ENDS)) continue;
+    outcomes[Test] = ENDS[Action as keyof typeof ENDS];
+    if (Action === 'fail') console.log(output[Test]);
+  }
+  await exit;
+  return outcomes;
+}

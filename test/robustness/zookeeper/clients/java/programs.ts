@@ -1,0 +1,156 @@
+/** Programs in Java that need a ZooKeeper, on three gateways. What is killed is started again, as a supervisor would. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout as pause } from 'node:timers/promises';
+import { isOnPath } from '../../../../../lib/local/dynamodb-local.js';
+import { endWithParent } from '../../../../../lib/local/end-with-parent.js';
+import { freePort } from '../../../../../lib/local/engine-server.js';
+import { packageRoot } from '../../../../../lib/local/package-root.js';
+import { ensureJars, missingJars } from '../../../../support/maven.js';
+import { LeftOut } from '../../../../support/python.js';
+import { type Ground, onATable } from '../suites.js';
+
+const HERE = join(packageRoot(), 'test', 'robustness', 'zookeeper', 'clients', 'java');
+const POM = join(HERE, 'pom.xml');
+const HOST = '127.0.0.1';
+const RESTART_MS = 500;
+/** Quick to start, and small. */
+const JAVA = [
+  '-Xmx256m',
+  '-XX:TieredStopAtLevel=1',
+  '-XX:+UseSerialGC',
+  '-Dorg.slf4j.simpleLogger.defaultLogLevel=off',
+];
+
+/** Processes of one kind. One that ends is started again, until all are stopped. */
+class Supervised {
+  readonly #running: ChildProcess[] = [];
+  #isStopping = false;
+
+  constructor(
+    readonly ports: readonly number[],
+    private readonly start: (port: number, index: number) => ChildProcess,
+  ) {
+    for (const index of ports.keys()) this.#start(index);
+  }
+
+  get addresses(): string {
+    return this.ports.map((port) => `${HOST}:${port}`).join(',');
+  }
+
+  kill(index: number): void {
+    this.#running[index]!.kill('SIGKILL');
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    for (const child of this.#running) {
+      if (child.kill('SIGKILL')) await once(child, 'exit');
+    }
+  }
+
+  #start(index: number): void {
+    const child = this.start(this.ports[index]!, index);
+    endWithParent(child);
+    this.#running[index] = child;
+    child.once('exit', async () => {
+      await pause(RESTART_MS);
+      if (!this.#isStopping) this.#start(index);
+    });
+  }
+}
+
+const freePorts = (count: number) => Promise.all(Array.from({ length: count }, () => freePort(HOST)));
+
+function gatewaysOn(ports: readonly number[], { env }: Ground): Supervised {
+  return new Supervised(ports, (port) => {
+    const args = [env.TENURE!, '--table', 'cells', 'serve', '--cell', 'java', '--zookeeper', String(port)];
+    return spawn(process.execPath, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'ignore', 'inherit'] });
+  });
+}
+
+/** Two brokers. The second one's files are not the first one's. */
+function brokersOn(ports: readonly number[], jars: string, zookeeper: string, folder: string): Supervised {
+  return new Supervised(ports, (port, index) => {
+    const data = join(folder, `broker-${index}`);
+    mkdirSync(data, { recursive: true });
+    const settings = {
+      'broker.id': index,
+      listeners: `PLAINTEXT://${HOST}:${port}`,
+      'log.dirs': data,
+      'zookeeper.connect': `${zookeeper}/kafka`,
+      'zookeeper.session.timeout.ms': 6_000,
+      'offsets.topic.replication.factor': 2,
+      'offsets.topic.num.partitions': 1,
+      'group.initial.rebalance.delay.ms': 0,
+    };
+    const file = join(data, 'server.properties');
+    writeFileSync(
+      file,
+      Object.entries(settings)
+        .map((line) => `${line.join('=')}\n`)
+        .join(''),
+    );
+    return spawn('java', [...JAVA, '-cp', join(jars, '*'), 'kafka.Kafka', file], {
+      stdio: ['ignore', 'ignore', 'inherit'],
+    });
+  });
+}
+
+/** Runs a program, and kills what it asks to be killed. */
+async function use(
+  jars: string,
+  args: readonly string[],
+  victims: Readonly<Record<string, Supervised>>,
+): Promise<boolean> {
+  const [name, ...rest] = args;
+  const child = spawn('java', [...JAVA, '-cp', join(jars, '*'), join(HERE, `${name}.java`), ...rest], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  endWithParent(child);
+  const exit = once(child, 'exit');
+  for await (const line of createInterface(child.stdout)) {
+    console.log(line);
+    const [, kind = '', index] = /^kill (\w+) (\d+)$/.exec(line) ?? [];
+    victims[kind]?.kill(Number(index));
+  }
+  const [code] = await exit;
+  return code === 0;
+}
+
+/** Curator's recipes. @param given the seed */
+export function curator([seed = String(randomInt(1e9))]: readonly string[]): Promise<boolean> {
+  console.log(`seed ${seed}: npm run clients curator ${seed} repeats it`);
+  return onGateways((gateway, jars) => use(jars, ['Curator', gateway.addresses, seed], { gateway }));
+}
+
+/** Two brokers of Kafka, and a program that uses them. */
+export const kafka = (): Promise<boolean> =>
+  onGateways(async (gateway, jars, folder) => {
+    const broker = brokersOn(await freePorts(2), jars, gateway.addresses, folder);
+    try {
+      return await use(jars, ['Kafka', broker.addresses], { gateway, broker });
+    } finally {
+      await broker.stop();
+    }
+  });
+
+async function onGateways(
+  run: (gateway: Supervised, jars: string, folder: string) => Promise<boolean>,
+): Promise<boolean> {
+  const missing = isOnPath('java') ? missingJars('java', POM) : 'there is no java on the PATH';
+  if (missing !== undefined) throw new LeftOut(missing);
+  const jars = await ensureJars('java', POM);
+  return onATable(async (ground) => {
+    const gateway = gatewaysOn(await freePorts(3), ground);
+    try {
+      return await run(gateway, jars, ground.folder);
+    } finally {
+      await gateway.stop();
+    }
+  });
+}

@@ -1,0 +1,60 @@
+/** The tests of kazoo, the ZooKeeper client of Python. They start clusters of three servers, which are three gateways on one table here. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { packageRoot } from '../../../../../lib/local/package-root.js';
+import { ensurePython } from '../../../../support/python.js';
+import { onATable, verdict } from '../suites.js';
+
+const TITLE = "kazoo's tests";
+const HERE = join(packageRoot(), 'test', 'robustness', 'zookeeper', 'clients', 'kazoo');
+/** So many clusters at the same time: the tests wait most of their time. */
+const WORKERS = 4;
+/** It gives three clients a tenth of a second to find a queue, wait for an entry and lock it: it has the machine for itself. */
+const HURRIED = 'test_concurrent_execution';
+/** Below the ports that systems give to outgoing connections, and those of the engines. */
+const FIRST_PORT = 11_000 + 1_000 * Math.floor(Math.random() * 8);
+
+/** @param given tests of its own choice, as pytest names them; none: all */
+export async function kazoo(given: readonly string[]): Promise<boolean> {
+  const requirements = join(HERE, 'requirements.txt');
+  const modules = ['kazoo.tests', 'jks', 'xdist'];
+  const python = await ensurePython({ title: TITLE, folder: 'kazoo', requirements, modules }, console.log);
+  return onATable(async ({ env, folder }) => {
+    const file = join(folder, 'outcomes.json');
+    const outcomesOf = async (workers: number, chosen: readonly string[]) => {
+      await runTests(python, { ...env, KAZOO_OUTCOMES: file, KAZOO_FIRST_PORT: String(FIRST_PORT) }, workers, chosen);
+      return JSON.parse(readFileSync(file, 'utf8'));
+    };
+    if (given.length > 0) return verdict(TITLE, HERE, await outcomesOf(WORKERS, given), true);
+    const all = ['--pyargs', 'kazoo.tests', '-k'];
+    const most = await outcomesOf(WORKERS, [...all, `not ${HURRIED}`]);
+    return verdict(TITLE, HERE, { ...most, ...(await outcomesOf(1, [...all, HURRIED])) }, false);
+  });
+}
+
+async function runTests(
+  python: string,
+  env: Record<string, string>,
+  workers: number,
+  chosen: readonly string[],
+): Promise<void> {
+  const sideBySide = ['-n', String(workers), '--dist', 'loadscope'];
+  const args = ['-m', 'pytest', '-p', 'gateways', '-p', 'no:cacheprovider', '-q', '--tb=short', '--timeout=180'];
+  const child = spawn(python, [...args, ...sideBySide, ...chosen], {
+    cwd: HERE,
+    env: {
+      ...process.env,
+      ...env,
+      PATH: [HERE, join(python, '..'), process.env.PATH].join(delimiter), // `java` and `python3` are ours
+      PYTHONPATH: HERE,
+      PYTHONDONTWRITEBYTECODE: '1',
+      ZOOKEEPER_PATH: HERE, // where servers would be installed
+      ZOOKEEPER_VERSION: '3.9.3',
+      CI: '', // with it, some tests only wait longer
+    },
+    stdio: ['ignore', 'inherit', 'inherit'],
+  });
+  await once(child, 'exit');
+}

@@ -1,0 +1,107 @@
+/** A cell under faults of all kinds, drawn from a seed. */
+import { SeededRandom } from '../../../../lib/simulation/seeded-random.js';
+import { mishapsOf } from '../cluster/mishaps.js';
+import type { Gateway } from './gateway.js';
+import { ledger } from './ledger.js';
+import { CellWorld, LEASE_MS } from './world.js';
+
+/** How often requests suffer what. */
+export const RATES = {
+  'request lost': 0.03,
+  'reply lost': 0.03,
+  'late landing': 0.02,
+  duplicate: 0.02,
+  'error 500': 0.02,
+  'stale read': 0.1,
+  slow: 0.02,
+};
+
+const INCIDENTS = [
+  'kill',
+  'freeze',
+  'cut off',
+  'outage',
+  'close',
+  'start',
+  'clock step',
+  'client dies',
+  'client breaks off',
+  'pokes',
+  'nothing',
+] as const;
+
+function incident(on: CellWorld, random: SeededRandom, gateway: Gateway, rate: number): void {
+  const mishaps = mishapsOf(on, random);
+  const clients = on.clients.filter(({ alive }) => alive);
+  switch (random.pick(INCIDENTS)) {
+    case 'kill':
+      gateway.machine.alive = false;
+      on.start(rate);
+      break;
+    case 'freeze':
+      mishaps.freeze(gateway);
+      break;
+    case 'cut off':
+      mishaps.cutOff(gateway);
+      break;
+    case 'outage':
+      mishaps.outage();
+      break;
+    case 'close':
+      if (gateway.isOpen) gateway.close();
+      on.start(rate);
+      break;
+    case 'start':
+      if (on.gateways.filter(({ machine }) => machine.alive).length < 5) on.start(rate);
+      break;
+    case 'clock step':
+      mishaps.setClock(gateway);
+      break;
+    case 'client dies':
+      if (clients.length > 2) random.pick(clients).kill();
+      break;
+    case 'client breaks off':
+      random.pick(clients).breakOff();
+      break;
+    case 'pokes':
+      for (let n = 0; n < 20; n += 1) on.world.after(random.between(0, LEASE_MS), () => gateway.cell?.poke());
+      break;
+  }
+}
+
+/** Twelve incidents, then peace: every client is served, those who have died hold nothing, and all gateways have the same state. */
+export async function chaos(seed: number, { hasPokes = false } = {}): Promise<CellWorld> {
+  const random = new SeededRandom(seed);
+  const on = new CellWorld(seed, RATES, random.pick([16, 40, 1_000]));
+  on.hasPokes = hasPokes;
+  const rate = () => random.between(0.991, 1.009);
+  for (let n = 0; n < 3; n += 1) on.start(rate());
+  for (let n = 0; n < 5; n += 1) on.client(`c${n}`, random.pick([1, 2, 3]) * LEASE_MS, random.pick([50, 300, 2_000]));
+  for (let n = 0; n < 12; n += 1) {
+    await on.pass(random.between(0.1, 1.5) * LEASE_MS);
+    incident(on, random, random.pick(on.gateways.filter(({ machine }) => machine.alive)), rate());
+  }
+  on.cease();
+  await settled(on);
+  return on;
+}
+
+/** The same with gateways that poke each other. */
+export const chaosWithPokes = (seed: number): Promise<CellWorld> => chaos(seed, { hasPokes: true });
+
+export async function settled(on: CellWorld): Promise<void> {
+  const living = on.clients.filter(({ alive }) => alive);
+  const before = living.map(({ acknowledged }) => acknowledged);
+  const isServed = () => living.every(({ acknowledged }, n) => acknowledged > before[n]!);
+  await on.until('L1: every client is served', isServed);
+  const longest = 3 * LEASE_MS;
+  await on.pass(LEASE_MS + longest * 1.03 + 2_000);
+  const { fold } = on.truth;
+  for (const client of living) client.kill();
+  await on.until('L4: who closes has ended', () => !on.gateways.some((one) => one.isClosing && one.machine.alive));
+  const open = on.gateways.filter(({ machine }) => machine.alive);
+  const stateOf = (state: typeof fold.state) => JSON.stringify([...ledger.save(state)]);
+  const isSame = ({ cell }: Gateway) => cell?.index === fold.index && stateOf(cell.state) === stateOf(fold.state);
+  await on.until('L2: dead sessions end', () => fold.sessions.size === 0, LEASE_MS + longest * 1.03 + 2_000);
+  await on.until('L3: all gateways have the same state', () => open.every(isSame), 2 * LEASE_MS);
+}

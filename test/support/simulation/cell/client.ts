@@ -1,0 +1,136 @@
+/** A client of a simulated cell: it keeps a session, writes lines, holds a name, reads, and connects again when it is hung up on. */
+import type { SessionHandle } from '../../../../lib/cell/types.js';
+import { Connection, type Gateway } from './gateway.js';
+import type { LedgerCommand } from './ledger.js';
+import { SLOT_BYTES } from './stores.js';
+import type { CellWorld } from './world.js';
+
+export class Client {
+  session: SessionHandle | undefined;
+  alive = true;
+  connection: Connection | undefined;
+  /** The newest state that it was shown. */
+  #seen = 0;
+  #asked = 0;
+  #answered = 0;
+  /** How many of its writes were acknowledged. */
+  acknowledged = 0;
+
+  constructor(
+    private readonly on: CellWorld,
+    readonly name: string,
+    private readonly ttlMs: number,
+    /** How long it pauses between two requests, at most. */
+    private readonly pauseMs: number,
+  ) {
+    this.#turn();
+  }
+
+  /** It falls silent, for good. */
+  kill(): void {
+    this.alive = false;
+  }
+
+  /** Its connection breaks, and the gateway hears nothing of that. */
+  breakOff(): void {
+    if (this.connection !== undefined) this.#closed(this.connection);
+  }
+
+  #turn(): void {
+    const { world } = this.on;
+    world.after(world.random.between(1, this.pauseMs), () => {
+      if (!this.alive) return;
+      if (this.connection === undefined) this.#connect();
+      else if (this.#asked === this.#answered) this.#ask(this.connection);
+      this.#turn();
+    });
+  }
+
+  #connect(): void {
+    const { world } = this.on;
+    const open = this.on.gateways.filter(({ isOpen, machine }) => isOpen && !machine.frozen);
+    if (open.length === 0) return;
+    const connection: Connection = new Connection(world, world.random.pick(open), () => this.#closed(connection));
+    this.connection = connection;
+    const { session } = this;
+    this.#request(connection, (gateway, answered) =>
+      gateway.connect(connection, session, this.ttlMs, (outcome) => {
+        if (!answered()) return;
+        if (!outcome.ok) {
+          this.session = undefined;
+          return this.#closed(connection);
+        }
+        this.#saw(outcome.index);
+        this.session = outcome.value;
+      }),
+    );
+  }
+
+  #ask(connection: Connection): void {
+    const { random } = this.on.world;
+    const what = random.unit();
+    if (what < 0.45) for (let n = random.pick([1, 1, 2, 3]); n > 0; n -= 1) this.#write(connection, this.#line());
+    else if (what < 0.5) this.#write(connection, { do: 'hold', name: random.pick(['x', 'y', 'z']) });
+    else if (what < 0.6) this.#shown(connection, (gateway, then) => gateway.sync(connection, then));
+    else if (what < 0.99) this.#shown(connection, (gateway, then) => gateway.read(connection, then));
+    else {
+      this.#request(connection, (gateway, answered) =>
+        gateway.end(connection, () => {
+          if (answered()) this.session = undefined;
+        }),
+      );
+    }
+  }
+
+  #line(): LedgerCommand {
+    const { random } = this.on.world;
+    // Now and then one that does not fit into a slot.
+    const filler = random.chance(0.005) ? 'x'.repeat(SLOT_BYTES * 1.2) : '';
+    return { do: 'write', page: random.pick(['a', 'b']), line: `${this.name}.${this.#asked + 1}`, filler };
+  }
+
+  #write(connection: Connection, command: LedgerCommand): void {
+    this.#request(connection, (gateway, answered) =>
+      gateway.write(connection, command, () => {
+        if (answered()) this.acknowledged += 1;
+      }),
+    );
+  }
+
+  #shown(connection: Connection, ask: (gateway: Gateway, then: (index: number) => void) => void): void {
+    this.#request(connection, (gateway, answered) =>
+      ask(gateway, (index) => {
+        if (answered()) this.#saw(index);
+      }),
+    );
+  }
+
+  /** One request. A client that gets no answer for most of its time-out tries another gateway. */
+  #request(connection: Connection, send: (gateway: Gateway, answered: () => boolean) => void): void {
+    this.#asked += 1;
+    let isOver = false;
+    const settle = () => {
+      const isHeard = !isOver && this.connection === connection;
+      isOver = true;
+      if (isHeard) this.#answered += 1;
+      return isHeard && this.alive;
+    };
+    connection.toGateway(() => send(connection.gateway, settle));
+    this.on.world.after((this.ttlMs * 2) / 3, () => {
+      if (!isOver) this.#closed(connection);
+      isOver = true;
+    });
+  }
+
+  #saw(index: number): void {
+    if (index < this.#seen) this.on.truth.wrong(`C6: ${this.name} was shown ${index} after ${this.#seen}`);
+    this.#seen = index;
+  }
+
+  #closed(connection: Connection): void {
+    if (this.connection !== connection) return;
+    connection.isUsed = false;
+    this.connection = undefined;
+    this.#answered = this.#asked;
+  }
+}

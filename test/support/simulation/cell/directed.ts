@@ -1,0 +1,50 @@
+/** What scenarios of a cell do by hand: gateways whose requests they decide about, and what heads ask of a cell. */
+import type { Outcome, SessionHandle, Then } from '../../../../lib/cell/types.js';
+import type { Script } from '../../../../lib/simulation/network.js';
+import type { Gateway, LedgerCell } from './gateway.js';
+import { type CellWorld, LEASE_MS } from './world.js';
+
+export const SECRET = Buffer.from('secret');
+export const TTL_MS = 20 * LEASE_MS;
+
+/** A gateway that serves, whose requests this script may decide about. */
+export async function served(
+  on: CellWorld,
+  script?: (what: string) => Script | 'hangs' | undefined,
+  rate = 1,
+): Promise<Gateway> {
+  const gateway = on.start(rate, script);
+  await on.until('a gateway serves', () => gateway.cell?.isServing === true);
+  return gateway;
+}
+
+/** What is answered to something that a head asks of a cell. */
+export async function answer<T>(on: CellWorld, ask: (then: Then<T>) => void, limitMs?: number): Promise<Outcome<T>> {
+  let outcome: Outcome<T> | undefined;
+  ask((given) => {
+    outcome = given;
+  });
+  await on.until('an answer', () => outcome !== undefined, limitMs);
+  return outcome!;
+}
+
+export const write =
+  (cell: LedgerCell, line: string, session = 0) =>
+  (then: Then<number>) =>
+    cell.write(session, { do: 'write', page: 'a', line }, then);
+
+export async function session(on: CellWorld, { cell }: Gateway, ttlMs = TTL_MS): Promise<number> {
+  const opened = await answer<SessionHandle>(on, (then) => cell!.openSession(ttlMs, SECRET, then));
+  return opened.ok ? opened.value.id : 0;
+}
+
+/** Writes lines without a pause. */
+export function writeOn(on: CellWorld, { cell }: Gateway, name: string): { readonly lines: number } {
+  const writer = { lines: 0 };
+  const next = () => {
+    writer.lines += 1;
+    write(cell!, `${name}.${writer.lines}`)(() => on.world.after(0, next));
+  };
+  next();
+  return writer;
+}

@@ -1,0 +1,183 @@
+/** A gateway of a simulated cell: the code that ships, and a head that does what a client asks, and lets the truth judge it. */
+import type { Cell } from '../../../../lib/cell/cell.js';
+import type { CellListener, Outcome, SessionHandle } from '../../../../lib/cell/types.js';
+import type { Machine } from '../../../../lib/simulation/machine.js';
+import type { Link } from '../../../../lib/simulation/network.js';
+import type { World } from '../../../../lib/simulation/world.js';
+import type { LedgerCommand, LedgerEvent, LedgerState } from './ledger.js';
+import type { Truth } from './truth.js';
+
+export type LedgerCell = Cell<LedgerState, LedgerCommand, number, LedgerEvent>;
+
+/** A connection of a client. What goes over it keeps its order. */
+export class Connection {
+  isOpen = true;
+  /** Whether its client still listens: a gateway may answer for a while on a connection that was given up. */
+  isUsed = true;
+  session = 0;
+  /** The first event that it must have heard of, as a place in the truth's list. */
+  nextEvent = 0;
+  /** When the last message arrives in each direction. */
+  readonly #last = { there: 0, back: 0 };
+
+  constructor(
+    private readonly world: World,
+    readonly gateway: Gateway,
+    /** Called once it is closed by the gateway. */
+    private readonly closed: () => void,
+  ) {}
+
+  toGateway(run: () => void): void {
+    this.#after('there', () => this.gateway.machine.run(() => this.isOpen && run()));
+  }
+
+  toClient(run: () => void): void {
+    this.#after('back', run);
+  }
+
+  /** By the gateway. */
+  hangUp(): void {
+    if (!this.isOpen) return;
+    this.isOpen = false;
+    this.gateway.connections.delete(this);
+    this.toClient(this.closed);
+  }
+
+  #after(way: 'there' | 'back', run: () => void): void {
+    const { now, random } = this.world;
+    this.#last[way] = Math.max(this.#last[way], now + random.between(0.1, 5));
+    this.world.after(this.#last[way] - now, run);
+  }
+}
+
+export class Gateway implements CellListener<LedgerEvent> {
+  readonly connections = new Set<Connection>();
+  cell: LedgerCell | undefined;
+  isClosing = false;
+  /** What it has said of rules that it does not know. */
+  tooOld: string | undefined;
+  /** How often it has hung up on all of its clients. */
+  hangUps = 0;
+  /** The commands whose events it has passed on. */
+  readonly #heard = new Set<number>();
+
+  constructor(
+    readonly machine: Machine,
+    readonly link: Link,
+    private readonly truth: Truth,
+  ) {}
+
+  get isOpen(): boolean {
+    return this.machine.alive && this.cell !== undefined && !this.isClosing;
+  }
+
+  /** Leaves the cell, as a process does that is asked to end. */
+  close(): void {
+    this.isClosing = true;
+    void this.cell!.close().then(() => {
+      this.machine.alive = false;
+    });
+  }
+
+  events(events: readonly LedgerEvent[], index: number): void {
+    this.truth.heard(events, index);
+    if (this.#heard.has(index)) this.truth.wrong(`C7: the events of command ${index} were heard twice`);
+    this.#heard.add(index);
+  }
+
+  sessionLost(session: number): void {
+    for (const connection of this.connections) if (connection.session === session) connection.hangUp();
+  }
+
+  hangUp(): void {
+    this.hangUps += 1;
+    for (const connection of this.connections) connection.hangUp();
+  }
+
+  /** A client begins a session, or goes on with one. */
+  connect(
+    connection: Connection,
+    known: SessionHandle | undefined,
+    ttlMs: number,
+    then: (outcome: Outcome<SessionHandle>) => void,
+  ) {
+    const secret = Buffer.from('secret');
+    const answer = (outcome: Outcome<SessionHandle>) => {
+      this.truth.told(known?.id ?? 0, outcome);
+      if (!connection.isOpen) return;
+      if (outcome.ok) this.#enter(connection, outcome.value, outcome.index);
+      connection.toClient(() => then(outcome));
+    };
+    this.connections.add(connection);
+    if (known === undefined) this.cell!.openSession(ttlMs, secret, answer);
+    else this.cell!.attachSession(known.id, ttlMs, secret, answer);
+  }
+
+  #enter(connection: Connection, { id, ttlMs }: SessionHandle, index: number): void {
+    this.sessionLost(id);
+    this.truth.answered(id, ttlMs);
+    connection.session = id;
+    const next = this.truth.eventful.findIndex((eventful) => eventful > index);
+    connection.nextEvent = next < 0 ? this.truth.eventful.length : next;
+  }
+
+  /** Its client has said something. Hangs up if it may not be answered, or may not be shown the state where that is asked. */
+  #hears(connection: Connection, isShown = false): boolean {
+    const isServed = this.cell!.heard(connection.session) && (!isShown || this.cell!.isServing);
+    if (!isServed) connection.hangUp();
+    return isServed;
+  }
+
+  write(connection: Connection, command: LedgerCommand, then: () => void): void {
+    const { session } = connection;
+    if (!this.#hears(connection)) return;
+    this.cell!.write(session, command, (outcome) => {
+      this.truth.told(session, outcome, command);
+      if (outcome.ok) {
+        this.#mustHaveHeard(connection, outcome.index);
+        connection.toClient(then);
+      } else connection.hangUp();
+    });
+  }
+
+  /** A ping, or a read of what this gateway knows. */
+  read(connection: Connection, then: (index: number) => void): void {
+    const { cell } = this;
+    if (!this.#hears(connection, true)) return;
+    if (connection.isUsed) this.truth.shown(connection.session, cell!.index);
+    this.#mustHaveHeard(connection, cell!.index);
+    const { index } = cell!;
+    connection.toClient(() => then(index));
+  }
+
+  /** A read that shows all that was acknowledged before. */
+  sync(connection: Connection, then: (index: number) => void): void {
+    if (!this.#hears(connection)) return;
+    const { acknowledged } = this.truth;
+    this.cell!.sync(() => {
+      if (!connection.isOpen) return;
+      const { index } = this.cell!;
+      if (index < acknowledged)
+        this.truth.wrong(`C5: a sync showed ${index}, and ${acknowledged} was acknowledged before`);
+      this.read(connection, then);
+    });
+  }
+
+  end(connection: Connection, then: () => void): void {
+    const { session } = connection;
+    this.cell!.endSession(session, (outcome) => {
+      this.truth.told(session, outcome);
+      connection.toClient(then);
+      connection.hangUp();
+    });
+  }
+
+  /** What this client is shown next holds the effects of these commands. */
+  #mustHaveHeard(connection: Connection, index: number): void {
+    const { eventful } = this.truth;
+    for (; eventful[connection.nextEvent]! <= index; connection.nextEvent += 1) {
+      const event = eventful[connection.nextEvent]!;
+      if (!this.#heard.has(event)) this.truth.wrong(`C8: command ${event} was shown before its events`);
+    }
+  }
+}

@@ -1,0 +1,48 @@
+/** A machine for tests: pages on which sessions write lines, and names that they hold. What must come out can be said at a glance. */
+import type { Machine } from '../../../../lib/machines/machine.js';
+
+export type LedgerCommand =
+  /** @param filler is not kept: it makes a command long, and no state */
+  | { readonly do: 'write'; readonly page: string; readonly line: string; readonly filler?: string }
+  /** Ends with its session. */
+  | { readonly do: 'hold'; readonly name: string };
+export type LedgerEvent =
+  | { readonly written: string; readonly on: string; readonly at: number }
+  | { readonly released: string };
+export interface LedgerState {
+  readonly pages: Map<string, string[]>;
+  readonly held: Map<string, number>;
+}
+
+/** The result is how many lines the page has, or whether the name was free. From version 2 on, lines are kept in capitals. */
+export const ledger: Machine<LedgerState, LedgerCommand, number, LedgerEvent> = {
+  name: 'ledger-1',
+  version: 1,
+  create: () => ({ pages: new Map(), held: new Map() }),
+  apply({ pages, held }, command, { session, at, version }) {
+    if (command.do === 'hold') {
+      if (held.has(command.name)) return { result: 0, events: [] };
+      held.set(command.name, session);
+      return { result: 1, events: [] };
+    }
+    const { page, line } = command;
+    const lines = pages.get(page) ?? [];
+    lines.push(version > 1 ? line.toUpperCase() : line);
+    pages.set(page, lines);
+    return { result: lines.length, events: [{ written: line, on: page, at }] };
+  },
+  endSession({ held }, { session }) {
+    const names = [...held].filter(([, holder]) => holder === session).map(([name]) => name);
+    for (const name of names) held.delete(name);
+    return names.sort().map((released) => ({ released }));
+  },
+  *save({ pages, held }) {
+    for (const page of [...pages].sort()) yield { page };
+    for (const hold of [...held].sort()) yield { hold };
+  },
+  restore({ pages, held }, part) {
+    const saved = part as { page?: [string, string[]]; hold?: [string, number] };
+    if (saved.page !== undefined) pages.set(...saved.page);
+    if (saved.hold !== undefined) held.set(...saved.hold);
+  },
+};

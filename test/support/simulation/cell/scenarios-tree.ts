@@ -1,0 +1,109 @@
+/** Scenarios of ZooKeeper's tree in a cell, slot by slot. */
+import { Fold } from '../../../../lib/cell/fold.js';
+import type { Entry } from '../../../../lib/cell/parcel.js';
+import { OPEN } from '../../../../lib/machines/zookeeper/access.js';
+import { zookeeper } from '../../../../lib/machines/zookeeper/machine.js';
+import type { AnyCommand, Create, Multi, Operation } from '../../../../lib/machines/zookeeper/types.js';
+import { must, scenario } from '../cluster/scenarios.js';
+
+/** The log of one gateway. Each slot is also applied to a snapshot of the state before it, and must do the same there. */
+class TreeLog {
+  readonly fold = new Fold('the tree', zookeeper);
+
+  constructor() {
+    this.append({ do: 'join', nonce: 'a', leaseMs: 3_000, knows: 2 });
+  }
+
+  /** @returns the outcome, as JSON */
+  append(entry: Entry<AnyCommand>): string {
+    const { fold } = this;
+    const loaded = new Fold('a snapshot', zookeeper);
+    for (const part of fold.save()) loaded.restore(JSON.parse(JSON.stringify(part)));
+    const body = {
+      gateway: fold.gateways.size,
+      seq: fold.slot,
+      at: 0,
+      tookMs: 0,
+      bytes: 0,
+      digest: '',
+      entries: [entry],
+    };
+    const slot = { slot: fold.slot + 1, by: '', body };
+    const said: string[] = [];
+    for (const one of [fold, loaded]) one.apply(slot, ({ outcome }) => said.push(JSON.stringify(outcome)));
+    must(`a snapshot leads to the same: ${said}`, said[0] === said[1] && loaded.state.weight === fold.state.weight);
+    return said[0]!;
+  }
+
+  expect(expected: string, operation: Operation | Multi): void {
+    const said = this.append({ do: 'run', session: 0, command: { ...operation, as: [] } });
+    must(`${operation.do} is ${expected}: ${said}`, (/"(?:error|why)":"(\w+)"/.exec(said)?.[1] ?? 'done') === expected);
+  }
+
+  limit(bytes: number): void {
+    this.append({ do: 'run', session: 0, command: { do: 'quota', bytes } });
+  }
+}
+
+const FULL = 'QUOTAEXCEEDED';
+const create = (path: string, more: Partial<Create> = {}): Create => ({
+  do: 'create',
+  path,
+  data: null,
+  acl: OPEN,
+  kind: 'persistent',
+  sequential: false,
+  ...more,
+});
+const set = (path: string, data: string): Operation => ({ do: 'set', path, data, version: -1 });
+
+export const TREE_SCENARIOS = [
+  scenario('a full tree refuses what adds to it, and lets clients make room', async () => {
+    const log = new TreeLog();
+    const acl = [...OPEN, { scheme: 'digest', id: 'ada:x', perms: 1 }];
+    log.append({ do: 'upgrade', version: 2 });
+    log.expect('done', create('/a', { data: 'AAAAAAAA' }));
+    const room = log.fold.state.weight + 304;
+    log.limit(room);
+    log.expect(FULL, { do: 'multi', operations: [set('/a', ''), create('/b'), create('/c')] });
+    log.expect(FULL, create('/b', { acl }));
+    log.expect(FULL, create('/bb'));
+    log.expect('done', create('/b'));
+    log.expect(FULL, set('/b', 'AAAA'));
+    log.expect(FULL, { do: 'setAcl', path: '/b', acl, version: -1 });
+    log.limit(1);
+    log.expect('done', set('/a', 'BBBBBBBB'));
+    log.expect('done', set('/a', 'BBBB'));
+    log.expect('done', { do: 'delete', path: '/b', version: -1 });
+    log.limit(room);
+    log.expect('done', { do: 'setAcl', path: '/a', acl, version: -1 });
+    log.expect(FULL, create('/b'));
+    // As a golden log: what version 2 makes of this may never change.
+    const golden = [log.fold.digest, log.fold.state.weight, zookeeper.create().quota].join();
+    must(`the rules are those of version 2: ${golden}`, golden === 'uFK5mpy5-3F,1930,64000000');
+  }),
+
+  scenario('a tree has no quota before the upgrade', async () => {
+    const log = new TreeLog();
+    log.fold.state.quota = 1;
+    log.expect('done', create('/a'));
+    log.append({ do: 'upgrade', version: 2 });
+    log.expect(FULL, create('/b'));
+  }),
+
+  scenario('a restore raises all sequence numbers, or changes nothing', async () => {
+    const log = new TreeLog();
+    const next = create('/queue/', { sequential: true });
+    log.expect('done', create('/queue'));
+    log.append({ do: 'restore', skip: 2_000_000_000 });
+    log.expect('done', next);
+    log.expect('done', next);
+    log.append({ do: 'restore', skip: 147_483_646 }); // too much for the queue alone
+    log.expect('done', create('/', { sequential: true }));
+    const { state, index } = log.fold;
+    must(
+      'the numbers were skipped once',
+      ['/queue/2000000000', '/2000000001'].every((path) => state.at(path)) && index === 2_000_000_007,
+    );
+  }),
+];

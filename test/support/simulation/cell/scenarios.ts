@@ -1,0 +1,212 @@
+/**
+ * Scenarios of a cell: worlds under faults of all kinds, and worlds in which one thing goes wrong at one moment. What they return was
+ * violated. Known-bad variants of the code must break one of them (`npm run mutants`).
+ */
+import { firstWorlds, must, scenario } from '../cluster/scenarios.js';
+import type { Scenario } from '../election/directed-world.js';
+import { chaos, chaosWithPokes } from './chaos.js';
+import { answer, SECRET, served, session, TTL_MS, write, writeOn } from './directed.js';
+import { SESSION_SCENARIOS } from './scenarios-sessions.js';
+import { TREE_SCENARIOS } from './scenarios-tree.js';
+import { UPKEEP_SCENARIOS } from './scenarios-upkeep.js';
+import { SLOT_BYTES } from './stores.js';
+import { CellWorld, LEASE_MS } from './world.js';
+
+const SCENARIOS = [
+  scenario('cells under faults of all kinds', () => firstWorlds('cell', 150, chaos)),
+
+  scenario('C17: pokes that are lost, late, doubled or wrong change nothing', () =>
+    firstWorlds('cell-with-pokes', 15, chaosWithPokes),
+  ),
+
+  scenario('a gateway that is cut off shows nothing that is older than a lease, by the slowest clock', async () => {
+    const on = new CellWorld(1);
+    let way: 'open' | 'ends with the next write' | 'cut' = 'open';
+    const cut = await served(
+      on,
+      (what) => {
+        if (way === 'cut') return 'hangs';
+        if (way === 'open' || what !== 'put') return undefined;
+        way = 'cut';
+        // It lands at once, the others write after it, and its answer takes long.
+        on.world.after(2, () => writeOn(on, other, 'other'));
+        return { landsAfterMs: 1, answers: true, answersAfterMs: 600 };
+      },
+      0.9901,
+    );
+    const other = await served(on, () => ({ landsAfterMs: 1, answers: true }));
+    await on.pass(LEASE_MS / 6); // their heartbeats must not meet
+    const id = await session(on, cut);
+    way = 'ends with the next write';
+    await on.until('it is cut off', () => way === 'cut');
+    const since = on.world.now;
+    while (cut.cell!.isServing && on.world.now - since < 2 * LEASE_MS) {
+      on.truth.shown(id, cut.cell!.index);
+      await on.pass(1);
+    }
+    const servedMs = on.world.now - since;
+    must(
+      `it serves for nearly a lease, and no longer: ${servedMs} ms`,
+      servedMs > 0.9 * LEASE_MS && servedMs < LEASE_MS,
+    );
+  }),
+
+  scenario('a sync asks anew, whatever read is under way', async () => {
+    const on = new CellWorld(1);
+    const slow = { landsAfterMs: 1, answers: true, answersAfterMs: 200 };
+    const reader = await served(on, (what) => (what === 'follow' ? 'hangs' : what === 'read on' ? slow : undefined));
+    const writer = await served(on);
+    let synced = 0;
+    const sync = () =>
+      reader.cell!.sync(() => {
+        synced += 1;
+      });
+    sync();
+    await on.until('it has read what there is', () => synced === 1);
+    sync();
+    await on.pass(10);
+    const written = await answer(on, write(writer.cell!, 'new.1'));
+    sync();
+    await on.until('both are answered', () => synced === 3);
+    must('it shows what was answered before', written.ok && reader.cell!.index >= written.index);
+  }),
+
+  scenario('gateways that have nothing to write keep their places', async () => {
+    const on = new CellWorld(1);
+    const gateways = [await served(on), await served(on)];
+    const places = [...on.truth.fold.gateways.keys()];
+    await on.pass(20 * LEASE_MS);
+    must(
+      'they serve',
+      gateways.every(({ cell }) => cell!.isServing),
+    );
+    must('under the same numbers', places.join() === [...on.truth.fold.gateways.keys()].join());
+  }),
+
+  scenario('what is asked while a write has no outcome is answered, and nothing takes effect twice', async () => {
+    const on = new CellWorld(1);
+    let lost = 0;
+    const script = (what: string) => {
+      if (what !== 'put' || lost === 0) return undefined;
+      lost -= 1;
+      return { landsAfterMs: 5, answers: false, breaksAfterMs: 50 };
+    };
+    const { cell } = await served(on, script);
+    for (let n = 0; n < 10; n += 1) {
+      lost = 1;
+      const first = answer(on, write(cell!, `first.${n}`), LEASE_MS);
+      on.world.after(20, () => write(cell!, `second.${n}`)(() => {}));
+      must('the first is answered', (await first).ok);
+      await on.until('the second is there', () => cell!.state.pages.get('a')!.length === 2 * (n + 1), LEASE_MS);
+    }
+  }),
+
+  scenario('a part of a long write that has landed without an answer, and is sent again, counts once', async () => {
+    const on = new CellWorld(1);
+    const other = await served(on, () => ({ landsAfterMs: 1, answers: true }));
+    let tries = 0;
+    let isOn = false;
+    const behind = await served(on, (what) => {
+      if (!isOn) return undefined;
+      if (what === 'follow') return 'hangs'; // it hears of the log by its own writes alone
+      if (what !== 'put') return undefined;
+      tries += 1;
+      if (tries === 4) return { landsAfterMs: 1, answers: false, breaksAfterMs: 50 };
+      if (tries < 4) on.world.after(0, () => write(other.cell!, `other.${tries}`)(() => {}));
+      return { landsAfterMs: 20, answers: true };
+    });
+    isOn = true;
+    // After three refusals it reads the log before each write: it meets the part there that it is about to send.
+    must('it is answered', (await answer(on, write(behind.cell!, `long.${'1'.repeat(2 * SLOT_BYTES)}`))).ok);
+    const lines = behind.cell!.state.pages.get('a')!;
+    must(`each line is there once, but there are ${lines.length}`, lines.length === 4);
+  }),
+
+  scenario('a gateway that is closed while it loads its state ends', async () => {
+    const on = new CellWorld(1, {}, 16);
+    let isSlow = false;
+    const late = await served(on, (what) =>
+      isSlow && what === 'pointer' ? { landsAfterMs: 500, answers: true } : undefined,
+    );
+    const other = await served(on);
+    late.link.sends = false;
+    const writer = writeOn(on, other, 'other');
+    await on.until('the log has gone round', () => writer.lines > 50);
+    isSlow = true;
+    late.link.sends = true;
+    await on.pass(700);
+    late.close();
+    await on.until('it has ended', () => !late.machine.alive, 2 * LEASE_MS);
+  }),
+
+  scenario('a gateway that leaves runs nothing after that', async () => {
+    const on = new CellWorld(1);
+    const [leaves, stays] = [await served(on), await served(on)];
+    leaves.close();
+    leaves.cell!.openSession(TTL_MS, SECRET, () => {});
+    await on.until('it has left', () => !leaves.machine.alive);
+    await on.pass(LEASE_MS);
+    const { sessions, gateways } = on.truth.fold;
+    must(
+      'no session is left to a gateway that is gone',
+      [...sessions.values()].every(({ gateway }) => gateways.has(gateway)),
+    );
+    must('the other serves', stays.cell!.isServing);
+  }),
+
+  scenario('a gateway that loads slowly is not overtaken by newer snapshots', async () => {
+    const on = new CellWorld(1, {}, 16);
+    const { cell } = await served(on);
+    const writeNext = (n: number) => {
+      cell!.write(0, { do: 'write', page: `page ${n % 5}`, line: `w.${n}` }, () => {});
+      on.world.after(500, () => writeNext(n + 1));
+    };
+    writeNext(1);
+    await on.until('there is a snapshot', () => on.table.pointer !== undefined);
+    const slow = { landsAfterMs: 1, answers: true, answersAfterMs: 650 };
+    const late = on.start(1, (what) => (what === 'load' ? slow : undefined));
+    await on.until('it serves', () => late.cell?.isServing === true, 10 * LEASE_MS);
+  }),
+
+  scenario('many small slots are in a snapshot soon', async () => {
+    const on = new CellWorld(1, {}, 65_536);
+    writeOn(on, await served(on, () => ({ landsAfterMs: 1, answers: true })), 'near');
+    await on.until('there is a snapshot', () => on.table.pointer !== undefined, 4 * LEASE_MS);
+  }),
+
+  scenario('two gateways that write without a pause both get their turn', async () => {
+    const on = new CellWorld(1);
+    // One is so near to the table that it would win each slot.
+    const near = await served(on, () => ({ landsAfterMs: 1, answers: true }));
+    const far = await served(on, () => ({ landsAfterMs: 8, answers: true, answersAfterMs: 8 }));
+    const writers = [writeOn(on, near, 'near'), writeOn(on, far, 'far')];
+    await on.pass(10 * LEASE_MS);
+    must(
+      `both write: ${writers.map(({ lines }) => lines)}`,
+      writers.every(({ lines }) => lines > 100),
+    );
+    must('both serve', near.cell!.isServing && far.cell!.isServing);
+  }),
+
+  scenario('two gateways that write without a pause write nearly as much as one', async () => {
+    const on = new CellWorld(1);
+    const way = () => ({ landsAfterMs: 4, answers: true, answersAfterMs: 4 });
+    const first = await served(on, way);
+    const alone = writeOn(on, first, 'alone');
+    await on.pass(5 * LEASE_MS);
+    const before = alone.lines;
+    const other = writeOn(on, await served(on, way), 'other');
+    const from = alone.lines;
+    await on.pass(5 * LEASE_MS);
+    const both = [alone.lines - from, other.lines];
+    must(`together they write ${both}, one alone ${before}`, both[0]! + both[1]! > 0.8 * before);
+    must(`each writes: ${both}`, Math.min(...both) > 0.3 * before);
+  }),
+];
+
+export const CELL_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries([
+  ...SCENARIOS,
+  ...SESSION_SCENARIOS,
+  ...UPKEEP_SCENARIOS,
+  ...TREE_SCENARIOS,
+]);

@@ -1,0 +1,109 @@
+/** The table of a simulated cell: its log, and its snapshots, which are written and read part by part. */
+
+import type { CellEffects } from '../../../../lib/cell/context.js';
+import type { Pointer } from '../../../../lib/cell/snapshot-store.js';
+import { TenureError } from '../../../../lib/lease/errors.js';
+import { MemoryLogStore } from '../../../../lib/log/memory.js';
+import type { Appended, Following, Slot } from '../../../../lib/log/store.js';
+
+/** How long a read that is eventually consistent may miss what was written. */
+const STALE_MS = 200;
+/** Small slots: a write that does not fit into one costs no more than others. */
+export const SLOT_BYTES = 2_500;
+
+export class CellTable {
+  readonly log: MemoryLogStore;
+  pointer: Pointer | undefined;
+  readonly #parts = new Map<string, { readonly slot: number; readonly texts: string[] }>();
+  readonly #writtenAt = new Map<number, number>();
+
+  constructor(
+    ring: number,
+    private readonly now: () => number,
+    /** Called for each slot that is written. */
+    private readonly wrote: (slot: Slot) => void,
+    /** Called for each snapshot that becomes the present one, with its parts. */
+    private readonly covered: (slot: number, parts: readonly string[]) => void,
+  ) {
+    this.log = new MemoryLogStore(ring, SLOT_BYTES);
+  }
+
+  append(slot: Slot): Appended {
+    const appended = this.log.append(slot);
+    if (appended.applied) {
+      this.#writtenAt.set(slot.slot, this.now());
+      this.wrote(appended.found!);
+    }
+    return appended;
+  }
+
+  following(slot: number, most: number, isStale: boolean): Following {
+    const { slots, ...rest } = this.log.following(slot, most);
+    if (!isStale) return { slots, ...rest };
+    const isMissing = ({ slot }: Slot) => this.now() - this.#writtenAt.get(slot)! < STALE_MS;
+    const end = slots.findIndex(isMissing);
+    return { slots: end < 0 ? slots : slots.slice(0, end), lapped: false, isEnd: true };
+  }
+
+  putPart(slot: number, id: string, place: number, text: string): void {
+    const { texts } = this.#parts.get(id) ?? { texts: [] };
+    texts[place] = text;
+    this.#parts.set(id, { slot, texts });
+  }
+
+  parts(id: string): readonly string[] | undefined {
+    return this.#parts.get(id)?.texts;
+  }
+
+  /** Makes it the present snapshot, unless that is newer; and removes what the log does not go back to. */
+  present(pointer: Pointer): void {
+    if (pointer.slot <= (this.pointer?.slot ?? 0)) return;
+    this.pointer = pointer;
+    this.covered(pointer.slot, this.parts(pointer.id) ?? []);
+    for (const [id, { slot }] of this.#parts) if (slot < pointer.slot - this.log.ring) this.#parts.delete(id);
+  }
+}
+
+/** Sends one request: it may be lost, late, or doubled. */
+export type Send = <T>(what: string, serve: () => T) => Promise<T>;
+
+/** What a gateway sees of the table. @param isStale whether this eventually consistent read is behind */
+export function storesOf(
+  table: CellTable,
+  send: Send,
+  isStale: () => boolean,
+  fresh: () => string,
+): Pick<CellEffects, 'log' | 'snapshots'> {
+  return {
+    log: {
+      ring: table.log.ring,
+      slotBytes: table.log.slotBytes,
+      put: (slot) => send('put', () => table.append(slot)),
+      read: (slot) => send('read', () => table.log.at(slot)),
+      readOn: (slot, most, { eventual = false } = {}) =>
+        send(eventual ? 'follow' : 'read on', () => table.following(slot, most, eventual && isStale())),
+    },
+    snapshots: {
+      pointer: () => send('pointer', () => table.pointer),
+      async *load({ id }) {
+        for (let place = 0; ; place += 1) {
+          const parts = await send('load', () => table.parts(id));
+          if (parts === undefined) throw new TenureError('SnapshotGone', 'A newer snapshot has replaced it.');
+          if (place === parts.length) return;
+          yield JSON.parse(parts[place]!);
+        }
+      },
+      async save(at, parts) {
+        const id = fresh();
+        let [bytes, places] = [0, 0];
+        for await (const part of parts) {
+          const [text, place] = [JSON.stringify(part), places];
+          places += 1;
+          bytes += text.length;
+          await send('save', () => table.putPart(at.slot, id, place, text));
+        }
+        await send('present', () => table.present({ ...at, id, bytes }));
+      },
+    },
+  };
+}

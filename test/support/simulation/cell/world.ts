@@ -1,0 +1,114 @@
+/** A cell in a world of its own time: the code that ships, on the simulated network of the elections, with clients that connect again. */
+import { Cell } from '../../../../lib/cell/cell.js';
+import type { CellTimings, Pokes } from '../../../../lib/cell/context.js';
+import { TenureError } from '../../../../lib/lease/errors.js';
+import type { Slot } from '../../../../lib/log/store.js';
+import type { Fault } from '../../../../lib/simulation/faults.js';
+import { Machine } from '../../../../lib/simulation/machine.js';
+import { type Script, Connection as Way } from '../../../../lib/simulation/network.js';
+import { NetworkWorld } from '../network-world.js';
+import { Client } from './client.js';
+import { Gateway } from './gateway.js';
+import { ledger } from './ledger.js';
+import { CellTable, type Send, storesOf } from './stores.js';
+import { Truth } from './truth.js';
+
+export const LEASE_MS = 3_000;
+const TIMINGS: CellTimings = { leaseMs: LEASE_MS, drift: 0.01, pollMs: 250 };
+
+/** Asked about every request, by name (`put`, `follow`, `read on`, `pointer`, `save`), before all faults. */
+type Ask = (what: string) => Script | 'hangs' | undefined;
+
+export class CellWorld extends NetworkWorld {
+  readonly truth: Truth;
+  readonly table: CellTable;
+  readonly gateways: Gateway[] = [];
+  readonly clients: Client[] = [];
+  /** What gateways have reported, by code. */
+  readonly reported: Record<string, number> = {};
+  /** Whether gateways that start from now on poke the others. */
+  hasPokes = false;
+  /** The highest version that gateways know that start from now on. */
+  version = 1;
+  protected override readonly mostLeases = 20;
+
+  constructor(seed: number, rates: Partial<Record<Fault, number>> = {}, ring = 1_000) {
+    super(seed, LEASE_MS, rates);
+    const now = () => this.world.now;
+    this.truth = new Truth(now, LEASE_MS);
+    const wrote = (slot: Slot) => this.truth.wrote(slot, ring, this.table.pointer?.slot ?? 0);
+    this.table = new CellTable(ring, now, wrote, (slot, parts) => this.truth.covered(slot, parts));
+  }
+
+  protected override nodes() {
+    return this.gateways;
+  }
+
+  protected override wrong(): string | undefined {
+    const { violations } = this.truth;
+    return violations.length > 0 ? violations.join('\n') : undefined;
+  }
+
+  /** @param rate how fast its clocks run */
+  start(rate = 1, script: Ask = () => undefined): Gateway {
+    const machine = new Machine(this.world, rate, 0);
+    const link = { sends: true, hears: true };
+    const gateway = new Gateway(machine, link, this.truth);
+    this.gateways.push(gateway);
+    const way = new Way(this.network, machine, link);
+    // As the client's own limit: an answer that never comes is an error.
+    const send: Send = (what, serve) =>
+      new Promise((resolve, reject) => {
+        const fate = script(what);
+        const cancel = machine.clock.after(LEASE_MS / 4, () => reject(new TenureError('RequestFailed', 'no answer')));
+        if (fate === 'hangs') return;
+        way.script = () => fate;
+        way.request('other', undefined, serve).then(resolve, reject).finally(cancel);
+      });
+    const { clock, chance } = machine;
+    const stores = storesOf(this.table, send, () => way.happens('stale read', 4), chance.attempt);
+    const { version } = this;
+    const report = ({ code, message }: TenureError) => {
+      this.reported[code] = (this.reported[code] ?? 0) + 1;
+      if (code === 'NewerFormat' && version < this.truth.fold.version) gateway.tooOld = message;
+      else if (code !== 'RequestFailed' && code !== 'SnapshotGone') this.truth.wrong(message);
+      else if (!/simulated failure|no answer|A newer snapshot/.test(message)) this.truth.wrong(message);
+    };
+    const context = {
+      ...stores,
+      clock,
+      chance,
+      title: 'the cell',
+      machine: { ...ledger, version },
+      timings: TIMINGS,
+      report,
+    };
+    void Cell.open({ ...context, pokes: this.hasPokes ? this.#pokesOf(gateway) : undefined }, gateway).then((cell) => {
+      gateway.cell = cell;
+    }, report);
+    return gateway;
+  }
+
+  /** As datagrams: each poke comes never, once or twice, some of them late, and some name a wrong slot. */
+  #pokesOf(from: Gateway): Pokes {
+    const { random } = this.world;
+    const deliver = (to: Gateway, slot: number) => {
+      const named = slot + random.pick([0, 0, 0, -1, 1, 1_000]);
+      const afterMs = random.between(0.1, random.pick([2, 2, LEASE_MS]));
+      this.world.after(afterMs, () => to.machine.run(() => to.cell?.poke(named)));
+    };
+    const send = (slot: number, addresses: readonly string[]) => {
+      for (const address of addresses) {
+        for (let copies = random.pick([0, 1, 1, 2]); copies > 0; copies -= 1)
+          deliver(this.gateways[Number(address)]!, slot);
+      }
+    };
+    return { address: `${this.gateways.indexOf(from)}`, send };
+  }
+
+  client(name: string, ttlMs = 2 * LEASE_MS, pauseMs = 300): Client {
+    const client = new Client(this, name, ttlMs, pauseMs);
+    this.clients.push(client);
+    return client;
+  }
+}

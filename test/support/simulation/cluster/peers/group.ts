@@ -1,0 +1,98 @@
+/** Peers in a world of their own time, on a network that loses what it likes: the detector that ships, without sockets and seals. */
+import { Detector } from '../../../../../lib/cluster/peers/detector.js';
+import type { Message, PeerKey } from '../../../../../lib/cluster/peers/message.js';
+import { SETTINGS, type Settings } from '../../../../../lib/cluster/peers/settings.js';
+import { Machine } from '../../../../../lib/simulation/machine.js';
+import { SeededRandom } from '../../../../../lib/simulation/seeded-random.js';
+import { World } from '../../../../../lib/simulation/world.js';
+
+export interface SimulatedPeer {
+  readonly key: PeerKey;
+  readonly machine: Machine;
+  readonly detector: Detector;
+  /** Those that it has reported as unreachable. */
+  readonly unreachable: Set<PeerKey>;
+}
+
+/** A datagram between two members, before it is sent. */
+export interface Passing {
+  readonly from: PeerKey;
+  readonly to: PeerKey;
+  readonly message: Message;
+}
+
+/** What becomes of it: lost, or so late. */
+type Fate = 'lost' | { readonly lateMs: number };
+
+export class PeerGroup {
+  readonly world: World;
+  readonly peers: SimulatedPeer[] = [];
+  sent = 0;
+  /** How often a member was reported as unreachable that lives. */
+  falseReports = 0;
+  /** Asked about each datagram; undefined leaves it to `loss`. */
+  fate: (passing: Passing) => Fate | undefined = () => undefined;
+
+  constructor(
+    seed: number,
+    members: number,
+    private readonly loss = 0,
+    settings: Partial<Settings> = {},
+  ) {
+    this.world = new World(new SeededRandom(seed));
+    for (let n = 0; n < members; n += 1) this.#start(n.toString(16).padStart(16, '0'), { ...SETTINGS, ...settings });
+    for (const { detector } of this.peers) {
+      for (const { key } of this.peers) detector.add(key, key);
+      detector.start();
+    }
+  }
+
+  pass(ms: number): Promise<void> {
+    return this.world.runUntil(this.world.now + ms, () => {});
+  }
+
+  /** @returns after how many ms it holds; at most `limitMs` */
+  async until(holds: () => boolean, limitMs = 300_000): Promise<number> {
+    const began = this.world.now;
+    while (!holds() && this.world.now - began < limitMs) await this.pass(50);
+    return this.world.now - began;
+  }
+
+  /** Those that live and suspect this one. */
+  suspecting(key: PeerKey): SimulatedPeer[] {
+    return this.peers.filter(({ machine, detector }) => machine.alive && detector.isSuspected(key));
+  }
+
+  #start(key: PeerKey, settings: Settings): void {
+    const machine = new Machine(this.world, 1, 0);
+    const unreachable = new Set<PeerKey>();
+    const effects = {
+      clock: machine.clock,
+      chance: machine.chance,
+      send: (to: PeerKey, _: string, message: Message) => this.#send({ from: key, to, message }),
+      unreachable: (other: PeerKey, on: boolean) => {
+        if (on) unreachable.add(other);
+        else unreachable.delete(other);
+        if (on && this.#at(other).machine.alive) this.falseReports += 1;
+      },
+    };
+    this.peers.push({ key, machine, unreachable, detector: new Detector(key, effects, settings) });
+  }
+
+  #at = (key: PeerKey): SimulatedPeer => this.peers[Number.parseInt(key, 16)]!;
+
+  #send(passing: Passing): void {
+    const { random } = this.world;
+    const { from, to, message } = passing;
+    this.sent += 1;
+    const fate = this.fate(passing) ?? (random.chance(this.loss) ? 'lost' : { lateMs: 0 });
+    if (fate === 'lost') return;
+    const { machine, detector } = this.#at(to);
+    const hear = () => detector.hear(from, from, message);
+    this.world.after(random.between(0.2, 2) + fate.lateMs, () => {
+      // Of a process that stood still, all timers that are due run before it reads its socket.
+      if (machine.frozen) machine.run(() => this.world.after(0, hear));
+      else machine.run(hear);
+    });
+  }
+}

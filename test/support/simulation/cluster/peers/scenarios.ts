@@ -1,0 +1,222 @@
+/**
+ * Directed scenarios of peers: what they find, and what they must never do. Known-bad variants of the code must break one of them
+ * (`npm run mutants`).
+ */
+import { Mail } from '../../../../../lib/cluster/peers/mail.js';
+import { peerKey } from '../../../../../lib/cluster/peers/wire.js';
+import type { Scenario } from '../../election/directed-world.js';
+import { type Hand, WorkWorld } from '../../workforce/world.js';
+import { chaos } from '../chaos.js';
+import { must, scenario } from '../scenarios.js';
+import { LEASE_MS } from '../table.js';
+import { PeerGroup } from './group.js';
+
+const SEED = 1;
+
+/** Members that know each other, with lanes, and peers. */
+async function workers(count: number): Promise<WorkWorld> {
+  const world = new WorkWorld(SEED);
+  world.peers = true;
+  for (let n = 0; n < count; n += 1) world.hire(`w${n}`, { does: 'lanes' });
+  await world.until('all agree', () => world.living().length === count && world.agrees());
+  await world.until('all lanes have an owner', () => world.isOwned());
+  await world.pass(LEASE_MS); // they are dealt anew for each that came
+  return world;
+}
+
+/** Everything goes on as without peers, for three leases. */
+async function nothingIsLost(world: WorkWorld): Promise<void> {
+  const owned = () => world.hands.map(({ owned }) => [...owned].sort().join()).join(' ');
+  const before = owned();
+  await world.pass(3 * LEASE_MS);
+  must('every member is there still', world.living().length === world.hands.length);
+  must(
+    'nobody has joined anew',
+    world.processes.every(({ heard }) => heard.every(({ what }) => what === 'joined')),
+  );
+  must('no lane has moved', owned() === before);
+}
+
+const SCENARIOS = [
+  scenario('peers: one that has died is suspected by all, and reported', async () => {
+    const group = new PeerGroup(SEED, 30);
+    const [dead, ...others] = group.peers;
+    await group.pass(5_000);
+    dead!.machine.alive = false;
+    must('all know soon', (await group.until(() => group.suspecting(dead!.key).length === 29)) < 10_000);
+    must('it is reported', (await group.until(() => others.every((one) => one.unreachable.has(dead!.key)))) < 30_000);
+    must(
+      'no other one is',
+      others.every(({ unreachable }) => unreachable.size === 1),
+    );
+  }),
+
+  scenario('peers: two that do not reach each other suspect nobody, if others reach both', async () => {
+    const group = new PeerGroup(SEED, 10);
+    const [a, b] = group.peers;
+    const pair = new Set([a!.key, b!.key]);
+    group.fate = ({ from, to }) => (pair.has(from) && pair.has(to) ? 'lost' : undefined);
+    for (let second = 0; second < 60; second += 1) {
+      await group.pass(1_000);
+      must(
+        'nobody is suspected',
+        group.peers.every(({ key }) => group.suspecting(key).length === 0),
+      );
+    }
+  }),
+
+  scenario('peers: one that missed a refutation, and reaches its sender only through others, hears of it', async () => {
+    const group = new PeerGroup(SEED, 10);
+    const [a, x] = group.peers;
+    let isAway = false;
+    group.fate = ({ from, to }) =>
+      (from === a!.key && to === x!.key) || (isAway && [from, to].includes(a!.key)) ? 'lost' : undefined;
+    await group.pass(5_000);
+    x!.machine.freeze(false);
+    await group.until(() => a!.detector.isSuspected(x!.key));
+    isAway = true;
+    x!.machine.thaw();
+    await group.pass(15_000);
+    isAway = false;
+    await group.pass(120_000);
+    must('it is trusted again', group.suspecting(x!.key).length === 0 && !a!.unreachable.has(x!.key));
+  }),
+
+  scenario('peers: a member that joins again takes back what it had reported', async () => {
+    const world = await workers(4);
+    const [, { cluster, link, membership }] = world.hands as [Hand, Hand];
+    const reports: string[] = [];
+    cluster.on('unreachable', ({ member, on }) => reports.push(`${member.id} ${on}`));
+    const parted = world.sockets.addresses.at(-1);
+    world.sockets.passes = (from, to) => from !== parted && to !== parted;
+    await world.until('the last is reported', () => reports.length > 0);
+    const { incarnation } = membership!;
+    Object.assign(link, { sends: false, hears: false });
+    await world.pass(1.5 * LEASE_MS);
+    Object.assign(link, { sends: true, hears: true });
+    await world.until('it has joined again', () => membership!.incarnation !== incarnation);
+    world.sockets.passes = () => true;
+    await world.pass(60_000);
+    must('no report stands', reports.join() === 'w3 true,w3 false');
+  }),
+
+  scenario('peers: one that stood still is trusted again by all, and old rumors change nothing', async () => {
+    const group = new PeerGroup(SEED, 10);
+    const [late, first, second] = group.peers;
+    await group.pass(5_000);
+    late!.machine.freeze(false);
+    await group.until(() => first!.unreachable.has(late!.key));
+    late!.machine.thaw();
+    const isTrusted = () => group.suspecting(late!.key).length === 0 && !first!.unreachable.has(late!.key);
+    must('all trust it again', (await group.until(isTrusted, 30_000)) < 30_000);
+    const old = { about: late!.key, is: 'suspected', refuted: 0, by: second!.key } as const;
+    first!.detector.hear(second!.key, second!.key, { what: 'ping', probe: 1, rumors: [old] });
+    must('an old suspicion does not come back', isTrusted());
+  }),
+
+  scenario('peers: one that hears late blames itself, and not the others', async () => {
+    const group = new PeerGroup(SEED, 50);
+    const slow = group.peers[0]!.key;
+    group.fate = ({ to }) => (to === slow ? { lateMs: group.world.random.between(1_500, 5_000) } : undefined);
+    await group.pass(20_000);
+    let wrong = 0;
+    for (let second = 0; second < 60; second += 1) {
+      await group.pass(1_000);
+      for (const { key } of group.peers) if (key !== slow) wrong += group.suspecting(key).length;
+    }
+    must(`few of the others are suspected: ${wrong}`, wrong < 1_000);
+  }),
+
+  scenario('peers: one that hears all, and reaches none, suspects nobody', async () => {
+    const group = new PeerGroup(SEED, 10);
+    const mute = group.peers[0]!;
+    group.fate = ({ from }) => (from === mute.key ? 'lost' : undefined);
+    await group.pass(120_000);
+    must(`it reports nobody: ${mute.unreachable.size}`, mute.unreachable.size === 0);
+  }),
+
+  scenario('peers: one that is cut off suspects nobody', async () => {
+    const group = new PeerGroup(SEED, 10);
+    const alone = group.peers[0]!;
+    group.fate = ({ from, to }) => (from === alone.key || to === alone.key ? 'lost' : undefined);
+    await group.pass(120_000);
+    must('it reports nobody', alone.unreachable.size === 0);
+    must(
+      'it suspects nobody',
+      group.peers.every(({ key }) => !alone.detector.isSuspected(key)),
+    );
+  }),
+
+  scenario('peers that cannot reach each other lose no member and move no lane', async () => {
+    const world = await workers(4);
+    const parted = world.sockets.addresses.at(-1);
+    world.sockets.passes = (from, to) => from !== parted && to !== parted;
+    const [leader] = world.hands;
+    const suspected = () => leader!.membership!.peers!.suspected.map(({ id }) => id).join();
+    await world.until('the last is suspected', () => suspected() === 'w3');
+    await nothingIsLost(world);
+    const to = new Set<string | undefined>();
+    for (let n = 0; n < 6; n += 1) to.add((await world.answer(leader!.cluster.discover()))?.member.id);
+    must('it gets no requests', to.size === 3 && !to.has('w3'));
+    world.sockets.passes = () => true;
+    await world.until('it is trusted again', () => suspected() === '');
+  }),
+
+  scenario('peers that lie lose no member and move no lane', async () => {
+    const world = await workers(4);
+    const keys = world.hands.map(({ membership }) => peerKey(membership!.incarnation));
+    const liar = new Mail(peerKey('liar'), world.table.secretOr(''), { malformed: 0, foreign: 0, repeated: 0 });
+    let refuted = 0;
+    const lie = (): void => {
+      refuted += 1;
+      for (const [n, to] of keys.entries()) {
+        const rumors = keys.map((about) => ({ about, is: 'suspected', refuted, by: keys[(n + 1) % 4]! }) as const);
+        world.sockets.send(liar.seal(to, { what: 'ack', probe: 0, rumors }), 'liar:1', world.sockets.addresses[n]!);
+      }
+      world.world.after(200, lie);
+    };
+    lie();
+    await nothingIsLost(world);
+    must('a member is still found', (await world.answer(world.hands[0]!.cluster.discover())) !== undefined);
+  }),
+
+  scenario(
+    'peers: clusters under faults of all kinds, in which members join again: in the end nobody suspects one that lives',
+    async () => {
+      for (let seed = SEED; seed < SEED + 2; seed += 1) {
+        const world = await chaos(seed, { peers: true });
+        const living = world.processes.filter(
+          ({ machine, membership }) => machine.alive && membership?.signal.aborted === false,
+        );
+        const isCalm = () => living.every(({ membership }) => membership!.peers!.suspected.length === 0);
+        await world.until(`nobody is suspected (seed ${seed})`, isCalm);
+        const heard = living.map(({ membership }) => membership!.peers!.heard);
+        await world.pass(20_000);
+        must(
+          'all are heard',
+          living.length < 2 || living.every(({ membership }, n) => membership!.peers!.heard > heard[n]!),
+        );
+      }
+    },
+  ),
+
+  scenario('peers: datagrams without the secret, or sent again, are dropped', async () => {
+    const world = await workers(3);
+    const [a, b] = world.hands;
+    const [toA] = world.sockets.addresses;
+    const [keyA, keyB] = [a!, b!].map(({ membership }) => peerKey(membership!.incarnation)) as [string, string];
+    const rumors = [{ about: keyB, is: 'suspected', refuted: 7, by: peerKey('stranger') } as const];
+    const none = () => ({ malformed: 0, foreign: 0, repeated: 0 });
+    const suspects = () => a!.membership!.peers!.suspected.length;
+    const stranger = new Mail(peerKey('stranger'), 'another secret', none());
+    world.sockets.send(stranger.seal(keyA, { what: 'ack', probe: 0, rumors }), 'stranger:1', toA!);
+    await world.pass(10);
+    must('a stranger is not believed', suspects() === 0 && a!.membership!.peers!.dropped.foreign === 1);
+    const bytes = new Mail(keyB, world.table.secretOr(''), none()).seal(keyA, { what: 'ack', probe: 0, rumors: [] });
+    world.sockets.send(bytes, 'stranger:1', toA!); // the first number of b, which a has heard long ago
+    await world.pass(10);
+    must('what was sent before is not believed', a!.membership!.peers!.dropped.repeated === 1);
+  }),
+];
+
+export const PEERS_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries(SCENARIOS);

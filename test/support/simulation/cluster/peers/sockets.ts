@@ -1,0 +1,35 @@
+/** The sockets of a simulated world. Datagrams take some time, and are lost where a test says so. */
+import type { OpenSocket } from '../../../../../lib/cluster/peers/udp.js';
+import type { Machine } from '../../../../../lib/simulation/machine.js';
+import type { World } from '../../../../../lib/simulation/world.js';
+
+export class SimulatedSockets {
+  /** Those that listen, by their addresses. */
+  readonly #open = new Map<string, (bytes: Buffer, from: string) => void>();
+  /** Whether a datagram arrives. */
+  passes: (from: string, to: string) => boolean = () => true;
+
+  constructor(private readonly world: World) {}
+
+  get addresses(): string[] {
+    return [...this.#open.keys()];
+  }
+
+  opener(machine: Machine): OpenSocket {
+    return async (_, heard) => {
+      const address = `node-${this.#open.size}:1`;
+      this.#open.set(address, (bytes, from) => machine.run(() => heard(bytes, from)));
+      return {
+        address,
+        send: (bytes, to) => this.send(bytes, address, to),
+        // The address is not given to another: what comes late finds nobody.
+        close: () => void this.#open.set(address, () => {}),
+      };
+    };
+  }
+
+  send(bytes: Uint8Array, from: string, to: string): void {
+    if (!this.passes(from, to)) return;
+    this.world.after(this.world.random.between(0.2, 2), () => this.#open.get(to)?.(Buffer.from(bytes), from));
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * The items of one cluster in the simulated world: they do what DynamoDB does to them, written from the protocol and not from
+ * `dynamodb.ts`. What lands is checked at once: S13, S19 and S21.
+ */
+import type { Change } from '../../../../lib/cluster/changes.js';
+import {
+  type Entry,
+  type Logged,
+  type MemberDetails,
+  overridden,
+  registrationAt,
+} from '../../../../lib/cluster/member.js';
+import type { Override } from '../../../../lib/cluster/override.js';
+import { memberPlace, type Place } from '../../../../lib/lease/place.js';
+import type { LeaseRecord } from '../../../../lib/lease/record.js';
+import { MemoryLogStore } from '../../../../lib/log/memory.js';
+import type { Appended, Slot } from '../../../../lib/log/store.js';
+import { Table } from '../../../../lib/simulation/table.js';
+import type { World } from '../../../../lib/simulation/world.js';
+
+export const NAME = 'shop';
+export const LEASE_MS = 10_000;
+
+/** One member's item. */
+interface Item {
+  readonly place: Place;
+  readonly id: string;
+  readonly incarnation: string;
+  readonly lease: Table;
+  logged?: Logged | undefined;
+  heartbeatAt: number;
+}
+
+export class ClusterTable {
+  readonly log: MemoryLogStore;
+  readonly slots: Slot[] = [];
+  readonly overrides = new Map<string, Override>();
+  readonly violations: string[] = [];
+  /** The most that may be expired within a lease. */
+  mostExpiries = Number.POSITIVE_INFINITY;
+  readonly #expiries: number[] = [];
+  readonly #items = new Map<string, Item>();
+  readonly #offices = new Map<string, Table>();
+  #secret: string | undefined;
+
+  constructor(
+    private readonly world: World,
+    ring: number,
+  ) {
+    this.log = new MemoryLogStore(ring);
+  }
+
+  get items(): number {
+    return this.#items.size;
+  }
+
+  /** @param id only those under this id */
+  entries(id?: string): Entry[] {
+    const all = this.#all();
+    return id === undefined ? all : all.filter((entry) => entry.id === id);
+  }
+
+  #all(): Entry[] {
+    return [...this.#items.values()].flatMap(({ place, id, incarnation, lease, logged }) => {
+      const { record } = lease;
+      if (record === undefined) return [];
+      const details = record.value as MemberDetails | undefined;
+      const member = details && { id, incarnation, joinedAt: record.acquiredAt, ...details };
+      return [{ place, id, incarnation, record, logged, member: member && overridden(member, this.overrides) }];
+    });
+  }
+
+  note(slot: number, { what, member }: Change): boolean {
+    const item = this.#items.get(memberPlace(NAME, member.id, member.incarnation).sk);
+    if (item?.lease.record === undefined) return false;
+    if ((item.logged?.slot ?? 0) < slot) item.logged = { slot, member, left: what === 'left' };
+    return true;
+  }
+
+  remove({ place, record, logged }: Entry): void {
+    const item = this.#items.get(place.sk);
+    const isSame = item?.lease.record?.beat === record.beat && item.lease.record.holder === undefined;
+    const isSettled = logged === undefined ? item?.logged === undefined : item?.logged?.left === true;
+    if (isSame && isSettled) this.#items.delete(place.sk);
+  }
+
+  secretOr(drawn: string): string {
+    this.#secret ??= drawn;
+    return this.#secret;
+  }
+
+  override(id: string, set: Omit<Override, 'id'> | undefined): void {
+    if (set === undefined) this.overrides.delete(id);
+    else this.overrides.set(id, { id, ...set });
+  }
+
+  /** An eventually consistent read may not show yet what was written last. */
+  readSlot(slot: number, eventual: boolean): Slot | undefined {
+    const found = this.log.at(slot);
+    const isStale = eventual && found?.slot === this.slots.length && this.world.random.chance(0.2);
+    return isStale ? undefined : found;
+  }
+
+  append(slot: Slot): Appended {
+    const reply = this.log.append(slot);
+    if (!reply.applied) return reply;
+    if (slot.slot !== this.slots.length + 1) this.violated('S19', `slot ${slot.slot} came after ${this.slots.length}`);
+    this.slots.push(slot);
+    const all = this.slots.flatMap(changesOf);
+    for (const { member } of changesOf(slot)) {
+      const { incarnation } = member;
+      const life = all.filter((change) => change.member.incarnation === incarnation).map(({ what }) => what);
+      const isLife = /^joined( changed)*( left)?$/.test(life.join(' '));
+      if (!isLife) this.violated('S19', `${incarnation}: ${life.join(', ')}`);
+      const record = this.#items.get(memberPlace(NAME, member.id, incarnation).sk)?.lease.record;
+      if (record?.beat === 0) this.violated('L8', `${incarnation} was logged before it had renewed its lease`);
+    }
+    return reply;
+  }
+
+  /** The lease in that place, as a request finds it that lands now. Only a `create` makes an item. */
+  leaseAt(place: Place, creates: boolean): Table {
+    if (!place.sk.startsWith('member#')) return this.#officeAt(place);
+    return this.#items.get(place.sk)?.lease ?? (creates ? this.#made(place).lease : new Table(this.world, () => {}));
+  }
+
+  violated(invariant: string, what: string): void {
+    this.violations.push(`${invariant} at ${Math.round(this.world.now)} ms: ${what}`);
+  }
+
+  #officeAt({ pk, sk }: Place): Table {
+    const office = this.#offices.get(`${pk} ${sk}`) ?? new Table(this.world, () => {});
+    this.#offices.set(`${pk} ${sk}`, office);
+    return office;
+  }
+
+  #made(place: Place): Item {
+    const lease = new Table(this.world, (was, is) => this.#changed(item, was, is));
+    const item: Item = { place, ...registrationAt(place.sk), heartbeatAt: this.world.now, lease };
+    this.#items.set(place.sk, item);
+    return item;
+  }
+
+  #changed(item: Item, was: LeaseRecord | undefined, is: LeaseRecord): void {
+    if (is.holder !== undefined) item.heartbeatAt = this.world.now;
+    // A holder that gives up by itself leaves another mark.
+    const isExpired = was?.holder !== undefined && !is.holder && is.reason === 'expired' && is.mark === was.mark;
+    if (!isExpired) return;
+    const { now } = this.world;
+    const silentMs = now - item.heartbeatAt;
+    if (silentMs < LEASE_MS) this.violated('S13', `${item.id} was expired ${silentMs} ms after a heartbeat`);
+    this.#expiries.push(now);
+    const recent = this.#expiries.filter((at) => now - at < LEASE_MS).length;
+    if (recent > this.mostExpiries) this.violated('S21', `${recent} members were expired within a lease`);
+  }
+}
+
+const changesOf = ({ body }: Slot): readonly Change[] => (body as { changes: Change[] }).changes;

@@ -1,0 +1,206 @@
+/** A cluster in a world of its own time: the code that ships, on the simulated network of the elections. */
+import { isDeepStrictEqual } from 'node:util';
+import { type ClusterEffects, registrarOf } from '../../../../lib/cluster/context.js';
+import { Cluster, type MemberChange, type Membership } from '../../../../lib/cluster/index.js';
+import { TenureError } from '../../../../lib/lease/errors.js';
+import { electionPlace, type Place } from '../../../../lib/lease/place.js';
+import type { LeaseStore } from '../../../../lib/lease/store.js';
+import type { Fault } from '../../../../lib/simulation/faults.js';
+import { Machine } from '../../../../lib/simulation/machine.js';
+import { Connection, type Link, type Script } from '../../../../lib/simulation/network.js';
+import { SimulatedStore } from '../../../../lib/simulation/store.js';
+import { NetworkWorld } from '../network-world.js';
+import { SimulatedSockets } from './peers/sockets.js';
+import { ClusterTable, LEASE_MS, NAME } from './table.js';
+
+/** What a directed scenario does to one request: {@link Script}, or it never ends. */
+type Fate = Script | 'hangs' | undefined;
+
+/** Asked about every request, by name (`append`, `list`, `member acquire`, `registrar renew`), before all faults. */
+type Ask = (what: string) => Fate;
+
+/** One process: its machine, its connection, and what it has heard of the others. */
+export interface Process {
+  readonly id: string;
+  readonly machine: Machine;
+  readonly link: Link;
+  readonly cluster: Cluster;
+  /** The members that it knows of, by incarnation, with their last status. */
+  readonly there: Map<string, string>;
+  readonly heard: MemberChange[];
+  membership: Membership | undefined;
+  script: Ask;
+}
+
+interface StartOptions {
+  /** How fast its clocks run. */
+  readonly rate?: number;
+  readonly leaseMs?: number;
+  readonly registrar?: boolean;
+  readonly script?: Ask;
+}
+
+const SOUND: Link = { sends: true, hears: true };
+const NO_FAULTS: Ask = () => undefined;
+
+export class ClusterWorld extends NetworkWorld {
+  readonly table: ClusterTable;
+  readonly processes: Process[] = [];
+  readonly brakes: boolean[] = [];
+  /** The datagrams of processes that start with `peers`. */
+  readonly sockets: SimulatedSockets;
+  /** Whether processes that start from now on look after each other. */
+  peers = false;
+  protected override readonly lookEveryMs = 100;
+
+  constructor(seed: number, rates: Partial<Record<Fault, number>> = {}, ring = 4096) {
+    super(seed, LEASE_MS, rates);
+    this.table = new ClusterTable(this.world, ring);
+    this.sockets = new SimulatedSockets(this.world);
+  }
+
+  protected override nodes() {
+    return this.processes;
+  }
+
+  protected override wrong(): string | undefined {
+    const { violations } = this.table;
+    return violations.length > 0 ? violations.join('\n') : undefined;
+  }
+
+  /** A process that joins, and watches. */
+  start(
+    id: string,
+    { rate = 1, leaseMs = LEASE_MS, registrar = true, script = NO_FAULTS }: StartOptions = {},
+  ): Process {
+    const machine = new Machine(this.world, rate, 0);
+    const link = { ...SOUND };
+    const scripted: Pick<Process, 'script'> = { script };
+    const effects = this.#effects(machine, link, (what) => scripted.script(what));
+    const cluster = new Cluster({ name: NAME, tableName: 'in-memory', leaseMs }, effects);
+    const known = { there: new Map<string, string>(), heard: [], membership: undefined };
+    const process: Process = Object.assign(scripted, { id, machine, link, cluster, ...known });
+    this.processes.push(process);
+    cluster.on('brake', ({ on }) => this.brakes.push(on));
+    void cluster.join({ id, registrar, peers: this.peers ? {} : undefined }).then((membership) => {
+      process.membership = membership;
+    });
+    void this.#follow(process);
+    return process;
+  }
+
+  kill({ machine }: Process): void {
+    machine.alive = false;
+  }
+
+  /** All processes that live know all members that hold their lease, with their present status, and no other. */
+  agrees(): boolean {
+    const members = this.table.entries().flatMap(({ member }) => member ?? []);
+    const present = members.map(({ incarnation, status }) => `${incarnation} ${status}`).sort();
+    return this.processes.every(({ machine, there }) => {
+      const known = [...there].map(([incarnation, status]) => `${incarnation} ${status}`).sort();
+      return !machine.alive || isDeepStrictEqual(known, present);
+    });
+  }
+
+  /** The ids of the members that hold their lease by the table. */
+  living(): string[] {
+    const members = this.table.entries().flatMap(({ member }) => member ?? []);
+    return members.map(({ id }) => id).sort();
+  }
+
+  /** The process that leads the election of the registrar. */
+  registrar(): Process | undefined {
+    const holder = this.table.leaseAt(electionPlace(registrarOf(NAME)), false).record?.holder;
+    return this.processes.findLast(({ id, machine }) => id === holder && machine.alive);
+  }
+
+  /** The stores of a process of their own, for the contract: some time passes with each call. */
+  stores() {
+    const { store, leaseAt } = this.#effects(new Machine(this.world, 1, 0), SOUND, NO_FAULTS);
+    const timed = <T extends object>(target: T): T =>
+      new Proxy(target, {
+        get:
+          (_, name) =>
+          (...args: unknown[]) =>
+            this.answer((Reflect.get(target, name) as (...args: unknown[]) => Promise<unknown>).apply(target, args)),
+      });
+    return { cluster: NAME, store: timed(store), leaseAt: (place: Place) => timed(leaseAt(place)) };
+  }
+
+  async #follow({ cluster, heard, there }: Process): Promise<void> {
+    for await (const change of cluster.watch()) {
+      const { what, member, gap } = change;
+      heard.push(change);
+      const isInTurn = there.has(member.incarnation) === (what !== 'joined');
+      if (!isInTurn) this.table.violated('L8', `${what} ${member.incarnation} was heard out of turn`);
+      if (what === 'left') there.delete(member.incarnation);
+      else there.set(member.incarnation, member.status);
+      if (gap && this.table.log.ring === 4096) this.table.violated('L8', 'a gap in a log that holds all');
+    }
+  }
+
+  #effects(machine: Machine, link: Link, script: Ask): ClusterEffects {
+    const { table } = this;
+    const connection = new Connection(this.network, machine, link);
+    // As the client's own limit: an answer that never comes is an error.
+    const send = <T>(what: string, serve: () => T): Promise<T> =>
+      new Promise((resolve, reject) => {
+        const fate = script(what);
+        if (fate === 'hangs') return;
+        connection.script = () => fate;
+        const cancel = machine.clock.after(1_000, () => reject(new TenureError('RequestFailed', 'no answer')));
+        connection.request('other', undefined, serve).then(resolve, reject).finally(cancel);
+      });
+    return {
+      clock: machine.clock,
+      chance: machine.chance,
+      openSocket: this.sockets.opener(machine),
+      log: {
+        ring: table.log.ring,
+        put: (slot) => send('append', () => table.append(slot)),
+        read: (slot, { eventual = false } = {}) => send('read', () => table.readSlot(slot, eventual)),
+      },
+      store: {
+        list: (id) =>
+          send('list', () => ({ entries: table.entries(id), overrides: new Map(table.overrides), malformed: [] })),
+        count: () => send('count', () => table.items),
+        note: (slot, change) => send('note', () => table.note(slot, change)),
+        remove: (entry) => send('remove', () => table.remove(entry)),
+        override: (id, set) => send('override', () => table.override(id, set)),
+        secret: (drawn) => send('secret', () => table.secretOr(drawn)),
+      },
+      leaseAt: (place) => {
+        const store = this.#leaseAt(place, machine, link, script);
+        if (place.fenceSk !== undefined) return store;
+        const lease = () => table.leaseAt(place, false);
+        return Object.assign(store, {
+          raise: async (record: never) => ({ applied: true, record }),
+          readFence: async () => undefined,
+          // The registrar's own, which has no limit but the client's.
+          expire: (write: never) => send('expire', () => lease().expire(write)),
+          revoke: (write: never) => send('revoke', () => lease().revoke(write)),
+        });
+      },
+    };
+  }
+
+  /** The store of a candidate, whose table is looked up when a request lands: the item may be gone by then. */
+  #leaseAt(place: Place, machine: Machine, link: Link, script: Ask): LeaseStore {
+    const shared = this.network.table;
+    const table = new Proxy(shared, {
+      get: (_, name) => {
+        if (name === 'outage') return shared.outage;
+        const lease = this.table.leaseAt(place, name === 'create');
+        const value = Reflect.get(lease, name);
+        return typeof value === 'function' ? value.bind(lease) : value;
+      },
+    });
+    const store = new SimulatedStore({ ...this.network, table }, machine, link);
+    store.script = (kind) => {
+      const fate = script(`${place.fenceSk === undefined ? 'member' : 'registrar'} ${kind}`);
+      return fate === 'hangs' ? { answers: false } : fate; // its caller's own limit ends it
+    };
+    return store;
+  }
+}

@@ -1,0 +1,82 @@
+/** What the simulated worlds of clusters, workforces, recipes and cells share: processes on the network of the elections, and time. */
+import type { Fault } from '../../../lib/simulation/faults.js';
+import type { Machine } from '../../../lib/simulation/machine.js';
+import type { Link, Networked } from '../../../lib/simulation/network.js';
+import { SeededRandom } from '../../../lib/simulation/seeded-random.js';
+import { calm } from '../../../lib/simulation/settings.js';
+import { Table } from '../../../lib/simulation/table.js';
+import { World } from '../../../lib/simulation/world.js';
+
+/** One process, as the network sees it. */
+export interface Node {
+  readonly machine: Machine;
+  readonly link: Link;
+}
+
+export abstract class NetworkWorld {
+  readonly world: World;
+  protected readonly network: Networked;
+  /** How long {@link until} waits, unless it is given another limit: leases. */
+  protected readonly mostLeases: number = 60;
+  /** How often {@link until} looks, in ms. */
+  protected readonly lookEveryMs: number = 50;
+  readonly #ceased = { faults: false };
+
+  /** @param rates how often requests suffer what */
+  constructor(
+    seed: number,
+    protected readonly leaseMs: number,
+    rates: Partial<Record<Fault, number>> = {},
+  ) {
+    this.world = new World(new SeededRandom(seed));
+    const settings = { ...calm(leaseMs), maxDelayMs: 20, faults: { ...calm(leaseMs).faults, ...rates } };
+    const table = new Table(this.world, () => {});
+    this.network = { world: this.world, table, settings, ceased: this.#ceased, injected: {} };
+  }
+
+  /** All processes that were ever started. */
+  protected abstract nodes(): readonly Node[];
+
+  /** What has been violated, and when; undefined if nothing has. Asked after every event. */
+  protected abstract wrong(): string | undefined;
+
+  set outage(isOn: boolean) {
+    this.network.table.outage = isOn;
+  }
+
+  /** From now on the network is sound, and no process stands still. */
+  cease(): void {
+    this.#ceased.faults = true;
+    this.outage = false;
+    for (const { link, machine } of this.nodes()) {
+      Object.assign(link, { sends: true, hears: true });
+      machine.thaw();
+    }
+  }
+
+  async pass(ms: number): Promise<void> {
+    await this.world.runUntil(this.world.now + ms, () => {
+      const wrong = this.wrong();
+      if (wrong !== undefined) throw new Error(wrong);
+    });
+  }
+
+  async until(what: string, holds: () => boolean, limitMs = this.mostLeases * this.leaseMs): Promise<void> {
+    const end = this.world.now + limitMs;
+    while (!holds()) {
+      if (this.world.now >= end) throw new Error(`${limitMs} ms have passed in the world, but not yet: ${what}`);
+      await this.pass(this.lookEveryMs);
+    }
+  }
+
+  /** Lets time pass until that has an answer. */
+  async answer<T>(promise: Promise<T>): Promise<T> {
+    let isSettled = false;
+    const settled = () => {
+      isSettled = true;
+    };
+    promise.then(settled, settled);
+    await this.until('an answer', () => isSettled);
+    return promise;
+  }
+}

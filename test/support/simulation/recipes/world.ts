@@ -1,0 +1,91 @@
+/**
+ * Recipes in a world of their own time: the code that ships, down to the expressions that it sends, on the simulated network of the
+ * elections. After every event it is asked which process holds what.
+ */
+import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import type { Sender } from '../../../../lib/lease/client.js';
+import { sleep } from '../../../../lib/lease/clock.js';
+import { toItem } from '../../../../lib/lease/item.js';
+import type { RecipeEffects } from '../../../../lib/recipes/context.js';
+import type { FencedLease, Lease } from '../../../../lib/recipes/index.js';
+import type { Fault } from '../../../../lib/simulation/faults.js';
+import { Machine } from '../../../../lib/simulation/machine.js';
+import type { Link } from '../../../../lib/simulation/network.js';
+import { SeededRandom } from '../../../../lib/simulation/seeded-random.js';
+import { LEASE_MS } from '../cluster/table.js';
+import { NetworkWorld } from '../network-world.js';
+import { MemoryTable, requestsOf } from '../workforce/memory-table.js';
+
+/** What all recipes of these worlds are made with. */
+export const OPTIONS = { name: 'x', tableName: 'in-memory', leaseMs: LEASE_MS };
+
+/** One process: its machine, its connection, and what it reaches the table with. */
+export interface Process {
+  readonly machine: Machine;
+  readonly link: Link;
+  readonly effects: RecipeEffects;
+  readonly send: ReturnType<typeof requestsOf>;
+  /** The leases that it was given and has not released. */
+  readonly held: Set<Lease>;
+}
+
+export class RecipeWorld extends NetworkWorld {
+  readonly random: SeededRandom;
+  readonly table: MemoryTable;
+  readonly processes: Process[] = [];
+  /** Asked after every event: what must not be, if it is so. */
+  broken: () => string | undefined = () => undefined;
+
+  constructor(seed: number, rates: Partial<Record<Fault, number>> = {}) {
+    super(seed, LEASE_MS, rates);
+    this.random = new SeededRandom(seed);
+    this.table = new MemoryTable((update) => this.world.afterInertly(this.world.random.between(50, 300), update));
+  }
+
+  protected override nodes() {
+    return this.processes;
+  }
+
+  protected override wrong(): string | undefined {
+    const broken = this.broken();
+    return broken && `${broken}, at ${Math.round(this.world.now)} ms`;
+  }
+
+  start(rate = 1): Process {
+    const machine = new Machine(this.world, rate, this.random.between(-3, 3) * LEASE_MS);
+    const link = { sends: true, hears: true };
+    const send = requestsOf(this.network, { machine, link, script: () => undefined });
+    const client = {
+      send: (command: Parameters<MemoryTable['serve']>[0]) => send('', () => this.table.serve(command)),
+    } as unknown as Sender;
+    const { clock, chance } = machine;
+    const process = { machine, link, send, effects: { client, clock, chance }, held: new Set<Lease>() };
+    this.processes.push(process);
+    return process;
+  }
+
+  /** The leases that are held by the clocks of their processes. */
+  get held(): Lease[] {
+    const living = this.processes.filter(({ machine }) => machine.alive);
+    return living.flatMap(({ held }) => [...held].filter((lease) => lease.remainingMs() > 0));
+  }
+
+  /** Holds a lease for so long, or until it is lost. */
+  async hold({ machine, held }: Process, lease: Lease, ms: number): Promise<void> {
+    held.add(lease);
+    await sleep(machine.clock, ms, lease.signal);
+    held.delete(lease);
+    await lease.release();
+  }
+
+  /** A write that is stamped with the lease's token. */
+  async stamp({ send }: Process, { fence }: FencedLease, value: string): Promise<void> {
+    const input = {
+      ...{ TableName: 'in-memory', Key: { pk: 'effect', sk: 'x' }, UpdateExpression: 'SET #value = :value' },
+      ...{ ExpressionAttributeNames: { '#value': 'value' }, ExpressionAttributeValues: { ':value': value } },
+    };
+    const { Key, ExpressionAttributeValues, ...stamped } = fence.stamp(input);
+    const raw = { ...stamped, Key: toItem(Key), ExpressionAttributeValues: toItem(ExpressionAttributeValues) };
+    await send('', () => this.table.serve(new UpdateItemCommand(raw)));
+  }
+}

@@ -1,0 +1,166 @@
+/** The expressions that the stores send, as a table in memory judges and applies them. */
+import type { Item } from '../../../../lib/lease/item.js';
+
+type Value = Item[string];
+
+/** What an expression is about: its placeholders, and the item as it is before the write. */
+export interface Scope {
+  readonly names: Record<string, string>;
+  readonly values: Item;
+  readonly item: Item;
+}
+
+type Judge = (scope: Scope) => boolean;
+type Operand = (scope: Scope) => Value | undefined;
+
+/** Each expression is read once: the stores send the same ones again and again. */
+function readOnce<T>(read: (expression: string) => T): (expression: string) => T {
+  const known = new Map<string, T>();
+  return (expression) => {
+    const readBefore = known.get(expression) ?? read(expression);
+    known.set(expression, readBefore);
+    return readBefore;
+  };
+}
+
+const judgeOf = readOnce((expression) => new Parser(expression).or());
+
+/** Whether a condition holds. */
+export const judged = (condition: string, scope: Scope): boolean => judgeOf(condition)(scope);
+
+/** Changes an item as an update says. */
+type Change = (item: Item, scope: Scope) => void;
+
+const changesOf = readOnce((expression): readonly Change[] => {
+  const clauses = /^(?:SET (.*?))?(?: ?REMOVE (.*?))?(?: ?ADD (.*))?$/.exec(expression)!;
+  const [sets, removals, additions] = clauses.slice(1).map((clause) => clause?.split(', ') ?? []);
+  return [...sets!.map(setting), ...removals!.map(removing), ...additions!.map(adding)];
+});
+
+function setting(part: string): Change {
+  const [path, right] = part.split(' = ') as [string, string];
+  const [first, second] = right.split(' + ').map(operandOf) as [Operand, Operand?];
+  return (item, scope) => {
+    const value = first(scope)!;
+    const sum = () => ({ N: String(Number(value.N) + Number(second!(scope)!.N)) }) as Value;
+    item[scope.names[path]!] = second === undefined ? value : sum();
+  };
+}
+
+const removing =
+  (path: string): Change =>
+  (item, { names }) => {
+    delete item[names[path]!];
+  };
+
+/** To a set of texts. */
+function adding(part: string): Change {
+  const [path, value] = part.split(' ') as [string, string];
+  return (item, { names, values }) => {
+    const name = names[path]!;
+    item[name] = { SS: [...new Set([...(item[name]?.SS ?? []), ...values[value]!.SS!])] };
+  };
+}
+
+/** Makes the changes of an update in this item, and returns it. */
+export function updated(update: string, item: Item, scope: Scope): Item {
+  for (const change of changesOf(update)) change(item, scope);
+  return item;
+}
+
+const operandOf = (text: string): Operand =>
+  text.startsWith(':')
+    ? ({ values }) => values[text]
+    : ({ names, item }) =>
+        text.split('.').reduce<Value | undefined>((at, name) => at?.M?.[names[name]!], { M: item } as Value);
+
+const plain = (value: Value | undefined): string | number | undefined =>
+  value?.N === undefined ? value?.S : Number(value.N);
+const sizeOf = (value: Value | undefined): number | undefined =>
+  value?.S === undefined ? value?.B?.byteLength : Buffer.byteLength(value.S);
+
+/** The grammar of conditions, as far as the stores use it. */
+class Parser {
+  readonly #words: string[];
+
+  constructor(expression: string) {
+    this.#words = expression.match(/[#:][\w.#]+|[a-z_]+|[A-Z]+|<=|[<=(),]/g)!;
+  }
+
+  or(): Judge {
+    const parts = [this.#and()];
+    while (this.#eats('OR')) parts.push(this.#and());
+    return (scope) => parts.some((part) => part(scope));
+  }
+
+  #and(): Judge {
+    const parts = [this.#one()];
+    while (this.#eats('AND')) parts.push(this.#one());
+    return (scope) => parts.every((part) => part(scope));
+  }
+
+  #one(): Judge {
+    if (this.#eats('(')) {
+      const inner = this.or();
+      this.#expect(')');
+      return inner;
+    }
+    const word = this.#next();
+    if (/^attribute_(not_)?exists$/.test(word)) {
+      const [path] = this.#list();
+      return (scope) => (path!(scope) === undefined) === (word === 'attribute_not_exists');
+    }
+    if (word === 'attribute_type') {
+      const [path, type] = this.#list();
+      return (scope) => Object.hasOwn(path!(scope) ?? {}, type!(scope)!.S!);
+    }
+    const isSize = word === 'size';
+    const left = isSize ? this.#list()[0]! : operandOf(word);
+    const of = (scope: Scope) => (isSize ? sizeOf(left(scope)) : plain(left(scope)));
+    return this.#comparison(of);
+  }
+
+  #comparison(left: (scope: Scope) => string | number | undefined): Judge {
+    const sign = this.#next();
+    if (sign === 'IN') {
+      const members = this.#list();
+      return (scope) => members.some((member) => left(scope) !== undefined && left(scope) === plain(member(scope)));
+    }
+    const right = operandOf(this.#next());
+    const compare = (is: (a: string | number, b: string | number) => boolean, other = right): Judge => {
+      return (scope) => {
+        const [a, b] = [left(scope), plain(other(scope))];
+        return a !== undefined && b !== undefined && typeof a === typeof b && is(a, b);
+      };
+    };
+    if (sign === '=') return compare((a, b) => a === b);
+    if (sign === '<') return compare((a, b) => a < b);
+    if (sign === '<=') return compare((a, b) => a <= b);
+    if (sign !== 'BETWEEN') throw new Error(`${sign} is not known here`);
+    this.#expect('AND');
+    const [least, most] = [compare((a, b) => a >= b), compare((a, b) => a <= b, operandOf(this.#next()))];
+    return (scope) => least(scope) && most(scope);
+  }
+
+  #list(): Operand[] {
+    this.#expect('(');
+    const operands = [operandOf(this.#next())];
+    while (this.#eats(',')) operands.push(operandOf(this.#next()));
+    this.#expect(')');
+    return operands;
+  }
+
+  #next(): string {
+    return this.#words.shift() ?? '';
+  }
+
+  #eats(word: string): boolean {
+    if (this.#words[0] !== word) return false;
+    this.#words.shift();
+    return true;
+  }
+
+  #expect(word: string): void {
+    if (!this.#eats(word)) throw new Error(`${word} was expected before ${this.#words.join(' ')}`);
+  }
+}

@@ -1,0 +1,245 @@
+/**
+ * A table in memory that understands the commands of the stores: it judges their conditions as they are sent. So the simulated
+ * worlds run the expressions that ship, and the contract of the stores is asked of this table as of the engines.
+ */
+import { ConditionalCheckFailedException, TransactionCanceledException } from '@aws-sdk/client-dynamodb';
+import { TenureError } from '../../../../lib/lease/errors.js';
+import type { Item } from '../../../../lib/lease/item.js';
+import type { Machine } from '../../../../lib/simulation/machine.js';
+import { Connection, type Link, type Networked, type Script } from '../../../../lib/simulation/network.js';
+import { judged, type Scope, updated } from './expressions.js';
+
+type Value = Item[string];
+
+/** What a command carries, as far as the stores use it. */
+interface Input {
+  readonly Key?: Item;
+  readonly ConditionExpression?: string;
+  readonly UpdateExpression?: string;
+  readonly KeyConditionExpression?: string;
+  readonly ExpressionAttributeNames?: Record<string, string>;
+  readonly ExpressionAttributeValues?: Item;
+  readonly Limit?: number;
+  readonly ScanIndexForward?: boolean;
+  readonly ConsistentRead?: boolean;
+  readonly RequestItems?: Record<string, { readonly Keys: readonly Item[]; readonly ConsistentRead?: boolean }>;
+  readonly TransactItems?: readonly { readonly Update: Input; readonly Get: Input }[];
+  readonly Statements?: readonly Statement[];
+}
+
+interface Statement {
+  readonly Statement: string;
+  readonly Parameters: readonly Value[];
+}
+
+const cancelled = (Code: string) =>
+  new TransactionCanceledException({
+    message: 'Transaction cancelled',
+    CancellationReasons: [{ Code }],
+    $metadata: {},
+  });
+
+export class MemoryTable {
+  readonly items = new Map<string, Item>();
+  /** Which items are in each partition. */
+  readonly #partitions = new Map<string, Set<string>>();
+  /** What eventually consistent reads see. */
+  readonly #replica = new Map<string, Item>();
+  /** The index of open tasks, which is eventually consistent, too: of each lane what is due, the first first. */
+  readonly #open = new Map<string, string[]>();
+  /** Items that the commit of a transaction has not reached yet, as reads still see them. */
+  readonly uncommitted = new Map<string, Item | undefined>();
+  /** Items that the transactions of others are writing. */
+  readonly contended = new Set<string>();
+  /** Told of each change, after it. */
+  changed: (was: Item | undefined, is: Item) => void = () => {};
+
+  /** @param later brings the replica up to date: at once, or a while after the change */
+  constructor(private readonly later: (update: () => void) => void = (update) => update()) {}
+
+  /** Serves one command, now. @throws what the SDK would throw */
+  serve(command: { readonly constructor: { readonly name: string }; readonly input: unknown }): object {
+    const input = command.input as Input;
+    const { name } = command.constructor;
+    if (name === 'GetItemCommand') {
+      const seen = input.ConsistentRead ? this.items : this.#replica;
+      const key = keyOf(input.Key!);
+      return { Item: (this.uncommitted.has(key) ? this.uncommitted : seen).get(key) };
+    }
+    if (name === 'TransactGetItemsCommand') {
+      const keys = input.TransactItems!.map(({ Get }) => keyOf(Get.Key!));
+      if (keys.some((key) => this.uncommitted.has(key))) throw cancelled('TransactionConflict');
+      return { Responses: keys.map((key) => ({ Item: this.items.get(key) })) };
+    }
+    if (name === 'BatchGetItemCommand') return this.#getAll(input.RequestItems!);
+    if (name === 'BatchExecuteStatementCommand')
+      return { Responses: input.Statements!.map((one) => this.#insert(one)) };
+    if (name === 'TransactWriteItemsCommand') return this.transact(input.TransactItems!.map(({ Update }) => Update));
+    if (name === 'QueryCommand') return this.#query(input);
+    if (name === 'UpdateItemCommand') return this.#update(input);
+    if (name === 'DeleteItemCommand') {
+      const key = keyOf(input.Key!);
+      this.#put(key, undefined); // none of those that come here has a condition
+      this.later(() => this.#replicate(key));
+      return {};
+    }
+    throw new Error(`${name} is not known here`);
+  }
+
+  #getAll(asked: NonNullable<Input['RequestItems']>): object {
+    const answers = Object.entries(asked).map(([table, { Keys, ConsistentRead }]) => {
+      const seen = ConsistentRead ? this.items : this.#replica;
+      return [table, Keys.map((key) => seen.get(keyOf(key))).filter((item) => item !== undefined)];
+    });
+    return { Responses: Object.fromEntries(answers) };
+  }
+
+  /** One statement, as the stores write them: each value is a parameter. */
+  #insert({ Statement, Parameters }: Statement): object {
+    const [, attributes = ''] = /^INSERT INTO "[^"]+" VALUE \{(.*)\}$/.exec(Statement)!;
+    const is = Object.fromEntries(attributes.split(', ').map((one, at) => [one.slice(1, -4), Parameters[at]!]));
+    const key = keyOf(is);
+    if (this.items.has(key)) return { Error: { Code: 'DuplicateItem', Message: 'There is one of that key' } };
+    this.#put(key, is);
+    this.later(() => this.#replicate(key));
+    this.changed(undefined, is);
+    return {};
+  }
+
+  /** All of them, or none: each is the input of an `UpdateItem`. */
+  transact(updates: readonly object[]): object {
+    const before = new Map((updates as Input[]).map(({ Key }) => [keyOf(Key!), this.items.get(keyOf(Key!))]));
+    if ([...before.keys()].some((key) => this.contended.has(key))) throw cancelled('TransactionConflict');
+    const { changed } = this;
+    this.changed = () => {};
+    try {
+      for (const update of updates) this.#update(update);
+    } catch (error) {
+      for (const [key, item] of before) this.#put(key, item);
+      if (!(error instanceof ConditionalCheckFailedException)) throw error;
+      throw cancelled('ConditionalCheckFailed');
+    } finally {
+      this.changed = changed;
+    }
+    for (const { Key } of updates as Input[]) changed(before.get(keyOf(Key!)), this.items.get(keyOf(Key!))!);
+    return {};
+  }
+
+  #update({ Key, ConditionExpression = '', UpdateExpression = '', ...input }: Input): object {
+    const key = keyOf(Key!);
+    const was = this.items.get(key);
+    const scope: Scope = {
+      names: input.ExpressionAttributeNames!,
+      values: input.ExpressionAttributeValues!,
+      item: was ?? {},
+    };
+    if (ConditionExpression !== '' && !judged(ConditionExpression, scope)) {
+      const refusal = new ConditionalCheckFailedException({ message: 'The conditional request failed', $metadata: {} });
+      throw Object.assign(refusal, was && { Item: was });
+    }
+    const is = updated(UpdateExpression, { ...(was ?? Key) }, scope);
+    this.#put(key, is);
+    this.later(() => this.#replicate(key));
+    this.changed(was, is);
+    return { Attributes: is };
+  }
+
+  #put(key: string, item: Item | undefined): void {
+    const pk = key.slice(0, key.indexOf(' '));
+    const keys = this.#partitions.get(pk) ?? new Set();
+    if (item === undefined) {
+      this.items.delete(key);
+      keys.delete(key);
+    } else {
+      this.items.set(key, item);
+      this.#partitions.set(pk, keys.add(key));
+    }
+  }
+
+  #replicate(key: string): void {
+    const item = this.items.get(key);
+    const was = this.#replica.get(key);
+    if (item === undefined) this.#replica.delete(key);
+    else this.#replica.set(key, item);
+    if (was?.due?.S === item?.due?.S && was?.lane?.S === item?.lane?.S) return;
+    if (was?.lane !== undefined) {
+      const open = this.#open.get(was.lane.S!)!;
+      open.splice(placeOf(open, rowOf(was)), 1);
+    }
+    if (item?.lane !== undefined) {
+      const open = this.#open.get(item.lane.S!) ?? [];
+      this.#open.set(item.lane.S!, open);
+      open.splice(placeOf(open, rowOf(item)), 0, rowOf(item));
+    }
+  }
+
+  /** Of the index of open tasks, or of one partition by the beginning of the sort key. */
+  #query({ ExpressionAttributeValues: values, Limit = 1_000, ScanIndexForward = true }: Input): object {
+    const { ':pk': pk, ':sk': sk } = values!;
+    if (pk !== undefined) {
+      const keys = [...(this.#partitions.get(pk.S!) ?? [])];
+      return { Items: keys.map((key) => this.items.get(key)!).filter((item) => item.sk!.S!.startsWith(sk!.S!)) };
+    }
+    const open = this.#open.get(values![':lane']!.S!) ?? [];
+    const first = placeOf(open, values![':due']!.S!);
+    const last = ScanIndexForward ? first + Limit : open.length;
+    const found = open.slice(ScanIndexForward ? first : Math.max(first, last - Limit), last);
+    const Items = (ScanIndexForward ? found : found.reverse()).map(keysIn);
+    return { Items, ...(open.length > first + Limit && { LastEvaluatedKey: Items.at(-1) }) };
+  }
+}
+
+/** A process that sends requests, and what a directed scenario does to each: `hangs` leaves it without an end. */
+interface Caller {
+  readonly machine: Machine;
+  readonly link: Link;
+  readonly script: (what: string) => Script | 'hangs' | undefined;
+}
+
+/**
+ * Sends requests of this process over the simulated network; what the table throws comes back as an answer.
+ * @param patienceMs after how long without an answer one has failed
+ */
+export function requestsOf(network: Networked, caller: Caller, patienceMs = () => 1_000) {
+  const { machine, link } = caller;
+  const connection = new Connection(network, machine, link);
+  return <T>(what: string, serve: () => T): Promise<T> =>
+    new Promise((resolve, reject) => {
+      const fate = caller.script(what);
+      if (fate === 'hangs') return;
+      connection.script = () => fate;
+      const cancel = machine.clock.after(patienceMs(), () => reject(new TenureError('RequestFailed', 'no answer')));
+      const served = () => {
+        try {
+          return { value: serve() };
+        } catch (error) {
+          return { error };
+        }
+      };
+      connection
+        .request('other', undefined, served)
+        .then((answer) => ('error' in answer ? reject(answer.error) : resolve(answer.value)), reject)
+        .finally(cancel);
+    });
+}
+
+/** What the index has of an item, as one text that sorts by `due`. */
+const rowOf = ({ due, pk, sk }: Item): string => [due!.S, pk!.S, sk!.S].join('\0');
+
+function keysIn(row: string) {
+  const [due, pk, sk] = row.split('\0').map((S) => ({ S }));
+  return { due, pk, sk };
+}
+
+/** Where this one is, or would be. */
+function placeOf(open: readonly string[], due: string): number {
+  let [from, to] = [0, open.length];
+  while (from < to) {
+    const middle = (from + to) >> 1;
+    if (open[middle]! < due) from = middle + 1;
+    else to = middle;
+  }
+  return from;
+}
+
+const keyOf = ({ pk, sk }: Item): string => `${pk!.S} ${sk!.S}`;

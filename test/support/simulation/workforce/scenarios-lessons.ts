@@ -1,0 +1,214 @@
+/**
+ * What has gone wrong in other libraries that deal out work, above all in the Kinesis Client Library, as scenarios of a workforce.
+ */
+
+import { dueOf } from '../../../../lib/workforce/tasks.js';
+import { must, scenario } from '../cluster/scenarios.js';
+import { LEASE_MS } from '../cluster/table.js';
+import { crew, done, OWNS, owned } from './crew.js';
+import { LANES, WorkWorld } from './world.js';
+
+export const LESSONS = [
+  // A zombie leader.
+  scenario('a leader that stood still while it dealt deals no more', async () => {
+    const [world, a, b, c] = await crew(3);
+    world.kill(b!);
+    a!.script = (what) => {
+      if (what === 'QueryCommand pool') a!.machine.freeze(false); // it will hear the answer long after
+      return undefined;
+    };
+    await world.until('another leads, and has dealt', () => c!.worker!.lanes.length === LANES, 5 * LEASE_MS);
+    let plans = 0;
+    a!.script = (what) => {
+      if (what === 'UpdateItemCommand plan') plans += 1;
+      return undefined;
+    };
+    a!.machine.thaw();
+    await world.pass(2 * LEASE_MS);
+    must('a writes no plan', plans === 0);
+    await owned(world);
+  }),
+
+  // A race at shutdown.
+  scenario('workers are stopped while tasks come in: none is lost, and none begun twice', async () => {
+    const [world, a] = await crew(1);
+    for (let n = 0; n < 40; n += 1) {
+      void world.submit(a!, `t${n}`, { takesMs: 500 });
+      if (n % 8 === 3) world.hire(`w${n}`);
+      if (n % 8 === 7) void world.hands.at(-1)!.worker?.close();
+      await world.pass(400);
+    }
+    await done(world);
+    must(
+      'each was begun once',
+      [...world.runs.values()].every((runs) => runs === 1),
+    );
+  }),
+
+  // A long wait after a graceful stop. It is tried at each phase of the heartbeats and polls.
+  ...(['worker', 'leader'] as const).map((role) =>
+    scenario(`a ${role} that is stopped gives its lanes on without waiting for a lease`, async () => {
+      for (let phaseMs = 0; phaseMs < 3_000; phaseMs += 400) {
+        const [world, a, b] = await crew(2);
+        const [goes, stays] = role === 'leader' ? [a!, b!] : [b!, a!];
+        await world.pass(phaseMs);
+        const began = world.world.now;
+        void goes.worker!.close();
+        await world.until('the other has all', () => stays.worker!.lanes.length === LANES);
+        const tookMs = world.world.now - began;
+        must(`2,500 ms at most, not ${tookMs}`, tookMs <= 2_500);
+      }
+    }),
+  ),
+
+  // Stuck leases.
+  scenario('a worker dies as it is given lanes: they are not stuck', async () => {
+    const [world, a] = await crew(2);
+    const c = world.hire('c');
+    await world.until('c has one', () => c.worker?.lanes.length === 1);
+    world.kill(c);
+    const began = world.world.now;
+    await owned(world);
+    must('another has it after a lease and a little', world.world.now - began < 1.3 * LEASE_MS);
+    must('a has its share', a!.worker!.lanes.length >= 2);
+  }),
+
+  // A heartbeat that goes on after a hand-off.
+  scenario('a worker that has given a lane back goes on with the others alone', async () => {
+    const [world, a] = await crew(1, OWNS);
+    // It reads the plan late, and what it says of it arrives late and twice.
+    a!.script = (what) => {
+      if (what === 'GetItemCommand plan') return { landsAfterMs: 450, answers: true };
+      return what.startsWith('UpdateItemCommand worker') ? { landsAfterMs: 900, answers: false } : undefined;
+    };
+    for (const id of ['b', 'c']) {
+      const next = world.hire(id, OWNS);
+      await world.until(`${id} has its share`, () => next.owned.size > 0, 3 * LEASE_MS);
+      await world.pass(LEASE_MS);
+    }
+    must('a has its share', a!.owned.size === 1 || a!.owned.size === 2);
+  }),
+
+  // A hand-off that has expired.
+  scenario('a leader dies in the middle of a hand-over, and its last plan lands late', async () => {
+    const [world, a] = await crew(2, { ...OWNS, stopsAfterMs: 3_000 });
+    let plans = 0;
+    a!.script = (what) => {
+      if (what !== 'UpdateItemCommand plan') return undefined;
+      plans += 1;
+      return plans === 2 ? { landsAfterMs: 3 * LEASE_MS, answers: false } : undefined;
+    };
+    world.hire('c', OWNS);
+    await world.until('a gives on what it has asked back', () => plans === 2, 2 * LEASE_MS);
+    world.kill(a!);
+    await world.pass(5 * LEASE_MS);
+    await owned(world);
+  }),
+
+  scenario('a worker that is stopped ends what is running, and its other lanes do not wait for that', async () => {
+    const [world, a, b] = await crew(2, { concurrency: 10 });
+    const lanes = b!.worker!.lanes.length;
+    void world.submit(a!, 'long', { takesMs: 3 * LEASE_MS });
+    await world.until('it has begun', () => world.runs.size > 0);
+    const busy = [a!, b!].find(({ membership }) => world.task('long').worker!.startsWith(membership!.incarnation))!;
+    const other = busy === a ? b! : a!;
+    void busy.worker!.close();
+    await world.until('the other has all but one', () => other.worker!.lanes.length === LANES - 1, 3_500);
+    must('there were more', lanes < LANES - 1);
+    await done(world);
+    must('it was begun once', world.runs.get('long') === 1);
+    await owned(world);
+  }),
+
+  scenario('a worker that cannot read the tasks gets no lanes', async () => {
+    const [world, a] = await crew(1);
+    const b = world.hire('b', { script: (what) => (what.endsWith(' open') ? { answers: false } : undefined) });
+    await world.until('b has joined', () => b.worker !== undefined);
+    await world.pass(LEASE_MS);
+    must('a has all', a!.worker!.lanes.length === LANES);
+    b.script = () => undefined;
+    await world.until('b has some, once it can', () => b.worker!.lanes.length > 0, LEASE_MS);
+  }),
+
+  scenario('what is urgent does not wait until all is done that was found before it', async () => {
+    const [world, a] = await crew(1, { concurrency: 2 });
+    for (let n = 0; n < 40; n += 1) void world.submit(a!, `t${n}`, { takesMs: 2_000 });
+    await world.until('some have begun', () => world.runs.size > 2);
+    void a!.pool.submit({}, { key: 'urgent', priority: 1 });
+    await world.until('it is done', () => world.task('urgent').state === 'done', 5_000);
+    await done(world);
+  }),
+
+  scenario('a task fails under a clock that is an hour ahead, and waits no hour', async () => {
+    const [world, a] = await crew(1);
+    void world.submit(a!, 't', { fails: 1 });
+    await world.until('it has failed', () => world.task('t').tries === '1');
+    world.kill(a!);
+    const b = world.hire('b');
+    b.machine.stepWall(-3_600_000);
+    await done(world);
+    must('b has done it', world.task('t').result === '"done by b"');
+  }),
+
+  scenario('the index shows a task twice: where it was, and where it is', async () => {
+    const [world, a] = await crew(1);
+    const { work } = world;
+    const serve = work.serve.bind(work);
+    work.serve = (command) => {
+      const { Items } = serve(command) as { Items?: { due?: { S: string } }[] };
+      if (command.constructor.name !== 'QueryCommand' || !Items?.[0]?.due) return serve(command);
+      work.serve = serve;
+      const old = dueOf(1, 0, 't');
+      return { Items: [{ ...Items[0], due: { S: old } }, ...Items] };
+    };
+    let claims = 0;
+    a!.script = (what) => {
+      if (what !== 'UpdateItemCommand task') return undefined;
+      claims += 1;
+      return claims === 1 ? { landsAfterMs: 500, answers: true } : undefined;
+    };
+    const b = world.hire('b'); // submits without such delays
+    void world.submit(b, 't', { takesMs: 2_000 });
+    await done(world);
+    must('it was begun once', world.runs.get('t') === 1);
+  }),
+
+  scenario('answers about the plan take long: no worker counts from them', async () => {
+    for (const phaseMs of [0, 1_000, 2_000, 3_000]) {
+      const world = new WorkWorld(1);
+      world.patienceMs = 5_000;
+      // Their work does not stop: it is their authority that ends.
+      const [, b] = ['a', 'b'].map((id) => world.hire(id, { ...OWNS, stopsAfterMs: 20 * LEASE_MS }));
+      await world.until('b has its share', () => b!.owned.size >= 2, 3 * LEASE_MS);
+      b!.script = (what) =>
+        what === 'GetItemCommand plan' ? { landsAfterMs: 1, answers: true, answersAfterMs: 4_500 } : undefined;
+      await world.pass(LEASE_MS + phaseMs);
+      for (const id of ['c', 'd', 'e']) world.hire(id, OWNS);
+      await world.pass(2 * LEASE_MS);
+    }
+  }),
+
+  scenario('a worker has stopped, and its first word arrives after its last', async () => {
+    const [world, a] = await crew(1);
+    let words = 0;
+    const b = world.hire('b', {
+      script: (what) => {
+        if (!what.startsWith('UpdateItemCommand worker')) return undefined;
+        words += 1;
+        return words === 1 ? { landsAfterMs: LEASE_MS, answers: false, breaksAfterMs: 10 } : undefined;
+      },
+    });
+    await world.until('b has lanes', () => b.worker !== undefined && b.worker.lanes.length > 0);
+    void b.worker!.close();
+    await world.pass(2 * LEASE_MS);
+    must('a has all', a!.worker!.lanes.length === LANES);
+  }),
+
+  scenario('a worker whose clock is an hour slow does what is submitted at once', async () => {
+    const [world, a] = await crew(1);
+    a!.machine.stepWall(-3_600_000);
+    const b = world.hire('b', { script: (what) => (what.endsWith(' open') ? { answers: false } : undefined) });
+    for (let n = 0; n < 5; n += 1) void world.submit(b, `t${n}`);
+    await world.until('all tasks have ended', () => world.isDone(), LEASE_MS);
+  }),
+];

@@ -1,0 +1,74 @@
+/**
+ * Logs of every kind of command, as version 1 has written them. Gateways of two versions work on one log, and a log outlives the version that
+ * wrote it: so what it leads to may never change. A rule that must change needs a new version of its machine.
+ */
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { Fold } from '../../../lib/cell/fold.js';
+import type { Entry } from '../../../lib/cell/parcel.js';
+import type { Outcome } from '../../../lib/cell/types.js';
+import type { Slot } from '../../../lib/log/store.js';
+import type { Machine } from '../../../lib/machines/machine.js';
+import { zookeeper } from '../../../lib/machines/zookeeper/machine.js';
+import { ledger } from '../../support/simulation/cell/ledger.js';
+
+type AnyMachine = Machine<unknown, unknown, unknown, unknown>;
+
+const GOLDEN = [
+  {
+    name: 'of the cell itself, with a small machine',
+    machine: ledger as unknown as AnyMachine,
+    file: './golden-log-1.json',
+    ran: ({ do: what }: Entry, outcome: Outcome<unknown>) => `${what} ${outcome.ok || outcome.why}`,
+    all: 'attach expired, attach true, end expired, end moved, end true, expire expired, expire moved, expire true, join true, leave true, open true, run expired, run moved, run true',
+  },
+  {
+    name: "of ZooKeeper's machine",
+    machine: zookeeper as unknown as AnyMachine,
+    file: '../zookeeper/golden-log-1.json',
+    ran: (entry: Entry, outcome: Outcome<unknown>) => {
+      if (entry.do !== 'run' || !outcome.ok) return entry.do;
+      const { error = 'done' } = outcome.value as { error?: string };
+      return `${(entry.command as { do: string }).do} ${error}`;
+    },
+    all: 'copy done, create BADARGUMENTS, create EPHEMERALONLOCALSESSION, create INVALIDACL, create NOCHILDRENFOREPHEMERALS, create NODEEXISTS, create NONODE, create QUOTAEXCEEDED, create done, delete NOTEMPTY, delete done, end, join, multi done, open, reap BADVERSION, reap done, set BADVERSION, set NOAUTH, set done, setAcl done',
+  },
+];
+
+describe.each(GOLDEN)('the golden log $name', ({ machine, file, ran, all }) => {
+  const golden = JSON.parse(readFileSync(new URL(file, import.meta.url), 'utf8')) as {
+    readonly slots: readonly Slot[];
+    readonly state: readonly unknown[];
+  };
+  const newFold = () => new Fold('the golden log', machine);
+  const saved = (fold: ReturnType<typeof newFold>) => JSON.parse(JSON.stringify([...fold.save()]));
+
+  test('leads to the same state, slot by slot', () => {
+    const fold = newFold();
+    fold.isCompared = true;
+    const kinds = new Set<string>();
+    for (const slot of golden.slots) fold.apply(slot, ({ entry, outcome }) => kinds.add(ran(entry, outcome)));
+    expect(saved(fold)).toEqual(golden.state);
+    expect([...kinds].sort().join(', ')).toBe(all);
+  });
+
+  test('a snapshot of any slot leads on to the same state', () => {
+    for (let at = 0; at < golden.slots.length; at += 1) {
+      const first = newFold();
+      for (const slot of golden.slots.slice(0, at)) first.apply(slot, () => {});
+      const next = newFold();
+      for (const part of saved(first)) next.restore(part);
+      next.isCompared = true;
+      for (const slot of golden.slots.slice(at)) next.apply(slot, () => {});
+      expect(saved(next)).toEqual(golden.state);
+    }
+  });
+
+  test('what this version does not know is refused, and changes nothing', () => {
+    const fold = newFold();
+    const [slot] = golden.slots as [Slot];
+    const later = { ...slot, body: { ...(slot.body as object), entries: [{ do: 'later' }] } };
+    expect(() => fold.apply(later, () => {})).toThrow(expect.objectContaining({ code: 'MalformedRecord' }));
+    expect(fold.slot).toBe(0);
+  });
+});

@@ -1,0 +1,11 @@
+/** Cells in worlds of their own time. After every slot, and at every answer to a client, the promises of docs/cell.md are asked. */
+import { expect, test } from 'vitest';
+import { importBundled } from '../../support/simulation/build.js';
+
+const { CELL_SCENARIOS } = await importBundled<typeof import('../../support/simulation/cell/scenarios.js')>(
+  'test/support/simulation/cell/scenarios.ts',
+);
+
+test.each(Object.values(CELL_SCENARIOS))('$title', async ({ play }) => {
+  expect(await play()).toEqual([]);
+});

@@ -1,0 +1,120 @@
+/** Calls of users that overlap, or alternate. */
+import { expect, test, vi } from 'vitest';
+import type { MemberChange, Target } from '../../../lib/cluster/index.js';
+import { sleep } from '../../../lib/lease/clock.js';
+import { ClusterWorld } from '../../support/simulation/cluster/world.js';
+
+async function scene() {
+  const world = new ClusterWorld(1);
+  const process = world.start('a', { registrar: false });
+  await world.until('it is a member', () => process.membership !== undefined);
+  return { world, cluster: process.cluster, me: process.membership! };
+}
+
+test('of what is set while a member joins again, the last stays', async () => {
+  const { world, cluster, me } = await scene();
+  world.outage = true;
+  await world.until('its lease has run out', () => me.remainingMs() === 0);
+  const setting = [];
+  for (const address of 'abcdef') {
+    setting.push(me.set({ address }));
+    await world.pass(430);
+  }
+  world.outage = false;
+  await world.answer(Promise.all(setting));
+  const members = await world.answer(cluster.members());
+  expect(members.find(({ incarnation }) => incarnation === me.incarnation)?.address).toBe('f');
+});
+
+test.each(['leave', 'join'])('close waits for a %s that is under way', async (call) => {
+  const { world, cluster, me } = await scene();
+  const leaving = me.leave();
+  if (call === 'join') {
+    await world.answer(leaving);
+    cluster.join({ id: 'b', registrar: false }).catch(() => {});
+    while (world.living().length === 0) await world.pass(1);
+  }
+  expect(await world.answer(cluster.close().then(() => world.living()))).toEqual([]);
+});
+
+test('a watch that cannot be resumed says so, also where it finds no member', async () => {
+  const { world, cluster, me } = await scene();
+  await world.answer(me.leave());
+  const changes = cluster.watch({ from: 64_000 });
+  const first = changes.next();
+  await world.pass(2_000);
+  world.start('b');
+  expect((await world.answer(first)).value).toMatchObject({ what: 'joined', gap: true });
+  world.start('c');
+  expect((await world.answer(changes.next())).value).toMatchObject({ what: 'joined', gap: false });
+});
+
+test('members have their turns, also where a caller alternates between zones', async () => {
+  const { world, cluster } = await scene();
+  const ids = ['x1', 'y1', 'x2', 'y2'];
+  await world.answer(Promise.all(ids.map((id) => cluster.join({ id, zone: id[0], registrar: false }))));
+  const chosen = [];
+  for (const zone of 'xyxy') chosen.push((await world.answer(cluster.discover({ zone })))?.member.id);
+  expect(new Set(chosen)).toEqual(new Set(ids));
+});
+
+test('by two choices, a slow member gets few requests, and its share again when it has caught up', async () => {
+  const { world, cluster } = await scene();
+  await world.answer(Promise.all([...'bcd'].map((id) => cluster.join({ id, registrar: false }))));
+  const unanswered: Target[] = [];
+  const sharesOf = async (slow?: string) => {
+    const requests: Record<string, number> = { a: 0, b: 0, c: 0, d: 0 };
+    for (let n = 0; n < 400; n += 1) {
+      const target = (await world.answer(cluster.discover({ by: 'two-choices' })))!;
+      requests[target.member.id]! += 1;
+      if (target.member.id === slow) unanswered.push(target);
+      else target[Symbol.dispose]();
+    }
+    return requests;
+  };
+  const { d, ...others } = await sharesOf('d');
+  expect(d).toBe(1);
+  expect(Math.min(...Object.values(others))).toBeGreaterThan(100);
+  for (const target of [...unanswered, ...unanswered]) target.done(); // twice counts once
+  for (const share of Object.values(await sharesOf())) expect(Math.abs(share - 100)).toBeLessThan(35);
+});
+
+test('by two choices, the only member gets all requests', async () => {
+  const { world, cluster } = await scene();
+  const discovered = async () => (await world.answer(cluster.discover({ by: 'two-choices' })))?.member.id;
+  expect([await discovered(), await discovered()]).toEqual(['a', 'a']);
+});
+
+test('a watch that is resumed at its first cursor does not repeat what happened while it began', async () => {
+  const { world, cluster } = await scene();
+  world.start('registrar');
+  const leaver = world.start('leaver', { registrar: false });
+  await world.until('all agree', () => world.living().length === 3 && world.agrees());
+  const { store } = cluster.context;
+  vi.spyOn(store, 'list').mockImplementationOnce(async () => {
+    await leaver.membership!.leave();
+    world.start('during');
+    await sleep(cluster.context.clock, 5_000);
+    return store.list();
+  });
+  const heard: MemberChange[] = [];
+  const changes = cluster.watch();
+  while (heard.at(-1)?.cursor === undefined) heard.push((await world.answer(changes.next())).value!);
+  world.start('later');
+  heard.push((await world.answer(cluster.watch({ from: heard.at(-1)!.cursor }).next())).value!);
+  expect(heard.map(({ member }) => member.id).sort()).toEqual(['a', 'during', 'later', 'registrar']);
+});
+
+test('requests do not wait for a table that is silent, if members are known', async () => {
+  const { world, cluster } = await scene();
+  const discovered = async () => (await world.answer(cluster.discover({ zone: 'x' })))?.member.id;
+  await discovered();
+  await world.answer(cluster.join({ id: 'b', zone: 'x', registrar: false }));
+  await world.pass(5_000);
+  expect(await discovered()).toBe('b'); // a table that answers is waited for
+  world.processes[0]!.script = (what) => (what === 'list' ? { answers: false } : undefined);
+  await world.pass(5_000);
+  const began = world.world.now;
+  expect([await discovered(), await discovered()]).toEqual(['b', 'b']);
+  expect(world.world.now - began).toBeLessThan(500);
+});

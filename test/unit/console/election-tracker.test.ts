@@ -1,0 +1,173 @@
+/** What the console makes of what it sees: each event once, in order; and what is kept when there were many. */
+import { describe, expect, test } from 'vitest';
+import type { ConsoleEvent } from '../../../lib/console/console-events.js';
+import { ElectionTracker } from '../../../lib/console/election-tracker.js';
+import { EventHistory } from '../../../lib/console/event-history.js';
+
+function tracked() {
+  const events: ConsoleEvent[] = [];
+  return { events, tracker: new ElectionTracker('billing', (event) => events.push(event)) };
+}
+
+const begun = (term: number, holder: string, at: number, rest: { previous?: string; reason?: string } = {}) => ({
+  term,
+  holder,
+  leaseMs: 3_000,
+  at,
+  ...rest,
+});
+
+describe('the tracker of an election', () => {
+  test('emits the same change once, wherever it was seen, and nothing older after something newer', () => {
+    const { events, tracker } = tracked();
+    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.heartbeat({ term: 1, beat: 2, at: 2_000 });
+    tracker.heartbeat({ term: 1, beat: 2, at: 2_001 });
+    tracker.heartbeat({ term: 1, beat: 1, at: 1_500 });
+    tracker.vacated({ term: 1, previous: 'ada', reason: 'resigned', at: 2_500 });
+    tracker.heartbeat({ term: 1, beat: 3, at: 2_600 });
+    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.vacated({ term: 1, previous: 'ada', reason: 'resigned', at: 2_500 });
+    expect(events.map(({ is }) => is)).toEqual(['term', 'heartbeat', 'vacancy']);
+  });
+
+  test('measures how long nobody led: from the end of the lease, or from the vacancy', () => {
+    const { events, tracker } = tracked();
+    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.heartbeat({ term: 1, beat: 1, at: 1_900 });
+    tracker.termBegan(begun(2, 'ben', 5_000, { previous: 'ada', reason: 'expired' }));
+    tracker.vacated({ term: 2, previous: 'ben', reason: 'resigned', at: 6_000 });
+    tracker.termBegan(begun(3, 'cleo', 6_040, { previous: 'ben', reason: 'resigned' }));
+    const passings = events.flatMap((event) => (event.is === 'term' ? [event.passed] : []));
+    expect(passings).toEqual([
+      undefined,
+      { how: 'failover', leaderlessMs: 100 },
+      { how: 'hand-over', leaderlessMs: 40 },
+    ]);
+    expect(events[2]).toMatchObject({
+      text: 'ben leads term 2',
+      why: 'the lease of ada ran out, 100 ms before',
+    });
+  });
+
+  test('a crash that a guardian has seen is a failover, and frees the office at once', () => {
+    const { events, tracker } = tracked();
+    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.vacated({ term: 1, previous: 'ada', reason: 'crashed', dead: true, at: 1_900 });
+    tracker.termBegan(begun(2, 'ben', 2_000, { previous: 'ada', reason: 'crashed' }));
+    expect(events[1]).toMatchObject({ is: 'vacancy', why: expect.stringMatching(/process died.*free at once/) });
+    expect(events[2]).toMatchObject({
+      why: 'the process of ada died, 100 ms before',
+      passed: { how: 'failover', leaderlessMs: 100 },
+    });
+  });
+
+  test('says that a lease has run out when the record was read after its end, once for each silence', () => {
+    const { events, tracker } = tracked();
+    tracker.termBegan(begun(1, 'ada', 1_000));
+    for (const at of [3_999, 4_000, 4_100]) tracker.looked(at);
+    tracker.heartbeat({ term: 1, beat: 1, at: 4_200 });
+    for (const at of [7_100, 7_200]) tracker.looked(at);
+    expect(events.map(({ is, at }) => [is, at])).toEqual([
+      ['term', 1_000],
+      ['expired', 4_000],
+      ['heartbeat', 4_200],
+      ['expired', 7_200],
+    ]);
+    tracker.vacated({ term: 1, previous: 'ada', reason: 'expired', at: 7_300 });
+    tracker.looked(9_000);
+    expect(events).toHaveLength(5);
+  });
+
+  test('says of terms that came and went unseen, and measures nothing across them', () => {
+    const { events, tracker } = tracked();
+    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.termBegan(begun(4, 'ben', 9_000, { previous: 'cleo', reason: 'expired' }));
+    expect(events[1]).toMatchObject({ passed: undefined });
+    expect(events[1]?.why).toContain('2 terms before it came and went unseen');
+  });
+
+  test('reports a proof of death that comes after the revoke', () => {
+    const { events, tracker } = tracked();
+    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.vacated({ term: 1, previous: 'ada', reason: 'revoked', at: 2_000 });
+    tracker.vacated({ term: 1, previous: 'ada', reason: 'revoked', dead: true, at: 2_000 });
+    tracker.vacated({ term: 1, previous: 'ada', reason: 'revoked', dead: true, at: 2_000 });
+    expect(events.map(({ text }) => text)).toEqual([
+      'ada leads term 1',
+      'the office is vacant after term 1',
+      'ada is proved dead',
+    ]);
+    expect(events[1]?.why).toContain('may be alive');
+  });
+
+  test('reports each challenge once, and a second one of the same term', () => {
+    const { events, tracker } = tracked();
+    tracker.termBegan(begun(1, 'ada', 1_000));
+    for (const id of ['ben', 'ben', 'cleo']) {
+      tracker.challenged({ term: 1, holder: 'ada', challenger: { id, why: 'deploy', rank: 1, stands: true } }, 2_000);
+    }
+    expect(events.filter(({ is }) => is === 'challenge')).toHaveLength(2);
+  });
+});
+
+describe('the history', () => {
+  const note = (text: string): ConsoleEvent => ({ is: 'note', election: 'billing', at: 0, text });
+  const term = (n: number): ConsoleEvent => ({
+    is: 'term',
+    election: 'billing',
+    at: 0,
+    term: n,
+    holder: 'ada',
+    leaseMs: 1,
+  });
+
+  test('gives what came after a number, and says so when that is forgotten', () => {
+    const history = new EventHistory(3);
+    for (const text of ['a', 'b', 'c', 'd']) history.add(note(text));
+    expect(history.after(2)?.map(({ n }) => n)).toEqual([3, 4]);
+    expect(history.after(1)?.map(({ n }) => n)).toEqual([2, 3, 4]);
+    expect(history.after(4)).toEqual([]);
+    expect(history.after(0)).toBeUndefined();
+    expect(history.after(5)).toBeUndefined();
+  });
+
+  test('has an end to its memory, however much candidates write of themselves', () => {
+    const history = new EventHistory();
+    const long = 'x'.repeat(380_000);
+    for (let n = 0; n < 60; n += 1) history.add({ ...note(`${n}`), why: long });
+    for (let n = 0; n < 11_000; n += 1) {
+      history.add({
+        is: 'candidate',
+        election: 'billing',
+        at: 0,
+        id: `${n}`,
+        status: 'standby',
+        isCutOff: false,
+        pid: 1,
+      });
+    }
+    const all = history.all();
+    expect(all.length).toBeLessThanOrEqual(10_000);
+    expect(all.reduce((sum, { json }) => sum + json.length, 0)).toBeLessThan(17_000_000);
+    expect(all.at(-1)?.event).toMatchObject({ id: '10999' });
+  });
+
+  test('keeps the latest state of each thing that it forgets', () => {
+    const history = new EventHistory(2);
+    for (const event of [term(1), term(2), note('a'), note('b')]) history.add(event);
+    expect(history.all().map(({ n }) => n)).toEqual([2, 3, 4]);
+  });
+
+  test('wakes a page that waits for more', async () => {
+    const history = new EventHistory();
+    const waiting = history.more(0, new AbortController().signal);
+    history.add(note('a'));
+    await waiting;
+    const stop = new AbortController();
+    const unanswered = history.more(1, stop.signal);
+    stop.abort();
+    await unanswered;
+  });
+});

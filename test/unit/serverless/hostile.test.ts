@@ -1,0 +1,166 @@
+/**
+ * Hostile input: whatever one election's record or a message of the queue holds, nothing throws but a `TenureError`, what is
+ * said of it is short and gives no secret away, and no other election is affected.
+ *
+ * More of it, from another seed: `FUZZ_RUNS=100000 FUZZ_SEED=1 npx vitest run test/unit/serverless/hostile.test.ts`.
+ */
+
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { sealOf } from '../../../lib/election/notices/notice.js';
+import { parseRecord } from '../../../lib/lease/attributes.js';
+import { realClock } from '../../../lib/lease/clock.js';
+import { isTenureError } from '../../../lib/lease/errors.js';
+import type { Item } from '../../../lib/lease/item.js';
+import { electionPlace } from '../../../lib/lease/place.js';
+import { changeOf, type OfficeEvent } from '../../../lib/serverless/office-event.js';
+import { publishBatch } from '../../../lib/serverless/publishing.js';
+import { heed, parseNotice } from '../../../lib/serverless/watchdog.js';
+import { spoilt, texts } from '../../support/hostile.js';
+
+const numRuns = Number(process.env.FUZZ_RUNS ?? 1_000);
+const seed = Number(process.env.FUZZ_SEED ?? 20_261_218);
+const PATIENCE_MS = 60_000 + numRuns * 10;
+
+const AT = 1_800_000_000_000;
+const S = (text: string) => ({ S: text });
+const N = (number: number) => ({ N: `${number}` });
+const GOOD: Item = {
+  format: N(1),
+  term: N(3),
+  beat: N(0),
+  holder: S('a'),
+  attempt: S('secret-attempt'),
+  mark: S(sealOf('secret-key', { term: 3, beat: 0 })),
+  leaseMs: N(10_000),
+  renewMs: N(3_000),
+  priority: N(0),
+  acquiredAt: N(AT),
+  renewedAt: N(AT),
+  transition: S('elected'),
+};
+
+const records = spoilt(() => GOOD);
+const names = fc.oneof({ arbitrary: fc.constant('billing'), weight: 5 }, texts);
+
+const changed = (name: string, NewImage: Item, OldImage?: Item) => ({
+  dynamodb: { Keys: { pk: S(`election#${name}`), sk: S('leader') }, NewImage, OldImage },
+});
+
+/** What is said of hostile input fits into a line of log, and has no secret. */
+function isFitToSay(text: string): void {
+  expect(text.length).toBeLessThan(2_000);
+  expect(text).not.toContain('secret-');
+}
+
+/** As the event bus does: one event at a time, which must be JSON of bounded size with a date. */
+function bus() {
+  const taken: OfficeEvent[] = [];
+  const put = async (event: OfficeEvent) => {
+    const isFine = JSON.stringify(event.detail).length < 262_144 && !Number.isNaN(new Date(event.detail.at).getTime());
+    if (!isFine || event.type === undefined) throw Object.assign(new Error('invalid'), { name: 'ThrottlingException' });
+    taken.push(event);
+  };
+  const buried: string[] = [];
+  const bury = async (_record: unknown, reason: string) => void buried.push(reason);
+  return { taken, buried, to: { put, bury, count: () => {}, failed: () => {} } };
+}
+
+describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENCE_MS }, () => {
+  test('a record is read, or refused by an error that says what is wrong in a line', () => {
+    const property = fc.property(records, (item) => {
+      try {
+        parseRecord(electionPlace('billing'), item);
+      } catch (error) {
+        if (!isTenureError(error)) throw error;
+        isFitToSay(error.message);
+        expect(JSON.stringify(error.details).length).toBeLessThan(20_000);
+        expect(JSON.stringify(error.details)).not.toContain('secret-');
+      }
+    });
+    fc.assert(property, { numRuns, seed });
+  });
+
+  test('a change becomes events that the bus takes, or a reason; the next election is published all the same', async () => {
+    const property = fc.asyncProperty(names, records, fc.option(records), async (name, now, was) => {
+      const { taken, buried, to } = bus();
+      const victim = changed('victim', GOOD);
+      expect(await publishBatch([changed(name, now, was ?? undefined), victim], to)).toBeUndefined();
+      expect(taken.at(-1)).toMatchObject({ type: 'Leader Elected', detail: { election: 'victim', holder: 'a' } });
+      for (const { detail } of taken) expect(JSON.stringify(detail).length).toBeLessThan(4_096);
+      for (const reason of buried) isFitToSay(reason);
+    });
+    await fc.assert(property, { numRuns, seed });
+  });
+
+  test('a message is a notice, or refused in a line; and without the key it expires nothing', async () => {
+    const notices = fc.record(
+      { election: names, key: fc.anything(), term: fc.anything(), attempt: texts, more: fc.anything() },
+      { requiredKeys: ['election'] },
+    );
+    const bodies = fc.oneof(texts, notices.map(json), fc.record({ election: names, key: texts }).map(json));
+    const times = fc.option(fc.constantFrom('0', '1000', '-1', 'soon', '99999999999'), { nil: undefined });
+    const read = async () => parseRecord(electionPlace('billing'), GOOD);
+    const expire = () => Promise.reject(new Error('a forged notice has expired a lease'));
+    const property = fc.asyncProperty(bodies, times, times, async (body, sent, received) => {
+      const attributes = {
+        ...(sent !== undefined && { SentTimestamp: sent }),
+        ...(received !== undefined && { ApproximateFirstReceiveTimestamp: received }),
+      };
+      const due = parseNotice({ messageId: 'm', body, attributes });
+      if ('malformed' in due) isFitToSay(due.malformed);
+      else expect(await heed(due, { store: { read, expire }, clock: realClock, drift: 0.01 })).toBe('void');
+    });
+    await fc.assert(property, { numRuns, seed });
+  });
+});
+
+function json(value: unknown): string {
+  return JSON.stringify(value, (_key, part) => (typeof part === 'bigint' ? `${part}` : part));
+}
+
+describe('a poisoned record goes to the dead letters, and holds up nobody', () => {
+  test.each<[string, string, Item]>([
+    ['a transition by the name of a method', 'billing', { transition: S('constructor') }],
+    ['a time beyond all dates', 'billing', { acquiredAt: N(8.64e15 + 1) }],
+    ['an endless name of the leader before', 'billing', { previous: S('p'.repeat(380_000)) }],
+    ['an endless value', 'billing', { value: S('v'.repeat(380_000)) }],
+    ['a name that no election can have', 'bill#ing', {}],
+  ])('%s', async (_title, name, poison) => {
+    const { taken, buried, to } = bus();
+    const rest = await publishBatch([changed(name, { ...GOOD, ...poison }), changed('victim', GOOD)], to);
+    expect([rest, taken.map(({ detail }) => detail.election)]).toEqual([undefined, ['victim']]);
+    expect(buried).toHaveLength('transition' in poison ? 0 : 1); // a word of a later version is no fault
+  });
+
+  test('so does what the bus refuses for good, even where the dead letters refuse it, too', async () => {
+    const { taken, to } = bus();
+    const failures: unknown[] = [];
+    const put = async (event: OfficeEvent) => {
+      if (event.detail.election === 'billing') throw Object.assign(new Error(), { name: 'MalformedDetail' });
+      await to.put(event);
+    };
+    const bury = () => Promise.reject(new Error('no such queue'));
+    const failed = (_what: string, error: unknown) => void failures.push(error);
+    const batch = [changed('billing', GOOD), changed('victim', GOOD)];
+    expect(await publishBatch(batch, { ...to, put, bury, failed })).toBeUndefined();
+    expect([taken.length, failures.length]).toEqual([1, 1]);
+  });
+
+  test('what the bus may take later is tried again, and all that follows it, in order', async () => {
+    const { taken, to } = bus();
+    const put = async (event: OfficeEvent) => {
+      if (event.detail.election === 'second') throw Object.assign(new Error(), { name: 'ThrottlingException' });
+      await to.put(event);
+    };
+    const batch = ['first', 'second', 'third'].map((name) => changed(name, GOOD));
+    expect(await publishBatch(batch, { ...to, put })).toBe(1);
+    expect(taken).toHaveLength(1);
+  });
+
+  test('a record that cannot be true makes no event: beats have a highest number', () => {
+    const old = { ...GOOD, term: N(2), beat: { N: '9007199254740991' } };
+    const change = changeOf(changed('billing', { ...GOOD, reason: S('expired') }, old));
+    expect(change).toEqual({ malformed: expect.stringMatching(/Leader Expired.*beat is wrong/) });
+  });
+});

@@ -1,0 +1,66 @@
+/** What the functions write to their logs: lines that CloudWatch reads as metrics, and people as text. */
+import { afterEach, expect, test, vi } from 'vitest';
+import { loggerOf, sinkOf } from '../../../lambda/shared/telemetry.js';
+
+afterEach(() => vi.restoreAllMocks());
+
+/** The lines that are written meanwhile. */
+function linesOf(act: () => void): Record<string, unknown>[] {
+  const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  act();
+  const text = write.mock.calls.map(([part]) => String(part)).join('');
+  write.mockRestore();
+  return text
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => JSON.parse(line));
+}
+
+test('metrics are one line of the embedded metric format, with the election as the only dimension', () => {
+  const sink = sinkOf('billing');
+  const lines = linesOf(() => {
+    sink.flush(); // nothing yet
+    sink.add('Ticks', 1);
+    sink.add('LeaseLeft', 7_000);
+    sink.add('LeaseLeft', 6_500);
+    sink.flush();
+    sink.flush();
+  });
+  const { Timestamp, CloudWatchMetrics } = lines[0]!._aws as { Timestamp: number; CloudWatchMetrics: unknown };
+  expect(Math.abs(Date.now() - Timestamp)).toBeLessThan(60_000);
+  expect(CloudWatchMetrics).toEqual([
+    {
+      Namespace: 'Tenure',
+      Dimensions: [['Election']],
+      Metrics: [
+        { Name: 'Ticks', Unit: 'Count' },
+        { Name: 'LeaseLeft', Unit: 'Milliseconds' },
+      ],
+    },
+  ]);
+  expect(lines).toEqual([expect.objectContaining({ Election: 'billing', Ticks: [1], LeaseLeft: [7_000, 6_500] })]);
+});
+
+test('no line has more values of a metric than CloudWatch takes', () => {
+  const sink = sinkOf('busy');
+  const lines = linesOf(() => {
+    for (let beat = 0; beat < 250; beat += 1) sink.add('HeartbeatLatency', beat);
+    sink.flush();
+  });
+  expect(lines.map(({ HeartbeatLatency }) => (HeartbeatLatency as number[]).length)).toEqual([100, 100, 50]);
+});
+
+test('an error is logged with its message, its place and its cause', () => {
+  const error = Object.assign(new Error('refused', { cause: new Error('the socket closed') }), {
+    code: 'RequestFailed',
+  });
+  const [line] = linesOf(() => loggerOf('watchdog').error('A notice is tried again', { error, messageId: 'm1' }));
+  expect(line).toMatchObject({
+    level: 'ERROR',
+    message: 'A notice is tried again',
+    service: 'watchdog',
+    messageId: 'm1',
+    error: { name: 'Error', message: 'refused', code: 'RequestFailed', cause: { message: 'the socket closed' } },
+  });
+  expect(JSON.stringify(line)).toContain('telemetry.test.ts');
+});

@@ -1,0 +1,137 @@
+/** How lanes are dealt: what holds for all plans and workers. */
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { assign, assignWarily, deal } from '../../../lib/workforce/assign.js';
+import type { Lane } from '../../../lib/workforce/plan.js';
+
+const WORKERS = ['a', 'b', 'c', 'd', 'e'];
+const some = fc.uniqueArray(fc.constantFrom(...WORKERS), { minLength: 1 });
+const owners = fc.array(fc.option(fc.constantFrom(...WORKERS), { nil: undefined }), { minLength: 1, maxLength: 12 });
+
+const countsOf = (dealt: readonly (string | undefined)[], workers: readonly string[]) =>
+  workers.map((worker) => dealt.filter((owner) => owner === worker).length);
+
+/** The fewest lanes that must change their owner, found by trying every way to share the rest out. */
+function fewestMoves(now: readonly (string | undefined)[], workers: readonly string[]): number {
+  const counts = countsOf(now, workers);
+  const [share, rest] = [Math.floor(now.length / workers.length), now.length % workers.length];
+  const kept: number[] = [];
+  for (let bits = 0; bits < 2 ** workers.length; bits += 1) {
+    const gets = workers.map((_, n) => (bits >> n) & 1);
+    if (gets.filter(Boolean).length !== rest) continue;
+    kept.push(counts.reduce((sum, count, n) => sum + Math.min(count, share + gets[n]!), 0));
+  }
+  return now.length - Math.max(...kept);
+}
+
+describe('assign', () => {
+  test('is balanced within one, moves the fewest, and keeps what it has dealt', () => {
+    fc.assert(
+      fc.property(owners, some, (now, workers) => {
+        const dealt = assign(now, workers);
+        const counts = countsOf(dealt, workers);
+        expect(counts.reduce((a, b) => a + b)).toBe(now.length);
+        expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
+        expect(dealt.filter((owner, n) => owner !== now[n]).length).toBe(fewestMoves(now, workers));
+        expect(assign(dealt, [...workers].reverse())).toEqual(dealt);
+      }),
+    );
+  });
+
+  test('gives nothing where there is nobody', () => {
+    expect(assign(['gone', undefined], [])).toEqual([undefined, undefined]);
+  });
+
+  test('workers that their peers suspect keep their lanes, and get no others as long as there is another', () => {
+    fc.assert(
+      fc.property(owners, some, some, (now, workers, doubted) => {
+        const isDoubted = (worker: string) => doubted.includes(worker);
+        const dealt = assignWarily(now, workers, isDoubted);
+        expect(assignWarily(dealt, workers, isDoubted)).toEqual(dealt);
+        const others = workers.filter((worker) => !isDoubted(worker));
+        if (others.length === 0) return;
+        const gained = dealt.filter((owner, n) => owner !== now[n]);
+        expect(gained.filter((owner) => !others.includes(owner!))).toEqual([]);
+        const counts = countsOf(dealt, others);
+        expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
+      }),
+    );
+    expect(assignWarily(['a', 'b', undefined], ['a', 'b'], (worker) => worker === 'a')).toEqual(['a', 'b', 'b']);
+  });
+});
+
+describe('deal', () => {
+  const never = () => false;
+
+  test('gives what is free, at a token that is the revision of the plan', () => {
+    const lanes: Lane[] = [{ token: 0 }, { owner: 'dead', token: 3 }, { owner: 'a', token: 2 }];
+    expect(deal(lanes, 9, ['a', 'b', 'c'], ({ owner }) => owner === 'dead')).toEqual([
+      { owner: 'b', token: 9 },
+      { owner: 'c', token: 9 },
+      { owner: 'a', token: 2 },
+    ]);
+  });
+
+  test('takes a lane from a worker that lives in two steps', () => {
+    const lanes: Lane[] = [
+      { owner: 'a', token: 1 },
+      { owner: 'a', token: 1 },
+    ];
+    const asked = deal(lanes, 2, ['a', 'b'], never)!;
+    expect(asked).toEqual([
+      { owner: 'a', token: 1 },
+      { owner: 'a', token: 1, drain: 2 },
+    ]);
+    expect(deal(asked, 3, ['a', 'b'], never)).toBeUndefined(); // until it has stopped
+    expect(deal(asked, 3, ['a', 'b'], ({ drain }) => drain === 2)).toEqual([
+      { owner: 'a', token: 1 },
+      { owner: 'b', token: 3 },
+    ]);
+  });
+
+  test('a lane that was asked for and is not wanted elsewhere any more comes back under a new token', () => {
+    const asked: Lane[] = [{ owner: 'a', token: 1, drain: 2 }];
+    expect(deal(asked, 3, ['a'], never)).toBeUndefined();
+    expect(deal(asked, 3, ['a'], () => true)).toEqual([{ owner: 'a', token: 3 }]);
+  });
+
+  test('leaves all as it is where nobody may have lanes', () => {
+    expect(deal([{ owner: 'a', token: 1 }], 2, [], never)).toBeUndefined();
+  });
+
+  test('whatever happens, no lane leaves a living owner at once, tokens only rise, and all come to rest balanced', () => {
+    const step = fc.record({ workers: some, stopped: fc.boolean() });
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 1 }), fc.integer({ min: 1, max: 9 }), (steps, size) => {
+        let lanes: readonly Lane[] = Array.from({ length: size }, () => ({ token: 0 }));
+        let rev = 1;
+        const go = (workers: readonly string[], isFree: (lane: Lane) => boolean) => {
+          const next = deal(lanes, rev + 1, workers, isFree);
+          if (next === undefined) return false;
+          rev += 1;
+          for (const [n, lane] of next.entries()) {
+            const was = lanes[n]!;
+            if (lane.owner === was.owner && lane.token === was.token) continue;
+            expect(was.owner === undefined || isFree(was)).toBe(true);
+            expect(lane.token).toBeGreaterThan(was.token);
+          }
+          lanes = next;
+          return true;
+        };
+        for (const { workers, stopped } of steps) go(workers, ({ drain }) => drain !== undefined && stopped);
+        const { workers } = steps.at(-1)!;
+        let rounds = 0;
+        while (go(workers, ({ drain }) => drain !== undefined)) {
+          rounds += 1;
+          expect(rounds).toBeLessThan(5);
+        }
+        const counts = countsOf(
+          lanes.map(({ owner }) => owner),
+          workers,
+        );
+        expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
+        expect(lanes.every(({ owner, drain }) => workers.includes(owner!) && drain === undefined)).toBe(true);
+      }),
+    );
+  });
+});

@@ -1,0 +1,148 @@
+/** When a lane may be given on, and that by then its last owner has stopped: at every timing, with clocks that err by all they may. */
+import { describe, expect, test } from 'vitest';
+import type { Instant } from '../../../lib/lease/clock.js';
+import type { LeaseRecord } from '../../../lib/lease/record.js';
+import { Waits } from '../../../lib/lease/waits.js';
+import { judgeLane, leftOfLane } from '../../../lib/workforce/authority.js';
+import { isFree, type Owner } from '../../../lib/workforce/free-lane.js';
+import { type Lane, STOPPED } from '../../../lib/workforce/plan.js';
+
+const LEASE_MS = 10_000;
+const DRIFT = 0.01;
+const OWNED: Lane = { owner: 'm1.w', token: 3 };
+const ASKED: Lane = { ...OWNED, drain: 7 };
+
+const leaseOf = (record: Partial<LeaseRecord>): LeaseRecord =>
+  ({ term: 1, beat: 4, attempt: 'a', leaseMs: LEASE_MS, ...record }) as LeaseRecord;
+const living = leaseOf({ holder: 'm' });
+const at = (ms: number): Instant => ({ mono: ms, wall: ms });
+
+describe('a lane is free', () => {
+  const cases: [string, Lane, number, Owner['lease'], 'now' | 'after a lease' | 'never'][] = [
+    ['that nobody has had yet', { token: 0 }, 0, 'gone', 'now'],
+    ['not while its owner lives', OWNED, 0, living, 'never'],
+    ['not because its owner has followed an earlier plan', OWNED, 9, living, 'never'],
+    ['whose owner has stopped for good', OWNED, STOPPED, living, 'now'],
+    ['that was asked back, once its owner has stopped there', ASKED, 7, living, 'now'],
+    ['that was asked back, and its owner says nothing', ASKED, 6, living, 'after a lease'],
+    ['whose owner was expired', OWNED, 0, leaseOf({ reason: 'expired' }), 'now'],
+    ['whose owner is proven dead', OWNED, 0, leaseOf({ reason: 'revoked', dead: true }), 'now'],
+    ['whose owner was revoked, and may not know it', OWNED, 0, leaseOf({ reason: 'revoked' }), 'after a lease'],
+    ['whose owner has left without a word', OWNED, 0, leaseOf({ reason: 'resigned' }), 'after a lease'],
+    ['not while nobody can read whether its owner lives', OWNED, 0, 'unknown', 'never'],
+    ['that was asked back from an owner that nobody can read', ASKED, 0, 'unknown', 'after a lease'],
+    ['whose owner is gone from the registry', OWNED, 0, 'gone', 'now'],
+  ];
+  test.each(cases)('%s', (_, lane, followed, lease, when) => {
+    const waits = new Waits(DRIFT);
+    const free = (ms: number) =>
+      isFree(lane, 0, { word: { followed, atWork: [1] }, lease }, LEASE_MS, waits.look(at(ms)));
+    expect(free(5)).toBe(when === 'now');
+    expect(free(5 + LEASE_MS)).toBe(when === 'now');
+    expect(free(6 + LEASE_MS * (1 + DRIFT))).toBe(when !== 'never');
+  });
+
+  test('not while its owner is at work there, whatever it has stopped elsewhere', () => {
+    const owner = { word: { followed: 7, atWork: [3] }, lease: living };
+    const free = (number: number) => isFree(ASKED, number, owner, LEASE_MS, () => false);
+    expect([free(3), free(4)]).toEqual([false, true]);
+  });
+
+  test('only after a whole lease in a row: what was not seen in between counts from anew', () => {
+    const waits = new Waits(DRIFT);
+    const free = (ms: number, lane = ASKED) =>
+      isFree(lane, 0, { word: undefined, lease: living }, LEASE_MS, waits.look(at(ms)));
+    free(0);
+    free(5_000, OWNED);
+    expect(free(11_000)).toBe(false);
+    expect(free(22_000)).toBe(true);
+  });
+
+  test('not by a clock that has run ahead of the other', () => {
+    const waits = new Waits(DRIFT);
+    const free = (now: Instant) => isFree(ASKED, 0, { word: undefined, lease: living }, LEASE_MS, waits.look(now));
+    free(at(0));
+    expect(free({ mono: 11_000, wall: 1_000 })).toBe(false);
+  });
+});
+
+/**
+ * The owner reads every second, the leader too. The drain lands at one moment; each answer is late by up to three seconds. Real time
+ * is `t`; each clock runs as fast as it says.
+ */
+describe('at every timing of a drain, the owner has stopped before the lane is free', () => {
+  const lates = [0, 1, 900, 3_000];
+  const rates = [1 - DRIFT, 1, 1 + DRIFT];
+  const grid = rates.flatMap((owner) => rates.map((leader) => ({ owner, leader })));
+
+  test.each(grid)('owner at $owner, leader at $leader', (rate) => {
+    let least = Number.POSITIVE_INFINITY;
+    for (let drainedAt = 0; drainedAt <= 2_000; drainedAt += 125) {
+      for (const owner of lates)
+        for (const leader of lates) least = Math.min(least, slack(drainedAt, rate, owner, leader));
+    }
+    expect(least).toBeGreaterThanOrEqual(0);
+    expect(least).toBeLessThan(4_000); // it does not wait for longer than it has to
+  });
+
+  /** How long the lane is idle between the two owners, in ms of real time. */
+  function slack(drainedAt: number, rate: { owner: number; leader: number }, ownerLate: number, leaderLate: number) {
+    const served = (t: number): Lane => (t >= drainedAt ? ASKED : OWNED);
+    let readAt = at(0);
+    for (let sent = 0; sent <= 20_000; sent += 1_000) {
+      if (judgeLane('m1.w', served(sent + ownerLate)) === 'mine') readAt = at(sent * rate.owner);
+    }
+    let stopsAt = 0;
+    while (leftOfLane(readAt, at(stopsAt * rate.owner), { leaseMs: LEASE_MS, drift: DRIFT }, 1e9) > 0) stopsAt += 100;
+    const waits = new Waits(DRIFT);
+    for (let sent = 0; ; sent += 100) {
+      const now = at((sent + leaderLate) * rate.leader);
+      const lane = served(sent + leaderLate / 2);
+      if (isFree(lane, 0, { word: undefined, lease: living }, LEASE_MS, waits.look(now)))
+        return sent + leaderLate - stopsAt + 100;
+    }
+  }
+});
+
+/**
+ * A lane is asked back at 0, just after its owner has read that it has it. Then, in every order: its next read is served, that is
+ * answered, the word that it has stopped lands, its lease runs out.
+ */
+describe('in whatever order a drain is written, read, answered, followed and outlived, nobody is at work on a free lane', () => {
+  const FREE_AT = LEASE_MS * (1 + DRIFT);
+  const orders: [string, { served: number; answered: number; stops: number; lands: number; free: number }][] = [
+    ['read, answered, followed, lease', { served: 900, answered: 1_000, stops: 1_500, lands: 1_600, free: 1_600 }],
+    ['read, answered, lease, followed', { served: 900, answered: 1_000, stops: 99_000, lands: 99_100, free: FREE_AT }],
+    ['... and the word is late alone', { served: 900, answered: 1_000, stops: 1_500, lands: 99_100, free: FREE_AT }],
+    ['read, lease, answered, followed', { served: 900, answered: 12_000, stops: 0, lands: 12_100, free: FREE_AT }],
+    ['lease, read, answered, followed', { served: 11_000, answered: 12_000, stops: 0, lands: 12_100, free: FREE_AT }],
+  ];
+  const rates = [1 - DRIFT, 1, 1 + DRIFT];
+
+  test.each(orders)('%s', (_, { served, answered, stops, lands, free }) => {
+    expect(served < answered && answered < lands).toBe(true);
+    for (const owner of rates) {
+      for (const leader of rates) {
+        const left = (t: number) =>
+          leftOfLane(at(0), at(t * owner), { leaseMs: LEASE_MS, drift: DRIFT }, Number.POSITIVE_INFINITY);
+        const isAtWork = (t: number) => left(t) > 0 && (t < answered || t < stops);
+        const waits = new Waits(DRIFT);
+        const isFreeAt = (t: number) => {
+          const word = { followed: t < lands ? 0 : 7, atWork: [] };
+          return isFree(ASKED, 0, { word, lease: living }, LEASE_MS, waits.look(at(t * leader)));
+        };
+        let t = 0;
+        for (; !isFreeAt(t); t += 50) expect(t).toBeLessThan(1.1 * FREE_AT);
+        expect(isAtWork(t)).toBe(false);
+        expect(Math.abs(t - free)).toBeLessThanOrEqual(2 * DRIFT * LEASE_MS);
+      }
+    }
+  });
+});
+
+test('a worker has a lane no longer than it is a member', () => {
+  const timings = { leaseMs: LEASE_MS, drift: DRIFT };
+  expect(leftOfLane(at(0), at(1_000), timings, 500)).toBe(500);
+  expect(leftOfLane(at(0), at(1_000), timings, 1e9)).toBe(8_900);
+  expect(leftOfLane(at(0), { mono: 0, wall: 11_000 }, timings, 1e9)).toBeLessThan(0); // the machine was suspended
+});

@@ -1,0 +1,35 @@
+/** The other half of the golden log (`test/unit/cell/golden.test.ts`): what clients ask for is written into the log as version 1 did it. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { cellInMemory } from '../../../lib/cell/options.js';
+import type { Parcel } from '../../../lib/cell/parcel.js';
+import { startGateway } from '../../../lib/gateway/gateway.js';
+import { WireClient } from '../../../lib/heads/zookeeper/client.js';
+import { OPERATION } from '../../../lib/heads/zookeeper/codes.js';
+import type { Slot } from '../../../lib/log/store.js';
+import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
+
+const GOLDEN = JSON.parse(readFileSync(new URL('./golden-log-1.json', import.meta.url), 'utf8')) as {
+  readonly requests: readonly Request[];
+  readonly slots: readonly Slot[];
+};
+
+const commandsIn = (slots: readonly Slot[]) =>
+  slots.flatMap(({ body }) => (body as Parcel).entries.flatMap((one) => (one.do === 'run' ? [one.command] : [])));
+
+test("a client's requests become the commands of the golden log", async () => {
+  const memory = cellInMemory();
+  const gateway = await startGateway({ memory, zookeeper: { port: 0 } });
+  try {
+    const client = await WireClient.connect(gateway.port);
+    for (const request of GOLDEN.requests) {
+      await client.request(OPERATION[request.ask], (body) => writeRequest(body, request));
+    }
+    const { slots } = await memory.log.readOn(1, 1_000);
+    const written = commandsIn(slots);
+    expect(written).toHaveLength(GOLDEN.requests.filter(({ ask }) => ask !== 'auth').length);
+    expect(written).toEqual(commandsIn(GOLDEN.slots).slice(0, written.length));
+  } finally {
+    await gateway.close();
+  }
+});
