@@ -7,7 +7,6 @@
 import { setMaxListeners } from 'node:events';
 import { Agent, createServer, type IncomingMessage, request, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { carry, type Exchange, type Fault, type Partition, type Reply, refusal } from './faults.js';
 
@@ -62,22 +61,16 @@ interface Strike {
   readonly entered?: (entry: LoggedRequest) => void;
 }
 
-/** Starts a proxy on a free port of 127.0.0.1 in front of the engine at `target`. */
-export async function startProxy(options: { target: string }): Promise<FaultProxy> {
-  const target = new URL(options.target);
-  const sockets = new Set<Socket>();
-  const agent = new Agent({ keepAlive: true });
-  const stopping = new AbortController();
-  setMaxListeners(0, stopping.signal); // one for each request that waits
+/** The connection of one request, as far as a fault acts on it. */
+export type Wire = Pick<Exchange, 'forward' | 'answer' | 'reset'>;
+
+/** The rules and the log of a proxy, whatever carries its requests: sockets, or calls on the virtual clock. */
+export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'wait'>, stopping: AbortSignal) {
   const rules: Rule[] = [];
   const oneOffs: ((request: SeenRequest) => Strike | undefined)[] = [];
   const requests: Record<string, number> = {};
   const log: LoggedRequest[] = [];
   let partitioned = false;
-
-  const resetAll = () => {
-    for (const socket of sockets) socket.resetAndDestroy();
-  };
 
   const choose = (seen: SeenRequest): Strike => {
     if (partitioned) return { fault: { kind: 'partition' } };
@@ -92,52 +85,28 @@ export async function startProxy(options: { target: string }): Promise<FaultProx
     return { fault: undefined };
   };
 
-  const serve = async (incoming: IncomingMessage, outgoing: ServerResponse) => {
-    const raw = await readAll(incoming);
-    const seen: SeenRequest = { n: log.length + 1, op: operationOf(incoming), body: parse(raw) };
-    requests[seen.op] = (requests[seen.op] ?? 0) + 1;
+  /** Carries one request through the fault that the rules choose. @throws what a rule throws */
+  const serve = (op: string, body: SeenRequest['body'], wire: Wire): void => {
+    const seen: SeenRequest = { n: log.length + 1, op, body };
+    requests[op] = (requests[op] ?? 0) + 1;
     const { fault, struck = () => {}, entered } = choose(seen);
     const statuses: number[] = [];
-    const exchange: Exchange = {
-      forward: async () => {
-        stopping.signal.throwIfAborted();
-        const reply = await forward(target, agent, incoming, raw);
-        statuses.push(reply.status);
-        return reply;
-      },
-      answer: (reply) => send(outgoing, reply),
-      reset: () => incoming.socket.resetAndDestroy(),
-      resetAll,
-      wait: (delayMs) => sleep(delayMs, undefined, { signal: stopping.signal }),
-      struck,
+    const forward = async () => {
+      stopping.throwIfAborted();
+      const reply = await wire.forward();
+      statuses.push(reply.status);
+      return reply;
     };
-    const carried = carry(exchange, fault).catch((error) => {
-      if (!stopping.signal.aborted) entry.error = error;
-      exchange.reset();
+    const carried = carry({ ...wire, forward, resetAll, wait, struck }, fault).catch((error) => {
+      if (!stopping.aborted) entry.error = error;
+      wire.reset();
     });
     const entry: LoggedRequest = { ...seen, fault, at: performance.now(), landed: carried.then(() => statuses) };
     log.push(entry);
     entered?.(entry);
   };
 
-  const server = createServer((incoming, outgoing) => {
-    serve(incoming, outgoing).catch((error) => {
-      // A client that leaves in the middle of its request has sent none. Else a rule threw: its test is to see that,
-      // so the refusal is one that the SDK does not retry.
-      if (!incoming.complete) return incoming.socket.resetAndDestroy();
-      send(outgoing, refusal(400, 'ValidationException', `a rule of the fault proxy threw: ${error}`));
-    });
-  });
-  // Node's own limits would cut connections that no test asked to have cut.
-  Object.assign(server, { keepAliveTimeout: 0, requestTimeout: 0, headersTimeout: 0 });
-  server.on('connection', (socket) => {
-    sockets.add(socket);
-    socket.once('close', () => sockets.delete(socket));
-  });
-  const port = await listen(server);
-
-  return {
-    endpoint: `http://127.0.0.1:${port}`,
+  const controls: Omit<FaultProxy, 'endpoint' | 'stop'> = {
     requests,
     log,
     on: (rule) => addTo(rules, rule),
@@ -161,6 +130,51 @@ export async function startProxy(options: { target: string }): Promise<FaultProx
       partitioned = on;
       if (on) resetAll();
     },
+  };
+  return { controls, serve };
+}
+
+/** Starts a proxy on a free port of 127.0.0.1 in front of the engine at `target`. */
+export async function startProxy(options: { target: string }): Promise<FaultProxy> {
+  const target = new URL(options.target);
+  const sockets = new Set<Socket>();
+  const agent = new Agent({ keepAlive: true });
+  const stopping = new AbortController();
+  setMaxListeners(0, stopping.signal); // one for each request that waits
+  const resetAll = () => {
+    for (const socket of sockets) socket.resetAndDestroy();
+  };
+  const wait = (delayMs: number) => sleep(delayMs, undefined, { signal: stopping.signal });
+  const injector = faultInjector({ resetAll, wait }, stopping.signal);
+
+  const serve = async (incoming: IncomingMessage, outgoing: ServerResponse) => {
+    const raw = await readAll(incoming);
+    injector.serve(operationOf(incoming), parse(raw), {
+      forward: () => forward(target, agent, incoming, raw),
+      answer: (reply) => send(outgoing, reply),
+      reset: () => incoming.socket.resetAndDestroy(),
+    });
+  };
+
+  const server = createServer((incoming, outgoing) => {
+    serve(incoming, outgoing).catch((error) => {
+      // A client that leaves in the middle of its request has sent none. Else a rule threw: its test is to see that,
+      // so the refusal is one that the SDK does not retry.
+      if (!incoming.complete) return incoming.socket.resetAndDestroy();
+      send(outgoing, refusal(400, 'ValidationException', `a rule of the fault proxy threw: ${error}`));
+    });
+  });
+  // Node's own limits would cut connections that no test asked to have cut.
+  Object.assign(server, { keepAliveTimeout: 0, requestTimeout: 0, headersTimeout: 0 });
+  server.on('connection', (socket) => {
+    sockets.add(socket);
+    socket.once('close', () => sockets.delete(socket));
+  });
+  const port = await listen(server);
+
+  return {
+    endpoint: `http://127.0.0.1:${port}`,
+    ...injector.controls,
     stop: async () => {
       stopping.abort();
       for (const socket of sockets) socket.destroy();

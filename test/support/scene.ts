@@ -3,7 +3,6 @@
  * candidates whose events are written down. Whatever it opened is closed when the test ends.
  */
 import { randomBytes } from 'node:crypto';
-import { performance } from 'node:perf_hooks';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { test as base } from 'vitest';
@@ -91,7 +90,10 @@ export class Scene {
   readonly #elections: Election[] = [];
   #ids = 0;
 
-  constructor(readonly table: TestTable) {}
+  constructor(
+    readonly table: TestTable,
+    private readonly openProxy = () => startProxy({ target: table.endpoint }),
+  ) {}
 
   /** Has `undo` done at the end of the test, the latest first. */
   afterwards(undo: () => unknown): void {
@@ -99,7 +101,7 @@ export class Scene {
   }
 
   async proxy(): Promise<FaultProxy> {
-    const proxy = await startProxy({ target: this.table.endpoint });
+    const proxy = await this.openProxy();
     this.afterwards(() => proxy.stop());
     return proxy;
   }

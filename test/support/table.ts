@@ -40,7 +40,12 @@ export async function freshTable(
   endpoint: string = inject('engines').main.endpoint,
   { stream = false }: { stream?: boolean } = {},
 ): Promise<TestTable> {
-  const client = engineClient(endpoint);
+  return tableAt(endpoint, engineClient, stream);
+}
+
+/** A new table on the engine that `clientAt` reaches at `endpoint`. */
+export async function tableAt(endpoint: string, clientAt: TestTable['clientAt'], stream = false): Promise<TestTable> {
+  const client = clientAt(endpoint);
   const tableName = `tenure-${randomBytes(6).toString('hex')}`;
   await createTable({ client, tableName, stream });
   const key = (election: string, sk: string) => ({ pk: { S: partitionKey(election) }, sk: { S: sk } });
@@ -48,7 +53,7 @@ export async function freshTable(
     endpoint,
     client,
     tableName,
-    clientAt: (at, overrides) => engineClient(at, overrides),
+    clientAt,
     async item(election, sk = 'leader') {
       const command = new GetItemCommand({ TableName: tableName, Key: key(election, sk), ConsistentRead: true });
       return (await client.send(command)).Item;

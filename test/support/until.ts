@@ -1,7 +1,8 @@
 /** Waits for a condition instead of for a time: tests are quick when all is well, and patient when the machine is slow. */
-import { performance } from 'node:perf_hooks';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
+
+/** Uses the global timer, which the virtual clock replaces; `node:timers/promises` always waits in real time. */
+export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 export interface UntilOptions {
   /** How long to wait before giving up. Default: 120,000. */

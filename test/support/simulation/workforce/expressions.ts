@@ -53,12 +53,16 @@ const removing =
     delete item[names[path]!];
   };
 
-/** To a set of texts. */
+/** To a number, or to a set of texts. */
 function adding(part: string): Change {
   const [path, value] = part.split(' ') as [string, string];
   return (item, { names, values }) => {
     const name = names[path]!;
-    item[name] = { SS: [...new Set([...(item[name]?.SS ?? []), ...values[value]!.SS!])] };
+    const { N, SS } = values[value]!;
+    item[name] =
+      N === undefined
+        ? { SS: [...new Set([...(item[name]?.SS ?? []), ...SS!])] }
+        : { N: String(Number(item[name]?.N ?? 0) + Number(N)) };
   };
 }
 

@@ -14,6 +14,7 @@ type Value = Item[string];
 /** What a command carries, as far as the stores use it. */
 interface Input {
   readonly Key?: Item;
+  readonly Item?: Item;
   readonly ConditionExpression?: string;
   readonly UpdateExpression?: string;
   readonly KeyConditionExpression?: string;
@@ -77,12 +78,8 @@ export class MemoryTable {
     if (name === 'TransactWriteItemsCommand') return this.transact(input.TransactItems!.map(({ Update }) => Update));
     if (name === 'QueryCommand') return this.#query(input);
     if (name === 'UpdateItemCommand') return this.#update(input);
-    if (name === 'DeleteItemCommand') {
-      const key = keyOf(input.Key!);
-      this.#put(key, undefined); // none of those that come here has a condition
-      this.later(() => this.#replicate(key));
-      return {};
-    }
+    if (name === 'PutItemCommand') return this.#replace(keyOf(input.Item!), input.Item, input);
+    if (name === 'DeleteItemCommand') return this.#replace(keyOf(input.Key!), undefined, input);
     throw new Error(`${name} is not known here`);
   }
 
@@ -125,9 +122,8 @@ export class MemoryTable {
     return {};
   }
 
-  #update({ Key, ConditionExpression = '', UpdateExpression = '', ...input }: Input): object {
-    const key = keyOf(Key!);
-    const was = this.items.get(key);
+  /** @throws ConditionalCheckFailedException unless the condition of the write holds */
+  #checked(was: Item | undefined, { ConditionExpression = '', ...input }: Input): Scope {
     const scope: Scope = {
       names: input.ExpressionAttributeNames!,
       values: input.ExpressionAttributeValues!,
@@ -137,6 +133,21 @@ export class MemoryTable {
       const refusal = new ConditionalCheckFailedException({ message: 'The conditional request failed', $metadata: {} });
       throw Object.assign(refusal, was && { Item: was });
     }
+    return scope;
+  }
+
+  #replace(key: string, item: Item | undefined, input: Input): object {
+    this.#checked(this.items.get(key), input);
+    this.#put(key, item);
+    this.later(() => this.#replicate(key));
+    return {};
+  }
+
+  #update(input: Input): object {
+    const { Key, UpdateExpression = '' } = input;
+    const key = keyOf(Key!);
+    const was = this.items.get(key);
+    const scope = this.#checked(was, input);
     const is = updated(UpdateExpression, { ...(was ?? Key) }, scope);
     this.#put(key, is);
     this.later(() => this.#replicate(key));
@@ -174,11 +185,13 @@ export class MemoryTable {
   }
 
   /** Of the index of open tasks, or of one partition by the beginning of the sort key. */
-  #query({ ExpressionAttributeValues: values, Limit = 1_000, ScanIndexForward = true }: Input): object {
-    const { ':pk': pk, ':sk': sk } = values!;
+  #query({ KeyConditionExpression, ExpressionAttributeValues: values, Limit = 1_000, ScanIndexForward = true }: Input): object {
+    const pk = values![':pk'];
     if (pk !== undefined) {
+      const [, placeholder] = /begins_with\(\S+, (:\w+)\)/.exec(KeyConditionExpression!) ?? [];
+      const prefix = placeholder === undefined ? '' : values![placeholder]!.S!;
       const keys = [...(this.#partitions.get(pk.S!) ?? [])];
-      return { Items: keys.map((key) => this.items.get(key)!).filter((item) => item.sk!.S!.startsWith(sk!.S!)) };
+      return { Items: keys.map((key) => this.items.get(key)!).filter((item) => item.sk!.S!.startsWith(prefix)) };
     }
     const open = this.#open.get(values![':lane']!.S!) ?? [];
     const first = placeOf(open, values![':due']!.S!);
