@@ -185,7 +185,12 @@ export class MemoryTable {
   }
 
   /** Of the index of open tasks, or of one partition by the beginning of the sort key. */
-  #query({ KeyConditionExpression, ExpressionAttributeValues: values, Limit = 1_000, ScanIndexForward = true }: Input): object {
+  #query({
+    KeyConditionExpression,
+    ExpressionAttributeValues: values,
+    Limit = 1_000,
+    ScanIndexForward = true,
+  }: Input): object {
     const pk = values![':pk'];
     if (pk !== undefined) {
       const [, placeholder] = /begins_with\(\S+, (:\w+)\)/.exec(KeyConditionExpression!) ?? [];
