@@ -230,13 +230,10 @@ const sum = (items: Readonly<Record<string, number>>): number =>
   Object.values(items).reduce((total, one) => total + one, 0);
 export const dollars = (amount: number): string => `$${amount.toFixed(2)}`;
 
-/** A table as the documents have them: cells as wide as the widest, numbers to the right. */
+/** A Markdown table without padding. Columns from `right` on are aligned to the right. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[], right = 1): string {
-  const widths = head.map((_, at) => Math.max(3, ...[head, ...rows].map((cells) => cells[at]!.length)));
-  const line = (cells: readonly string[]) =>
-    `| ${cells.map((cell, at) => (at >= right ? cell.padStart(widths[at]!) : cell.padEnd(widths[at]!))).join(' | ')} |`;
-  const rule = widths.map((width, at) => (at >= right ? `${'-'.repeat(width - 1)}:` : '-'.repeat(width)));
-  return [line(head), `| ${rule.join(' | ')} |`, ...rows.map(line)].join('\n');
+  const rule = head.map((_, at) => (at >= right ? '---:' : '---'));
+  return [head, rule, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
 const LEASES = [3, 5, 10, 30, 60, 300];

@@ -5,9 +5,9 @@
 import { type DynamoDBClient, type DynamoDBClientConfig, DynamoDBServiceException } from '@aws-sdk/client-dynamodb';
 import type { Item } from '../../lib/lease/item.js';
 import { engineClient } from '../../lib/local/client.js';
-import { MemoryTable } from '../workforce/memory-table.js';
 import { type FaultProxy, faultInjector, type Wire } from './fault-proxy.js';
 import { type Reply, refusal } from './faults.js';
+import { MemoryTable } from './simulation/workforce/memory-table.js';
 import { type TestTable, tableAt } from './table.js';
 import { sleep } from './until.js';
 

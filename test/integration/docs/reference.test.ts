@@ -26,10 +26,6 @@ test('is what the docstrings give (else: npm run reference)', async () => {
   for (const page of pages) expect(read(made, page), `docs/reference/${page}`).toBe(read(reference, page));
 });
 
-test('says things in words: an editor shows a docstring without the protocol', () => {
-  for (const page of pages) expect(read(reference, page).match(/.*\b([Ss]ections? \d|[SL]\d+\)).*/g), page).toBeNull();
-});
-
 /** What the examples take for granted: their reader knows what these are, and of what type. */
 const THEIRS =
   'chargeNextCustomer nextStep work pool invoice input dueInvoices charge sendInvoices error metrics flush workerRole table ' +

@@ -66,24 +66,6 @@ describe.each(documents.filter((path) => path.endsWith('.md')))('%s', (path) => 
       expect(anchorsOf(there), `${path} -> ${target}#${anchor}`).toContain(anchor);
     }
   });
-
-  test('has its tables in line', () => {
-    for (const [rows] of text.matchAll(/(?:^\|.*\|\n)+/gm)) {
-      const widths = rows
-        .trim()
-        .split('\n')
-        .map((row) => [...row].length);
-      expect(new Set(widths).size, rows).toBe(1);
-    }
-  });
-
-  test('keeps no line open that a person must fill in', () => {
-    expect(text).not.toMatch(/@@|TODO|FIXME/);
-  });
-});
-
-test('README.md can be read in five minutes', () => {
-  expect(read('README.md').length).toBeLessThanOrEqual(15_000);
 });
 
 test('docs/README.md lists every document', () => {

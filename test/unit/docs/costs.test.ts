@@ -23,10 +23,13 @@ import {
   tables,
 } from '../../support/costs.js';
 
-const text = readFileSync(new URL('../../../docs/costs.md', import.meta.url), 'utf8');
+/** Padding and line breaks of a page do not matter. */
+const unpadded = (markdown: string) => markdown.replace(/-{2,}/g, '---').replace(/\s+/g, ' ');
+const read = (path: string) => unpadded(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
+const text = read('docs/costs.md');
 
 test.each(Object.entries(tables()))('the table `%s`', (_, table) => {
-  expect(text).toContain(table);
+  expect(text).toContain(unpadded(table));
 });
 
 test('the sums that are named in the text', () => {
@@ -35,7 +38,7 @@ test('the sums that are named in the text', () => {
   expect(text).toContain(`one write a minute: ${dollars(demoWork('duty'))}`);
   expect(text).toContain(`enough for ${freeTicks()} functions`);
   const sent = DEFAULT.candidates * MINUTES * PRICES.tick;
-  expect(text).toContain(`${dollars(sent)} of the\n${dollars(always(DEFAULT).items.ticks)} is never billed`);
+  expect(text).toContain(`${dollars(sent)} of the ${dollars(always(DEFAULT).items.ticks)} is never billed`);
   expect(text).toContain(`All seventeen would be ${dollars(Object.keys(METRICS).length * PRICES.metric)}`);
   const { 'roll call': called, metric, logs } = rollCall();
   expect(text).toContain(
@@ -46,11 +49,11 @@ test('the sums that are named in the text', () => {
 });
 
 test('the page of clusters has the table of a cluster', () => {
-  expect(readFileSync(new URL('../../../docs/cluster.md', import.meta.url), 'utf8')).toContain(clusterTable());
+  expect(read('docs/cluster.md')).toContain(unpadded(clusterTable()));
 });
 
 test('the page of clusters on AWS has what they cost besides', () => {
-  const page = readFileSync(new URL('../../../docs/cluster-on-aws.md', import.meta.url), 'utf8');
+  const page = read('docs/cluster-on-aws.md');
   const { registrar, metrics, alarms, idle, hour, instead } = clusterOnAws();
   expect(page).toContain(
     `the function is ${dollars(registrar)}, its seven metrics ${dollars(metrics)}, the alarms ${dollars(alarms)}`,
@@ -60,10 +63,8 @@ test('the page of clusters on AWS has what they cost besides', () => {
 });
 
 test('the pages of cells say what they cost, and from when on three servers cost less', () => {
-  const [onAws, zookeeper] = ['cell-on-aws', 'zookeeper'].map((page) =>
-    readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8'),
-  );
-  expect(onAws).toContain(cellTable());
+  const [onAws, zookeeper] = ['cell-on-aws', 'zookeeper'].map((page) => read(`docs/${page}.md`));
+  expect(onAws).toContain(unpadded(cellTable()));
   expect(onAws).toContain(`From ${cheaperFrom()} writes a second on`);
   expect(onAws).toContain(`${dollars(fargate(2))} a month, whatever they do`);
   expect(onAws).toContain(`but for \`sync\`: ${dollars(SYNC_A_SECOND)} a month for one a second`);
@@ -71,7 +72,7 @@ test('the pages of cells say what they cost, and from when on three servers cost
 });
 
 test('the page of functions names what leading costs elsewhere', () => {
-  const functions = readFileSync(new URL('../../../docs/functions.md', import.meta.url), 'utf8');
+  const functions = read('docs/functions.md');
   const { microVm, durable } = elsewhere(DEFAULT);
   expect(functions).toContain(`heartbeaters leads for ${dollars(always(DEFAULT).items.leading)} a month`);
   expect(functions).toContain(`(0.25 vCPU, 0.5 GB) costs ${dollars(microVm)}`);
@@ -81,7 +82,7 @@ test('the page of functions names what leading costs elsewhere', () => {
 });
 
 test('the README names the same sums', () => {
-  const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
+  const readme = read('README.md');
   for (const row of tables().months!.split('\n').slice(2)) {
     for (const cost of row.match(/\$[\d.]+/g)!) expect(readme).toContain(cost);
   }
