@@ -7,6 +7,7 @@ import type { ITopic } from 'aws-cdk-lib/aws-sns';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Duration } from 'aws-cdk-lib/core';
 import type { Construct, IConstruct } from 'constructs';
+import { processWide } from '../names/process-wide.js';
 import { checkName, checkWhole, refusal, show } from './errors.js';
 import type { Mode } from './heartbeater.js';
 import type { ILeaseTable } from './lease-table-grants.js';
@@ -49,7 +50,7 @@ export interface MonitoringOptions {
 }
 
 /** Which monitoring has the alarm of a queue of dead letters. */
-const WATCHED = new WeakMap<IQueue, IConstruct>();
+const WATCHED = processWide('watched-queues', () => new WeakMap<IQueue, IConstruct>());
 
 /** The timings are those of the candidates: thresholds and windows are computed from them. */
 export interface MonitoringProps extends MonitoringOptions, Timings {

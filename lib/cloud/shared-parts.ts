@@ -7,6 +7,7 @@ import type { IEventBus } from 'aws-cdk-lib/aws-events';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Stack, Stage, Token } from 'aws-cdk-lib/core';
 import { Construct, type IConstruct } from 'constructs';
+import { processWide } from '../names/process-wide.js';
 import { refusal, show } from './errors.js';
 import { settingsOf } from './function-settings.js';
 import { isOwn } from './grants.js';
@@ -17,7 +18,7 @@ import { checkDrift } from './timings.js';
 import { Watchdog } from './watchdog.js';
 
 /** The parts by table, for each stage: what is deployed apart cannot be shared. */
-const KNOWN = new WeakMap<IConstruct, Map<string, SharedParts>>();
+const KNOWN = processWide('shared-parts', () => new WeakMap<IConstruct, Map<string, SharedParts>>());
 
 /**
  * The publisher, the watchdog and the dead-letter queue of a table. Each is made when it is first used.
@@ -50,7 +51,7 @@ export class SharedParts extends Construct {
       parts.set(key, new SharedParts(table, { ...usable, ...table.shared }));
     }
     const found = parts.get(key)!;
-    found.#check(wishes, user);
+    found.check(wishes, user);
     return found;
   }
 
@@ -83,7 +84,8 @@ export class SharedParts extends Construct {
     return this.#watchdog;
   }
 
-  #check({ bus, drift }: SharedSettings, user: IConstruct): void {
+  // Not `#check`: the package's other copy calls it too.
+  private check({ bus, drift }: SharedSettings, user: IConstruct): void {
     if (bus !== undefined && !isSame(bus, this.#settings.bus)) {
       throw refusal(
         user,

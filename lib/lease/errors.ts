@@ -109,6 +109,17 @@ export class TenureError extends Error {
   }
 }
 
+// A process may load this class twice, by `import` and by `require`. `instanceof` accepts the errors of both copies.
+const BRAND = Symbol.for('tenure.TenureError');
+Object.defineProperty(TenureError.prototype, BRAND, { value: true });
+Object.defineProperty(TenureError, Symbol.hasInstance, { value: hasInstance });
+
+/** Subclasses inherit this method, and keep the ordinary test. */
+function hasInstance(this: unknown, value: unknown): boolean {
+  if (this !== TenureError) return Function.prototype[Symbol.hasInstance].call(this, value);
+  return typeof value === 'object' && value !== null && BRAND in value;
+}
+
 /**
  * True for a `TenureError`; with a code, only for one with that code.
  *

@@ -4,12 +4,13 @@ import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { type ITopic, TopicPolicy } from 'aws-cdk-lib/aws-sns';
 import { Annotations, Aspects, type IAspect, Stack, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
+import { processWide } from '../../names/process-wide.js';
 import { refusal } from '../errors.js';
 import { grantKeyToService, isOwn } from '../grants.js';
 
 const CLOUDWATCH = 'cloudwatch.amazonaws.com';
 /** The accounts whose alarms a topic lets in already. */
-const OPEN = new WeakMap<ITopic, Set<string>>();
+const OPEN = processWide('open-topics', () => new WeakMap<ITopic, Set<string>>());
 
 /** Lets the alarms of the account of `scope` reach the topic and its key. What cannot be done from here is a warning. */
 export function letAlarmsIn(scope: IConstruct, topic: ITopic): void {

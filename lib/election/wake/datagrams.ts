@@ -1,7 +1,9 @@
 /** The UDP sockets of this process: one for each port, whatever the number of its elections. */
+
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { processWide } from '../../names/process-wide.js';
 import type { WakeOptions } from '../options.js';
 import { type Hint, hintText, parseAddress, parseHint } from './hint.js';
 
@@ -27,7 +29,7 @@ interface Shared {
   readonly listeners: Map<UdpDatagrams, (hint: Hint) => void>;
 }
 
-const sockets = new Map<string, Shared>();
+const sockets = processWide('wake-sockets', () => new Map<string, Shared>());
 
 export class UdpDatagrams implements Datagrams {
   readonly #host: string;

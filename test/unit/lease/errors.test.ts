@@ -1,5 +1,5 @@
 /** The one class of errors, and showing any value in one short line. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { isTenureError, show, TenureError } from '../../../lib/lease/errors.js';
 
 test('an error carries code, details and cause, and is recognised by its code', () => {
@@ -13,6 +13,19 @@ test('an error carries code, details and cause, and is recognised by its code', 
     false,
   ]);
   expect([isTenureError(cause), isTenureError({ ...error }), isTenureError(undefined)]).toEqual([false, false, false]);
+});
+
+test('errors are recognised across two copies of the package, and a subclass recognises only its own', async () => {
+  vi.resetModules();
+  const other = await import('../../../lib/lease/errors.js');
+  expect(other.TenureError).not.toBe(TenureError);
+  class Subclass extends other.TenureError {}
+  const errors = [new TenureError('Busy', 'x'), new other.TenureError('Busy', 'x'), new Subclass('Busy', 'x')];
+  expect(errors.map((error) => error instanceof TenureError)).toEqual([true, true, true]);
+  expect(errors.map((error) => other.isTenureError(error, 'Busy'))).toEqual([true, true, true]);
+  expect(errors.map((error) => error instanceof Subclass)).toEqual([false, false, true]);
+  const lookalike = Object.assign(new Error('x'), { name: 'TenureError', code: 'Busy' });
+  expect([lookalike, null, 'Busy'].filter((value) => value instanceof TenureError)).toEqual([]);
 });
 
 test('an error without a cause has none, and details of its own', () => {
