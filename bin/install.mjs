@@ -71,7 +71,9 @@ async function installLocked(root) {
   const script = process.env.npm_execpath ?? '';
   const [file, ...before] = script.endsWith('npm-cli.js') ? [process.execPath, script] : ['npm'];
   const wishes = ['--ignore-scripts', '--include=dev', '--include=optional', '--no-audit', '--no-fund'];
-  const child = spawn(file, [...before, 'ci', ...wishes, '--loglevel=error'], {
+  // The flags of the npm command that started this, such as `npm pack --dry-run`, are inherited through the environment.
+  const overrides = ['--no-dry-run', '--no-global', '--no-json', '--loglevel=error'];
+  const child = spawn(file, [...before, 'ci', ...wishes, ...overrides], {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
     shell: process.platform === 'win32' && file === 'npm',

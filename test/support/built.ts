@@ -2,13 +2,13 @@
  * The package as it ships, built once for all tests, with the programs of the tests and the examples beside it: node starts
  * what is built in a third of the time that tsx takes.
  */
-import { execFile } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import { inject } from 'vitest';
+import { writeCharts } from '../../bin/build/charts.mjs';
+import { writeEsModules } from '../../bin/build/modules.mjs';
 import { until } from './until.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -26,7 +26,7 @@ async function buildInto(folder: string): Promise<void> {
     if (existsSync(join(ROOT, path))) symlinkSync(join(ROOT, path), join(folder, path));
   const [dist, plain] = [join(folder, 'dist'), join(folder, 'plain')];
   await build({
-    entryPoints: ['bin', 'examples', 'lib', 'test'].map((room) => join(ROOT, room, '**/*.ts')),
+    entryPoints: ['bin', 'examples', 'lambda', 'lib', 'test'].map((room) => join(ROOT, room, '**/*.ts')),
     outbase: ROOT,
     outdir: plain,
     format: 'esm',
@@ -34,8 +34,7 @@ async function buildInto(folder: string): Promise<void> {
     target: 'node20',
     logLevel: 'error',
   });
-  for (const room of ['bin', 'lib']) cpSync(join(plain, room), join(dist, room), { recursive: true });
-  await promisify(execFile)(process.execPath, [join(ROOT, 'bin/join-modules.mjs'), dist]);
+  await Promise.all([writeEsModules(plain, dist), writeCharts(dist)]);
   cpSync(plain, dist, { recursive: true, force: false }); // what the package does without
   rmSync(plain, { recursive: true });
 }

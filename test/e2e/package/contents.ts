@@ -5,13 +5,14 @@ import { buildSync } from 'esbuild';
 import { type Checks, run } from './checks.js';
 import { type Packed, ROOT } from './packed.js';
 
-const MOST_PACKED_BYTES = 1_000_000;
-const MOST_BYTES = 4_500_000;
+const MOST_PACKED_BYTES = 3_000_000;
+const MOST_BYTES = 5_000_000;
 const MOST_FILES = 900;
 
 /** Each file is one of these. What is built has its source, so nothing is left over from an earlier build. */
 const EXPECTED: readonly RegExp[] = [
-  /^dist\/lib\/joined\/(aws|plain|chunk|more)\.js$/, // by bin/join-modules.mjs
+  /^dist\/(cjs\/)?lib\/joined\/[\w-]+\.js$/, // by bin/build/modules.mjs
+  /^dist\/cjs\/package\.json$/,
   /^(package\.json|README\.md|LICENSE|CHANGELOG\.md|CONTRIBUTING\.md|SECURITY\.md)$/,
   /^dist\/lib\/console\/vendor\/(d3\.min\.js|plot\.umd\.min\.js|d3\.LICENSE|plot\.LICENSE)$/,
   /^lib\/console\/public\/[\w-]+\.(js|css|html|svg)$/,
@@ -26,7 +27,7 @@ const MOST_LOADED = 3;
 const CLIENT = ['#dynamodb', '@aws-sdk/client-dynamodb'];
 
 const isBuilt = (path: string): boolean => {
-  const [, source] = /^dist\/((?:lib|lambda|bin)\/.+?)(?:\.d\.ts|\.js)$/.exec(path) ?? [];
+  const [, source] = /^dist\/(?:cjs\/)?((?:lib|lambda|bin)\/.+?)(?:\.d\.ts|\.js)$/.exec(path) ?? [];
   return source !== undefined && existsSync(join(ROOT, `${source}.ts`));
 };
 
@@ -72,7 +73,7 @@ function checkLoaded(checks: Checks): void {
 /** Its entries and types resolve, by the tools that look for what others got wrong. */
 export async function checkEntries(checks: Checks, { file }: Packed): Promise<void> {
   const tool = (name: string, ...args: string[]) => run(join(ROOT, 'node_modules', '.bin', name), args, ROOT);
-  const [publint, attw] = [await tool('publint', file, '--strict'), await tool('attw', file, '--profile', 'esm-only')];
+  const [publint, attw] = [await tool('publint', file, '--strict'), await tool('attw', file)];
   checks.that('publint finds nothing', publint.code === 0 ? undefined : publint.out + publint.err);
   checks.that('the types are right (attw)', attw.code === 0 ? undefined : attw.out + attw.err);
 }

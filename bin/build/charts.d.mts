@@ -1,0 +1,2 @@
+/** The types of `charts.mjs`. */
+export function writeCharts(dist: string): Promise<void>;

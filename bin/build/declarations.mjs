@@ -1,0 +1,26 @@
+/** The package's type declarations. */
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { ENTRIES } from './modules.mjs';
+
+const declarationOf = (path) => path.replace(/\.js$/, '.d.ts');
+
+/**
+ * Writes the declarations that the entry points reach to `dist/cjs`, and re-exports them for the ES modules. With a single
+ * set, a class has the same type by `import` and by `require`. It is CommonJS because CommonJS cannot re-export an ES module.
+ */
+export function writeDeclarations(compiled, dist) {
+  const reached = new Set(ENTRIES);
+  for (const path of reached) {
+    const file = join(compiled, declarationOf(path));
+    cpSync(file, join(dist, 'cjs', declarationOf(path)));
+    const code = readFileSync(file, 'utf8').replace(/^\s*\/?\*.*$/gm, ''); // examples in comments have imports too
+    for (const [, next] of code.matchAll(/\b(?:from|import)\s*\(?["'](\.[^"']+\.js)["']/g)) {
+      reached.add(posix.join(posix.dirname(path), next));
+    }
+  }
+  for (const path of ENTRIES) {
+    const shared = posix.relative(posix.dirname(path), `cjs/${path}`);
+    writeFileSync(join(dist, declarationOf(path)), `export * from '${shared}';\n`);
+  }
+}
