@@ -1,4 +1,5 @@
 /** `npm run bench`: measures the pace of elections, ours beside others', and prints and keeps what was found. */
+import '../test/support/no-aws.js';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { COMPARING, compare } from './compare.js';

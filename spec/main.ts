@@ -2,6 +2,7 @@
  * `npm run models`: the models of the protocol, checked. Quint (readable, random traces, replayed on the shipping code) and
  * Spin (every state within bounds), each with the known-bad variants that it must find.
  */
+import '../test/support/no-aws.js';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

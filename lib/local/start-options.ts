@@ -48,7 +48,7 @@ export const HELP = `Tenure on this machine: real processes elect a leader on Dy
 
   --lease MS                      the lease, in ms (${DEFAULT_LEASE_MS}; the library's own default is 10000)
   --heartbeat MS                  the heartbeat period, in ms (3/10 of the lease)
-  --engine NAME                   ${ENGINES.join(', ')} (dynoxide, or AWS_ENDPOINT_URL_DYNAMODB if set)
+  --engine NAME                   ${ENGINES.join(', ')} (dynoxide, or AWS_ENDPOINT_URL_DYNAMODB if on loopback)
   --candidates N                  how many candidates to start with, 2 to ${MOST_CANDIDATES} (3)
   --tasks N                       with --cluster: how many tasks, 10 to ${MOST_TASKS} (1000)
   --help                          this text

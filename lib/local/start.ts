@@ -3,7 +3,9 @@ import { constants } from 'node:os';
 import { createTable } from '../index.js';
 import { exactMs } from '../names/durations.js';
 import { BadArguments } from './arguments.js';
+import { ENDPOINT_VARIABLE } from './client.js';
 import { type Engine, engineClient, startEngine } from './engine.js';
+import { isolateFromAws } from './isolate-from-aws.js';
 import { watchNpmParent } from './npm-parent.js';
 import { showCell } from './show-cell.js';
 import { showCluster } from './show-cluster.js';
@@ -30,6 +32,16 @@ export async function main(argv: readonly string[], openPages: OpenPages): Promi
   if (options.help) {
     console.log(HELP);
     return 0;
+  }
+  // Only an explicit `--engine endpoint` may reach a DynamoDB beyond this machine.
+  if (options.engine !== 'endpoint') {
+    const endpoint = process.env[ENDPOINT_VARIABLE];
+    isolateFromAws();
+    if (endpoint && process.env[ENDPOINT_VARIABLE] === undefined) {
+      console.error(
+        `${ENDPOINT_VARIABLE} is ignored, because it is not a loopback URL. To use it, add --engine endpoint.`,
+      );
+    }
   }
   const stop = new AbortController();
   const release = catchSignals(stop);

@@ -1,4 +1,5 @@
-/** Fetches the engine before the tests begin. They run as three processes, and on a fresh clone each would fetch a copy. */
+/** Fetches the engine before the tests begin. On a fresh clone, concurrent test runs would each fetch a copy. */
+import './no-aws.js';
 import { findDynamoDbLocal } from '../../lib/local/dynamodb-local.js';
 
 if (!process.env.AWS_ENDPOINT_URL_DYNAMODB) {

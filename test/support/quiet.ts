@@ -1,11 +1,8 @@
-/** Runs before each test file: no notice of the SDK about Node versions, and nothing left in the folder of temporary files. */
+/** Runs before each test file: cheap stack traces, quick process starts, and a temporary folder that is removed afterwards. */
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
-import { quietSdk } from '../../lib/local/engine.js';
-
-quietSdk();
 
 // Node's own limit. The runner's is 100, and tests make many thousands of errors on purpose.
 Error.stackTraceLimit = 10;

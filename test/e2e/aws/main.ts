@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { quietSdk } from '../../../lib/local/client.js';
+import { isolateFromAws } from '../../../lib/local/isolate-from-aws.js';
 import { watchNpmParent } from '../../../lib/local/npm-parent.js';
 import { ensurePython, LeftOut } from '../../support/python.js';
 import { type AwsOptions, runOnAws } from './aws.js';
@@ -30,6 +31,7 @@ export async function main(args: readonly string[]): Promise<number> {
     console.error(options);
     return 1;
   }
+  if (!options.aws) isolateFromAws();
   const folder = mkdtempSync(join(tmpdir(), 'tenure-e2e-'));
   const report = new Report();
   // A real account is left as it was found, whatever comes: that has a handler of its own.

@@ -3,6 +3,7 @@
  * Node that is maintained; and the documents' first programs as pasted. Needs the build (`npm run build`), and the registry
  * for what the package depends on.
  */
+import '../../support/no-aws.js';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Builds the documentation as a site, which fails on a dead link, and uses it in a browser: a page and its code, the search, and
  * the page on which elections run. Needs a browser, as the tests of the console do.
  */
+import '../../support/no-aws.js';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

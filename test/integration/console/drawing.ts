@@ -2,6 +2,7 @@
  * What it costs to redraw the lanes, in Chromium: `npx tsx test/integration/console/drawing.ts`. Twelve candidates and five minutes
  * of history, each span of time for five seconds; a drawing is timed from its beginning until the page is laid out.
  */
+import '../../support/no-aws.js';
 import { startConsole } from '../../../lib/console/console.js';
 import { findChromium, NO_CHROMIUM, openBrowser } from './browser.js';
 import { sampleSource } from './sample-source.js';

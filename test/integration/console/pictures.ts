@@ -2,6 +2,7 @@
  * Takes the pictures of docs/console.md, of a real run: `npx tsx test/integration/console/pictures.ts [FOLDER]`. Leaders are killed,
  * paused, cut off and challenged by the page's own buttons, and each picture is of what the page then shows.
  */
+import '../../support/no-aws.js';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';

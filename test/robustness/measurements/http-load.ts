@@ -3,6 +3,7 @@
  * floods the same server with requests, while a leader holds its office through it. All on this machine, for seconds.
  * It prints the table of docs/http.md.
  */
+import '../../support/no-aws.js';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { Agent, get } from 'node:http';

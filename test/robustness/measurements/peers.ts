@@ -1,4 +1,5 @@
 /** `npm run peers`: measures the failure detection of peers in simulated clusters, and puts the tables into docs/peers.md. */
+import '../../support/no-aws.js';
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { table } from '../../support/costs.js';

@@ -2,6 +2,7 @@
  * `npm run sizes`: the largest clusters and pools, in worlds of their own time. It fails if a member is expired too soon, a task is
  * lost, or a task costs more than it should. docs/verification.md has its figures.
  */
+import '../../support/no-aws.js';
 import { parseArgs } from 'node:util';
 import { type Item, itemBytes } from '../../../lib/lease/item.js';
 import { LEASE_MS } from '../../support/simulation/cluster/table.js';

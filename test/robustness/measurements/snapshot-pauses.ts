@@ -2,6 +2,7 @@
  * `npx tsx test/robustness/measurements/snapshot-pauses.ts`: how long clients of a gateway wait while it makes a snapshot. In a thread of its own, as on a table; and in
  * steps on the serving thread, as in memory.
  */
+import '../../support/no-aws.js';
 import { Cell } from '../../../lib/cell/cell.js';
 import { effectsOf } from '../../../lib/cell/dynamodb.js';
 import { inThread } from '../../../lib/cell/snapshot-thread.js';

@@ -2,6 +2,7 @@
  * What was written for ZooKeeper, as it is, on gateways: `npm run clients`, or one of them by its name, such as `npm run clients kazoo`.
  * What else is given goes to it: the tests to run, or a seed.
  */
+import '../../../support/no-aws.js';
 import { LeftOut } from '../../../support/python.js';
 import { goClient } from './go/suite.js';
 import { curator, kafka } from './java/programs.js';

@@ -1,4 +1,5 @@
 /** `npm run compare`: the same requests to a real ZooKeeper and to ours, from a seed. */
+import '../../../support/no-aws.js';
 import { parseArgs } from 'node:util';
 import { startGateway } from '../../../../lib/gateway/gateway.js';
 import { compare } from './compare.js';
