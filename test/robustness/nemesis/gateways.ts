@@ -29,23 +29,24 @@ const ROAMING = 2;
 const PEACE_LIMIT_MS = 120_000;
 
 export interface GatewayOptions extends WorkOptions {
-  /** How long it may take after the faults until each client is served again, in ms. Default: 120,000. */
-  readonly peaceLimitMs?: number | undefined;
+  /**
+   * Set when `program` has a planted bug: the bundle of a correct gateway, which then reads the result. Such a run does not wait
+   * for clients to be served again, because the faulty gateways may never recover.
+   */
+  readonly correctProgram?: string | undefined;
 }
 
 export interface GatewayOutcome {
   readonly writes: number;
   readonly sessions: number;
-  readonly faults: number;
+  readonly faults: Readonly<Record<string, number>>;
   readonly watches: { readonly fired: number; readonly moved: number };
   readonly pokes: { readonly passed: number; readonly dropped: number };
-  /** How long it took after the faults until each client was served again, in ms. */
-  readonly peaceMs: number;
   readonly violations: readonly string[];
 }
 
 export async function unleashGateways(options: GatewayOptions): Promise<GatewayOutcome> {
-  const { endpoint, processes, leaseMs, seed, signal, peaceLimitMs = PEACE_LIMIT_MS } = options;
+  const { endpoint, processes, leaseMs, seed, signal, correctProgram } = options;
   const tableName = `nemesis-${randomBytes(4).toString('hex')}`;
   const dynamo = engineClient(endpoint);
   await createTable({ client: dynamo, tableName, stream: false });
@@ -72,26 +73,33 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
     await until('a gateway serves', () => ports().length > 0);
     await prepare(ports()[0]!);
     const running = clients.map((client) => client.run(anySignal(rest.signal, signal).signal));
-    const end = AbortSignal.timeout(options.seconds * 1_000);
-    const striking = anySignal(end, signal).signal;
+    const struck = new AbortController();
     const [faults] = await Promise.all([
-      strike({ ...options, signal: striking }, crew, network, chance),
-      pokes.strike(random(seed + 6), striking),
+      strike(options, crew, network, chance).finally(() => struck.abort()),
+      pokes.strike(random(seed + 6), struck.signal),
     ]);
     signal.throwIfAborted();
     const { violations } = shared;
-    const peaceFrom = performance.now();
-    // Where something is wrong already, nobody may ever be served again.
-    if (violations.length === 0) await everyoneWrites(shared, peaceLimitMs);
-    const peaceMs = performance.now() - peaceFrom;
+    // After a violation, the clients may never be served again.
+    const checksLiveness = () => correctProgram === undefined && violations.length === 0;
+    if (checksLiveness()) await everyoneWrites(shared);
     rest.abort();
     await Promise.all(running);
-    if (violations.length === 0) violations.push(...(await judge(clients, shared, peaceLimitMs)));
+    if (checksLiveness()) violations.push(...(await judgeLiveState(clients, shared)));
+
+    // Acknowledged writes must be in the table, not only in the memory of the gateways that acknowledged them.
+    await Promise.all(crew.splice(0).map((place) => place.process.end()));
+    const trueClock: Fake = { env: {}, task: { by: 'hrtime' } };
+    crew.push(new Place(correctProgram ?? options.program, { tableName }, endpoint, trueClock, () => {}, onCrash));
+    const [stored] = await until('a new gateway reads the table', () => shownAt(ports()[0]!), {
+      limitMs: PEACE_LIMIT_MS,
+    });
+    violations.push(...judgeWrites(shared.writes, stored));
     violations.push(...judgeWatches(clients));
     const fired = clients.flatMap(({ received }) => received).filter(({ is }) => is === 'event').length;
     const moved = clients.reduce((sum, client) => sum + client.watchesMoved, 0);
     const sessions = clients.reduce((sum, client) => sum + client.sessions, 0);
-    return { writes: shared.writes.length, sessions, faults, watches: { fired, moved }, pokes, peaceMs, violations };
+    return { writes: shared.writes.length, sessions, faults, watches: { fired, moved }, pokes, violations };
   } finally {
     rest.abort();
     await Promise.all(crew.map((place) => place.process.end()));
@@ -101,12 +109,12 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
 }
 
 /** L1: once faults cease, each client is served again. */
-async function everyoneWrites({ writes, violations }: Shared, limitMs: number): Promise<void> {
+async function everyoneWrites({ writes, violations }: Shared): Promise<void> {
   const since = performance.now();
   const served = () =>
     new Set(writes.filter(({ endedAt = 0 }) => endedAt > since).map(({ name }) => name.split('.')[0]));
-  await until('each client is served again', () => served().size === CLIENTS, { limitMs }).catch((error: Error) =>
-    violations.push(`L1: ${error.message}`),
+  await until('each client is served again', () => served().size === CLIENTS, { limitMs: PEACE_LIMIT_MS }).catch(
+    (error: Error) => violations.push(`L1: ${error.message}`),
   );
 }
 
@@ -116,9 +124,11 @@ async function prepare(port: number): Promise<void> {
   await client.hangUp();
 }
 
-async function judge(clients: readonly CellClient[], { ports, writes }: Shared, limitMs: number): Promise<string[]> {
+async function judgeLiveState(clients: readonly CellClient[], { ports, writes }: Shared): Promise<string[]> {
   const shown = () => shownAt(ports()[0]!);
-  const found = await until('a gateway shows what is there', shown, { limitMs }).catch((error: Error) => error);
+  const found = await until('a gateway shows what is there', shown, { limitMs: PEACE_LIMIT_MS }).catch(
+    (error: Error) => error,
+  );
   if (found instanceof Error) return [`L1: ${found.message}`];
   const [logs, held] = found;
   const violations = judgeWrites(writes, logs);

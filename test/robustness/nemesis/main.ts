@@ -1,4 +1,5 @@
 /** `npm run nemesis`: real processes under real faults, and builds known to be bad that must be caught by the same. */
+import '../../support/no-aws.js';
 import { setMaxListeners } from 'node:events';
 import { installPeers } from '../../../bench/setup.js';
 import { TITLES } from '../../../bench/systems/system.js';
@@ -9,8 +10,8 @@ import { Clocks, missingFaketime } from './clocks.js';
 import { unleashGateways } from './gateways.js';
 import type { Peer, PeerName } from './messages.js';
 import { commandOf, type Field, HELP, parseOptions, type Settings } from './options.js';
-import { GATEWAY_PLANT, PLANTS, type Plant, WORK_PLANT } from './plants.js';
-import { type Caught, findings, table, violationsOf } from './report.js';
+import { catches, GATEWAY_PLANT, PLANTS, type Plant, WORK_PLANT } from './plants.js';
+import { type Caught, counted, findings, table, violationsOf } from './report.js';
 import { type Outcome, unleash } from './run.js';
 import { electionsFor, leaseFor } from './timings.js';
 import { ROUNDS, warmUp } from './warm.js';
@@ -20,10 +21,8 @@ const PROGRAM = 'test/robustness/nemesis/candidates.ts';
 const PEER_PROGRAM = 'test/robustness/nemesis/peer.ts';
 const WORKER_PROGRAM = 'test/integration/workforce/worker-program.ts';
 const GATEWAY_PROGRAM = 'bench/gateway-program.ts';
-/** How long faults strike workers, and then gateways, after those of elections. */
-const WORK_SECONDS = 8;
-/** On a slow machine gateways send few requests in one round, and few of them are harmed. */
-const GATEWAY_PLANT_ROUNDS = 10;
+/** A round of a planted bug has one fault of each kind. On a slow machine, few requests are hit in one round. */
+const PLANT_ROUNDS = 10;
 /** A bad build is caught within a few leases; a machine that has just lost most of its cores to others needs longer. */
 const PLANT_LIMIT_SECONDS = 180;
 /** Fewer processes and elections than for the good build: they lead soon, and on a machine that has become busy too. */
@@ -66,8 +65,8 @@ async function main(argv: readonly string[]): Promise<number> {
 async function judge(settings: Settings, ground: Ground): Promise<number> {
   const field = await fieldOf(settings, ground, ROUNDS);
   console.log(commandOf(settings, field));
-  if (settings.workers) return (await judgeWorkers(settings, settings.seconds, field, ground)) ? 0 : 1;
-  if (settings.gateways) return (await judgeGateways(settings, settings.seconds, field, ground)) ? 0 : 1;
+  if (settings.workers) return (await judgeWorkers(settings, field, ground)) ? 0 : 1;
+  if (settings.gateways) return (await judgeGateways(settings, field, ground)) ? 0 : 1;
   if (settings.peer !== undefined) return judgePeer(settings.peer, settings, field, ground);
   const outcome = await run(settings, field, ground);
   const caught: Caught[] = [];
@@ -79,61 +78,67 @@ async function judge(settings: Settings, ground: Ground): Promise<number> {
   if (blind) console.log('A build known to be bad was not caught: the nemesis cannot see.');
   const isGood = violationsOf(outcome) === 0 && outcome.failures.length === 0;
   if (!isGood) console.log(`Something was violated. The same faults again: ${commandOf(settings, field)}`);
-  const doWork = await judgeWorkers(settings, WORK_SECONDS, field, ground);
-  const doServe = await judgeGateways(settings, WORK_SECONDS, field, ground);
-  return isGood && !blind && doWork && doServe ? 0 : 1;
+  return isGood && !blind ? 0 : 1;
 }
 
-/** Workers, and beside them those of a build that is known to be bad. */
-async function judgeWorkers(settings: Settings, seconds: number, { leaseMs }: Field, ground: Ground): Promise<boolean> {
+async function judgeWorkers({ seed, each }: Settings, { leaseMs }: Field, ground: Ground): Promise<boolean> {
   const { engine, ...rest } = ground;
-  const outcomeOf = async (plant?: Plant) => {
-    const program = await bundle(WORKER_PROGRAM, plant?.patches);
-    const where = { program: program.file, endpoint: engine.endpoint, ...rest };
-    return unleashWorkers({ ...where, seed: settings.seed, seconds, processes: plant ? 2 : 4, leaseMs }).finally(() =>
-      program.remove(),
+  const shared = { endpoint: engine.endpoint, leaseMs, ...rest };
+  const [correct, faulty] = await Promise.all([bundle(WORKER_PROGRAM), bundle(WORKER_PROGRAM, WORK_PLANT.patches)]);
+  try {
+    const outcome = await unleashWorkers({ ...shared, program: correct.file, seed, each, processes: 4 });
+    const { tasks, again, faults, violations } = outcome;
+    console.log(`\nworkers: ${tasks} tasks, ${again} started more than once\n  faults: ${counted(faults)}`);
+    const isCorrect = reportViolations(violations);
+    const isCaught = await hunt(WORK_PLANT, (round) =>
+      unleashWorkers({ ...shared, program: faulty.file, seed: seed + round, each: 1, processes: 2 }),
     );
-  };
-  const [good, bad] = await Promise.all([outcomeOf(), outcomeOf(WORK_PLANT)]);
-  const { tasks, again, faults, violations } = good;
-  console.log(
-    `\nworkers: ${tasks} tasks, ${again} begun more than once, ${faults} faults, ${violations.length} violations`,
-  );
-  for (const violation of violations.slice(0, 8)) console.log(`VIOLATION ${violation}`);
-  console.log(`planted ${WORK_PLANT.name}: ${bad.violations[0] ?? 'NOT CAUGHT'}`);
-  return violations.length === 0 && bad.violations.length > 0;
+    return isCorrect && isCaught;
+  } finally {
+    await Promise.all([correct.remove(), faulty.remove()]);
+  }
 }
 
-/** Gateways of a cell, and then those of a build that is known to be bad. */
-async function judgeGateways(
-  settings: Settings,
-  seconds: number,
-  { leaseMs }: Field,
-  ground: Ground,
-): Promise<boolean> {
+async function judgeGateways({ seed, each }: Settings, { leaseMs }: Field, ground: Ground): Promise<boolean> {
   const { engine, ...rest } = ground;
-  const outcomeOf = async (processes: number, seed: number, plant?: Plant, peaceLimitMs?: number) => {
-    const program = await bundle(GATEWAY_PROGRAM, plant?.patches, ['lib/gateway/snapshot-program.ts']);
-    const where = { program: program.file, endpoint: engine.endpoint, ...rest, peaceLimitMs };
-    return unleashGateways({ ...where, seed, seconds, processes, leaseMs }).finally(() => program.remove());
-  };
-  const good = await outcomeOf(3, settings.seed);
-  const { writes, sessions, faults, watches, pokes, violations } = good;
-  console.log(
-    `\ngateways: ${writes} writes in ${sessions} sessions, ${faults} faults, ${violations.length} violations`,
-  );
-  console.log(
-    `  watches: ${watches.fired} fired, ${watches.moved} moved; pokes: ${pokes.passed} passed, ${pokes.dropped} dropped`,
-  );
-  for (const violation of violations.slice(0, 8)) console.log(`VIOLATION ${violation}`);
-  // Several times as long as the good build took.
-  const peaceLimitMs = 5 * (good.peaceMs + leaseMs);
-  let caught: string | undefined;
-  for (let round = 0; round < GATEWAY_PLANT_ROUNDS && caught === undefined; round += 1) {
-    caught = (await outcomeOf(2, settings.seed + round, GATEWAY_PLANT, peaceLimitMs)).violations[0];
+  const shared = { endpoint: engine.endpoint, leaseMs, ...rest };
+  const build = (plant?: Plant) => bundle(GATEWAY_PROGRAM, plant?.patches, ['lib/gateway/snapshot-program.ts']);
+  const [correct, faulty] = await Promise.all([build(), build(GATEWAY_PLANT)]);
+  try {
+    const outcome = await unleashGateways({ ...shared, program: correct.file, seed, each, processes: 3 });
+    const { writes, sessions, faults, watches, pokes, violations } = outcome;
+    console.log(`\ngateways: ${writes} writes in ${sessions} sessions\n  faults: ${counted(faults)}`);
+    console.log(`  watches: ${watches.fired} fired, ${watches.moved} moved`);
+    console.log(`  notifications between gateways: ${pokes.passed} passed, ${pokes.dropped} dropped`);
+    const isCorrect = reportViolations(violations);
+    const programs = { program: faulty.file, correctProgram: correct.file };
+    const isCaught = await hunt(GATEWAY_PLANT, (round) =>
+      unleashGateways({ ...shared, ...programs, seed: seed + round, each: 1, processes: 2 }),
+    );
+    return isCorrect && isCaught;
+  } finally {
+    await Promise.all([correct.remove(), faulty.remove()]);
   }
-  console.log(`planted ${GATEWAY_PLANT.name}: ${caught ?? 'NOT CAUGHT'}`);
-  return violations.length === 0 && caught !== undefined;
+}
+
+/** @returns whether there were none */
+function reportViolations(violations: readonly string[]): boolean {
+  console.log(`  violations: ${violations.length}`);
+  for (const violation of violations.slice(0, 8)) console.log(`VIOLATION ${violation}`);
+  return violations.length === 0;
+}
+
+/** Injects rounds of faults into a build with a planted bug, until the guarantee that it breaks is violated. */
+async function hunt(
+  plant: Plant,
+  runRound: (round: number) => Promise<{ violations: readonly string[] }>,
+): Promise<boolean> {
+  let caught: string | undefined;
+  for (let round = 0; round < PLANT_ROUNDS && caught === undefined; round += 1) {
+    caught = (await runRound(round)).violations.find((violation) => catches(plant, violation));
+  }
+  console.log(`planted ${plant.name}: ${caught ?? `NOT CAUGHT by ${plant.breaks}`}`);
+  return caught !== undefined;
 }
 
 /** A peer's lock: what is found is reported, and proves that the nemesis sees. */
@@ -173,7 +178,8 @@ async function run(
   }
 }
 
-async function plantIn({ name, patches }: Plant, settings: Settings, ground: Ground): Promise<Caught> {
+async function plantIn(plant: Plant, settings: Settings, ground: Ground): Promise<Caught> {
+  const { name, patches } = plant;
   console.log(`\nplanted: ${name}`);
   // One of its own: the more changes the streams of an engine have kept, the slower it is. Here it is the nemesis that is tested,
   // and dynoxide is quick from its first request.
@@ -183,7 +189,8 @@ async function plantIn({ name, patches }: Plant, settings: Settings, ground: Gro
   const program = await bundle(PROGRAM, patches);
   const { seed } = settings;
   const where = { program: program.file, endpoint: engine.endpoint, ...rest };
-  const effort = { seed, seconds: PLANT_LIMIT_SECONDS, processes: PLANT_PROCESSES, untilViolated: true };
+  const untilViolated = (violation: string) => catches(plant, violation);
+  const effort = { seed, seconds: PLANT_LIMIT_SECONDS, processes: PLANT_PROCESSES, untilViolated };
   try {
     const outcome = await unleash({ ...where, ...field, ...effort });
     const first = outcome.shown[0]?.violation.sentence;

@@ -6,6 +6,8 @@ import { LEAST_LEASE_MS } from './timings.js';
 
 export interface Settings {
   readonly seconds: number;
+  /** For workers and gateways: how many faults of each kind. */
+  readonly each: number;
   readonly seed: number;
   /** Undefined: as many as the machine allows. */
   readonly elections: number | undefined;
@@ -25,6 +27,7 @@ export interface Settings {
 
 const OPTIONS = {
   seconds: { type: 'string' },
+  each: { type: 'string' },
   seed: { type: 'string' },
   elections: { type: 'string' },
   processes: { type: 'string' },
@@ -40,7 +43,8 @@ const ENGINES: readonly EngineName[] = ['dynamodb-local', 'dynoxide', 'endpoint'
 
 export const HELP = `npm run nemesis -- [options]     real processes stand for election while everything fails that can
 
-  --seconds N     how long faults strike (default 60)
+  --seconds N     for elections: how long faults are injected (default 60)
+  --each N        for workers and gateways: how many faults of each kind (default 4)
   --seed S        what they are and when (default: a random one, which is printed). Processes keep their own time, so a seed
                   repeats the faults, not each instant
   --elections N   how many offices, 1 to 500 (default: 32, on a busy machine fewer; it is printed)
@@ -49,8 +53,8 @@ export const HELP = `npm run nemesis -- [options]     real processes stand for e
   --engine NAME   ${ENGINES.join(', ')} (default: the first of them, if it is there)
   --peer NAME     another lock under the same faults: what it does wrong is counted, and nothing is planted
                   (${PEERS.join(', ')})
-  --workers       workers of a pool alone, and no elections
-  --gateways      gateways of a cell alone
+  --workers       the workers of a pool, instead of elections
+  --gateways      the gateways of a cell, instead of elections
   --help          this text
 
 Ends with 0 if nothing was violated and every build known to be bad was caught, else with 1; for a peer always with 0.
@@ -59,12 +63,17 @@ Ends with 0 if nothing was violated and every build known to be bad was caught, 
 /** @throws BadArguments naming what was expected and what came */
 export function parseOptions(argv: readonly string[]): Settings {
   const given = parseArguments(argv, OPTIONS, 'npm run nemesis');
-  const whole = (name: 'seconds' | 'seed' | 'elections' | 'processes' | 'lease', least: number, most: number) => {
+  const whole = (
+    name: 'seconds' | 'each' | 'seed' | 'elections' | 'processes' | 'lease',
+    least: number,
+    most: number,
+  ) => {
     const text = given[name];
     return text === undefined ? undefined : wholeNumber(`--${name}`, text, least, most);
   };
   return {
     seconds: whole('seconds', 1, 86_400) ?? 60,
+    each: whole('each', 1, 1_000) ?? 4,
     seed: whole('seed', 0, 2 ** 31) ?? Math.floor(Math.random() * 1_000_000),
     elections: whole('elections', 1, 500),
     processes: whole('processes', 2, 32) ?? 6,
@@ -85,11 +94,11 @@ export interface Field {
 
 /** The command that does the same again. */
 export function commandOf(
-  { seconds, seed, processes, peer, workers, gateways }: Settings,
+  { seconds, each, seed, processes, peer, workers, gateways }: Settings,
   { elections, leaseMs }: Field,
 ): string {
   const whose = peer === undefined ? '' : ` --peer ${peer}`;
-  const alone = workers ? ' --workers' : gateways ? ' --gateways' : '';
-  const field = `--elections ${elections} --processes ${processes}`;
-  return `npm run nemesis -- --seed ${seed} --seconds ${seconds} ${field} --lease ${leaseMs}${whose}${alone}`;
+  const start = `npm run nemesis -- --seed ${seed} --lease ${leaseMs}`;
+  if (workers || gateways) return `${start} --${workers ? 'workers' : 'gateways'} --each ${each}`;
+  return `${start} --seconds ${seconds} --elections ${elections} --processes ${processes}${whose}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Builds that are known to be bad: each must be caught by the same nemesis, or its silence about the good one says nothing.
- * One for each eye of the checker: who leads, which terms there are, and what the fence let through.
+ * Builds with a planted bug. The nemesis must catch each one, or its silence about the correct build proves nothing.
+ * A bug counts as caught only by a violation of the guarantee that it breaks: a timeout or a crash does not count.
  */
 import type { Patch } from '../../support/simulation/build.js';
 import { MUTANTS } from '../mutants/mutants.js';
@@ -8,10 +8,17 @@ import { MUTANTS } from '../mutants/mutants.js';
 export interface Plant {
   readonly name: string;
   readonly patches: readonly Patch[];
+  /** The guarantee that it breaks. */
+  readonly breaks: string;
+}
+
+/** Whether a violation, such as `S9, S10: ...`, is of the guarantee that the planted bug breaks. */
+export function catches({ breaks }: Pick<Plant, 'breaks'>, violation: string): boolean {
+  return violation.split(':')[0]!.split(', ').includes(breaks);
 }
 
 /** A known-bad variant of the simulation, by its number. */
-function variant(number: number): Plant {
+function variant(number: number): Omit<Plant, 'breaks'> {
   const found = MUTANTS.find((mutant) => mutant.number === number);
   if (found === undefined)
     throw new Error(`There is no known-bad variant ${number}: test/robustness/mutants/mutants.ts moved on.`);
@@ -22,6 +29,7 @@ function variant(number: number): Plant {
 /** For workers: a task that is running is begun again, and the transaction that ends it compares nothing. */
 export const WORK_PLANT: Plant = {
   name: '191 and 200 a task is run twice at once, and both runs count',
+  breaks: 'S16', // one result and one effect
   patches: [
     ...variant(191).patches,
     ...variant(200).patches,
@@ -34,14 +42,15 @@ export const WORK_PLANT: Plant = {
 };
 
 /** For gateways: clients are told that a write is there, whatever has become of it. */
-export const GATEWAY_PLANT: Plant = variant(306);
+export const GATEWAY_PLANT: Plant = { ...variant(306), breaks: 'C3' }; // an acknowledged write is stored
 
 export const PLANTS: readonly Plant[] = [
-  variant(23), // steps down only when a renewal fails
-  variant(7), // takeover keeps the term
+  { ...variant(23), breaks: 'S1' }, // steps down only when a renewal fails
+  { ...variant(7), breaks: 'S4' }, // takeover keeps the term
   {
     // Variant 9 is of the simulated table; this one is of the conditions that are sent.
     name: '9 fenced write without condition',
+    breaks: 'S6',
     patches: [
       {
         file: 'lib/election/fence.ts',

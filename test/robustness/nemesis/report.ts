@@ -16,6 +16,9 @@ const listed = (counts: Readonly<Record<string, number>>) =>
     .map(([what, count]) => `${what} ${grouped(count)}`)
     .join(', ') || 'none';
 
+/** The total, and the count of each kind. */
+export const counted = (counts: Readonly<Record<string, number>>) => `${grouped(sum(counts))} (${listed(counts)})`;
+
 export function violationsOf({ broken }: Outcome): number {
   return sum(broken);
 }
@@ -26,13 +29,13 @@ export function table(outcome: Outcome, elections: number, processes: number, ca
   const rows: [string, string][] = [
     ['elections', `${elections}, on ${processes} processes`],
     ['faults for', `${seconds.toFixed(0)} s`],
-    ['failovers', `${grouped(sum(failovers))} (${listed(failovers)})`],
+    ['failovers', counted(failovers)],
     ['terms led', `${grouped(counts.elected)}, of them ${first} the first of their election`],
     ['claims', grouped(counts.claims)],
     ['changes of records', grouped(changes)],
     ['journal entries', `${grouped(counts.journal)} (writes reported: ${listed(writes)})`],
     ['requests', grouped(requests)],
-    ['faults', `${grouped(sum(faults))} (${listed(faults)})`],
+    ['faults', counted(faults)],
     ['errors reported', listed(errors)],
     ...(died > 0 ? [['died', `${grouped(died)} processes ended by themselves`] as [string, string]] : []),
     ['violations', sum(broken) === 0 ? '0' : `${sum(broken)} (${listed(broken)})`],

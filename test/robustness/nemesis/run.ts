@@ -38,8 +38,8 @@ export interface Options {
   readonly processes: number;
   readonly elections: number;
   readonly leaseMs: number;
-  /** Ends at the first violation, and has no quiet end: for a build that is known to be bad. */
-  readonly untilViolated?: boolean;
+  /** For a planted bug: ends the run at the first violation that this accepts, without a fault-free phase. */
+  readonly untilViolated?: (violation: string) => boolean;
   /** Whose candidates `program` runs, if not ours: what they do wrong ends nothing. */
   readonly peer?: Peer;
   /** Ends the run. */
@@ -93,6 +93,7 @@ class Run {
   readonly #elections: string[];
   readonly #stopped = new AbortController();
   readonly #checker = new Checker((violation) => {
+    if (this.options.untilViolated?.(violation.sentence) === false) return;
     this.#violatedAt ??= hostMs();
     const around = this.#eventLog.around(violation.election);
     if (this.#shown.length < SHOWN) this.#shown.push({ violation, around });

@@ -1,53 +1,74 @@
-/** Faults that strike processes, each for a while: workers of a pool, and gateways of a cell. */
+/** Injects faults into processes: the workers of a pool, or the gateways of a cell. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SupervisedProcess } from '../../../lib/local/supervised-process.js';
 import type { Clocks } from './clocks.js';
 import type { Network } from './network.js';
-import { between, oneOf, type Random } from './random.js';
+import { between, type Random } from './random.js';
 
-const FAULTS = ['kill', 'stop', 'stop', 'partition', 'deaf', 'half-open', 'storm', 'clock step'] as const;
+const FAULTS = ['kill', 'stop', 'partition', 'deaf', 'half-open', 'storm', 'clock step'] as const;
+type Fault = (typeof FAULTS)[number];
 
-/** One place: whichever process is there has its connection and its clock. */
+/** A slot for one process. Whichever process runs there has the slot's connection and clock. */
 export interface Place {
   readonly process: Pick<SupervisedProcess<never, never>, 'end' | 'pause' | 'resume'>;
-  /** Another process takes the place of one that was killed. */
+  /** Replaces a process that was killed. */
   start(): unknown;
 }
 
-/** Does harm to one place after the other until it is stopped, and then to none. @returns how often */
+interface StrikeOptions {
+  readonly leaseMs: number;
+  readonly clocks: Clocks;
+  /** How many faults of each kind to inject. */
+  readonly each: number;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Injects `each` faults of every kind in random order, into all processes concurrently. The count is fixed instead of the
+ * duration, so a slow machine does not make the run weaker.
+ * @returns how many faults of each kind were injected, including those that hit single requests
+ */
 export async function strike(
-  { leaseMs, clocks, signal }: { readonly leaseMs: number; readonly clocks: Clocks; readonly signal: AbortSignal },
+  { leaseMs, clocks, each, signal }: StrikeOptions,
   crew: readonly Place[],
   network: Network,
   chance: Random,
-): Promise<number> {
+): Promise<Record<string, number>> {
   const pause = (leases: number) => sleep(leases * leaseMs, undefined, { signal }).catch(() => {});
-  let faults = 0;
-  network.calm(false);
-  const on = async (slot: number) => {
+  const pending = FAULTS.flatMap((fault) => Array.from({ length: each }, () => ({ fault, order: chance() })))
+    .sort((a, b) => a.order - b.order)
+    .map(({ fault }) => fault);
+  const injected: Record<string, number> = {};
+
+  const inject = async (slot: number, fault: Fault) => {
     const place = crew[slot]!;
-    while (!signal.aborted) {
-      await pause(between(chance, 0.2, 2));
-      if (signal.aborted) return;
-      const fault = oneOf(chance, FAULTS);
-      faults += 1;
-      if (fault === 'kill') {
-        await place.process.end('SIGKILL');
-        place.start();
-      } else if (fault === 'stop') {
-        place.process.pause();
-        await pause(between(chance, 0.2, 2.5));
-        place.process.resume();
-      } else if (fault === 'clock step') {
-        if (clocks.of(slot).kind === 'skew') await clocks.step(slot, chance);
-      } else {
-        network.cut(slot, fault);
-        await pause(between(chance, 0.2, 2.5));
-        network.cut(slot, undefined);
-      }
+    injected[fault] = (injected[fault] ?? 0) + 1;
+    if (fault === 'kill') {
+      await place.process.end('SIGKILL');
+      place.start();
+    } else if (fault === 'stop') {
+      place.process.pause();
+      await pause(between(chance, 0.2, 2.5));
+      place.process.resume();
+    } else if (fault === 'clock step') {
+      await clocks.step(slot, chance);
+    } else {
+      network.cut(slot, fault);
+      await pause(between(chance, 0.2, 2.5));
+      network.cut(slot, undefined);
     }
   };
-  await Promise.all(crew.map((_, slot) => on(slot)));
+  const injectAll = async (slot: number) => {
+    for (;;) {
+      await pause(between(chance, 0.2, 2));
+      const next = pending.findIndex((fault) => fault !== 'clock step' || clocks.of(slot).kind === 'skew');
+      if (next < 0 || signal.aborted) return;
+      await inject(slot, pending.splice(next, 1)[0]!);
+    }
+  };
+
+  network.calm(false);
+  await Promise.all(crew.map((_, slot) => injectAll(slot)));
   network.calm(true);
-  return faults;
+  return { ...injected, ...network.struck };
 }

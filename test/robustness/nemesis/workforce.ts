@@ -28,7 +28,8 @@ export interface WorkOptions {
   readonly endpoint: string;
   readonly clocks: Clocks;
   readonly seed: number;
-  readonly seconds: number;
+  /** How many faults of each kind to inject. */
+  readonly each: number;
   readonly processes: number;
   readonly leaseMs: number;
   readonly signal: AbortSignal;
@@ -38,7 +39,7 @@ export interface WorkOutcome {
   readonly tasks: number;
   /** How many were begun more than once. */
   readonly again: number;
-  readonly faults: number;
+  readonly faults: Readonly<Record<string, number>>;
   /** What was found, in sentences. */
   readonly violations: readonly string[];
 }
@@ -62,10 +63,12 @@ export async function unleashWorkers(options: WorkOptions): Promise<WorkOutcome>
   try {
     const keys: string[] = [];
     const results = new Map<string, string>();
-    const end = AbortSignal.timeout(options.seconds * 1000);
-    const struck = strike({ ...options, signal: anySignal(end, signal).signal }, crew, network, chance);
+    let isStriking = true;
+    const struck = strike(options, crew, network, chance).finally(() => {
+      isStriking = false;
+    });
     const rows = Array.from({ length: ROWS }, async (_, row) => {
-      for (let batch = 0; !end.aborted && !signal.aborted; batch += 1) {
+      for (let batch = 0; isStriking; batch += 1) {
         const keyOf = (n: number) => `${row}-${batch}-${n}`;
         const some = Array.from({ length: AT_A_TIME }, (_, n) => ({ payload: n, key: keyOf(n), ...PATIENT }));
         const submitted = await pool.scatter(some);
