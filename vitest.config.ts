@@ -1,11 +1,10 @@
+import './test/support/no-aws.js';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 
 const at = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 const CORES = availableParallelism();
-/** Set by the runner when this process runs only some tiers. The coverage gate applies to their merged reports. */
-const IS_PARTIAL = process.env.TENURE_PARTIAL_COVERAGE !== undefined;
 
 /** The examples import the package by its name, as users do. */
 const resolve = {
@@ -45,14 +44,12 @@ export default defineConfig({
     coverage: {
       provider: 'v8',
       include: ['lib/lease/**', 'lib/election/**', 'lib/serverless/**'],
-      reporter: IS_PARTIAL ? [] : ['text-summary', 'html', 'json-summary'],
-      thresholds: IS_PARTIAL
-        ? undefined
-        : {
-            'lib/lease/**': { branches: 95 },
-            'lib/election/**': { branches: 95 },
-            'lib/serverless/**': { branches: 95 },
-          },
+      reporter: ['text-summary', 'html', 'json-summary'],
+      thresholds: {
+        'lib/lease/**': { branches: 95 },
+        'lib/election/**': { branches: 95 },
+        'lib/serverless/**': { branches: 95 },
+      },
     },
     projects: [
       tier(1, 'unit', CORES, { engines: false }),

@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call: # by the release workflow
 
 permissions:
   contents: read
@@ -15,11 +16,14 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24]
+        include:
+          - { node: 20, command: .ci/run }
+          - { node: 22, command: npm test }
+          - { node: 24, command: npm test }
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -31,5 +35,6 @@ jobs:
         with:
           distribution: temurin
           java-version: 21
-      - run: npm ci --ignore-scripts
-      - run: npm test
+      - run: sudo apt-get update && sudo apt-get install --yes zsh fish
+        if: matrix.command == '.ci/run'
+      - run: ${{ matrix.command }}

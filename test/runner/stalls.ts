@@ -1,8 +1,8 @@
 /**
  * `npm run stalls -- [--ms 750] [--seed N] [--project NAME] [FILE ...]`: runs tests while their engines, or their own processes, are stopped
- * every few seconds. What fails here would fail now and then on a busy machine. By default it runs the tests that wait. The others
- * have the lowest priority in `npm test`, so they must bear longer stalls: `--project '!waits*' --ms 3000`.
+ * every few seconds. What fails here would fail now and then on a busy machine. By default it runs the integration tier.
  */
+import '../support/no-aws.js';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -38,7 +38,7 @@ const { values, positionals: files } = parseArgs({
   options: {
     ms: { type: 'string', default: '750' },
     seed: { type: 'string', default: `${randomInt(1e9)}` },
-    project: { type: 'string', default: 'waits*' },
+    project: { type: 'string', default: 'integration' },
   },
 });
 const stallMs = wholeNumber('--ms', values.ms, 1, 60_000);

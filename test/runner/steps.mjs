@@ -1,104 +1,104 @@
-/** Steps of a run: programs, one after the other, or beside each other where one waits while another computes. */
+/** A step is one program of a test run. This file builds steps, runs them, and counts their results. */
 import { spawn } from 'node:child_process';
-import { join } from 'node:path';
+import { randomUUID } from 'node:crypto';
+import { readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /**
- * @typedef {{ title: string, command: string, args: string[], env?: NodeJS.ProcessEnv }} Step
- * @typedef {{ title: string, passed: boolean, output: string }} Result
+ * @typedef {import('./tally.mjs').Tally} Tally
+ * @typedef {object} Step
+ * @property {string} title
+ * @property {string[]} command
+ * @property {(tally: Tally, output: string) => void} [count] counts its single checks; without it, the step is one check
  */
 
-export class Steps {
-  /** @param {string} root the repository @param {import('./tally.mjs').Tally} tally */
-  constructor(root, tally) {
-    this.root = root;
-    this.tally = tally;
-  }
+/** A program that a dependency installs. @returns {Step} */
+export const tool = (title, name, ...args) => ({ title, command: [join(ROOT, 'node_modules', '.bin', name), ...args] });
 
-  /** A program that a package brings. @returns {Step} */
-  of(title, program, args = [], env = {}) {
-    return { title, command: join(this.root, 'node_modules', '.bin', program), args, env };
-  }
+/** A TypeScript program of this repository. @returns {Step} */
+export const script = (title, file, ...args) => tool(title, 'tsx', file, ...args);
 
-  /**
-   * The same step with a tenth of the share of one that asks for nothing: with less, it would never end on a machine that is
-   * busy. By a program, and not once it runs: a process that lowers its own priority keeps that of its other threads, which
-   * then take the cores from it.
-   * @param {Step} step @param {number} by up to 19, which leaves it next to nothing @returns {Step}
-   */
-  modest(step, by = 10) {
-    return { ...step, command: 'nice', args: ['-n', `${by}`, step.command, ...step.args] };
-  }
+/** The tests of some tiers, counted one by one. `node` is a major version to run them on. @returns {Step} */
+export function vitest(title, tiers, { args = [], node } = {}) {
+  const report = join(tmpdir(), `tenure-report-${randomUUID()}.json`);
+  const all = [
+    'run',
+    ...tiers.map((tier) => `--project=${tier}`),
+    ...['--reporter=default', '--reporter=json', `--outputFile.json=${report}`],
+    ...args,
+  ];
+  const step =
+    node === undefined
+      ? tool(title, 'vitest', ...all)
+      : script(title, 'test/runner/on-node.ts', node, 'node_modules/vitest/vitest.mjs', ...all);
+  return { ...step, count: (tally) => countTests(tally, title, report) };
+}
 
-  /** Runs a step whose output is seen as it comes. @returns {Promise<Result>} */
-  run(step) {
-    console.log(`\n== ${step.title}`);
-    return this.#ended(step, this.#start(step, 'inherit'));
+function countTests(tally, title, file) {
+  let report;
+  try {
+    report = JSON.parse(readFileSync(file, 'utf8'));
+  } catch (error) {
+    return tally.fail(`${title}: no report`, error.message);
   }
+  rmSync(file);
+  if (report.numPassedTests + report.numFailedTests === 0) tally.fail(`${title}: no test ran`);
+  tally.passed += report.numPassedTests;
+  tally.skipped += report.numPendingTests + report.numTodoTests;
+  for (const { name, status, message, assertionResults } of report.testResults) {
+    const failed = assertionResults.filter((one) => one.status === 'failed');
+    for (const one of failed) tally.fail(`${relative(ROOT, name)}: ${one.fullName}`, one.failureMessages.join('\n'));
+    // A file that cannot be loaded has no tests that could fail.
+    if (status === 'failed' && failed.length === 0) tally.fail(relative(ROOT, name), message);
+  }
+}
 
-  /** Runs a step and counts it. */
-  async check(step) {
-    return this.tally.count(await this.run(step));
-  }
+/** Scenarios on the AWS emulator, counted by the run's own summary. @returns {Step} */
+export function endToEnd(title, ...args) {
+  const count = (tally, output) => {
+    tally.passed += Number(/^(\d+) passed, \d+ failed$/m.exec(output)?.[1] ?? 0);
+    if (/^e2e: left out/m.test(output)) tally.skipped += 1;
+    const failures = (output.split(/^failed:$/m)[1] ?? '').matchAll(/^- (.*)\n((?: {4}.*\n)*)/gm);
+    for (const [, what, why] of failures) tally.fail(`${title}: ${what}`, why);
+  };
+  return { title, command: [process.execPath, 'test/e2e/aws/run.mjs', ...args], count };
+}
 
-  /** Runs steps at the same time, and counts each; the output of each is shown when it has ended. */
-  async together(steps) {
-    const all = steps.map(async (step) => this.show(await this.quietly(step)));
-    return (await Promise.all(all)).map((result) => this.tally.count(result)).every(Boolean);
-  }
+/** Runs steps one after the other, showing their output as it comes. @param {Tally} tally @param {Step[]} steps */
+export async function run(tally, ...steps) {
+  for (const step of steps) await runStep(tally, step, true);
+}
 
-  /**
-   * Runs queues of steps with what another one leaves of the machine, shows what they said after it, and counts them.
-   * @param {Step[][]} queues @param {() => Promise<unknown>} other
-   */
-  async beside(queues, other) {
-    const results = Promise.all(queues.map((steps) => this.inTurn(steps.map((step) => this.modest(step, 19)))));
-    await other();
-    for (const result of (await results).flat()) this.tally.count(this.show(result));
-  }
+/** Runs steps one after the other at a low priority, and shows the output of each when it has ended. */
+export async function inBackground(tally, ...steps) {
+  // Through `nice`, because os.setPriority() on Linux changes only one thread of a running process.
+  const nice = process.platform === 'win32' ? [] : ['nice', '-n', '15'];
+  for (const step of steps) await runStep(tally, { ...step, command: [...nice, ...step.command] }, false);
+}
 
-  /** Runs steps one after the other, and keeps their output. @param {Step[]} steps @returns {Promise<Result[]>} */
-  async inTurn(steps) {
-    const results = [];
-    for (const step of steps) results.push(await this.quietly(step));
-    return results;
-  }
+async function runStep(tally, { title, command: [file, ...args], count }, isLive) {
+  if (isLive) console.log(`\n== ${title}`);
+  const startedAt = performance.now();
+  const child = spawn(file, args, { cwd: ROOT, stdio: ['ignore', 'pipe', 'pipe'] });
+  let output = '';
+  const collect = (text) => {
+    output += text;
+    if (isLive) process.stdout.write(text);
+  };
+  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', collect);
+  child.on('error', (error) => collect(`Cannot run ${file}: ${error.message}\n`));
+  const code = await new Promise((resolve) => child.on('close', resolve));
+  if (!isLive) console.log(`\n== ${title}\n${output.trimEnd()}`);
+  tally.took(title, (performance.now() - startedAt) / 1000);
 
-  /** Runs a step, and keeps its output. @param {Step} step @returns {Promise<Result>} */
-  quietly(step) {
-    return this.#ended(step, this.#start(step, 'pipe'));
-  }
-
-  #start({ command, args, env }, output) {
-    return spawn(command, args, {
-      cwd: this.root,
-      env: { ...process.env, ...env },
-      stdio: ['ignore', output, output],
-    });
-  }
-
-  /** @param {Result} result */
-  show(result) {
-    console.log(`\n== ${result.title}\n${result.output.trimEnd()}`);
-    return result;
-  }
-
-  #ended({ title, command }, child) {
-    const began = performance.now();
-    let output = '';
-    for (const stream of [child.stdout, child.stderr]) {
-      stream?.setEncoding('utf8').on('data', (text) => {
-        output += text;
-      });
-    }
-    return new Promise((resolve) => {
-      child.on('error', (error) => {
-        console.error(`${title}: cannot run ${command}: ${error.message}`);
-        resolve({ title, passed: false, output });
-      });
-      child.on('close', (code) => {
-        this.tally.took(title, (performance.now() - began) / 1000);
-        resolve({ title, passed: code === 0, output });
-      });
-    });
-  }
+  const failedBefore = tally.failed;
+  count?.(tally, output);
+  // This includes a failure outside any single check, such as an unhandled error or coverage below its gate.
+  if (code !== 0 && tally.failed === failedBefore)
+    tally.fail(title, output.trimEnd().split('\n').slice(-30).join('\n'));
+  else if (count === undefined) tally.passed += 1;
 }

@@ -1,5 +1,6 @@
 /** What CI needs beside Node, Java and Python. Without it, the tests of pages, shells and wrong clocks would be skipped. */
 import { spawnSync } from 'node:child_process';
+import { run } from './steps.mjs';
 
 /** Each is a program, and a package of Debian by the same name. */
 const PROGRAMS = ['chromium-headless-shell', 'zsh', 'fish', 'spin', 'gcc', 'faketime'];
@@ -8,8 +9,8 @@ const BESIDES = ['libc6-dev', 'fonts-dejavu-core'];
 
 const isInstalled = (program) => spawnSync('sh', ['-c', `command -v ${program}`]).status === 0;
 
-/** Installs what is missing where this process may, and says how to elsewhere. @param {import('./steps.mjs').Steps} steps */
-export async function installSystemPackages(steps) {
+/** Installs what is missing where this process may, and says how to elsewhere. */
+export async function installSystemPackages(tally) {
   const missing = PROGRAMS.filter((program) => !isInstalled(program));
   if (missing.length === 0) return;
   const install = `apt-get install -qq --no-install-recommends ${[...missing, ...BESIDES].join(' ')}`;
@@ -17,10 +18,6 @@ export async function installSystemPackages(steps) {
     console.log(`Some checks need ${missing.join(', ')}. On Debian: sudo ${install}`);
     return;
   }
-  await steps.check({
-    title: `installing ${missing.join(', ')}`,
-    command: 'sh',
-    args: ['-c', `apt-get update -qq && ${install} >/dev/null`],
-    env: { DEBIAN_FRONTEND: 'noninteractive' },
-  });
+  const command = `apt-get update -qq && DEBIAN_FRONTEND=noninteractive ${install} >/dev/null`;
+  await run(tally, { title: `installing ${missing.join(', ')}`, command: ['sh', '-c', command] });
 }

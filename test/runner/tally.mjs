@@ -11,13 +11,6 @@ export class Tally {
   #times = [];
   #failures = [];
 
-  /** Counts a step that either passes or fails as a whole. */
-  count({ title, passed }) {
-    if (passed) this.passed += 1;
-    else this.fail(title);
-    return passed;
-  }
-
   /** Counts one failure, which is named at the end of the run. @param {string} what @param {string} [why] its error */
   fail(what, why = '') {
     this.failed += 1;

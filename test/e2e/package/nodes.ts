@@ -21,10 +21,10 @@ export interface NodeRelease {
 }
 
 /** @param say prints, in one line each, what has to be fetched */
-export async function nodeReleases(say: (line: string) => void): Promise<NodeRelease[]> {
+export async function nodeReleases(say: (line: string) => void, major?: string): Promise<NodeRelease[]> {
   const name = `node-${process.platform}-${process.arch}`;
   return Promise.all(
-    VERSIONS.map(async (version) => {
+    VERSIONS.filter((version) => version.startsWith(major === undefined ? '' : `${major}.`)).map(async (version) => {
       const folder = join(packageRoot(), 'node_modules', '.cache', 'tenure-nodes', `${name}-${version}`);
       const file = join(folder, 'node_modules', name, 'bin', 'node');
       if (!existsSync(file)) {

@@ -1,6 +1,8 @@
 /**
  * `npm run simulate` (any number of seeds, on all cores) and `npm run mutants` (every known-bad variant must be killed).
  */
+import '../../support/no-aws.js';
+import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { runMany } from '../../../lib/cli/simulate/many.js';
 import { grouped, RESTLESS, spreadLines, totalsLines, worldLines } from '../../../lib/cli/simulate/report.js';
@@ -9,6 +11,7 @@ import { showMs } from '../../../lib/names/durations.js';
 import { lineOf } from '../../../lib/simulation/event-log.js';
 import { FAULTS, type Fault } from '../../../lib/simulation/faults.js';
 import { simulate } from '../../../lib/simulation/run.js';
+import { SeededRandom } from '../../../lib/simulation/seeded-random.js';
 import type { Violated } from '../../../lib/simulation/seeds.js';
 import { inThreads } from '../../../lib/simulation/threads.js';
 import type { Totals } from '../../../lib/simulation/totals.js';
@@ -38,6 +41,7 @@ npm run simulate -- KIND [--seeds N] [--from S]     the same for worlds of anoth
 
 npm run mutants -- [options]      kills every known-bad variant, and prints how many seeds that took
   --only N        only this variant (again and again)
+  --sample N      N mutants chosen at random; --seed S repeats the choice
 `;
 
 async function simulateMany(seeds: number, from: number, only: readonly Fault[] | undefined): Promise<boolean> {
@@ -115,11 +119,23 @@ async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promi
   return { killed: true, how: `${where}: ${first.violations[0]}` };
 }
 
-async function killAll(only: readonly string[]): Promise<boolean> {
-  const chosen = [...MUTANTS, ...WORLD_MUTANTS].filter(
-    ({ number }) => only.length === 0 || only.includes(String(number)),
-  );
-  if (chosen.length === 0) throw new Error(`There is no variant ${only.join(', ')}.`);
+/** The mutants that `--only`, `--sample` and `--seed` select. */
+function chosenMutants(): Mutant[] {
+  const all = [...MUTANTS, ...WORLD_MUTANTS];
+  const chosen = values.only.map((number) => {
+    const mutant = all.find((one) => String(one.number) === number);
+    if (mutant === undefined) throw new Error(`There is no mutant ${number}.`);
+    return mutant;
+  });
+  if (values.sample === undefined) return chosen.length > 0 ? chosen : all;
+  const [size, seed] = [whole('sample', values.sample), whole('seed', values.seed)];
+  console.log(`To repeat this sample: npm run mutants -- --sample ${size} --seed ${seed}`);
+  const random = new SeededRandom(seed);
+  const shuffled = all.map((mutant) => ({ mutant, order: random.between(0, 1) })).sort((a, b) => a.order - b.order);
+  return [...chosen, ...shuffled.slice(0, size).map(({ mutant }) => mutant)];
+}
+
+async function killAll(chosen: readonly Mutant[]): Promise<boolean> {
   let killed = 0;
   const began = performance.now();
   const packages = await joinPackages(PACKAGES);
@@ -150,6 +166,8 @@ const { values, positionals } = parseArgs({
     from: { type: 'string', default: '1' },
     fault: { type: 'string', multiple: true },
     only: { type: 'string', multiple: true, default: [] },
+    sample: { type: 'string' },
+    seed: { type: 'string', default: `${randomInt(1e9)}` },
     timeline: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
@@ -179,9 +197,10 @@ async function main(): Promise<boolean> {
     console.log(HELP);
     return true;
   }
-  if (positionals[0] === 'mutants') return killAll(values.only);
+  if (positionals[0] === 'mutants') return killAll(chosenMutants());
   const [seeds, from] = [whole('seeds', values.seeds), whole('from', values.from)];
-  if (positionals[0] !== undefined) return simulateWorlds(kindOf(positionals[0]), seeds, from);
+  const [kind = 'election'] = positionals;
+  if (kind !== 'election') return simulateWorlds(kindOf(kind), seeds, from);
   const only = faultsOf(values.fault);
   return values.timeline ? simulateOne(from, only) : simulateMany(seeds, from, only);
 }
