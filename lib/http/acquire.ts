@@ -17,7 +17,7 @@ import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { LeaseStore } from '../lease/store.js';
 import { waitMs } from '../lease/timing.js';
 import type { ApiTable } from './api-table.js';
-import { lost, marksOf } from './holder-requests.js';
+import { lost, writeAsHolder } from './holder-requests.js';
 import { versionOf } from './office-answer.js';
 import { Problem } from './problem.js';
 import type { Answer, Asked } from './routes.js';
@@ -178,8 +178,8 @@ class Bid {
   async #giveBack({ term, beat }: LeaseRecord, successor?: string): Promise<void> {
     const { table, asked } = this;
     const office = { term, attempt: asked.attempt, holder: asked.id };
-    const write = { office, marks: marksOf(office), beat: beat + 1, at: table.at(), successor };
-    await table.send((o) => this.#store.resign(write, o));
+    const write = { office, beat: beat + 1, at: table.at(), successor };
+    await writeAsHolder(table, write, (marked, o) => this.#store.resign(marked, o));
   }
 
   #since(began: Instant): number {

@@ -11,7 +11,7 @@ import { judge } from '../election/candidate/challenge-rules.js';
 import { endOf, fateOfRelease, type LostReason } from '../lease/outcome.js';
 import { electionPlace } from '../lease/place.js';
 import type { LeaseRecord } from '../lease/record.js';
-import type { Marks, Reply, Tenancy } from '../lease/store.js';
+import type { CallOptions, Marks, Reply, Tenancy } from '../lease/store.js';
 import { holdMs } from '../lease/timing.js';
 import { checkFits, copyValue } from '../lease/value.js';
 import type { ApiTable } from './api-table.js';
@@ -23,8 +23,8 @@ export async function heartbeat(table: ApiTable, election: string, asked: Asked<
   const store = table.store(election);
   const office = holderOf(asked);
   const { beat } = asked;
-  const write = { office, marks: marksOf(office), beat, at: table.at() };
-  const reply = await table.send((o) => store.renew(write, o));
+  const write = { office, beat, at: table.at() };
+  const reply = await writeAsHolder(table, write, (marked, o) => store.renew(marked, o));
   return extended(table, election, office, reply);
 }
 
@@ -37,16 +37,16 @@ export async function proclaim(table: ApiTable, election: string, asked: Asked<'
   const ended = seen === undefined ? 'superseded' : endOf(office, seen);
   if (ended !== undefined) throw lost(table, election, office, ended, seen);
   checkFits(electionPlace(election), { ...seen!, beat, value });
-  const write = { office, marks: marksOf(office), beat, at: table.at(), proclaim: { value } };
-  const reply = await table.send((o) => store.renew(write, o));
+  const write = { office, beat, at: table.at(), proclaim: { value } };
+  const reply = await writeAsHolder(table, write, (marked, o) => store.renew(marked, o));
   return extended(table, election, office, reply);
 }
 
 export async function resign(table: ApiTable, election: string, asked: Asked<'Resign'>): Promise<Answer<'Released'>> {
   const store = table.store(election);
   const office = holderOf(asked);
-  const write = { office, marks: marksOf(office), beat: asked.beat, at: table.at(), successor: asked.to };
-  const reply = await table.send((o) => store.resign(write, o));
+  const write = { office, beat: asked.beat, at: table.at(), successor: asked.to };
+  const reply = await writeAsHolder(table, write, (marked, o) => store.resign(marked, o));
   if (fateOfRelease(office, reply, () => true).is === 'unclear') throw beatTaken(reply.record!);
   return { election, term: office.term, released: true };
 }
@@ -55,8 +55,27 @@ function holderOf({ id, term, attempt }: { id: string; term: number; attempt: st
   return { term, attempt, holder: id };
 }
 
-/** A client of the API knows no marks: its record keeps the one that its term began with, the attempt. */
-export const marksOf = ({ attempt }: Tenancy): Marks => ({ known: [attempt, undefined], next: attempt });
+/**
+ * Sends a holder's write. An HTTP client has no write nonces, so the `mark` of its term is always its attempt.
+ *
+ * Release 8c5b21f neither writes nor removes `mark`, so a term that it began can carry the mark of an earlier term. If only
+ * that mark refused the write, the write is sent once more, accepting and replacing it. This is safe: the second write
+ * still compares term, attempt, holder and beat, which alone identify an HTTP holder's request.
+ */
+export async function writeAsHolder<W extends { readonly office: Tenancy; readonly beat: number }>(
+  table: ApiTable,
+  write: W,
+  send: (marked: W & { readonly marks: Marks }, options: CallOptions) => Promise<Reply>,
+): Promise<Reply> {
+  const { office, beat } = write;
+  const known = [office.attempt, undefined];
+  const sendOver = (marks: Marks['known']): Promise<Reply> =>
+    table.send((options) => send({ ...write, marks: { known: marks, next: office.attempt } }, options));
+  const reply = await sendOver(known);
+  const { applied, record } = reply;
+  if (applied || record === undefined || known.includes(record.mark)) return reply;
+  return endOf(office, record) === undefined && record.beat < beat ? sendOver([...known, record.mark]) : reply;
+}
 
 function extended(table: ApiTable, election: string, office: Tenancy, { applied, record }: Reply): Answer<'Extended'> {
   if (!applied || record === undefined) {

@@ -24,13 +24,15 @@ export const inQuery = <S extends z.ZodType>(schema: S) =>
   z.preprocess((value) => (typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : value), schema);
 
 const candidateIdText = `a text of 1 to ${MAX_ID_BYTES} bytes`;
-export const candidateId = z
+const candidateIdAbout = "The candidate's id. It proves nothing: the attempt does";
+/** An id that is only compared with the record. An earlier release may have stored one that `candidateId` refuses. */
+const storedId = z
   .string({ error: candidateIdText })
   .min(1, { error: candidateIdText })
   .max(MAX_ID_BYTES, { error: candidateIdText })
   .refine((id) => Buffer.byteLength(id) <= MAX_ID_BYTES, { error: candidateIdText })
-  .refine(isPlain, { error: `text ${PLAINLY}` })
-  .describe("The candidate's id. It proves nothing: the attempt does");
+  .describe(candidateIdAbout);
+export const candidateId = storedId.refine(isPlain, { error: `text ${PLAINLY}` }).describe(candidateIdAbout);
 
 export const electionName = matching(/^[A-Za-z0-9._-]{1,64}$/, '1 to 64 letters, digits, `.`, `_` or `-`').describe(
   'The name of the election',
@@ -68,7 +70,7 @@ export const Acquire = z.strictObject({
   seen: seen.optional(),
 });
 
-const Office = { id: candidateId, term, attempt, beat };
+const Office = { id: storedId, term, attempt, beat };
 export const Heartbeat = z.strictObject(Office);
 export const Proclaim = z.strictObject({ ...Office, value: value.optional() });
 export const Resign = z.strictObject({
@@ -110,7 +112,7 @@ export const LeadershipQuery = z.strictObject({
 });
 export const HealthQuery = z.strictObject({
   election: electionName,
-  id: candidateId
+  id: storedId
     .optional()
     .describe('The candidate that the record must show in office. Of an agent, default: its own candidate'),
 });
