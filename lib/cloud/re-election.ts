@@ -1,6 +1,7 @@
 /** What wakes the heartbeaters: rules, at once when an office becomes vacant; and the tick, once a minute, whatever was lost. */
 import { type IEventBus, Rule } from 'aws-cdk-lib/aws-events';
 import { LambdaFunction } from 'aws-cdk-lib/aws-events-targets';
+import type { Schedule } from 'aws-cdk-lib/aws-scheduler';
 import { Construct } from 'constructs';
 import { EVENT_SOURCE, LOSS_EVENTS, VACANCY_EVENTS } from '../names/office-events.js';
 import { checkName, refusal } from './errors.js';
@@ -8,6 +9,7 @@ import { MAX_EVENT_AGE } from './function.js';
 import { letEventsUseKey } from './grants.js';
 import type { Heartbeater, Mode } from './heartbeater.js';
 import { MinuteTick, type MinuteTickProps } from './minute-tick.js';
+import { moveTick, tickRule } from './tick-rule.js';
 
 /** How a {@link ReElection} is made. */
 export interface ReElectionProps extends MinuteTickProps {
@@ -46,7 +48,9 @@ class Rules {
 export class ReElection extends Construct {
   readonly #props: ReElectionProps;
   readonly #vacancies: Readonly<Record<Mode, Rules>>;
+  readonly #schedules = new Map<Heartbeater, Schedule>();
   #tick: MinuteTick | undefined;
+  #tickRules: Rules | undefined;
 
   constructor(scope: Construct, id: string, props: ReElectionProps) {
     super(scope, id);
@@ -75,6 +79,20 @@ export class ReElection extends Construct {
     return this.#tick;
   }
 
+  /**
+   * Scheduled rules that wake the heartbeaters once a minute, one for every five. Reading this property creates them, and
+   * disables the heartbeaters' schedules in {@link tick}.
+   * @deprecated Use `tick.schedules`, or `tick.wake()` for a function of your own.
+   */
+  get tickRules(): readonly Rule[] {
+    if (this.#tickRules === undefined) {
+      const description = `Tenure, election ${this.#props.election}: wakes its heartbeaters once a minute`;
+      this.#tickRules = new Rules((number) => tickRule(this, `Tick${number}`, description));
+      for (const [heartbeater, schedule] of this.#schedules) this.#useTickRules(heartbeater, schedule);
+    }
+    return this.#tickRules.rules;
+  }
+
   /** Adds a heartbeater to wake. */
   addHeartbeater(heartbeater: Heartbeater): void {
     if (heartbeater.election !== this.#props.election) {
@@ -84,7 +102,9 @@ export class ReElection extends Construct {
           `${this.#props.election}: add it to the rules of its own.`,
       );
     }
-    this.tick.wake(heartbeater);
+    const schedule = this.tick.wake(heartbeater);
+    this.#schedules.set(heartbeater, schedule);
+    this.#useTickRules(heartbeater, schedule);
     this.#vacancies[heartbeater.mode].next().addTarget(
       new LambdaFunction(heartbeater.function, {
         retryAttempts: 0,
@@ -92,6 +112,11 @@ export class ReElection extends Construct {
         deadLetterQueue: this.#props.deadLetterQueue,
       }),
     );
+  }
+
+  /** Does nothing unless the app has read {@link tickRules}. */
+  #useTickRules(heartbeater: Heartbeater, schedule: Schedule): void {
+    if (this.#tickRules) moveTick(schedule, this.#tickRules.next(), heartbeater.function, this.#props.deadLetterQueue);
   }
 
   #onTheBus(id: string, events: readonly string[], when: string): Rule {

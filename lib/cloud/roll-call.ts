@@ -1,5 +1,6 @@
 /** The roll call: a function that counts the standbys once a minute, so that no candidate has to report its own silence. */
 
+import type { Rule } from 'aws-cdk-lib/aws-events';
 import type { Function as Handler } from 'aws-cdk-lib/aws-lambda';
 import type { Schedule } from 'aws-cdk-lib/aws-scheduler';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
@@ -13,6 +14,7 @@ import { type FunctionSettings, settingsOf } from './function-settings.js';
 import type { ILeaseTable } from './lease-table-grants.js';
 import { MinuteTick } from './minute-tick.js';
 import { deadLetters } from './queues.js';
+import { moveTick, tickRule } from './tick-rule.js';
 import { checkDrift } from './timings.js';
 
 /** How a {@link RollCall} is made. */
@@ -44,11 +46,14 @@ export class RollCall extends Construct {
   readonly function: Handler;
   /** Wakes it once a minute. */
   readonly schedule: Schedule;
+  readonly #election: string;
+  #rule: Rule | undefined;
 
   constructor(scope: Construct, id: string, props: RollCallProps) {
     super(scope, id);
     const { table } = props;
     const election = checkName(this, 'an election', props.election);
+    this.#election = election;
     this.deadLetterQueue = deadLetters(this, props, props.deadLetterQueue);
     this.function = makeFunction(this, 'RollCall', {
       ...settingsOf(props),
@@ -68,5 +73,17 @@ export class RollCall extends Construct {
     table.grantReadRoster(this.function, election);
     const tick = props.tick ?? new MinuteTick(this, 'Ticks', { ...props, deadLetterQueue: this.deadLetterQueue });
     this.schedule = tick.wake(this);
+  }
+
+  /**
+   * A scheduled rule that wakes it once a minute. Reading this property creates the rule, and disables {@link schedule}.
+   * @deprecated Use {@link schedule}.
+   */
+  get rule(): Rule {
+    if (this.#rule === undefined) {
+      this.#rule = tickRule(this, 'Minute', `Tenure, election ${this.#election}: counts the standbys once a minute`);
+      moveTick(this.schedule, this.#rule, this.function, this.deadLetterQueue);
+    }
+    return this.#rule;
   }
 }
