@@ -131,6 +131,7 @@ export default defineConfig({
           Operating: 'operating',
           Permissions: 'iam',
           Security: 'security',
+          Compatibility: 'compatibility',
           Costs: 'costs',
           Clones: 'clones',
           "The SDK's client": 'sdk-client',
