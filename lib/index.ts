@@ -1,6 +1,6 @@
 /**
- * The entry `tenure`: an election, and nothing that an election does not need. Handlers for Lambda, the HTTP API and the CDK
- * constructs have entries of their own.
+ * The entry `tenure`: leader election. Lambda handlers, the HTTP API and the CDK constructs have entries of their own. The
+ * Lambda handlers are also exported here, as deprecated aliases.
  * @module
  */
 
@@ -24,4 +24,42 @@ export { isTenureError, TenureError, type TenureErrorCode } from './lease/errors
 export type { LostReason } from './lease/outcome.js';
 export { createTable } from './lease/table.js';
 export { MAX_LEASE_MS } from './lease/timing.js';
+export {
+  /** @deprecated Import it from `tenure/lambda`. */
+  METRICS,
+  /** @deprecated Import it from `tenure/lambda`. */
+  type MetricName,
+} from './names/metrics.js';
 export type { Order } from './names/succession.js';
+export {
+  /** @deprecated Import it from `tenure/lambda`. */
+  type HeartbeaterMode,
+  /** @deprecated Import it from `tenure/lambda`. */
+  type HeartbeaterOptions,
+  /** @deprecated Import it from `tenure/lambda`. */
+  type HeartbeaterResult,
+  /** @deprecated Import it from `tenure/lambda`. */
+  heartbeater,
+  /** @deprecated Import it from `tenure/lambda`. */
+  type Wake,
+} from './serverless/heartbeater.js';
+export type {
+  /** @deprecated Import it from `tenure/lambda`. */
+  LambdaContext,
+} from './serverless/lambda.js';
+export {
+  /** @deprecated Import it from `tenure/lambda`. */
+  type LeaderHandler,
+  /** @deprecated Import it from `tenure/lambda`. */
+  leaderOnly,
+} from './serverless/leader-only.js';
+export {
+  /** @deprecated Import it from `tenure/lambda`. */
+  type MetricSink,
+  /** @deprecated Import it from `tenure/lambda`. */
+  meter,
+} from './serverless/meter.js';
+export type {
+  /** @deprecated Import it from `tenure/lambda`. */
+  OfficeEvent,
+} from './serverless/office-event.js';

@@ -36,8 +36,13 @@ export interface Effects {
   readonly roster: RosterStore;
 }
 
+/** A store of your own may lack the writes that came after the first release. Without `withdraw`, a challenge stays in the record. */
+type GivenStore = Omit<LeaseStore, 'bury' | 'withdraw'> & Partial<Pick<LeaseStore, 'bury' | 'withdraw'>>;
+
 /** Any of them; undefined stands for the default. */
-export type GivenEffects = { readonly [E in keyof Effects]?: Effects[E] | undefined };
+export type GivenEffects = {
+  readonly [E in keyof Effects]?: (E extends 'store' ? GivenStore : Effects[E]) | undefined;
+};
 
 /** One election of one candidate. */
 export interface Context
@@ -47,7 +52,7 @@ export interface Context
   id: string;
   /** Where the record is. */
   readonly place: Place;
-  readonly store: LeaseStore;
+  readonly store: GivenStore;
   readonly rosterStore: RosterStore | undefined;
   readonly gate: Gate;
   readonly clock: Clock;

@@ -1,6 +1,6 @@
 /** What the methods of an election take and return. */
 import type { Challenger, Office } from './office.js';
-import { bad, checkKeys } from './option-checks.js';
+import { bad, warnOfUnknownKeys } from './option-checks.js';
 
 /** When to end; see each method. */
 export interface UntilOptions {
@@ -29,7 +29,7 @@ export interface Challenged {
 
 /** Checks the options of a method, and returns the signal among them. */
 export function checkSignal(what: string, options: UntilOptions, known?: readonly string[]): AbortSignal | undefined {
-  if (known !== undefined) checkKeys(what, options, known);
+  if (known !== undefined) warnOfUnknownKeys(what, options, known);
   const { signal } = options;
   if (signal === undefined || signal instanceof AbortSignal) return signal;
   throw bad('`signal`', 'an AbortSignal', signal);

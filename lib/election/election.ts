@@ -232,10 +232,10 @@ export class Election implements AsyncDisposable {
 
   /**
    * Listens to what happens; see {@link ElectionEvents}. A listener can stop nothing: if it throws, or its promise
-   * rejects, an `error` event tells. An `error` without a listener is dropped.
+   * rejects, an `error` event tells. An `error` without a listener is dropped. An unknown event name causes a process warning.
    *
    * @returns the way to take the listener off again
-   * @throws TenureError `BadOption` if there is no such event, or the listener is no function
+   * @throws TenureError `BadOption` if the listener is no function
    * @example
    * const off = election.on('lost', ({ term, reason }) => console.log(term, reason));
    */
@@ -244,10 +244,7 @@ export class Election implements AsyncDisposable {
     return this.#context.emitter.on(event, listener);
   }
 
-  /**
-   * Takes a listener off that {@link on} put on; nothing happens if it is not there.
-   * @throws TenureError `BadOption` if there is no such event
-   */
+  /** Takes a listener off that {@link on} put on; nothing happens if it is not there. */
   off<N extends EventName>(event: N, listener: Listener<N>): void {
     this.#context.emitter.off(event, listener);
   }

@@ -4,6 +4,7 @@
  */
 import { show, TenureError } from '../lease/errors.js';
 import type { LostReason } from '../lease/outcome.js';
+import { warnOnce } from '../lease/warnings.js';
 import type { Challenger, Office } from './office.js';
 
 /**
@@ -89,14 +90,14 @@ export class Emitter {
 
   /** Returns the way to take the listener off again. */
   on<N extends EventName>(name: N, listener: Listener<N>): () => void {
-    checkName(name);
+    warnIfUnknown(name);
     const set = this.#listeners.get(name) ?? new Set();
     this.#listeners.set(name, set.add(listener as Listener<never>));
     return () => this.off(name, listener);
   }
 
   off<N extends EventName>(name: N, listener: Listener<N>): void {
-    checkName(name);
+    warnIfUnknown(name);
     this.#listeners.get(name)?.delete(listener as Listener<never>);
   }
 
@@ -130,7 +131,9 @@ export class Emitter {
   }
 }
 
-function checkName(name: string): void {
+function warnIfUnknown(name: string): void {
   if (Object.hasOwn(KNOWN, name)) return;
-  throw new TenureError('BadOption', `There is no event ${show(name)}. There are: ${Object.keys(KNOWN).join(', ')}.`);
+  warnOnce(
+    `There is no event ${show(name)}, so its listener is never called. There are: ${Object.keys(KNOWN).join(', ')}.`,
+  );
 }

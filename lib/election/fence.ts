@@ -5,7 +5,8 @@
 
 import { show, TenureError } from '../lease/errors.js';
 import { partitionKey } from '../lease/place.js';
-import { bad, checkFlag, checkKeys } from './option-checks.js';
+import { warnOnce } from '../lease/warnings.js';
+import { bad, checkFlag, warnOfUnknownKeys } from './option-checks.js';
 
 /** What a fence is bound to: one election's term, in one table. */
 export interface FenceScope {
@@ -57,8 +58,8 @@ export interface StampOptions {
   /** The attribute that keeps the term in the item. Default: `fence:<election>`. */
   readonly attribute?: string | undefined;
   /**
-   * The input is a DeleteCommand's, which has a `Key` and nothing to set. It must be said: an UpdateCommand without
-   * `UpdateExpression` looks the same, and would carry no stamp. Default: `false`.
+   * The input is a DeleteCommand's, which has a `Key` and nothing to set. An UpdateCommand without `UpdateExpression` looks
+   * the same and would carry no stamp, so such an input causes a process warning if this option is left out.
    */
   readonly delete?: boolean | undefined;
 }
@@ -131,8 +132,8 @@ export class Fence {
    * })));
    */
   stamp<I extends StampableInput>(input: I, options: StampOptions = {}): Stamped<I> {
-    checkKeys('fence.stamp()', options, ['attribute', 'delete']);
-    checkStampable(input, checkFlag('delete', options.delete));
+    warnOfUnknownKeys('fence.stamp()', options, ['attribute', 'delete']);
+    checkStampable(input, options.delete === undefined ? undefined : checkFlag('delete', options.delete));
     const attribute = this.#attribute(options);
     const earlier = stampOf(input, attribute);
     if (earlier?.term === this.term && earlier.isWritten) return input as unknown as Stamped<I>;
@@ -172,7 +173,7 @@ export class Fence {
    * catch (error) { if (leadership.fence.refused(error)) return; throw error; } // deposed: the successor does it
    */
   refused(error: unknown, options: { attribute?: string | undefined } = {}): boolean {
-    checkKeys('fence.refused()', options, ['attribute']);
+    warnOfUnknownKeys('fence.refused()', options, ['attribute']);
     const attribute = this.#attribute(options);
     const later = refusedItems(error).flatMap((item) => {
       const isFence = plainOf(item.pk) === partitionKey(this.scope.election) && plainOf(item.sk) === 'fence';
@@ -236,7 +237,7 @@ function plainOf(value: unknown): unknown {
   return S ?? N;
 }
 
-function checkStampable(input: StampableInput, isDelete: boolean): void {
+function checkStampable(input: StampableInput, isDelete: boolean | undefined): void {
   const refuse = (found: string) => {
     throw new TenureError(
       'BadOption',
@@ -255,12 +256,12 @@ function checkStampable(input: StampableInput, isDelete: boolean): void {
   if (input.UpdateExpression !== undefined && input.UpdateExpression.trim() === '') refuse('an empty UpdateExpression');
   if (isDelete && (input.Key === undefined || input.UpdateExpression !== undefined))
     refuse('`delete` with another input');
-  if (!isDelete && input.Key !== undefined && input.UpdateExpression === undefined) {
-    refuse(
-      'a `Key` without an `UpdateExpression`, which could be either: for an UpdateCommand set something, for a DeleteCommand ' +
-        'say so by fence.stamp(input, { delete: true })',
-    );
-  }
+  if (isDelete || input.Key === undefined || input.UpdateExpression !== undefined) return;
+  if (isDelete === false) refuse('a `Key` without an `UpdateExpression`, and `delete: false`');
+  warnOnce(
+    'fence.stamp() got a `Key` without an `UpdateExpression`, and treats it as a delete: the term is checked but not written. ' +
+      'For a DeleteCommand, call fence.stamp(input, { delete: true }). For an UpdateCommand, set an attribute.',
+  );
 }
 
 /** A placeholder that the user's expressions do not use yet: an input may be stamped for two elections. */

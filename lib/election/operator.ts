@@ -8,11 +8,14 @@ import type { Reply } from '../lease/store.js';
 import { backoffMs, wholeNumber } from '../lease/timing.js';
 import { checkId } from './candidate-id.js';
 import type { Context } from './context.js';
-import { bad, checkFlag, checkKeys } from './option-checks.js';
+import { bad, checkFlag, warnOfUnknownKeys } from './option-checks.js';
 import { call, readNow } from './request.js';
 
 /** How often a revoke without an answer is tried. */
 const TRIES = 3;
+
+/** Invisible characters of ordinary text: tabs, line breaks, and the joiners and selectors of emoji and some scripts. */
+const ALLOWED_IN_WHY = /[\t\n\r]|\p{Join_Control}|\p{Variation_Selector}/gu;
 
 /** What an operator asks of a leader. */
 export interface ChallengeOptions {
@@ -27,10 +30,10 @@ export interface ChallengeOptions {
 
 /** Checks a challenge before anything is sent. */
 export function resolveChallenge(options: ChallengeOptions): { why: string; to: string | undefined } {
-  checkKeys('challenge()', options, ['why', 'to']);
+  warnOfUnknownKeys('challenge()', options, ['why', 'to']);
   const { why = 'operator', to } = options;
-  if (typeof why !== 'string' || Buffer.byteLength(why) > MAX_WHY_BYTES || !isPlain(why)) {
-    throw bad('`why`', `a text of at most ${MAX_WHY_BYTES} bytes, ${PLAINLY}`, why);
+  if (typeof why !== 'string' || Buffer.byteLength(why) > MAX_WHY_BYTES || !isPlain(why.replace(ALLOWED_IN_WHY, ''))) {
+    throw bad('`why`', `a text of at most ${MAX_WHY_BYTES} bytes, ${PLAINLY} (line breaks and tabs are allowed)`, why);
   }
   return { why, to: to === undefined ? undefined : checkId('to', to) };
 }
@@ -67,7 +70,7 @@ export async function revoke(
   context: Context,
   office: Revocation,
 ): Promise<{ revoked: boolean; record: LeaseRecord | undefined }> {
-  checkKeys('revoke()', office, ['term', 'holder', 'dead']);
+  warnOfUnknownKeys('revoke()', office, ['term', 'holder', 'dead']);
   const term = wholeNumber('term', office.term, 1, Number.MAX_SAFE_INTEGER);
   const { holder } = office;
   // Whatever a candidate has written as its name, it can be removed.

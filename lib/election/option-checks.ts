@@ -1,20 +1,35 @@
 /** Checks that all options share, and the error where one fails. */
 import { show, TenureError } from '../lease/errors.js';
+import { plainText } from '../lease/plain-text.js';
+import { warnOnce } from '../lease/warnings.js';
 
 /**
  * Refuses options that are none of these.
  * @throws TenureError `BadOption` that names the unknown and the known ones
  */
 export function checkKeys(what: string, given: unknown, known: readonly string[]): void {
-  if (typeof given !== 'object' || given === null) throw bad(`The options of ${what}`, 'an object', given);
-  const unknown = Object.keys(given).filter((key) => !known.includes(key));
-  if (unknown.length === 0) return;
-  throw new TenureError(
-    'BadOption',
-    `Unknown option ${unknown.map((key) => `\`${key}\``).join(', ')}. ${what} knows: ${known.join(', ')}.`,
-    { details: { unknown } },
-  );
+  const unknown = unknownKeys(what, given, known);
+  if (unknown.length > 0)
+    throw new TenureError('BadOption', unknownMessage(what, unknown, known), { details: { unknown } });
 }
+
+/**
+ * Ignores unknown options, with a warning. For the calls that accepted them in a release; new calls use {@link checkKeys}.
+ * @throws TenureError `BadOption` if the options are not an object
+ */
+export function warnOfUnknownKeys(what: string, given: unknown, known: readonly string[]): void {
+  const unknown = unknownKeys(what, given, known);
+  if (unknown.length > 0)
+    warnOnce(`${unknownMessage(what, unknown, known)} Unknown options are ignored: remove or correct them.`);
+}
+
+function unknownKeys(what: string, given: unknown, known: readonly string[]): string[] {
+  if (typeof given !== 'object' || given === null) throw bad(`The options of ${what}`, 'an object', given);
+  return Object.keys(given).filter((key) => !known.includes(key));
+}
+
+const unknownMessage = (what: string, unknown: readonly string[], known: readonly string[]): string =>
+  `Unknown option ${unknown.map((key) => `\`${plainText(key)}\``).join(', ')}. ${what} knows: ${known.join(', ')}.`;
 
 /** The options that were given to `fromEnvironment()`: undefined overrides nothing. */
 export function givenOf(overrides: object): object {

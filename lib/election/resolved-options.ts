@@ -5,7 +5,7 @@ import { resolveTimings, type Timings, wholeMs, wholeNumber } from '../lease/tim
 import { copyValue } from '../lease/value.js';
 import { ORDERS, type Order } from '../names/succession.js';
 import { checkId, ownId } from './candidate-id.js';
-import { bad, checkFlag, checkKeys, checkName } from './option-checks.js';
+import { bad, checkFlag, checkKeys, checkName, warnOfUnknownKeys } from './option-checks.js';
 import type { ElectionOptions, HealthCheck, WakeOptions, YieldTo } from './options.js';
 
 /** A health check, complete. */
@@ -146,7 +146,7 @@ function resolveHealthCheck(
   if (given === undefined) return undefined;
   if (given === null) throw bad('`healthCheck`', 'a function, or { check, periodMs, timeoutMs }', given);
   const parts: HealthCheck = typeof given === 'function' ? { check: given } : given;
-  checkKeys('`healthCheck`', parts, ['check', 'periodMs', 'timeoutMs']);
+  warnOfUnknownKeys('`healthCheck`', parts, ['check', 'periodMs', 'timeoutMs']);
   const { check, periodMs = renewMs, timeoutMs = renewMs } = parts;
   if (typeof check !== 'function') throw bad('`healthCheck`', 'a function, or { check, periodMs, timeoutMs }', given);
   return {

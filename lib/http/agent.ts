@@ -134,7 +134,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
         api.refuseNew();
         await Promise.all([sessions?.close(), clusters?.close()]); // answers while it waits: programs must be able to say that they have stopped
         await drain(server);
-        api.close();
+        await api.close();
       })();
       return closing;
     },

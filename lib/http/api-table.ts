@@ -1,7 +1,7 @@
 /** The table that an API serves: which elections, by which client, with what limits. Shared by all of its requests. */
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { bad, checkKeys, checkName } from '../election/option-checks.js';
+import { bad, checkName, warnOfUnknownKeys } from '../election/option-checks.js';
 import { type AnyDynamoDBClient, lendClient, tryLimitMs } from '../lease/client.js';
 import { type Clock, realClock } from '../lease/clock.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
@@ -43,7 +43,7 @@ export class ApiTable {
 
   /** @throws TenureError `BadOption`: what was expected, what came, what to do */
   constructor(options: LeaseApiOptions) {
-    checkKeys('A lease API', options, KNOWN);
+    warnOfUnknownKeys('A lease API', options, KNOWN);
     const { tableName, client, elections, drift, requestTimeoutMs = 1_500 } = options;
     if (typeof tableName !== 'string' || tableName === '') {
       throw bad('`tableName`', 'the name or ARN of a DynamoDB table', tableName);

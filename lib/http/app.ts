@@ -45,8 +45,11 @@ export interface LeaseApi {
    * and resignations are served on, so that terms can end in order. Call it before the server stops to listen.
    */
   refuseNew(): void;
-  /** The same, and closes a client of its own. Call it when the last request is answered. */
-  close(): void;
+  /**
+   * The same, and closes a client of its own. Call it when the last request is answered. It takes effect at once, so the
+   * promise need not be awaited.
+   */
+  close(): Promise<void>;
 }
 
 export interface LeaseApiParts {
@@ -54,6 +57,8 @@ export interface LeaseApiParts {
   readonly agent?: ((table: ApiTable, closing: Once) => AgentParts) | undefined;
   /** Run before anything else, for every request, in this order. Default: none. */
   readonly guards?: readonly MiddlewareHandler[] | undefined;
+  /** @deprecated Use `guards`. It runs before them. */
+  readonly guard?: MiddlewareHandler | undefined;
   /** Called with failures that are not the client's. Default: ignored. */
   readonly report?: Report | undefined;
 }
@@ -67,7 +72,7 @@ export interface LeaseApiParts {
  */
 export function leaseApi(
   options: LeaseApiOptions,
-  { agent: makeAgent, guards = [], report = () => {} }: LeaseApiParts = {},
+  { agent: makeAgent, guard, guards = [], report = () => {} }: LeaseApiParts = {},
 ): LeaseApi {
   const table = new ApiTable(options);
   const closing = new Latch();
@@ -79,6 +84,7 @@ export function leaseApi(
     if (problem.status >= 500 && problem.code !== 'NotLeading') report(error);
     return problemResponse(problem);
   });
+  if (guard !== undefined) app.use(guard);
   for (const check of guards) app.use(check);
   app.use(limitBody(MAX_BODY_BYTES, (code, detail) => new Problem(REFUSAL_STATUS[code], code, detail)));
   app.use(async (c, next) => {
@@ -118,7 +124,7 @@ export function leaseApi(
   return {
     app,
     refuseNew: () => closing.set(),
-    close: () => {
+    close: async () => {
       closing.set();
       table.close();
     },

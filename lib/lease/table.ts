@@ -9,6 +9,7 @@ import {
 import type { AnyDynamoDBClient } from './client.js';
 import { show, TenureError } from './errors.js';
 import { isTableName } from './table-name.js';
+import { warnOnce } from './warnings.js';
 
 const KEY = 'pk HASH S, sk RANGE S';
 
@@ -93,7 +94,11 @@ function checked(options: { client: AnyDynamoDBClient; tableName: string; stream
   if (typeof options !== 'object' || options === null)
     refuse('The options', 'an object { client, tableName }', options);
   const { client, tableName, stream = true, ...others } = options;
-  if (Object.keys(others).length > 0) refuse('The options', 'client, tableName and stream', Object.keys(others));
+  if (Object.keys(others).length > 0) {
+    warnOnce(
+      `createTable() ignores the unknown options ${show(Object.keys(others))}. It knows: client, tableName, stream.`,
+    );
+  }
   if (typeof (client as { send?: unknown } | null)?.send !== 'function') refuse('`client`', 'a DynamoDBClient', client);
   if (typeof tableName !== 'string' || !isTableName(tableName)) {
     refuse('`tableName`', 'the name of a table: 3 to 255 letters, digits, `.`, `_` or `-`', tableName);

@@ -4,7 +4,7 @@
  */
 import type { Work } from '../election/candidate/work.js';
 import { Election } from '../election/election.js';
-import { bad, checkKeys } from '../election/option-checks.js';
+import { bad, warnOfUnknownKeys } from '../election/option-checks.js';
 import { show, TenureError } from '../lease/errors.js';
 import type { LostReason } from '../lease/outcome.js';
 import { ENVIRONMENT } from '../names/environment.js';
@@ -158,7 +158,7 @@ function refuseManagedInstances(): void {
 function checkOptions(work: unknown, options: HeartbeaterOptions): void {
   if (typeof work !== 'function')
     throw bad('The work of heartbeater()', 'a function that is given the leadership', work);
-  checkKeys('heartbeater()', options, ['election', 'mode', 'sink', 'onMalformed', 'onWake']);
+  warnOfUnknownKeys('heartbeater()', options, ['election', 'mode', 'sink', 'onMalformed', 'onWake']);
   const { election, sink, onMalformed, onWake } = options;
   if (election !== undefined && typeof election?.tryRun !== 'function')
     throw bad('`election`', 'an Election', election);

@@ -3,7 +3,7 @@
 import type { Leadership } from '../election/candidate/leadership.js';
 import type { Election } from '../election/election.js';
 import type { Office } from '../election/office.js';
-import { bad, checkKeys } from '../election/option-checks.js';
+import { bad, warnOfUnknownKeys } from '../election/option-checks.js';
 import { isTenureError } from '../lease/errors.js';
 import { DUTY_RESERVED_MS } from '../names/limits.js';
 import { EVENT_SOURCE, OFFICE_EVENTS } from '../names/office-events.js';
@@ -45,7 +45,7 @@ export function leaderOnly<E, R, O = undefined>(
 ): (event: E, context: LambdaContext) => Promise<R | O> {
   if (typeof election?.tryRun !== 'function') throw bad('The election of leaderOnly()', 'an Election', election);
   if (typeof handler !== 'function') throw bad('The handler of leaderOnly()', 'a function', handler);
-  checkKeys('leaderOnly()', options, ['otherwise']);
+  warnOfUnknownKeys('leaderOnly()', options, ['otherwise']);
   const { otherwise } = options;
   if (otherwise !== undefined && typeof otherwise !== 'function') throw bad('`otherwise`', 'a function', otherwise);
   return async (event, context) => {

@@ -1,6 +1,6 @@
 /** The metrics of a candidate for CloudWatch: collected from the election's events, flushed once a minute. */
 import type { Election } from '../election/election.js';
-import { bad, checkFlag, checkKeys } from '../election/option-checks.js';
+import { bad, checkFlag, warnOfUnknownKeys } from '../election/option-checks.js';
 import { type Clock, realClock } from '../lease/clock.js';
 import { show } from '../lease/errors.js';
 import type { MetricName } from '../names/metrics.js';
@@ -36,7 +36,7 @@ export function meter(
 ): () => void {
   if (typeof election?.on !== 'function') throw bad('The election of meter()', 'an Election', election);
   checkSink(sink);
-  checkKeys('meter()', options, ['alive', 'clock']);
+  warnOfUnknownKeys('meter()', options, ['alive', 'clock']);
   const { clock = realClock } = options;
   const alive = checkFlag('alive', options.alive ?? true);
   let warned = false;

@@ -94,13 +94,16 @@ export class Challenges {
    */
   async withdraw(): Promise<void> {
     const { context } = this;
+    const withdraw = context.store.withdraw?.bind(context.store);
     await Promise.all(this.#underWay);
     for (const claim of this.claims.challenges) {
       const { attempt } = claim;
+      if (withdraw === undefined) {
+        this.claims.drop(claim);
+        continue;
+      }
       try {
-        const { applied, record } = await call(context, 'withdraw', (options) =>
-          context.store.withdraw({ attempt }, options),
-        );
+        const { applied, record } = await call(context, 'withdraw', (options) => withdraw({ attempt }, options));
         const granted = record?.attempt === attempt;
         // Refused, with an answer to each try: it was replaced, or the term is over, and it cannot come back.
         if (!claim.unsure && (applied || !granted)) this.claims.drop(claim);

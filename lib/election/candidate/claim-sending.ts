@@ -55,7 +55,7 @@ function send(
   const declare = { leaseMs: timings.leaseMs, renewMs: timings.renewMs, priority, value };
   return call(context, operation, (options, sent) => {
     claim.stamp ??= sent; // sent again, it counts from the first sending
-    const mark = notices.mail(version);
+    const mark = notices.mail({ ...version, attempt: claim.attempt });
     const at = Math.round(sent.wall);
     claim.marks.push(mark);
     guardian?.keep({ office, marks: { known: claim.marks.slice(-MARKS_NAMED) }, at });

@@ -2,7 +2,7 @@
 
 import { checkId } from '../candidate-id.js';
 import type { Fence } from '../fence.js';
-import { checkKeys } from '../option-checks.js';
+import { warnOfUnknownKeys } from '../option-checks.js';
 import type { Released } from './giving-back.js';
 import type { Term } from './term.js';
 
@@ -88,7 +88,7 @@ export class Leadership implements AsyncDisposable {
    * const { released } = await leadership.resign({ to: 'worker-2' });
    */
   async resign(options: { to?: string | undefined } = {}): Promise<Released> {
-    checkKeys('resign()', options, ['to']);
+    warnOfUnknownKeys('resign()', options, ['to']);
     const { to } = options;
     return this.#term.resign(to === undefined ? undefined : checkId('to', to));
   }

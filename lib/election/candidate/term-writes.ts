@@ -84,7 +84,7 @@ export class TermWrites {
       operation: proclaim === undefined ? 'renew' : 'proclaim',
       doing: `A heartbeat of term ${office.term}`,
       limitMs,
-      mark: () => notices.mail({ term: office.term, beat }),
+      mark: () => notices.mail({ ...office, beat }),
       send: (marks, at, options) => {
         guardian?.keep({ office, marks: { known: [...marks.known, marks.next] }, at });
         return store.renew({ office, marks, beat, at, declare, proclaim: value }, options);
@@ -113,7 +113,8 @@ export class TermWrites {
       operation: heir === undefined ? 'resign' : 'handOver',
       doing: `Giving back term ${office.term}`,
       limitMs,
-      mark: () => (heir === undefined ? chance.attempt() : notices.mail({ term: office.term + 1, beat: 0 })),
+      mark: () =>
+        heir === undefined ? chance.attempt() : notices.mail({ term: office.term + 1, beat: 0, attempt: heir.attempt }),
       send: (marks, at, options) =>
         heir === undefined
           ? store.resign({ office, marks, beat, at, successor, expired, answers }, options)

@@ -4,7 +4,7 @@ import type { LostReason } from '../../lease/outcome.js';
 import { wholeMs } from '../../lease/timing.js';
 import { checkId } from '../candidate-id.js';
 import type { Office } from '../office.js';
-import { checkFlag, checkKeys } from '../option-checks.js';
+import { checkFlag, warnOfUnknownKeys } from '../option-checks.js';
 import type { Trying } from './candidate.js';
 
 /** The longest hint of a time, in ms: a day. */
@@ -48,7 +48,7 @@ export type TryResult =
 
 /** Checks the options of a try. */
 export function resolveTrying(options: TryOptions): Trying {
-  checkKeys('tryRun()', options, ['signal', 'successor', 'reservedMs', 'relayAfterMs', 'keepTrying']);
+  warnOfUnknownKeys('tryRun()', options, ['signal', 'successor', 'reservedMs', 'relayAfterMs', 'keepTrying']);
   const { successor, reservedMs, relayAfterMs, keepTrying } = options;
   return {
     keepTrying: checkFlag('keepTrying', keepTrying),

@@ -8,7 +8,7 @@
 import { hash } from 'node:crypto';
 import type { Chance } from '../../lease/chance.js';
 import { isTenureError, show, TenureError } from '../../lease/errors.js';
-import type { Version } from '../../lease/record.js';
+import type { LeaseRecord, Version } from '../../lease/record.js';
 import type { Timings } from '../../lease/timing.js';
 import { waitMs } from '../../lease/timing.js';
 import { MAX_NOTICE_DELAY_S, MAX_NOTICED_LEASE_MS } from '../../names/limits.js';
@@ -20,6 +20,21 @@ export interface Notice {
   readonly election: string;
   /** Drawn for this one version, which has its seal as `mark`. It is a secret until the notice comes out of its queue. */
   readonly key: string;
+  /** @deprecated The watchdog needs only `election` and `key`. The term of the version; not enumerable. */
+  readonly term: number;
+  /** @deprecated The watchdog needs only `election` and `key`. The beat of the version; not enumerable. */
+  readonly beat: number;
+  /** @deprecated The watchdog needs only `election` and `key`. The term's secret owner token; not enumerable. Never log it. */
+  readonly attempt: string;
+}
+
+/** The version of a record that a notice is about. */
+type NoticedVersion = Pick<LeaseRecord, 'term' | 'beat' | 'attempt'>;
+
+/** The deprecated members are not enumerable, so that a notice that is serialized or logged does not reveal the attempt. */
+function noticeOf(election: string, key: string, { term, beat, attempt }: NoticedVersion): Notice {
+  const deprecated = { term: { value: term }, beat: { value: beat }, attempt: { value: attempt } };
+  return Object.defineProperties({ election, key }, deprecated) as Notice;
 }
 
 /** The mark of the version whose notice carries this key: 128 bits of a SHA-256. */
@@ -51,10 +66,10 @@ export class Notices {
    * Mails the notice of the version that is about to be written, and goes on at once.
    * @returns the mark for that write, drawn now: the seal of the notice, or a random one where there are no notices
    */
-  mail(version: Version): string {
+  mail(version: NoticedVersion): string {
     const key = this.chance.attempt();
     if (this.post === undefined || this.#isTooLong()) return key;
-    const notice: Notice = { election: this.election, key };
+    const notice = noticeOf(this.election, key, version);
     const { leaseMs, drift } = this.timings;
     const { post } = this;
     // A post that throws is like one whose promise rejects: the heartbeat beside it goes on.

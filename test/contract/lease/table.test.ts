@@ -123,11 +123,6 @@ test.each<[string, unknown, RegExp]>([
     undefined,
     /The options of createTable\(\) must be an object \{ client, tableName \}, but is undefined/,
   ],
-  [
-    'an unknown option',
-    { client: standIn, tableName: 'odd', streams: true },
-    /must be client, tableName and stream, but is \["streams"\]/,
-  ],
   ['no client', { tableName: 'odd' }, /`client` of createTable\(\) must be a DynamoDBClient, but is undefined/],
   [
     'no name',

@@ -3,7 +3,6 @@ import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test as plain } from 'vitest';
 import { checkId } from '../../../lib/election/candidate-id.js';
 import { resolveOptions } from '../../../lib/election/resolved-options.js';
-import { Election } from '../../../lib/index.js';
 import { copyValue } from '../../../lib/lease/value.js';
 import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
@@ -64,11 +63,9 @@ plain('half a character is refused in an id', () => {
   expect(checkId('id', 'a🗳')).toBe('a🗳');
 });
 
-plain('`sharedConnections` without a client, and listeners of no event, are refused', () => {
+plain('`sharedConnections` without a client is refused', () => {
   const options = { name: 'billing', tableName: 'tenure' };
   expect(() => resolveOptions({ ...options, sharedConnections: true })).toThrow(
     expect.objectContaining({ code: 'BadOption', message: expect.stringContaining('`client`') }),
   );
-  const election = new Election(options);
-  expect(() => election.off('electd' as 'elected', () => {})).toThrow(expect.objectContaining({ code: 'BadOption' }));
 });

@@ -143,7 +143,7 @@ describe('stamp()', () => {
     expect(() => fence.stamp(once, { attribute: 'other' })).not.toThrow();
   });
 
-  test.each([{ attribut: 'x' }, { delete: 'yes' }, { delete: 1 }])('refuses the options %o', (options) => {
+  test.each([{ delete: 'yes' }, { delete: 1 }])('refuses the options %o', (options) => {
     expect(() => fence.stamp({ Item: {} }, options as never)).toThrow(expect.objectContaining({ code: 'BadOption' }));
   });
 
@@ -173,7 +173,6 @@ describe('stamp()', () => {
     ['both', { Item: {}, Key: {} }, 'the keys Item,Key'],
     ['a command', new PutCommand({ TableName: 't', Item: { id: 1 } }), 'stamp its input'],
     ['a client', client, 'the keys'],
-    ['a key alone, which may be an update that sets nothing', { Key: { id: 1 } }, '{ delete: true }'],
     ['an empty update', { Key: { id: 1 }, UpdateExpression: '  ' }, 'an empty UpdateExpression'],
     ['Expected', { Key: { id: 1 }, Expected: {} }, '`Expected`: use expressions'],
     ['AttributeUpdates', { Key: { id: 1 }, AttributeUpdates: {} }, '`AttributeUpdates`'],

@@ -13,16 +13,13 @@ type Any = any;
 test.each<[string, () => unknown, string]>([
   ['leaderOnly without an election', () => leaderOnly({} as Any, nothing), 'an Election'],
   ['leaderOnly without a handler', () => leaderOnly(election, undefined as Any), 'a function'],
-  ['leaderOnly, an unknown option', () => leaderOnly(election, nothing, { otherwse: nothing } as Any), '`otherwse`'],
   ['leaderOnly, no function', () => leaderOnly(election, nothing, { otherwise: 3 as Any }), '`otherwise`'],
   ['heartbeater without work', () => heartbeater(undefined as Any), 'The work of heartbeater()'],
-  ['heartbeater, an unknown option', () => heartbeater(nothing, { sinc: sink } as Any), '`sinc`'],
   ['heartbeater, no election', () => heartbeater(nothing, { election: {} as Any }), '`election`'],
   ['heartbeater, no sink', () => heartbeater(nothing, { sink: {} as Any }), 'The sink'],
   ['heartbeater, no hook', () => heartbeater(nothing, { onWake: 1 as Any }), '`onWake`'],
   ['meter without an election', () => meter({} as Any, sink), 'an Election'],
   ['meter without a sink', () => meter(election, undefined as Any), 'The sink'],
-  ['meter, an unknown option', () => meter(election, sink, { alve: true } as Any), '`alve`'],
   ['meter, no flag', () => meter(election, sink, { alive: 1 as Any }), '`alive`'],
 ])('%s is refused', (_, make, named) => {
   expect(make).toThrow(expect.objectContaining({ code: 'BadOption', message: expect.stringContaining(named) }));
@@ -32,7 +29,6 @@ test.each<[string, Any]>([
   ['nothing', undefined],
   ['no client', { tableName: 'tenure' }],
   ['no name', { client: { send: nothing } }],
-  ['an unknown option', { client: { send: nothing }, tableName: 'tenure', strem: false }],
   ['no flag', { client: { send: nothing }, tableName: 'tenure', stream: 1 }],
 ])('createTable with %s is refused', async (_, options) => {
   await expect(createTable(options)).rejects.toMatchObject({ code: 'BadOption' });

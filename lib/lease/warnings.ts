@@ -1,0 +1,10 @@
+/** Process warnings for calls that still work but should be changed. */
+
+const emitted = new Set<string>();
+
+/** Emits a `TenureWarning` with the code `Deprecated`, once per process for each message. */
+export function warnOnce(message: string): void {
+  if (emitted.has(message)) return;
+  emitted.add(message);
+  process.emitWarning(message, { type: 'TenureWarning', code: 'Deprecated' });
+}

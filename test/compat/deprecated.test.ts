@@ -1,0 +1,181 @@
+/** Names and calls of release 8c5b21f that are deprecated and still work. See docs/compatibility.md. */
+import {
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  type MockInstance,
+  onTestFinished,
+  test,
+  vi,
+} from 'vitest';
+import type { GivenEffects } from '../../lib/election/context.js';
+import { leaseApi, startAgent } from '../../lib/http/index.js';
+import * as tenure from '../../lib/index.js';
+import { DynamoLeaseStore } from '../../lib/lease/dynamodb.js';
+import { electionPlace } from '../../lib/lease/place.js';
+import * as lambda from '../../lib/serverless/index.js';
+import { heed, parseNotice } from '../../lib/serverless/watchdog.js';
+import { freshTable, type TestTable } from '../support/table.js';
+import { until } from '../support/until.js';
+
+let table: TestTable;
+let emitWarning: MockInstance<typeof process.emitWarning>;
+let elections = 0;
+
+beforeAll(async () => {
+  table = await freshTable();
+});
+beforeEach(() => {
+  emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+});
+afterEach(() => emitWarning.mockRestore());
+
+const warnings = () =>
+  emitWarning.mock.calls.flatMap(([message, options]) =>
+    (options as { code?: string } | undefined)?.code === 'Deprecated' ? [message] : [],
+  );
+const nothing = () => {};
+const sink = { add: nothing, flush: nothing };
+const onTable = () => ({ tableName: table.tableName, client: table.client });
+const storeOf = (name: string) => new DynamoLeaseStore(table.client, table.tableName, electionPlace(name));
+
+function candidate(options: Partial<tenure.ElectionOptions> = {}, effects?: GivenEffects): tenure.Election {
+  elections += 1;
+  const election = new tenure.Election({ name: `e${elections}`, leaseMs: 60_000, ...onTable(), ...options }, effects);
+  onTestFinished(() => election.close());
+  return election;
+}
+
+/** Runs `use` while a new election has a leader. */
+async function withLeader<T>(use: (leadership: tenure.Leadership, name: string) => T | Promise<T>): Promise<T> {
+  const election = candidate();
+  const leadership = await election.campaign();
+  try {
+    return await use(leadership, election.name);
+  } finally {
+    await leadership.resign();
+  }
+}
+
+test('`tenure` exports the Lambda handlers and their metrics', () => {
+  const { heartbeater, leaderOnly, meter, METRICS } = lambda;
+  expect({ ...tenure }).toMatchObject({ heartbeater, leaderOnly, meter, METRICS });
+});
+
+describe('an unknown option is ignored with one warning', () => {
+  const extra = { label: 'x' } as object;
+  const aborted = { ...extra, signal: AbortSignal.abort() };
+  const aFunction = expect.any(Function);
+
+  test.each<[string, () => unknown, unknown]>([
+    ['run()', () => candidate().run(nothing, aborted), undefined],
+    ['campaign()', async () => (await candidate().campaign(extra)).resign(), { released: true }],
+    ['tryRun()', async () => (await candidate().tryRun(nothing, extra)).led, true],
+    ['observe()', async () => (await candidate().observe(aborted).next()).done, true],
+    ['challenge()', async () => (await candidate().challenge(extra)).challenged, false],
+    ['revoke()', async () => (await candidate().revoke({ term: 1, holder: 'a', ...extra })).revoked, false],
+    ['resign()', () => withLeader((leadership) => leadership.resign(extra)), { released: true }],
+    ['fence.stamp()', () => withLeader(({ fence }) => Object.values(fence.stamp({ Item: {} }, extra).Item)), [1]],
+    ['fence.refused()', () => withLeader(({ fence }) => fence.refused(new Error(), extra)), false],
+    ['`healthCheck`', () => candidate({ healthCheck: { check: nothing, ...extra } }).state, 'idle'],
+    ['createTable()', () => tenure.createTable({ ...onTable(), stream: false, ...extra }), undefined],
+    ['heartbeater()', () => tenure.heartbeater(nothing, extra), aFunction],
+    ['leaderOnly()', () => tenure.leaderOnly(candidate(), nothing, extra), aFunction],
+    ['meter()', () => tenure.meter(candidate(), sink, extra)(), undefined],
+    ['A lease API', () => leaseApi({ ...onTable(), ...extra }).close(), undefined],
+  ])('%s', async (what, call, result) => {
+    expect([await call(), await call()]).toEqual([result, result]);
+    expect(warnings()).toEqual([expect.stringContaining(what)]);
+    expect(warnings()[0]).toContain('label');
+  });
+
+  test('but the constructor and the agent refuse it, as in every release', async () => {
+    expect(() => candidate(extra)).toThrow('Unknown option `label`');
+    await expect(startAgent({ ...onTable(), port: 0, token: false, ...extra })).rejects.toThrow(
+      'Unknown option `label`',
+    );
+  });
+});
+
+test('a listener for an unknown event is accepted with one warning', () => {
+  const election = candidate();
+  election.on('electd' as 'elected', nothing);
+  election.off('electd' as 'elected', nothing);
+  expect(warnings()).toEqual([expect.stringContaining('There is no event "electd"')]);
+});
+
+test('a delete is stamped without the option `delete`, with a warning', () =>
+  withLeader(({ fence }) => {
+    const input = { TableName: 'work', Key: { id: 'a' } };
+    const explicit = fence.stamp(input, { delete: true });
+    expect(warnings()).toEqual([]);
+    expect(fence.stamp(input)).toEqual(explicit);
+    expect(warnings()).toEqual([expect.stringContaining('{ delete: true }')]);
+    expect(() => fence.stamp(input, { delete: false })).toThrow(expect.objectContaining({ code: 'BadOption' }));
+  }));
+
+test.each(['drained\nby ops', 'drained\r\n\tby ops', '\u26a0\ufe0f drained'])(
+  'the `why` %j is stored as given',
+  (why) =>
+    withLeader(async (_, name) => {
+      const { challenged, office } = await candidate({ name }).challenge({ why });
+      expect([challenged, office.challenger?.why]).toEqual([true, why]);
+    }),
+);
+
+test.each(['\u001b[2J', 'a\u202eb'])('the `why` %j, which can deceive a reader, is refused', async (why) => {
+  await expect(candidate().challenge({ why })).rejects.toMatchObject({ code: 'BadOption' });
+});
+
+test('a notice has its term, beat and attempt, and is serialized without them', async () => {
+  const notices: tenure.Notice[] = [];
+  const election = candidate({}, { post: async (notice) => void notices.push(notice) });
+  const leadership = await election.campaign();
+  await leadership.proclaim('ready');
+  const attempt = (await table.item(election.name))?.attempt?.S;
+  expect(notices.map((one) => [one.term, one.beat, one.attempt])).toEqual([
+    [1, 0, attempt],
+    [1, 1, attempt],
+  ]);
+  const body = JSON.stringify(notices[1]);
+  expect(Object.keys(JSON.parse(body))).toEqual(['election', 'key']);
+  const attributes = { SentTimestamp: '0', ApproximateFirstReceiveTimestamp: '100000' };
+  const due = parseNotice({ messageId: 'm', body, attributes });
+  if ('malformed' in due) throw new Error(due.malformed);
+  const clock = { now: () => ({ mono: 0, wall: 0 }), after: () => nothing };
+  expect(await heed(due, { store: storeOf(election.name), clock, drift: 0.01 })).toBe('expired');
+  await leadership.resign();
+});
+
+test('a candidate whose own store has no withdraw() leaves without an error', () =>
+  withLeader(async (_, name) => {
+    const store = Object.assign(storeOf(name), { withdraw: undefined, bury: undefined });
+    const election = candidate({ name, priority: 1 }, { store });
+    const errors: unknown[] = [];
+    election.on('error', (error) => errors.push(error));
+    const running = election.run(nothing);
+    await until('the challenge', async () => (await table.item(name))?.challenger !== undefined);
+    await election.close();
+    await running;
+    expect(errors).toEqual([]);
+  }));
+
+describe('leaseApi()', () => {
+  test('runs `guard` before any route', async () => {
+    const api = leaseApi(onTable(), {
+      guard: async (c, next) => (c.req.header('authorization') === 'yes' ? next() : c.text('no', 401)),
+    });
+    expect((await api.app.request('/elections/a/leader')).status).toBe(401);
+    expect((await api.app.request('/elections/a/leader', { headers: { authorization: 'yes' } })).status).toBe(200);
+    await api.close();
+  });
+
+  test('close() returns a promise, and takes effect without waiting for it', async () => {
+    const api = leaseApi(onTable());
+    const closed = api.close().then(() => 'closed');
+    expect((await api.app.request('/elections/a/acquire', { method: 'POST' })).status).toBe(503);
+    expect(await closed).toBe('closed');
+  });
+});
