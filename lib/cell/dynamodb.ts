@@ -1,6 +1,5 @@
 /** A cell's items beside its log (see `lib/log`): what it is, and its snapshots. This is the only file that names their conditions. */
 
-import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { createDeflateRaw, createInflateRaw } from 'node:zlib';
 import { DeleteItemCommand, GetItemCommand, PutItemCommand } from '#dynamodb';
@@ -13,6 +12,7 @@ import { show, TenureError } from '../lease/errors.js';
 import { absent, below, either } from '../lease/expression.js';
 import { explained } from '../lease/failure.js';
 import { type Item, toItem } from '../lease/item.js';
+import { splitLines } from '../lease/lines.js';
 import { keyOf } from '../lease/place.js';
 import { itemsWithPrefix } from '../lease/prefix-query.js';
 import { DynamoLogStore } from '../log/dynamodb.js';
@@ -118,9 +118,7 @@ export class DynamoSnapshots implements SnapshotStore {
         yield (await this.#read(this.#chunkKey(pointer.id, i)))?.body?.B ?? gone(this.place.name);
     };
     const unpacked = Readable.from(read.call(this)).compose(createInflateRaw());
-    for await (const line of createInterface({ input: unpacked as Readable, crlfDelay: Number.POSITIVE_INFINITY })) {
-      yield JSON.parse(line);
-    }
+    for await (const line of splitLines(unpacked as Readable)) yield JSON.parse(line);
   }
 
   async save(at: Pick<Pointer, 'slot' | 'logBytes'>, parts: AsyncIterable<unknown>): Promise<void> {

@@ -59,6 +59,6 @@ export class ErrorOutput {
 
   /** The end of it. */
   text(): string {
-    return this.#end.trim();
+    return this.#end.replace(/^[\udc00-\udfff]/, '').trim(); // the cut may have split a surrogate pair
   }
 }

@@ -1,6 +1,8 @@
 /** What stands in the table of a cell: a log that is a ring, snapshots, and what befalls both. On both engines. */
 import { randomBytes } from 'node:crypto';
+import { deflateRawSync } from 'node:zlib';
 import { PutItemCommand, paginateScan, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
@@ -9,6 +11,7 @@ import { startProxy } from '../../support/fault-proxy.js';
 import { freshName, onEachEngine } from '../../support/lease.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
 import { freshTable, type TestTable } from '../../support/table.js';
+import { anyText, printedSeed } from '../../support/unicode.js';
 import { until } from '../../support/until.js';
 
 const RING = 16;
@@ -86,6 +89,29 @@ describe.concurrent('the table of a cell', () =>
       expect(await loaded(snapshots)).toEqual(large);
       await snapshots.save({ slot: 6, logBytes: 8 }, parts('newer'));
       expect(await loaded(snapshots)).toEqual(['newer']);
+    });
+
+    test('any Unicode text survives a snapshot', async () => {
+      const roundTrip = fc.asyncProperty(
+        fc.array(fc.dictionary(anyText, anyText, { noNullPrototype: true })),
+        async (saved) => {
+          const snapshots = snapshotsOf(freshName());
+          await snapshots.save({ slot: 1, logBytes: 1 }, parts(...saved));
+          expect(await loaded(snapshots)).toEqual(saved);
+        },
+      );
+      await fc.assert(roundTrip, { seed: printedSeed('snapshots'), numRuns: 15 });
+    });
+
+    test('a stored snapshot with unescaped line separators loads, also where a character spans two buffers', async () => {
+      const name = freshName();
+      const snapshots = snapshotsOf(name);
+      const stored = ['/a\u2028b', '\u2029\u0085', '€𝄞'.repeat(20_000)];
+      await snapshots.save({ slot: 1, logBytes: 1 }, parts('replaced below'));
+      const body = { B: deflateRawSync(stored.map((text) => `"${text}"\n`).join('')) };
+      const Item = { pk: { S: `snap#${name}#s1#0` }, sk: { S: 'chunk' }, body };
+      await table.client.send(new PutItemCommand({ TableName: table.tableName, Item }));
+      expect(await loaded(snapshots)).toEqual(stored);
     });
 
     test('nothing is left of snapshots that the log does not go back to, nor of those that came too late or broke off', async () => {
