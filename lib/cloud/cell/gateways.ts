@@ -84,6 +84,7 @@ export class Gateways extends Construct {
         port: `${ADMIN_PORT}`,
         path: '/health',
         interval: Duration.seconds(5),
+        timeout: Duration.seconds(4), // AWS rejects the default, 6 s, with this interval
         healthyThresholdCount: 2,
         unhealthyThresholdCount: 2,
       },

@@ -4,6 +4,7 @@
  */
 import { type Estate, isOurs, type Placed } from './estate.js';
 import { grantsTookEffect } from './grants-rule.js';
+import { invalidHealthChecks } from './health-check-rule.js';
 import { NO_DESTINATION, REPLICAS_EXIST } from './metadata.js';
 import { isAllowed, policiesOfResource } from './policies.js';
 
@@ -103,6 +104,10 @@ export const RULES = {
   GrantTookEffect: {
     fix: 'Grant it to that role, or add the statement that the warning `tenure:grant-without-effect` shows.',
     find: grantsTookEffect,
+  },
+  HealthCheckIsValid: {
+    fix: 'Give the health check an `interval` of 5 to 300 s, a shorter `timeout` of 2 to 120 s, and thresholds of 2 to 10.',
+    find: invalidHealthChecks,
   },
 } as const satisfies Record<string, Rule>;
 

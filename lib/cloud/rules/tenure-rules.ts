@@ -41,7 +41,8 @@ export function checkTemplates(stacks: readonly StackTemplate[]): readonly Viola
 
 /**
  * Fails the synthesis of an app that AWS would refuse, throttle or leave silent: alarms that cannot reach their topic, a
- * policy on a new replica, too many readers of a stream, names that collide, events that are lost, permissions without effect.
+ * policy on a new replica, too many readers of a stream, names that collide, events that are lost, permissions without effect,
+ * invalid health checks.
  *
  * @example
  * Validations.of(app).addPlugins(new TenureRules());

@@ -188,6 +188,34 @@ test('a schedule may wake its function and send to its queue, or the grant had n
   expect(found(stack(resources(send)))).toEqual(['GrantTookEffect Wake']);
 });
 
+const TCP = { Protocol: 'TCP' };
+const HTTP_CHECK = { Protocol: 'TCP', HealthCheckProtocol: 'HTTP' };
+const every = (interval: unknown, timeout?: unknown) => ({
+  HealthCheckIntervalSeconds: interval,
+  HealthCheckTimeoutSeconds: timeout,
+});
+test.each<[string, object, string?]>([
+  ['the defaults', HTTP_CHECK],
+  ['HTTP every 5 s, default timeout', { ...HTTP_CHECK, ...every(5) }, 'timeout of 6 s (the default)'],
+  ['HTTP every 5 s, timeout 5 s', { ...HTTP_CHECK, ...every(5, 5) }, 'timeout of 5 s, but'],
+  ['HTTP every 5 s, timeout 4 s', { ...HTTP_CHECK, ...every(5, 4) }],
+  ['an application load balancer every 5 s', { Protocol: 'HTTP', ...every(5) }, 'timeout of 6 s'],
+  ['TCP every 10 s', { ...TCP, ...every(10) }],
+  ['TCP every 9 s', { ...TCP, ...every(9) }, 'timeout of 10 s'],
+  ['a timeout beyond the default interval', { ...TCP, ...every(undefined, 31) }, 'interval of only 30 s'],
+  ['a function every 30 s', { TargetType: 'lambda', ...every(30) }, 'timeout of 30 s'],
+  ['GENEVE every 6 s', { Protocol: 'GENEVE', ...every(6) }],
+  ['an interval of 301 s', { ...TCP, ...every(301) }, 'from 5 to 300'],
+  ['a timeout of 1 s', { ...TCP, ...every(5, 1) }, 'from 2 to 120'],
+  ['a threshold of 1', { ...TCP, HealthyThresholdCount: 1 }, 'from 2 to 10'],
+  ['an interval from a parameter', { ...TCP, ...every(ref('Interval')) }],
+])('a health check: %s', (_, Properties, problem) => {
+  const findings = checkTemplates([stack({ G: { Type: 'AWS::ElasticLoadBalancingV2::TargetGroup', Properties } })]);
+  expect(findings).toMatchObject(
+    problem === undefined ? [] : [{ rule: 'HealthCheckIsValid', message: expect.stringContaining(problem) }],
+  );
+});
+
 test('as a plugin, the rules fail the synthesis, and a finding can be acknowledged', () => {
   const make = (acknowledged: boolean) => {
     const app = makeApp();

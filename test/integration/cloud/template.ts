@@ -63,24 +63,27 @@ export function withNag(stack: Stack): Stack {
   return stack;
 }
 
+/** Synthesises a stack, and checks every stack of its app against the rules that AWS enforces. Use it instead of `Template.fromStack`. */
+export function checkedTemplate(stack: Stack): Template {
+  const assembly = (stack.node.root as App).synth();
+  const known = (value: string) => (value.startsWith('unknown-') ? undefined : value);
+  const stacks = assembly.stacks.map(({ stackName, template, environment: { account, region } }) => ({
+    name: stackName,
+    account: known(account),
+    region: known(region),
+    template,
+  }));
+  expect(checkTemplates(stacks)).toEqual([]);
+  return Template.fromJSON(assembly.getStackByName(stack.stackName).template); // which refuses dependency cycles
+}
+
 /** A synthesised stack. */
 export class Synthesised {
   readonly resources: Record<string, Resource>;
   readonly json: { readonly Resources: Record<string, Resource>; readonly Outputs?: Record<string, unknown> };
 
   constructor(stack: Stack) {
-    const assembly = (stack.node.root as App).synth();
-    this.json = assembly.getStackByName(stack.stackName).template;
-    Template.fromJSON(this.json); // which refuses resources that wait for each other
-    // Whatever a test is about: its stacks keep the rules that AWS enforces.
-    const known = (value: string) => (value.startsWith('unknown-') ? undefined : value);
-    const stacks = assembly.stacks.map(({ stackName, template, environment: { account, region } }) => ({
-      name: stackName,
-      account: known(account),
-      region: known(region),
-      template,
-    }));
-    expect(checkTemplates(stacks)).toEqual([]);
+    this.json = checkedTemplate(stack).toJSON() as typeof this.json;
     this.resources = Object.fromEntries(
       Object.entries(this.json.Resources).map(([id, resource]) => [this.name(id), resource]),
     );

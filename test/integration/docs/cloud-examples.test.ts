@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { App, Stack } from 'aws-cdk-lib';
-import { Template } from 'aws-cdk-lib/assertions';
+import type { Template } from 'aws-cdk-lib/assertions';
 import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { Vpc } from 'aws-cdk-lib/aws-ec2';
 import { ContainerImage, FargateTaskDefinition } from 'aws-cdk-lib/aws-ecs';
@@ -29,6 +29,7 @@ import { heartbeater } from '../../../lib/serverless/index.js';
 import { built } from '../../support/built.js';
 import { freshTable, type TestTable, workTableOf } from '../../support/table.js';
 import { until } from '../../support/until.js';
+import { checkedTemplate } from '../cloud/template.js';
 
 let table: TestTable;
 let documents: DynamoDBDocumentClient;
@@ -173,7 +174,7 @@ describe('stacks', () => {
     );
 
   test('cdk-app.ts: functions that lead, a task that stands, a consumer that hears of changes', () => {
-    const template = Template.fromStack(new BillingStack(app(), 'Billing', { env }));
+    const template = checkedTemplate(new BillingStack(app(), 'Billing', { env }));
     const candidates = electionsOf(template).map((variables) => variables?.TENURE_CANDIDATE);
     expect(candidates.filter(Boolean).sort()).toEqual(['billing-a', 'billing-b']);
     const [task] = Object.values(template.findResources('AWS::ECS::TaskDefinition'));
@@ -189,7 +190,7 @@ describe('stacks', () => {
     const scope = stack();
     const work = new TableV2(scope, 'Work', { partitionKey: { name: 'id', type: AttributeType.STRING } });
     reminders(scope, work);
-    const template = Template.fromStack(scope);
+    const template = checkedTemplate(scope);
     expect(electionsOf(template)).toContainEqual(
       expect.objectContaining({ TENURE_ELECTION: 'reminders', TENURE_CANDIDATE: 'remind-us-east-1' }),
     );
@@ -200,7 +201,7 @@ describe('stacks', () => {
   test('cdk-app.ts: a function of your own is a candidate', () => {
     const scope = stack();
     ownFunction(scope);
-    const own = electionsOf(Template.fromStack(scope)).find((variables) => variables?.BUILD !== undefined);
+    const own = electionsOf(checkedTemplate(scope)).find((variables) => variables?.BUILD !== undefined);
     expect(own).toMatchObject({ TENURE_CANDIDATE: 'exports-own', TENURE_MODE: 'always', TENURE_ELECTION: 'exports' });
   });
 
@@ -224,7 +225,7 @@ describe('stacks', () => {
       vpc: new Vpc(owned, 'Vpc', { restrictDefaultSecurityGroup: false }),
       boundary: ManagedPolicy.fromManagedPolicyName(owned, 'Boundary', 'mine'),
     });
-    Template.fromStack(owned).resourceCountIs('AWS::Events::EventBus', 0);
+    checkedTemplate(owned).resourceCountIs('AWS::Events::EventBus', 0);
 
     const shared = stack();
     const existing = new TableV2(shared, 'Old', {
@@ -233,11 +234,11 @@ describe('stacks', () => {
       dynamoStream: StreamViewType.NEW_AND_OLD_IMAGES,
     });
     several(shared, existing);
-    Template.fromStack(shared).resourceCountIs('AWS::DynamoDB::GlobalTable', 2);
+    checkedTemplate(shared).resourceCountIs('AWS::DynamoDB::GlobalTable', 2);
 
     const wide = stack();
     threeRegions(wide);
-    Template.fromStack(wide).hasResourceProperties('AWS::DynamoDB::GlobalTable', {
+    checkedTemplate(wide).hasResourceProperties('AWS::DynamoDB::GlobalTable', {
       MultiRegionConsistency: 'STRONG',
       GlobalTableWitnesses: [{ Region: 'us-west-2' }],
     });

@@ -2,11 +2,11 @@
 import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb';
 import { App } from 'aws-cdk-lib';
-import { Template } from 'aws-cdk-lib/assertions';
 import { afterEach, expect, test } from 'vitest';
 import { OrdersStack } from '../../../examples/ecs-service/stack.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+import { checkedTemplate } from '../cloud/template.js';
 import { endPrograms, Program } from './program.js';
 
 const LEASE_MS = 6_000;
@@ -97,7 +97,7 @@ test('SIGTERM, twice: the other takes over without waiting for the lease, and ea
 test('stack.ts: two tasks that may stand, and a deploy that starts the new ones first', () => {
   const app = new App({ context: { 'aws:cdk:bundling-stacks': [] } });
   const env = { account: '123456789012', region: 'us-east-1' };
-  const template = Template.fromStack(new OrdersStack(app, 'Orders', { env }));
+  const template = checkedTemplate(new OrdersStack(app, 'Orders', { env }));
   template.hasResourceProperties('AWS::ECS::Service', {
     DesiredCount: 2,
     DeploymentConfiguration: { MinimumHealthyPercent: 100, MaximumPercent: 200 },

@@ -2,7 +2,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb';
 import { App } from 'aws-cdk-lib';
-import { Template } from 'aws-cdk-lib/assertions';
 import { expect, type TestContext, test } from 'vitest';
 import { StatementsStack } from '../../../examples/scheduled/stack.js';
 import { endWithParent } from '../../../lib/local/end-with-parent.js';
@@ -10,6 +9,7 @@ import { engineEnv } from '../../../lib/local/engine.js';
 import { built } from '../../support/built.js';
 import { freshTable, type TestTable, workTableOf } from '../../support/table.js';
 import { until } from '../../support/until.js';
+import { checkedTemplate } from '../cloud/template.js';
 import type { Answer } from './environment.js';
 
 const TODAY = { time: '2026-11-21T06:00:00Z' };
@@ -139,7 +139,7 @@ test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(
 test('stack.ts: the schedule alone wakes the function, which is tried again when it fails', () => {
   const app = new App({ context: { 'aws:cdk:bundling-stacks': [] } });
   const env = { account: '123456789012', region: 'us-east-1' };
-  const template = Template.fromStack(new StatementsStack(app, 'Statements', { env }));
+  const template = checkedTemplate(new StatementsStack(app, 'Statements', { env }));
   const schedules = Object.values(template.findResources('AWS::Scheduler::Schedule'));
   expect(schedules.map(({ Properties }) => Properties.ScheduleExpression)).toEqual(['cron(0 6 * * ? *)']);
   expect(JSON.parse(schedules[0]!.Properties.Target.Input)).toEqual({ time: '<aws.scheduler.scheduled-time>' });
