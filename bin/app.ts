@@ -6,7 +6,7 @@ import { readConfig } from './config.js';
 import { TenureStack } from './stack.js';
 
 const app = new App();
-const config = readConfig(app.node.getAllContext());
+const config = readConfig(app.node.getAllContext(), (message) => console.warn(`Warning: ${message}`));
 new TenureStack(app, config.stackName, config, {
   description: `Tenure: leader election "${config.election}" without servers`,
   env: {

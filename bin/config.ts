@@ -33,6 +33,7 @@ const Shape = z.strictObject({
       replicas: z.array(region).min(1),
       witness: region.optional(),
       protectReplicas: z.boolean().optional(),
+      /** Deprecated, and ignored. */
       allowOtherRegions: z.boolean().optional(),
     })
     .optional(),
@@ -57,9 +58,10 @@ const KNOWN = Object.keys(Shape.shape);
 /**
  * Reads the settings from the context of CDK.
  * @param context all of it, as `app.node.getAllContext()` gives it
+ * @param warn called for each setting that has no effect
  * @throws Error that names every setting that is unknown or not what it must be
  */
-export function readConfig(context: Record<string, unknown>): Config {
+export function readConfig(context: Record<string, unknown>, warn: (message: string) => void = () => {}): Config {
   const file = context.tenure ?? {};
   if (typeof file !== 'object' || file === null || Array.isArray(file)) {
     throw new Error(`The settings \`tenure\` in cdk.json must be an object, but are ${JSON.stringify(file)}.`);
@@ -70,7 +72,10 @@ export function readConfig(context: Record<string, unknown>): Config {
     ...file,
     ...Object.fromEntries(given.map(([name, value]) => [name, fromCommandLine(name, value)])),
   });
-  if (result.success) return result.data;
+  if (result.success) {
+    for (const message of ignoredSettings(context, result.data)) warn(message);
+    return result.data;
+  }
   const problems = result.error.issues.map((issue) =>
     issue.code === 'unrecognized_keys'
       ? `unknown: ${issue.keys.join(', ')}. Known are: ${KNOWN.join(', ')}`
@@ -79,6 +84,53 @@ export function readConfig(context: Record<string, unknown>): Config {
   throw new Error(
     `Settings of Tenure (\`tenure\` in cdk.json, or -c name=value) that will not do:\n${problems.map((line) => `- ${line}`).join('\n')}`,
   );
+}
+
+/** Settings that change nothing in some configurations. Each reason completes "has no effect ...". */
+const IGNORED: readonly { names: readonly (keyof Config)[]; when: (config: Config) => boolean; reason: string }[] = [
+  {
+    names: ['timeoutSeconds', 'memorySize'],
+    when: hasNoCandidates,
+    reason: 'without Lambda candidates',
+  },
+  {
+    names: ['mode', 'leaseMs', 'renewMs', 'stepDownMs', 'requestTimeoutMs'],
+    when: (config) => hasNoCandidates(config) && !config.monitoring,
+    reason: 'without Lambda candidates and monitoring: set it on your own candidates',
+  },
+  {
+    names: ['drift'],
+    when: (config) => hasNoCandidates(config) && !config.monitoring && !config.proofOfDeath && config.notices === 'off',
+    reason: 'without Lambda candidates, monitoring, notices and proofOfDeath: set it on your own candidates',
+  },
+];
+
+function hasNoCandidates({ candidates }: Config): boolean {
+  return (Array.isArray(candidates) ? candidates.length : candidates) === 0;
+}
+
+/** The defaults that cdk.json spells out: they get no warning. */
+const DEFAULTS: Partial<Config> = { ...Shape.parse({}), leaseMs: 10_000 };
+
+/** CDK's own context has a colon or a slash in its names, except for these. */
+const CDK_CONTEXT = new Set(['acknowledged-issue-numbers', 'cli-telemetry']);
+
+function ignoredSettings(context: Record<string, unknown>, config: Config): string[] {
+  const isSet = (name: keyof Config) => name in context || config[name] !== DEFAULTS[name];
+  const messages = IGNORED.filter(({ when }) => when(config)).flatMap(({ names, reason }) =>
+    names.filter(isSet).map((name) => `${name} has no effect ${reason}.`),
+  );
+  if (config.multiRegion?.allowOtherRegions !== undefined) {
+    messages.push(
+      'multiRegion.allowOtherRegions has no effect: CDK decides which sets of Regions are allowed. Remove it.',
+    );
+  }
+  for (const name of Object.keys(context)) {
+    const isMeantForUs = /^tenure\W/i.test(name) || !(/[:/]/.test(name) || CDK_CONTEXT.has(name));
+    if (!isMeantForUs || name === 'tenure' || KNOWN.includes(name)) continue;
+    messages.push(`${name} has no effect: it is not a setting. Use -c name=value with one of: ${KNOWN.join(', ')}.`);
+  }
+  return messages;
 }
 
 /** Of `-c name=value` CDK knows the text alone: numbers, booleans and objects are read from it, names stay text. */

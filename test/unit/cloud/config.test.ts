@@ -82,3 +82,23 @@ test('an address for alarms that are switched off is refused', () => {
 test('settings that are not an object are refused', () => {
   expect(() => readConfig({ tenure: 'demo' })).toThrow('must be an object, but are "demo"');
 });
+
+const NO_FUNCTIONS = { candidates: '0', monitoring: 'false', proofOfDeath: 'false', notices: 'off' };
+test.each<[Record<string, unknown>, string[]]>([
+  [{}, []],
+  [{ 'acknowledged-issue-numbers': [1], 'cli-telemetry': false, 'availability-zones:region=eu-west-1': [] }, []],
+  [{ memorySize: '256', timeoutSeconds: '600', leaseMs: '8000' }, []],
+  [NO_FUNCTIONS, []],
+  [{ candidates: '0', memorySize: '256', timeoutSeconds: '900', leaseMs: '8000' }, ['timeoutSeconds', 'memorySize']],
+  [{ tenure: { candidates: [], timeoutSeconds: 600 } }, ['timeoutSeconds']],
+  [{ candidates: '0', monitoring: 'false', mode: 'duty', renewMs: '2000', drift: '0.02' }, ['mode', 'renewMs']],
+  [{ ...NO_FUNCTIONS, drift: '0.02' }, ['drift']],
+  [{ multiRegion: '{"replicas":["eu-west-2"],"allowOtherRegions":true}' }, ['multiRegion.allowOtherRegions']],
+  [{ 'lease-ms': '8000', alarm_email: 'a@example.com' }, ['lease-ms', 'alarm_email']],
+  [{ 'tenure.leaseMs': '8000', 'tenure:removal': 'destroy' }, ['tenure.leaseMs', 'tenure:removal']],
+  [{ 'multiRegion.witness': 'eu-west-3' }, ['multiRegion.witness']],
+])('with cdk.json and %j, these settings are reported to have no effect: %j', (given, names) => {
+  const warnings: string[] = [];
+  readConfig({ ...cdkJson.context, ...given }, (message) => warnings.push(message));
+  expect(warnings.map((message) => message.split(' has no effect')[0])).toEqual(names);
+});
