@@ -11,6 +11,8 @@ export interface CommandCall<O> extends Terminal {
   readonly options: O & SharedOptions;
   readonly connection: Connection;
   readonly style: Style;
+  /** Prints a warning on standard error. */
+  warn(message: string): void;
 }
 
 /** What a command does; it returns the exit code. */

@@ -5,37 +5,35 @@ import { Election } from '../election/election.js';
 import { OUTSIDE } from '../election/options.js';
 import type { ElectionOptions } from '../index.js';
 import { show } from '../lease/errors.js';
-import { isTableName } from '../lease/table-name.js';
 import type { Where } from './explain-error.js';
 import { usage } from './failure.js';
+import { type Environment, type TableFlags, type TableKind, tableKindOf, tableNameOf } from './tables.js';
 
 /** The options of every command. */
 export interface SharedOptions {
-  readonly table: string;
+  /** Only from the command line: `Connection.tableName` is the resolved name. */
+  readonly table?: string | undefined;
   readonly region?: string;
   readonly endpoint?: string;
   readonly json?: boolean;
   readonly color: boolean;
 }
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
 export class Connection implements Where {
   readonly tableName: string;
+  readonly tableKind: TableKind;
   readonly #config: DynamoDBClientConfig;
   readonly #endpoint: string | undefined;
   readonly #opened: { destroy(): void }[] = [];
   #client: DynamoDBClient | undefined;
 
-  constructor({ table, region, endpoint }: SharedOptions, env: Environment = process.env) {
+  constructor(options: SharedOptions & TableFlags, env: Environment = process.env) {
+    const { region, endpoint } = options;
     if (endpoint !== undefined && !(URL.canParse(endpoint) && /^https?:/.test(endpoint))) {
       throw usage(`--endpoint must be a URL such as http://127.0.0.1:8000, but is ${show(endpoint)}.`);
     }
-    if (!isTableName(table)) {
-      const expected = 'the name of a table (3 to 255 letters, digits, ".", "_" or "-") or its ARN';
-      throw usage(`--table, or TENURE_TABLE, must be ${expected}, but is ${show(table)}.`);
-    }
-    this.tableName = table;
+    this.tableName = tableNameOf(options, env);
+    this.tableKind = tableKindOf(options);
     this.#endpoint = endpoint ?? (env.AWS_ENDPOINT_URL_DYNAMODB || env.AWS_ENDPOINT_URL || undefined);
     this.#config = {
       ...(endpoint !== undefined && { endpoint }),

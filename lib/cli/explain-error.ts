@@ -2,6 +2,7 @@
 import { isTenureError } from '../lease/errors.js';
 import { unknownProfile } from './aws-profile.js';
 import { EXIT, Failure } from './failure.js';
+import { createCommandOf, type TableKind } from './tables.js';
 
 export interface Explanation {
   readonly message: string;
@@ -13,6 +14,8 @@ export interface Explanation {
 /** What was asked of which table, for messages. */
 export interface Where {
   readonly tableName: string;
+  /** Default: elections. */
+  readonly tableKind?: TableKind;
   /** The Region, the endpoint: as far as they are known. */
   readonly place: string;
 }
@@ -33,16 +36,16 @@ const IS_UNSET = /region is missing|could not (load|resolve) credentials|from an
 const KNOWN: readonly Known[] = [
   {
     is: named('ResourceNotFoundException'),
-    says: (_, { tableName, place }) =>
-      `There is no table "${tableName}" ${place}. Make it with \`tenure table create --table ${tableName}\`, ` +
+    says: (_, { tableName, tableKind = 'elections', place }) =>
+      `There is no table "${tableName}" ${place}. Make it with \`${createCommandOf(tableKind, tableName)}\`, ` +
       'or name another one: --table or TENURE_TABLE, and --region or --endpoint for where it is.',
     permanent: true,
   },
   {
     is: named('WrongKey'),
-    says: (_, { tableName, place }) =>
-      `Table "${tableName}" ${place} is not one of elections: its key is not pk and sk, both text. ` +
-      'Name another one: --table or TENURE_TABLE. `tenure table create --table <name>` makes one.',
+    says: (_, { tableName, tableKind = 'elections', place }) =>
+      `Table "${tableName}" ${place} is not one of ${tableKind}: its key is not pk and sk, both text. ` +
+      `Name another one: --table or TENURE_TABLE. \`${createCommandOf(tableKind, '<name>')}\` makes one.`,
     permanent: true,
   },
   {

@@ -5,6 +5,7 @@ import { explainError } from './explain-error.js';
 import { EXIT } from './failure.js';
 import { type Ending, makeProgram } from './program.js';
 import { OWN_FLAGS } from './run/find-command.js';
+import { DEFAULT_TABLE } from './tables.js';
 import { terminal, watchTheOutput } from './terminal.js';
 
 /** @returns the exit code; docs/cli.md lists them */
@@ -23,7 +24,7 @@ export async function main(argv: readonly string[]): Promise<number> {
       if (isOfTheCommand) terminal.note(OWN_FLAGS);
       return error.exitCode === 0 ? EXIT.done : EXIT.usage;
     }
-    const where = ending.connection ?? { tableName: 'tenure', place: 'at AWS' };
+    const where = ending.connection ?? { tableName: DEFAULT_TABLE, place: 'at AWS' };
     const { message, exitCode } = explainError(error, where);
     terminal.note(`tenure: ${message}`);
     return exitCode;

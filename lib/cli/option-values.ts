@@ -5,14 +5,12 @@ import { usage } from './failure.js';
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, min: 60_000, h: 3_600_000 };
 
-/** `10s`, `500ms`, `15m`, `1.5h`: a whole number of milliseconds, and never without its unit. */
+/** A deprecated form of a duration, read as milliseconds. `option-rules.ts` warns about it. */
+export const isBareNumber = (text: string): boolean => /^\d+(\.0+)?$/.test(text);
+
+/** Parses `10s`, `500ms`, `15m` or `1.5h` into a whole number of milliseconds. */
 export function parseDurationMs(option: string, text: string): number {
   const [, number, unit] = /^(\d+(?:\.\d+)?)\s*(ms|s|min|m|h)?$/.exec(text.trim()) ?? [];
-  if (number !== undefined && unit === undefined) {
-    throw usage(
-      `${option} needs a unit: ${number}s for seconds, or ${number}ms for milliseconds. It is ${show(text)}.`,
-    );
-  }
   // To a millionth, because 5.31 * 1000 is not quite 5310.
   const ms = Math.round(Number(number) * UNITS[unit ?? 'ms']! * 1e6) / 1e6;
   if (Number.isSafeInteger(ms)) return ms;

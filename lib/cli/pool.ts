@@ -1,9 +1,11 @@
 /** A pool of a cluster, as `shop/sums` names it on a command line. The pool's plan knows the table of its tasks. */
 import type { Cluster, ClusterOptions } from '../cluster/index.js';
 import { isTenureError, show } from '../lease/errors.js';
+import { plainTableName } from '../lease/table-name.js';
 import type { Workforce } from '../workforce/index.js';
 import type { CommandCall } from './command.js';
 import { Failure, usage } from './failure.js';
+import { createCommandOf, defaultTable } from './tables.js';
 
 export interface OpenPool {
   /** As it was named. */
@@ -18,14 +20,14 @@ export interface PoolFlags {
 }
 
 export const POOL_HELP = 'the cluster and the pool, as in shop/sums';
-export const TASKS_TABLE_HELP = 'for a pool that was never used: the table of its tasks';
+export const TASKS_TABLE_HELP = 'for a pool that was never used: the table of its tasks (default: TENURE_WORK_TABLE)';
 
 /**
  * Opens the pool that the first word names, and closes it when `use` has ended.
  * @throws Failure if it was never used, and no table is named for it
  */
 export async function withPool(
-  { words, connection }: CommandCall<object>,
+  { words, connection, warn }: CommandCall<object>,
   use: (opened: OpenPool) => Promise<number>,
   { tasksTable, ...ofCluster }: PoolFlags & Pick<ClusterOptions, 'leaseMs'> = {},
 ): Promise<number> {
@@ -41,7 +43,13 @@ export async function withPool(
   if (tableName === undefined) {
     throw usage(
       `Pool ${show(name)} was never used in cluster ${show(clusterName)}. \`tenure pools ${clusterName}\` shows which were. ` +
-        'For a new one, name the table of its tasks: --tasks-table tenure-work',
+        `For a new one, name the table of its tasks: --tasks-table ${defaultTable('tasks')}`,
+    );
+  }
+  if (tasksTable !== undefined && plainTableName(tasksTable) !== plainTableName(tableName)) {
+    warn(
+      `--tasks-table or TENURE_WORK_TABLE names ${show(tasksTable)}, which has no effect: ${title} already keeps its tasks in ` +
+        `table ${show(tableName)}.`,
     );
   }
   await using pool = new Workforce({ cluster, name, tableName });
@@ -49,7 +57,7 @@ export async function withPool(
     return await use({ title, cluster, pool });
   } catch (error) {
     if (!isTenureError(error, 'TableMissing') || !error.message.includes(show(tableName))) throw error;
-    const remedy = `Make it with \`tenure table create --tasks --table ${tableName}\`.`;
+    const remedy = `Make it with \`${createCommandOf('tasks', tableName)}\`.`;
     throw new Failure(`There is no table ${show(tableName)} ${connection.place} for the tasks of ${title}. ${remedy}`);
   }
 }

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { packageRoot } from '../local/package-root.js';
 import type { RegisterCommand, ToAction } from './command.js';
 import { registerAgent } from './commands/agent.js';
@@ -31,6 +31,7 @@ import { registerTransfer } from './commands/transfer.js';
 import { registerWatch } from './commands/watch.js';
 import { registerWork } from './commands/work.js';
 import { Connection, type SharedOptions } from './connection.js';
+import { checkOptions, commandChain } from './option-rules.js';
 import { styleOf } from './style.js';
 import { terminal, writeErr, writeOut } from './terminal.js';
 
@@ -72,11 +73,14 @@ export function makeProgram(ending: Ending): Command {
     .description('Leader election on DynamoDB: see who leads, stand for office, ask a leader to go.')
     .version(version(), '-V, --version', 'print the version')
     .configureOutput({ writeOut, writeErr })
-    .addOption(new Option('--table <name>', 'the table of the elections').env('TENURE_TABLE').default('tenure'))
+    .option('--table <name>', 'the table (default: TENURE_TABLE, or tenure; for cells, that name with -cells)')
     .option('--region <name>', 'the AWS Region (default: as AWS_REGION and your profile say)')
     .option('--endpoint <url>', 'another DynamoDB, such as http://127.0.0.1:8000')
     .option('--json', 'print JSON, for programs')
     .option('--no-color', 'print without colours (also: NO_COLOR)')
+    .hook('preAction', (_, command) => {
+      for (const warning of checkOptions(command)) warn(command, warning);
+    })
     .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError(true)
     .helpCommand('help [command]', 'print the help of a command')
@@ -101,7 +105,14 @@ Credentials and Region come from where all AWS tools take them. Exit codes: docs
       ending.connection = connection;
       const style = styleOf(process.env, Boolean(process.stdout.isTTY), options.color);
       try {
-        ending.exitCode = await run({ ...terminal, words: command.args, options: options as never, connection, style });
+        ending.exitCode = await run({
+          ...terminal,
+          warn: (message) => warn(command, message),
+          words: command.args,
+          options: options as never,
+          connection,
+          style,
+        });
       } finally {
         connection.close();
       }
@@ -117,13 +128,20 @@ Credentials and Region come from where all AWS tools take them. Exit codes: docs
   return program;
 }
 
+/** With `--json`, the standard error of `run` and `work` is a stream of JSON events. */
+function warn(command: Command, message: string): void {
+  const isEvent = command.optsWithGlobals().json && ['run', 'work'].includes(command.name());
+  terminal.note(
+    isEvent ? JSON.stringify({ at: Date.now(), event: 'warning', message }) : `tenure: warning: ${message}`,
+  );
+}
+
 function everyCommand(command: Command): Command[] {
   return [command, ...command.commands.flatMap(everyCommand)];
 }
 
 function hintOf(command: Command): string {
-  const names: string[] = [];
-  for (let at: Command | null = command; at !== null; at = at.parent) names.unshift(at.name());
+  const names = commandChain(command).map((one) => one.name());
   return `Try: ${names.join(' ')} --help`;
 }
 

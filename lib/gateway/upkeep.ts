@@ -1,5 +1,5 @@
 /** What operators do to a cell. Each takes part for a moment, as a gateway without clients. */
-import { titleOf } from '../cell/dynamodb.js';
+import { type CellPlace, findHead, titleOf } from '../cell/dynamodb.js';
 import { type CellOptions, type CellTable, observeCell, openCell } from '../cell/options.js';
 import type { Entry } from '../cell/parcel.js';
 import { show, TenureError } from '../lease/errors.js';
@@ -13,6 +13,11 @@ export interface Upkeep extends CellOptions, CellTable {
 }
 
 type Order = <T>(entry: Entry<AnyCommand>) => Promise<T>;
+
+/** Checks for a cell without creating it, as opening would. */
+export async function cellExists(place: CellPlace): Promise<boolean> {
+  return (await findHead(place)) !== undefined;
+}
 
 /** Takes the cell to the highest version that this code knows. @throws TenureError `BadOption` while an older gateway takes part */
 export function upgrade(options: Upkeep): Promise<{ version: number }> {

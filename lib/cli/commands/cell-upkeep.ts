@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import type { Upkeep } from '../../gateway/upkeep.js';
 import type { ToAction } from '../command.js';
 import { EXIT } from '../failure.js';
+import { checkCellTable } from '../misplaced-cell.js';
 import { parseCount } from '../option-values.js';
-import { cellTable } from './table.js';
 
 interface Flags {
   readonly cell: string;
@@ -27,8 +27,10 @@ export function registerUpkeep(cell: Command, toAction: ToAction): void {
     const command = cell.command(name).description(summary).requiredOption('--cell <name>', 'the cell');
     command.addHelpText('after', `\nExamples:\n  $ tenure cell ${name} --cell shop`);
     return command.action(
-      toAction<Flags>(async ({ options, connection, print, note, json }) => {
-        const tableName = cellTable(connection, command.getOptionValueSourceWithGlobals('table') === 'cli');
+      toAction<Flags>(async (call) => {
+        const { options, connection, print, note, json } = call;
+        const { tableName } = connection;
+        await checkCellTable(call, options.cell);
         const report = ({ message }: Error) => note(`tenure: ${message}`);
         const done = await work({ name: options.cell, tableName, client: connection.client, report }, options);
         if (options.json) json(done);

@@ -1,8 +1,10 @@
 /** `tenure cell import`: moves the tree of a running ZooKeeper into a cell. */
 import { type Command, Option } from 'commander';
 import type { Imported } from '../../gateway/import/import.js';
+import { show } from '../../lease/errors.js';
 import type { CommandCall, ToAction } from '../command.js';
 import { EXIT, usage } from '../failure.js';
+import { checkCellTable } from '../misplaced-cell.js';
 import { parseDurationMs } from '../option-values.js';
 import { terminationSignal } from '../termination.js';
 import { registerUpkeep } from './cell-upkeep.js';
@@ -40,19 +42,22 @@ export function registerCell(program: Command, toAction: ToAction): void {
     )
     .addHelpText(
       'after',
-      '\nExamples:\n  $ tenure cell import zk1:2181 --table cells --cell shop\n  $ tenure cell import zk1:2181 --table cells --cell shop --cut-over',
+      '\nExamples:\n  $ tenure cell import zk1:2181 --cell shop\n  $ tenure cell import zk1:2181 --cell shop --cut-over',
     )
     .action(toAction(importTree));
   registerUpkeep(cell, toAction);
 }
 
-async function importTree({ words, options, connection, print, json }: CommandCall<ImportFlags>): Promise<number> {
+async function importTree(call: CommandCall<ImportFlags>): Promise<number> {
+  const { words, options, connection, print, json } = call;
   const { cell: name, user, lease, cutOver, undo } = options;
   if (cutOver && undo) throw usage('--cut-over and --undo exclude each other.');
   const [, host, port] = /^(.+):(\d{1,5})$/.exec(words[0]!) ?? [];
   if (host === undefined) throw usage(`Expected a host and a port, such as zk1:2181, but found ${words[0]}.`);
   const { client, tableName } = connection;
   const leaseMs = lease === undefined ? undefined : parseDurationMs('--lease', lease);
+  await checkCellTable(call, name, 'refuse'); // an import removes the nodes that the source lacks
+  if (undo) await requireCell(call, name);
   const { Import } = await import('../../gateway/import/import.js'); // no other command has use for it
   const moving = await Import.open({ host, port: Number(port), user }, { name, leaseMs, table: { tableName, client } });
   const say = (imported: Imported, state: string) => {
@@ -77,4 +82,16 @@ async function importTree({ words, options, connection, print, json }: CommandCa
     await moving.close();
   }
   return EXIT.done;
+}
+
+/** An undo copies the access lists back from the cell. Those of a new, empty cell would open the source's root to everyone. */
+async function requireCell(
+  { connection: { client, tableName } }: CommandCall<ImportFlags>,
+  name: string,
+): Promise<void> {
+  const { cellExists } = await import('../../gateway/upkeep.js');
+  if (await cellExists({ client, tableName, name })) return;
+  throw usage(
+    `There is no cell ${show(name)} in table ${show(tableName)}. --undo needs the --cell and --table of the cut-over.`,
+  );
 }

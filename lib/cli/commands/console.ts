@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import type { CommandCall, ToAction } from '../command.js';
 import { EXIT, usage } from '../failure.js';
+import { checkCellTable } from '../misplaced-cell.js';
 import { parsePort } from '../option-values.js';
 import { electionNames } from '../table-scan.js';
 import { untilTerminated } from '../termination.js';
@@ -22,8 +23,8 @@ export function registerConsole(program: Command, toAction: ToAction): void {
     )
     .argument('[election...]', 'the names of elections; all if left out')
     .option('--port <number>', 'where it listens on 127.0.0.1; 0 for a free one', parsePort, 7655)
-    .option('--cell <name>', 'show this cell of the table instead: its tree, sessions and gateways')
-    .addHelpText('after', '\nExamples:\n  $ tenure console billing\n  $ tenure console --table cells --cell shop')
+    .option('--cell <name>', 'show this cell instead: its tree, sessions and gateways')
+    .addHelpText('after', '\nExamples:\n  $ tenure console billing\n  $ tenure console --cell shop')
     .action(toAction(serve));
 }
 
@@ -50,6 +51,7 @@ async function serveCell(call: CommandCall<ConsoleFlags>, cell: string): Promise
   const { words, connection, options, print, json } = call;
   if (words.length > 0) throw usage('--cell shows a cell, and no elections: leave one of them out.');
   const { client, tableName } = connection;
+  await checkCellTable(call, cell);
   const { openCellConsole } = await import('../../console/cell-source.js');
   const { url, close } = await openCellConsole({ cell, tableName, client, port: options.port });
   if (options.json) json({ url });

@@ -3,16 +3,15 @@ import { readFile } from 'node:fs/promises';
 import { type Command, Option } from 'commander';
 import type { GatewayOptions, TlsOptions } from '../../gateway/options.js';
 import { every, realClock } from '../../lease/clock.js';
-import { isTenureError } from '../../lease/errors.js';
 import { CELL_METRICS } from '../../names/cell-metrics.js';
 import { metricLine } from '../../serverless/metric-line.js';
 import type { CommandCall, ToAction } from '../command.js';
 import { explainError } from '../explain-error.js';
 import { EXIT, Failure, usage } from '../failure.js';
+import { checkCellTable } from '../misplaced-cell.js';
 import { parseDurationMs, parsePort } from '../option-values.js';
 import { newsOnly } from '../terminal.js';
 import { untilTerminated } from '../termination.js';
-import { cellTable } from './table.js';
 
 const METER_MS = 60_000;
 
@@ -58,16 +57,13 @@ export function registerServe(program: Command, toAction: ToAction): void {
       ).env('TENURE_SUPER_DIGEST'),
     )
     .addHelpText('after', '\nExamples:\n  $ tenure serve\n  $ tenure serve --cell shop --host 0.0.0.0');
-  const isNamed = () => command.getOptionValueSourceWithGlobals('table') === 'cli';
-  command.action(toAction<ServeFlags>((call) => serve(call, isNamed())));
+  command.action(toAction(serve));
 }
 
-/** @param isNamed whether the command line names the table */
-async function serve(call: CommandCall<ServeFlags>, isNamed: boolean): Promise<number> {
+async function serve(call: CommandCall<ServeFlags>): Promise<number> {
   const { options, connection, print, note, json } = call;
   const { zookeeper: port, host, cell, file, lease, admin, superDigest } = options;
   if (cell !== undefined && file !== undefined) throw usage('--cell and --file exclude each other: choose one place.');
-  if (isNamed && cell === undefined) throw usage('--table needs --cell, the name of the cell that is kept there.');
   const isNews = newsOnly();
   const common: GatewayOptions = {
     ...(lease !== undefined && { leaseMs: parseDurationMs('--lease', lease) }),
@@ -78,7 +74,8 @@ async function serve(call: CommandCall<ServeFlags>, isNamed: boolean): Promise<n
       if (isNews(message)) note(`tenure: ${message}`);
     },
   };
-  const store = await storeOf(call, isNamed);
+  if (cell !== undefined) await checkCellTable(call, cell);
+  const store = await storeOf(call);
   // Loaded here: no other command has use for a server.
   const { startGateway } = await import('../../gateway/gateway.js');
   try {
@@ -92,10 +89,6 @@ async function serve(call: CommandCall<ServeFlags>, isNamed: boolean): Promise<n
     await terminated;
     stopFigures?.();
     await gateway.close();
-  } catch (error) {
-    if (!isTenureError(error, 'TableMissing')) throw error;
-    const remedy = `Make it with \`tenure table create --cells${isNamed ? ` --table ${connection.tableName}` : ''}\`.`;
-    throw new Failure(`There is no table ${cellTable(connection, isNamed)} ${connection.place}. ${remedy}`);
   } finally {
     await store.close();
   }
@@ -122,14 +115,10 @@ interface Store {
   close(): Promise<void>;
 }
 
-async function storeOf(
-  { options: { cell, file }, connection }: CommandCall<ServeFlags>,
-  isNamed: boolean,
-): Promise<Store> {
+async function storeOf({ options: { cell, file }, connection }: CommandCall<ServeFlags>): Promise<Store> {
   const close = async () => {};
   if (cell !== undefined) {
-    const { client, place } = connection;
-    const tableName = cellTable(connection, isNamed);
+    const { client, tableName, place } = connection;
     const words = `all is kept in table ${tableName} ${place}, as cell ${cell}`;
     return { options: { name: cell, table: { tableName, client } }, words, close };
   }

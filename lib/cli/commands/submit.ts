@@ -9,6 +9,7 @@ import { EXIT, usage } from '../failure.js';
 import { parseCount, parseDurationMs } from '../option-values.js';
 import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from '../pool.js';
 import { ProgressLine } from '../progress-line.js';
+import { requestedTasksTable } from '../tables.js';
 import { printResults, type WaitFlags } from '../task-results.js';
 import { terminationSignal } from '../termination.js';
 
@@ -64,6 +65,8 @@ Examples:
 
 async function submit(call: CommandCall<SubmitFlags>): Promise<number> {
   const { options, print, json } = call;
+  // Checked now: an error after the submission would hide the keys.
+  if (options.wait && options.timeout !== undefined) parseDurationMs('--timeout', options.timeout);
   const tasks = await tasksOf(call);
   const stop = terminationSignal();
   const submitAll = async (opened: OpenPool) => {
@@ -77,7 +80,7 @@ async function submit(call: CommandCall<SubmitFlags>): Promise<number> {
     if (options.wait) return printResults(call, opened, keys, stop);
     return keys.length < tasks.length ? EXIT.timedOut : EXIT.done;
   };
-  return withPool(call, submitAll, { tasksTable: options.tasksTable });
+  return withPool(call, submitAll, { tasksTable: requestedTasksTable(options.tasksTable) });
 }
 
 /** Submits them, in their order, until `stop` aborts. */

@@ -28,37 +28,26 @@ export function registerTable(program: Command, toAction: ToAction): void {
     .option('--stream', 'turn the stream on, if the table was there without: `tenure history` reads it')
     .option(
       '--tasks',
-      'make a table of tasks, for a workforce; without --table it is named after that of the elections',
+      'make a table of tasks, for a workforce; without --table: TENURE_WORK_TABLE, or that of the elections with -work',
     )
-    .option(
-      '--cells',
-      'make a table of cells, for `tenure serve`; without --table it is named after that of the elections',
-    )
+    .option('--cells', 'make a table of cells, for `tenure serve`; without --table: that of the elections with -cells')
     .addHelpText(
       'after',
       `\nExamples:\n  $ tenure table create --endpoint http://127.0.0.1:8000\n  $ tenure table create --table tenure --stream\n  $ tenure table create --tasks`,
     );
-  const isNamed = () => creation.getOptionValueSourceWithGlobals('table') === 'cli';
   creation.action(
     toAction<CreateOptions>((call) => {
       const { tasks, cells } = call.options;
       if (tasks && cells) throw usage('--tasks and --cells exclude each other: each makes a table of its own.');
-      if (cells) return createForCells(call, isNamed());
-      return tasks ? createForTasks(call, isNamed()) : create(call);
+      if (cells) return createForCells(call);
+      return tasks ? createForTasks(call) : create(call);
     }),
   );
 }
 
-/**
- * Tasks and elections never share a table.
- * @param isNamed whether the command line names the table: else the name is that of the elections
- */
-async function createForTasks(
-  { options, connection, print, json }: CommandCall<CreateOptions>,
-  isNamed: boolean,
-): Promise<number> {
-  const { client, place } = connection;
-  const tableName = isNamed ? connection.tableName : `${connection.tableName}-work`;
+/** Tasks and elections never share a table. */
+async function createForTasks({ options, connection, print, json }: CommandCall<CreateOptions>): Promise<number> {
+  const { client, tableName, place } = connection;
   const { createWorkTable } = await import('../../workforce/work-table.js'); // no other command has use for it
   await createWorkTable({ client, tableName });
   if (options.json) json({ tableName, stream: null });
@@ -67,20 +56,13 @@ async function createForTasks(
 }
 
 /** Nobody reads a stream of them, and on an engine of this machine each change that a stream keeps makes every later write slower. */
-async function createForCells(
-  { options, connection, print, json }: CommandCall<CreateOptions>,
-  isNamed: boolean,
-): Promise<number> {
-  const tableName = cellTable(connection, isNamed);
+async function createForCells({ options, connection, print, json }: CommandCall<CreateOptions>): Promise<number> {
+  const { tableName } = connection;
   await createTable({ client: connection.client, tableName, stream: false });
   if (options.json) json({ tableName, stream: null });
   else print(`Table ${tableName} ${connection.place} is ready for cells.`);
   return EXIT.done;
 }
-
-/** Cells have a table of their own: it is named after that of the elections, unless the command line names it. */
-export const cellTable = ({ tableName }: Connection, isNamed: boolean): string =>
-  isNamed ? tableName : `${tableName}-cells`;
 
 async function create({ options, connection, print, json }: CommandCall<CreateOptions>): Promise<number> {
   const { client, tableName, place } = connection;

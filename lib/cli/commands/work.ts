@@ -10,6 +10,7 @@ import { parseCount, parseDurationMs } from '../option-values.js';
 import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from '../pool.js';
 import { DeadlineEnforcerClient } from '../run/deadline-enforcer-client.js';
 import { checkCommand, refuseSwallowedFlags } from '../run/find-command.js';
+import { requestedTasksTable } from '../tables.js';
 import { newsOnly } from '../terminal.js';
 import { onEnding } from '../termination.js';
 import type { TaskCommands } from '../work/task-command.js';
@@ -64,7 +65,7 @@ function work(call: CommandCall<WorkFlags>): Promise<number> {
   const leaseMs = parseDurationMs('--lease', options.lease);
   refuseSwallowedFlags(command);
   checkCommand(command[0]!);
-  const { tasksTable } = options;
+  const tasksTable = requestedTasksTable(options.tasksTable);
   return withPool(call, (opened) => workIn(call, opened, { command, timeoutMs }), { tasksTable, leaseMs });
 }
 

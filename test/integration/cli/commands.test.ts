@@ -354,10 +354,10 @@ describe.concurrent('commands', () => {
 
   test('what is wrong with a command line is said in its own words', async ({ cli }) => {
     const lines: readonly (readonly [string, RegExp])[] = [
-      ['ls --table a/b', /--table, or TENURE_TABLE, must be the name of a table .* but is "a\/b"/],
+      ['ls --table a/b', /--table must be the name of a table .* but is "a\/b"/],
       ['run billing node worker.js --port 80', /What belongs to the command comes after --/],
       ['run billing node worker.js --quiet', /--quiet stands after the command.*comes after --/],
-      ['resign billing --timeout 10', /--timeout needs a unit: 10s for seconds/],
+      ['resign billing --timeout 1.5', /--timeout must be a duration such as 10s/],
     ];
     const runs = lines.map(async ([line, said]) => {
       const { code, err } = await cli.run(line.split(' '));

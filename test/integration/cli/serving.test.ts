@@ -107,7 +107,7 @@ describe.concurrent('commands that serve', () => {
     const folder = await cli.run(['serve', '--file', tmpdir(), '--zookeeper', '0']);
     expect([folder.code, folder.err]).toEqual([1, expect.stringContaining('Name a new file')]);
     const unnamed = await cli.run(['serve', '--table', 'cells']);
-    expect([unnamed.code, unnamed.err]).toEqual([2, expect.stringContaining('--table needs --cell')]);
+    expect([unnamed.code, unnamed.err]).toEqual([2, expect.stringContaining('--table has no effect without --cell')]);
     const absent = await cli.run(['serve', '--cell', 'a']);
     expect([absent.code, absent.err]).toEqual([1, expect.stringContaining('tenure table create --cells')]);
   });

@@ -50,6 +50,29 @@ async function poolOf(scene: Scene) {
 }
 
 describe('without a worker', () => {
+  test('a task file is split at line feeds only', async ({ scene }) => {
+    const { title } = await poolOf(scene);
+    const text = 'a\u2028b\u2029c\u0085d\ud800\0𝄞';
+    const submitted = await tenure(
+      scene,
+      ['submit', title, '--file', '-', '--key', 'k'],
+      `${JSON.stringify(text)}\r\n`,
+    );
+    expect(submitted).toEqual({ code: 0, out: 'k-1\n', err: '' });
+    expect(JSON.parse((await tenure(scene, ['task', 'show', title, 'k-1', '--json'])).out).payload).toBe(text);
+  });
+
+  test('a new pool uses TENURE_WORK_TABLE, and an existing pool warns about another table', async ({ scene }) => {
+    const title = `${scene.name}/new`;
+    vi.stubEnv('TENURE_WORK_TABLE', tasksTable);
+    expect(await tenure(scene, ['submit', title, '1', '--key', 'a'])).toEqual({ code: 0, out: 'a\n', err: '' });
+    expect(await tenure(scene, ['submit', title, '1', '--key', 'b', '--tasks-table', 'another'])).toEqual({
+      code: 0,
+      out: 'b\n',
+      err: expect.stringMatching(`"another", which has no effect.*"${tasksTable}"`),
+    });
+  });
+
   test('tasks are submitted, listed, shown and cancelled', async ({ scene }) => {
     const { pool, title } = await poolOf(scene);
     const said = await tenure(scene, ['submit', title, '[1, 2]', '--key', 'order-17', '--priority', '1']);

@@ -18,17 +18,13 @@ test.each([
   ['1.5s', 1_500],
   ['15m', 900_000],
   ['5.31s', 5_310],
+  ['250', 250],
+  ['0', 0],
 ])('the duration %s is %i ms', (text, ms) => {
   expect(parseDurationMs('--lease', text)).toBe(ms);
 });
 
-test.each(['0', '250', '1.5'])('the duration "%s" has no unit, and is refused with a suggestion', (text) => {
-  expect(() => parseDurationMs('--lease', text)).toThrow(
-    `--lease needs a unit: ${text}s for seconds, or ${text}ms for`,
-  );
-});
-
-test.each(['', 's', '10 years', '-1s', '0.5ms', 'NaN', '1e3'])('the duration "%s" is refused', (text) => {
+test.each(['', 's', '10 years', '-1s', '0.5ms', '1.5', 'NaN', '1e3'])('the duration "%s" is refused', (text) => {
   expect(() => parseDurationMs('--lease', text)).toThrow(/--lease must be a duration such as 10s/);
 });
 

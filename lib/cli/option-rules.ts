@@ -1,0 +1,179 @@
+/**
+ * Flags and environment variables that a command would ignore. Each gets a warning, or is refused where ignoring it would be unsafe.
+ * A flag whose request is met anyway, such as `--no-color` on a command without colours, needs no rule.
+ */
+import type { Command, Option } from 'commander';
+import { ENVIRONMENT } from '../names/environment.js';
+import { usage } from './failure.js';
+import { isBareNumber } from './option-values.js';
+import type { Environment } from './tables.js';
+
+/** A command line, as the rules see it. */
+interface Given {
+  /** Whether a flag or a `TENURE_` variable is set. A flag's own variable counts as the flag. */
+  has(name: string): boolean;
+  /** The arguments that are not options. */
+  readonly words: readonly string[];
+  readonly options: Readonly<Record<string, unknown>>;
+}
+
+interface Rule {
+  /** Flags or variables. */
+  readonly ignored: readonly string[];
+  /** Default: always. */
+  readonly when?: (given: Given) => boolean;
+  /** Completes "--flag has no effect ...". */
+  readonly reason: string;
+  readonly refuse?: true;
+}
+
+const needs = (flag: string, ...ignored: string[]): Rule => ({
+  ignored,
+  when: ({ has }) => !has(flag),
+  reason: `without ${flag}`,
+});
+
+/** Variables of the library and the constructs, each with the flag that the command reads instead. */
+const replacedBy = (flags: Readonly<Record<string, string>>): Rule[] =>
+  Object.entries(flags).map(([variable, flag]) => ({
+    ignored: [variable],
+    when: ({ has }) => !has(flag),
+    reason: `on this command: use ${flag}`,
+  }));
+
+const libraryOnly = (...ignored: string[]): Rule => ({
+  ignored,
+  reason: 'on this command: only the library and the Lambda functions read it',
+});
+
+const NO_TABLE: Rule = {
+  ignored: ['--table', '--region', '--endpoint'],
+  reason: 'on this command, which uses no table',
+};
+const NO_JSON: Rule = { ignored: ['--json'], reason: 'on this command, which prints only text' };
+
+const { noticeQueue, multiRegion, drift, requestTimeoutMs } = ENVIRONMENT;
+const CANDIDATE_SETTINGS = libraryOnly(noticeQueue, multiRegion, drift, requestTimeoutMs);
+
+/** By command. */
+const RULES: Readonly<Record<string, readonly Rule[]>> = {
+  status: [{ ignored: ['--all'], when: ({ words }) => words.length === 0, reason: 'without the name of an election' }],
+  challenge: [needs('--wait', '--timeout')],
+  submit: [needs('--wait', '--timeout')],
+  run: [
+    {
+      ignored: ['--on-lost'],
+      when: ({ has, options }) => options.onLost === 'restart' && ['--try', '--apart', '--wait'].some(has),
+      reason: 'with --try, --apart or --wait, which exit when the leadership is lost',
+    },
+    ...replacedBy({
+      [ENVIRONMENT.leaseMs]: '--lease',
+      [ENVIRONMENT.renewMs]: '--heartbeat',
+      [ENVIRONMENT.stepDownMs]: '--grace',
+      [ENVIRONMENT.priority]: '--priority',
+      [ENVIRONMENT.succession]: '--succession',
+    }),
+    {
+      ignored: [ENVIRONMENT.candidate],
+      // With TENURE_TERM it comes from an outer `tenure run`, and is not a setting.
+      when: ({ has }) => !has('--id') && !has('TENURE_TERM'),
+      reason: 'on this command: use --id',
+    },
+    CANDIDATE_SETTINGS,
+    libraryOnly(ENVIRONMENT.rosterMs, ENVIRONMENT.wakePort),
+  ],
+  work: [
+    ...replacedBy({ [ENVIRONMENT.clusterLeaseMs]: '--lease', [ENVIRONMENT.concurrency]: '--concurrency' }),
+    libraryOnly(ENVIRONMENT.clusterRenewMs, drift),
+  ],
+  agent: [
+    {
+      ignored: ['--token-file'],
+      when: ({ has }) => has('--no-token'),
+      reason: 'with --no-token: requests would need no token. Remove one of them',
+      refuse: true,
+    },
+    {
+      ignored: [ENVIRONMENT.elections],
+      when: ({ words }) => words.length === 0,
+      reason: 'on this command: the agent would serve every election. Name the elections as arguments, or unset it',
+      refuse: true,
+    },
+    CANDIDATE_SETTINGS,
+  ],
+  serve: [
+    {
+      ...needs('--tls', '--tls-key', '--tls-cert', '--tls-ca'),
+      reason: 'without --tls <port>: clients would connect unencrypted. Add --tls, or remove the TLS files',
+      refuse: true,
+    },
+    {
+      ignored: ['--tls-ca'],
+      when: ({ has }) => has('--zookeeper'),
+      reason: 'on the --zookeeper port, which accepts clients without a certificate',
+    },
+    {
+      ...needs('--cell', '--table'),
+      reason: 'without --cell <name>: nothing would be stored in the table',
+      refuse: true,
+    },
+    needs('--cell', '--region', '--endpoint'),
+  ],
+  'table create': [
+    {
+      ignored: ['--stream'],
+      when: ({ has }) => has('--tasks') || has('--cells'),
+      reason: 'with --tasks or --cells: those tables have no stream',
+    },
+  ],
+  simulate: [NO_TABLE],
+  completion: [NO_TABLE, NO_JSON],
+  version: [NO_TABLE, NO_JSON],
+};
+
+/**
+ * Checks a parsed command line.
+ * @returns warnings about options that are ignored or deprecated
+ * @throws Failure for an option that must not be ignored
+ */
+export function checkOptions(command: Command, env: Environment = process.env): string[] {
+  const chain = commandChain(command);
+  const options: Given['options'] = command.optsWithGlobals();
+  const set = chain.flatMap((one) => one.options.filter((option) => sourceOf(one, option, env) !== undefined));
+  const has = (name: string) => (name.startsWith('--') ? set.some(({ long }) => long === name) : Boolean(env[name]));
+  const given: Given = { has, options, words: command.args };
+  const path = chain.slice(1).map((one) => one.name());
+  const warnings: string[] = [];
+  for (const { ignored, when = () => true, reason, refuse } of RULES[path.join(' ')] ?? []) {
+    const names = ignored.filter(has).map((name) => {
+      const option = set.find(({ long }) => long === name);
+      return (option && sourceOf(command, option, env)) ?? name;
+    });
+    if (names.length === 0 || !when(given)) continue;
+    const message = `${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no effect ${reason}.`;
+    if (refuse) throw usage(message);
+    warnings.push(message);
+  }
+  for (const option of set.filter(({ flags }) => flags.endsWith('<duration>'))) {
+    const text = String(options[option.attributeName()]).trim();
+    if (!isBareNumber(text)) continue;
+    const source = sourceOf(command, option, env);
+    warnings.push(
+      `${source} ${text} is read as milliseconds. A duration without a unit is deprecated: write ${text}ms, or ${text}s for seconds.`,
+    );
+  }
+  return warnings;
+}
+
+/** The flag or the variable that set an option; undefined if neither did. */
+function sourceOf(command: Command, option: Option, env: Environment): string | undefined {
+  const source = command.getOptionValueSourceWithGlobals(option.attributeName());
+  if (source === 'env') return env[option.envVar!] ? option.envVar : undefined;
+  return source === 'cli' ? option.long : undefined;
+}
+
+/** The program, and each command down to this one. */
+export const commandChain = (command: Command): Command[] => [
+  ...(command.parent === null ? [] : commandChain(command.parent)),
+  command,
+];
