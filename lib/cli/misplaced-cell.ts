@@ -27,11 +27,12 @@ export async function checkCellTable(
   const [inOwn, inOther] = await Promise.allSettled([isIn(own), isIn(other)]);
   const cell = `Cell ${show(name)}`;
   if (inOther.status === 'rejected') {
-    // A gateway's role need not reach the elections table. That matters only when the cell is about to be created.
-    if (inOwn.status === 'rejected' || inOwn.value) return;
+    // A gateway's role need not reach the elections table. That matters only if the cell may be about to be created.
+    const mayBeCreated = inOwn.status === 'fulfilled' ? !inOwn.value : isTenureError(inOwn.reason, 'RequestFailed');
+    if (!mayBeCreated) return;
     const { message } = explainError(inOther.reason, { tableName: other, place: connection.place });
     warn(
-      `${cell} is not in table ${show(own)}. If an earlier release imported it into table ${show(other)}, open it with ` +
+      `${cell} was not found in table ${show(own)}. If an earlier release imported it into table ${show(other)}, open it with ` +
         `--table ${other}. That table could not be checked: ${message}`,
     );
     return;
