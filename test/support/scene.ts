@@ -1,6 +1,8 @@
 /**
  * A test with a stage of its own: an election's name on the file's table, fault proxies in front of the engine, and
  * candidates whose events are written down. Whatever it opened is closed when the test ends.
+ *
+ * This `test` uses real time and a real engine. A test that only waits for leases uses the one in `virtual-scene.ts`.
  */
 import { randomBytes } from 'node:crypto';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';

@@ -17,6 +17,14 @@ export function startVirtualTime(): () => void {
     now: Date.UTC(2030, 0, 1),
     toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
   });
+  const timeout = vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
+    const controller = new AbortController();
+    setTimeout(
+      () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
+      ms,
+    );
+    return controller.signal;
+  });
   let running = true;
   const advance = async () => {
     await setImmediate();
@@ -28,6 +36,7 @@ export function startVirtualTime(): () => void {
   void advance();
   return () => {
     running = false;
+    timeout.mockRestore();
     vi.useRealTimers();
   };
 }

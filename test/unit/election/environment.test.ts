@@ -82,3 +82,8 @@ test('every variable has a name of its own', () => {
   const names = Object.values(ENVIRONMENT);
   expect(new Set(names).size).toBe(names.length);
 });
+
+test('Election.fromEnvironment() ignores an override that is undefined', () => {
+  const env = { TENURE_ELECTION: 'billing', TENURE_TABLE: 'tenure', TENURE_CANDIDATE: 'eu' };
+  expect(Election.fromEnvironment({ id: undefined }, env).id).toBe('eu');
+});

@@ -1,8 +1,9 @@
 /** Which candidate comes next: successors, hold-off, priority, challenges and revokes (section 6). */
 import { describe, expect } from 'vitest';
 import { isChallenge, isHandOver, isRevoke } from '../../support/requests.js';
-import { type Candidate, gate, longer, OUTSIDE, TIMINGS, test, untilAborted, WAIT_MS } from '../../support/scene.js';
+import { type Candidate, gate, longer, OUTSIDE, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
 /** Stands by run, and gives back how to stop it. */
 function stand(candidate: Candidate): { stop(): Promise<void> } {
@@ -20,7 +21,7 @@ const watches = (candidate: Candidate) =>
   until(`${candidate.election.id} watches`, () => candidate.seen('office').length > 0);
 const elected = (candidate: Candidate) => candidate.times('elected')[0] ?? Number.POSITIVE_INFINITY;
 
-describe.concurrent('a successor', () => {
+describe('a successor', () => {
   // Caught: a reservation that others do not honour: they take the vacancy at their next look.
   test('is left the vacancy by all others', async ({ scene }) => {
     const [a, b, c, d] = [scene.candidate(), scene.candidate(), scene.candidate(), scene.candidate()];
@@ -60,7 +61,7 @@ describe.concurrent('a successor', () => {
   });
 });
 
-describe.concurrent('an operator names the successor', () => {
+describe('an operator names the successor', () => {
   // Caught: the vacancy is anybody's, and the first in the line takes it.
   test('the vacancy is kept for it, and it leads next', async ({ scene }) => {
     const slow = longer(2.5);
@@ -102,7 +103,7 @@ describe.concurrent('an operator names the successor', () => {
   });
 });
 
-describe.concurrent('hold-off', () => {
+describe('hold-off', () => {
   // Caught: a candidate that resigns and takes the office back at once, so that others never get it; or never comes back.
   test('a candidate that resigned leaves vacancies to others for one lease, then two, if nobody else takes them', async ({
     scene,
@@ -137,7 +138,7 @@ describe.concurrent('hold-off', () => {
   });
 });
 
-describe.concurrent('priority', () => {
+describe('priority', () => {
   // Caught: a lower candidate that takes the vacancy before the higher one has had its time.
   test('at a vacancy the lower one waits longer, one staggerMs for each step', async ({ scene }) => {
     const leader = scene.candidate({ priority: 3 });
@@ -291,7 +292,7 @@ describe.concurrent('priority', () => {
   });
 });
 
-describe.concurrent('operators', () => {
+describe('operators', () => {
   test('with a candidate that stands get the office', async ({ scene }) => {
     const a = scene.candidate();
     const b = scene.candidate(OUTSIDE);

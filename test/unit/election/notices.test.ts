@@ -3,8 +3,9 @@ import { describe, expect } from 'vitest';
 import { noticeDelayS, sealOf } from '../../../lib/election/notices/notice.js';
 import type { Notice, Post } from '../../../lib/index.js';
 import { isCreate, isHeartbeat } from '../../support/requests.js';
-import { gate, type Scene, test, untilAborted } from '../../support/scene.js';
+import { gate, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
 type Mailed = Notice & { delayS: number; at: number };
 
@@ -34,7 +35,7 @@ test.each([
   expect(noticeDelayS(leaseMs, drift)).toBe(delayS);
 });
 
-describe.concurrent('notices', () => {
+describe('notices', () => {
   // Caught: a leader that dies before its first heartbeat, and no notice says so.
   test('every write that begins or extends a lease mails the notice of its version', async ({ scene }) => {
     const proxy = await scene.proxy();

@@ -1,10 +1,11 @@
 /** Pitfalls 8, 10, 11, 12 and 13: giving an office back, and nobody else's. */
 import { describe, expect } from 'vitest';
 import { isHeartbeat, isResign, isWrite } from '../../../support/requests.js';
-import { gate, longer, test, untilAborted } from '../../../support/scene.js';
+import { gate, longer, untilAborted } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
+import { test } from '../../../support/virtual-scene.js';
 
-describe.concurrent('pitfall 8, release deletes the record', () => {
+describe('pitfall 8, release deletes the record', () => {
   // Caught: a record that is deleted, or has a TTL, and a token that starts again at 1 (or 0).
   test('pitfall 8, release deletes the record: terms rise across resignation, close, crash and restart under the same name', async ({
     scene,
@@ -33,7 +34,7 @@ describe.concurrent('pitfall 8, release deletes the record', () => {
   });
 });
 
-describe.concurrent('pitfall 10, unconditional release', () => {
+describe('pitfall 10, unconditional release', () => {
   // Caught: a release that compares nothing, or the holder's name alone: landing late it frees the next one's office.
   test("pitfall 10, unconditional release: a resignation that lands after the next leader's acquire changes nothing, even under the same name", async ({
     scene,
@@ -59,7 +60,7 @@ describe.concurrent('pitfall 10, unconditional release', () => {
   });
 });
 
-describe.concurrent('pitfall 11, release races a heartbeat', () => {
+describe('pitfall 11, release races a heartbeat', () => {
   // Caught: a release that does not wait for the heartbeat under way: success is reported, and the heartbeat that lands
   // after it revives the lease, or makes the release fail.
   test('pitfall 11, release races a heartbeat under way: the vacancy waits for it, and its late landing revives nothing', async ({
@@ -94,7 +95,7 @@ describe.concurrent('pitfall 11, release races a heartbeat', () => {
     scene,
   }) => {
     const proxy = await scene.proxy();
-    const a = scene.candidate({ via: proxy, ...longer(2) }); // four tries, on a busy machine
+    const a = scene.candidate({ via: proxy, ...longer(2) }); // time for four tries
     const leadership = await a.lead();
     proxy.next(isResign, { kind: 'drop-request' }, { times: 4 });
     // Right after an answer no heartbeat is under way, which the SDK might send a second time.
@@ -107,7 +108,7 @@ describe.concurrent('pitfall 11, release races a heartbeat', () => {
   });
 });
 
-describe.concurrent('pitfall 12, release before the work has ended', () => {
+describe('pitfall 12, release before the work has ended', () => {
   // Caught: a release at the abort, while the work goes on: the next leader works beside it.
   test('pitfall 12, release before the guarded work has ended: the office is vacated only after the work, for any reason to stop', async ({
     scene,
@@ -169,14 +170,13 @@ describe.concurrent('pitfall 12, release before the work has ended', () => {
   });
 });
 
-describe.concurrent('pitfall 13, releasing many', () => {
+describe('pitfall 13, releasing many', () => {
   // Caught: a shutdown that stops at the first error, or waits for the one that cannot be reached before the others.
   test('pitfall 13, releasing many: one that cannot be reached keeps none of the others from being released', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
     const names = ['one', 'two', 'three', 'four', 'five'].map((name) => `${scene.name}-${name}`);
-    // Five begin at once: on a busy machine, one of a shorter lease may have lost its first term before the last one leads.
     const candidates = names.map((name) => scene.candidate({ name, via: proxy }));
     const stop = new AbortController();
     const running = candidates.map(({ election }) => election.run(untilAborted, { signal: stop.signal }));
@@ -196,7 +196,7 @@ describe.concurrent('pitfall 13, releasing many', () => {
   });
 });
 
-describe.concurrent('a release that fails at once', () => {
+describe('a release that fails at once', () => {
   // Caught: a leader whose table is gone writes sixteen times a second, and reports each, until its lease has run out.
   test('is tried again, ever more seldom, until the lease has run out', async ({ scene }) => {
     const proxy = await scene.proxy();

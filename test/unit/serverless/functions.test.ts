@@ -1,4 +1,4 @@
-/** A candidate that is a function, and a user's function that runs in the leader alone: invocations on a real engine. */
+/** A candidate that is a function, and a user's function that runs in the leader alone. */
 import { describe, expect, vi } from 'vitest';
 import type { Leadership } from '../../../lib/index.js';
 import { METRICS } from '../../../lib/names/metrics.js';
@@ -6,10 +6,10 @@ import { buryMalformed } from '../../../lib/serverless/dead-letters.js';
 import { parseWake, relayAfterMs } from '../../../lib/serverless/heartbeater.js';
 import { heartbeater, leaderOnly, type MetricName, type MetricSink, meter } from '../../../lib/serverless/index.js';
 import { beforeTheEnd } from '../../../lib/serverless/lambda.js';
-import { type Candidate, test, untilAborted } from '../../support/scene.js';
+import { type Candidate, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
-/** A request may take more than a second: no invocation fails, and no lease is lost, because the machine is busy. */
 const PATIENT = { leaseMs: 6_000, renewMs: 1_200, requestTimeoutMs: 1_200 };
 
 /** An invocation that has so much time left, counting down as Lambda does. */
@@ -108,7 +108,7 @@ test.each([
   expect(relayAfterMs(timeoutMs)).toBe(afterMs);
 });
 
-describe.concurrent('a heartbeater', () => {
+describe('a heartbeater', () => {
   // Caught: a leader that is cut off by its time-out, and costs the others a lease.
   test('leads until shortly before its end, and vacates', async ({ scene }) => {
     const a = scene.candidate(PATIENT);
@@ -166,7 +166,7 @@ describe.concurrent('a heartbeater', () => {
   });
 });
 
-describe.concurrent('leaderOnly()', () => {
+describe('leaderOnly()', () => {
   const only = <E, R>(one: Candidate, handler: (event: E, leadership: Leadership) => R | Promise<R>) =>
     leaderOnly(one.election, handler, { otherwise: ({ successor, holder }) => `not me, but ${holder ?? successor}` });
 
@@ -237,7 +237,7 @@ describe.concurrent('leaderOnly()', () => {
   });
 });
 
-test.concurrent('the margin before the end is a quarter of the time, and never more than 10 s', async () => {
+test('the margin before the end is a quarter of the time, and never more than 10 s', async () => {
   const asked: number[] = [];
   const end = beforeTheEnd({
     getRemainingTimeInMillis: () => {
@@ -252,7 +252,7 @@ test.concurrent('the margin before the end is a quarter of the time, and never m
   far.cancel();
 });
 
-describe.concurrent('the meter', () => {
+describe('the meter', () => {
   test('emits latency, what was left, lost answers, refused writes: each a name of the table', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });

@@ -4,8 +4,10 @@ import { inspect } from 'node:util';
 import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { partitionKey } from '../../../lib/lease/place.js';
-import { type Scene, test } from '../../support/scene.js';
+import { isRaise, isRead } from '../../support/requests.js';
+import { gate, type Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
 const remove = (scene: Scene, sk: 'leader' | 'fence' = 'leader') =>
   scene.table.client.send(
@@ -15,7 +17,7 @@ const remove = (scene: Scene, sk: 'leader' | 'fence' = 'leader') =>
     }),
   );
 
-describe.concurrent('a record that cannot be read', () => {
+describe('a record that cannot be read', () => {
   for (const [what, bad, code] of [
     ['a text where a number belongs', { term: { S: 'seven' } }, 'MalformedRecord'],
     ['a negative term', { term: { N: '-3' } }, 'MalformedRecord'],
@@ -80,7 +82,7 @@ describe.concurrent('a record that cannot be read', () => {
   });
 });
 
-describe.concurrent('a record that is gone, or went back', () => {
+describe('a record that is gone, or went back', () => {
   // Caught: terms that start again at 1 although the fence says how far they had come.
   test('deleted by hand while nobody leads: terms go on above the fence that survived', async ({ scene }) => {
     await (await scene.candidate().lead()).resign();
@@ -144,5 +146,31 @@ describe.concurrent('a record that is gone, or went back', () => {
     expect(a.seen('lost')[0]).toMatchObject({ term: 2, reason: 'superseded' });
     expect(a.seen('error').map(({ code }) => code)).toContain('TermFell');
     await stop();
+  });
+});
+
+describe('a fence that is ahead', () => {
+  // Caught (seed 920430 of the simulator): a candidate that was suspended before it raised the fence said that the record
+  // had been restored, and that rings an alarm, because one read of it had failed.
+  test('does not count as a record that fell, where the record could not be read', async ({ scene }) => {
+    const proxy = await scene.proxy();
+    const a = scene.candidate({ via: proxy });
+    const late = gate();
+    const raise = proxy.next(isRaise, { kind: 'hold', release: late.release });
+    const stop = new AbortController();
+    const standing = a.election.campaign({ signal: stop.signal }).catch((error: unknown) => error);
+    await raise.happened;
+    await scene.dead({ term: { N: '2' }, holder: { S: 'later' } });
+    await scene.table.put(scene.name, { term: { N: '2' }, attempt: { S: 'of the later one' } }, 'fence');
+    const blind = proxy.on((request) => (isRead(request) ? { kind: 'drop-request' } : undefined));
+    late.open();
+    await until('it has tried to read', () => proxy.log.filter((one) => isRead(one) && one.fault).length >= 2);
+    await until('it stands again', () => a.seen('released').length > 0);
+    expect(a.troubles()).toEqual([]);
+    expect(a.seen('elected')).toEqual([]);
+    expect((await scene.item())?.holder).toEqual({ S: 'later' });
+    blind();
+    stop.abort(new Error('enough'));
+    await standing;
   });
 });

@@ -2,10 +2,11 @@
 import { describe, expect } from 'vitest';
 import { Election, type TenureError } from '../../../../lib/index.js';
 import { isHeartbeat } from '../../../support/requests.js';
-import { gate, OUTSIDE, TIMINGS, test, untilAborted } from '../../../support/scene.js';
+import { gate, OUTSIDE, TIMINGS, untilAborted } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
+import { test } from '../../../support/virtual-scene.js';
 
-describe.concurrent('pitfall 31, a claim dropped at the exit', () => {
+describe('pitfall 31, a claim dropped at the exit', () => {
   // Caught: the office goes to a candidate that has left, and nobody leads for a whole lease.
   test('pitfall 31, claims: a standby that has challenged and is closed leaves no challenge behind', async ({
     scene,
@@ -23,7 +24,7 @@ describe.concurrent('pitfall 31, a claim dropped at the exit', () => {
   });
 });
 
-describe.concurrent('pitfall 32, one slot for several attempts', () => {
+describe('pitfall 32, one slot for several attempts', () => {
   // Caught: the second challenge, refused, makes the hand-over to the first unrecognised: nobody leads for a lease.
   test('pitfall 32, several attempts: a candidate that asks twice is handed the office by either challenge', async ({
     scene,
@@ -45,7 +46,7 @@ describe.concurrent('pitfall 32, one slot for several attempts', () => {
   });
 });
 
-describe.concurrent('pitfall 34, two retries of two values', () => {
+describe('pitfall 34, two retries of two values', () => {
   // Caught: the older value is sent again after the newer one has landed, and stands for good.
   test('pitfall 34, latest wins: of two values, the first of which lost its answer, the second one stands', async ({
     scene,
@@ -63,7 +64,7 @@ describe.concurrent('pitfall 34, two retries of two values', () => {
   });
 });
 
-describe.concurrent('pitfall 36, user code awaited in the loop', () => {
+describe('pitfall 36, user code awaited in the loop', () => {
   // Caught: a health check that hangs keeps a standby from looking, from closing, and lets a closed one challenge.
   test('pitfall 36, user code: a health check that hangs delays no takeover and no close, and challenges nobody', async ({
     scene,
@@ -86,7 +87,7 @@ describe.concurrent('pitfall 36, user code awaited in the loop', () => {
   });
 });
 
-describe.concurrent('pitfall 40, the cause dropped where a wait ends', () => {
+describe('pitfall 40, the cause dropped where a wait ends', () => {
   // Caught: "try again later", and no word of the missing table.
   test('pitfall 40, causes: whatever ends a wait says why, and what never passes ends it at once', async ({
     scene,
@@ -127,7 +128,7 @@ describe.concurrent('pitfall 40, the cause dropped where a wait ends', () => {
   });
 });
 
-describe.concurrent('pitfall 43, values kept by reference', () => {
+describe('pitfall 43, values kept by reference', () => {
   // Caught: an object that is changed after it was checked is what the next heartbeat writes.
   test('pitfall 43, references: a value is copied when it is given', async ({ scene }) => {
     const proxy = await scene.proxy();
@@ -147,7 +148,7 @@ describe.concurrent('pitfall 43, values kept by reference', () => {
   });
 });
 
-describe.concurrent('an operator that is refused', () => {
+describe('an operator that is refused', () => {
   test('is shown whose challenge stands, and may replace that of another operator', async ({ scene }) => {
     const a = scene.candidate({ leaseMs: 20_000, renewMs: 6_000, requestTimeoutMs: 2_000 });
     await a.lead();

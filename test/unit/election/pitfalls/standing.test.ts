@@ -6,16 +6,17 @@ import { DynamoLeaseStore } from '../../../../lib/lease/dynamodb.js';
 import { electionPlace } from '../../../../lib/lease/place.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import { isAcquire, isCreate, isHeartbeat } from '../../../support/requests.js';
-import { gate, longer, OUTSIDE, type Scene, TIMINGS, test, WAIT_MS } from '../../../support/scene.js';
+import { gate, longer, OUTSIDE, type Scene, TIMINGS, WAIT_MS } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
+import { test } from '../../../support/virtual-scene.js';
 
-/** What a takeover may take beyond the lease: a jitter, a read, two writes; on a noisy machine. */
+/** What a takeover may take beyond the lease: a jitter, a read, two writes. */
 const PATIENCE_MS = 2.5 * TIMINGS.leaseMs;
 
 const storeOf = (scene: Scene) =>
   new DynamoLeaseStore(scene.client(), scene.table.tableName, electionPlace(scene.name));
 
-describe.concurrent('pitfall 15, a background error', () => {
+describe('pitfall 15, a background error', () => {
   // Caught: an exception of the background loop that becomes an unhandled rejection and ends the process, or the loop.
   test('pitfall 15, a background error crashes the process, or ends the loop for ever: a store that throws anything delays the election, and no more', async ({
     scene,
@@ -58,7 +59,7 @@ describe.concurrent('pitfall 15, a background error', () => {
   });
 });
 
-describe.concurrent('pitfall 17, a waiter that forgets', () => {
+describe('pitfall 17, a waiter that forgets', () => {
   // Caught: an observation that starts again with each call: with calls shorter than a lease it would never win.
   test('pitfall 17, a waiter that forgets what it observed between calls: slices shorter than the lease win after one lease', async ({
     scene,
@@ -79,7 +80,7 @@ describe.concurrent('pitfall 17, a waiter that forgets', () => {
   });
 });
 
-describe.concurrent('pitfall 18, a dead lock that nobody takes', () => {
+describe('pitfall 18, a dead lock that nobody takes', () => {
   // Caught: a try-acquire that never observes for a whole lease; a stall without a leader that goes unnoticed.
   test("pitfall 18, a try-acquire that can never take a dead lock: a newcomer takes over from a dead leader, after the dead one's lease", async ({
     scene,
@@ -141,7 +142,7 @@ describe.concurrent('pitfall 18, a dead lock that nobody takes', () => {
   });
 });
 
-describe.concurrent('pitfall 19, winning without a key', () => {
+describe('pitfall 19, winning without a key', () => {
   // Caught: a candidate that takes the end of its waiting, a vacancy, or a request that was sent, for a victory.
   test('pitfall 19, a candidate whose session died while it waited wins with no key: the leader is in the record, under its own attempt', async ({
     scene,
@@ -187,7 +188,7 @@ describe.concurrent('pitfall 19, winning without a key', () => {
   });
 });
 
-describe.concurrent('pitfall 20, a stale view', () => {
+describe('pitfall 20, a stale view', () => {
   // Caught: an observer that believes an eventually consistent read, or an answer that comes after a later one (S8).
   test('pitfall 20, acting on a stale view after a reconnect: stale reads and late answers never bring an older office back', async ({
     scene,
@@ -285,7 +286,7 @@ describe.concurrent('pitfall 20, a stale view', () => {
   });
 });
 
-describe.concurrent('pitfall 22, timings that overlap', () => {
+describe('pitfall 22, timings that overlap', () => {
   const make = (timings: Partial<ElectionOptions>) => () =>
     new Election({ name: 'x', tableName: 't', client: { send: () => {} } as never, ...timings });
 
@@ -323,7 +324,7 @@ describe.concurrent('pitfall 22, timings that overlap', () => {
   });
 });
 
-describe.concurrent('pitfall 24, two processes under one id', () => {
+describe('pitfall 24, two processes under one id', () => {
   // Caught: a candidate that recognises itself by its name: both would lead, the second one without waiting.
   test('pitfall 24, two processes under one id: they never lead together, and the second waits like anybody', async ({
     scene,

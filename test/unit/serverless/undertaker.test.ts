@@ -1,7 +1,7 @@
-/** Proof of death on a real engine: which task's end removes which leader, and how surely. */
+/** Proof of death: which task's end removes which leader, and how surely. */
 import { describe, expect } from 'vitest';
 import { buryLeader, parseTaskState, type TaskState } from '../../../lib/serverless/undertaker.js';
-import { test } from '../../support/scene.js';
+import { test } from '../../support/virtual-scene.js';
 
 const TASK = '3eb5301983c54a0e8c2ee4f3bb6a4e4f';
 
@@ -61,7 +61,7 @@ describe('reading the event', () => {
 
 const FARGATE: TaskState = { taskId: TASK, stopped: true, isProof: true };
 
-describe.concurrent('the leader', () => {
+describe('the leader', () => {
   test('of the stopped task is revoked, with proof: the next one does not have to wait for the lease', async ({
     scene,
   }) => {

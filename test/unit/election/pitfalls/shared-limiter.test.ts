@@ -1,32 +1,27 @@
-/** A turn that is held while sleeping: in a process of its own, because so many elections leave others little time. */
-import { describe, expect, inject } from 'vitest';
-import { Election } from '../../../../lib/index.js';
-import { startProxy } from '../../../support/fault-proxy.js';
+/** Pitfall 38: a permit of the shared request limiter is held during a backoff. */
+import { describe, expect } from 'vitest';
+import { createTable, Election } from '../../../../lib/index.js';
 import { isResign } from '../../../support/requests.js';
-import { test } from '../../../support/scene.js';
-import { freshTable } from '../../../support/table.js';
 import { until } from '../../../support/until.js';
+import { test } from '../../../support/virtual-scene.js';
 
 describe('pitfall 38, a shared turn held while sleeping', () => {
   // Caught: leaders that cannot give their offices back on one table keep all turns, and a leader on another table ends.
   test('pitfall 38, shared turns: 130 leaders that close on a table that does not answer cost no leader on another one', async ({
     scene,
   }) => {
-    const { dynoxide, main } = inject('engines');
-    const [dead, alive] = await Promise.all([1, 2].map(() => freshTable(dynoxide.endpoint ?? main.endpoint)));
-    const proxy = await startProxy({ target: dead!.endpoint });
-    scene.afterwards(() => proxy.stop());
-    const client = dead!.clientAt(proxy.endpoint);
-    scene.afterwards(() => client.destroy());
-    // Long enough that 130 elections leave this process time for one more.
+    const proxy = await scene.proxy();
+    const client = scene.client(proxy);
+    const [dead, alive] = [scene.table.tableName, `${scene.table.tableName}-other`];
+    await createTable({ client, tableName: alive });
     const timings = { leaseMs: 12_000, renewMs: 3_600, stepDownMs: 600, requestTimeoutMs: 2_400 };
     const leads = async (name: string, tableName: string) => {
       const election = new Election({ name, tableName, client, ...timings });
       scene.afterwards(() => election.close());
       return { election, leadership: await election.campaign() };
     };
-    const many = await Promise.all(Array.from({ length: 130 }, (_, n) => leads(`many-${n}`, dead!.tableName)));
-    const other = await leads('other', alive!.tableName);
+    const many = await Promise.all(Array.from({ length: 130 }, (_, n) => leads(`many-${n}`, dead)));
+    const other = await leads('other', alive);
     let [beats, lost] = [0, 0];
     other.election.on('heartbeat', () => {
       beats += 1;

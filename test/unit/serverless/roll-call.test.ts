@@ -2,10 +2,11 @@
 import { describe, expect } from 'vitest';
 import type { MetricName, MetricSink } from '../../../lib/serverless/index.js';
 import { callRoll, type Present } from '../../../lib/serverless/roll-call.js';
-import { type Candidate, type CandidateOptions, OUTSIDE, type Scene, test, untilAborted } from '../../support/scene.js';
+import { type Candidate, type CandidateOptions, OUTSIDE, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
-/** Leaders lose nothing by a slow machine; a candidate without a sign of life is taken to be gone after three times `rosterMs`. */
+/** A candidate without a sign of life is taken to be gone after three times `rosterMs`. */
 const LINE = { leaseMs: 15_000, renewMs: 1_500, succession: 'seniority', rosterMs: 2_000 } as const;
 const PATIENCE = { everyMs: 100 };
 
@@ -39,7 +40,7 @@ function caller(scene: Scene, options: CandidateOptions = {}) {
 const shows = (what: string, call: () => Promise<Present>, standbys: number) =>
   until(what, async () => ((await call()).standbys.length === standbys ? true : undefined), PATIENCE);
 
-describe.concurrent('the roll call', () => {
+describe('the roll call', () => {
   test('counts those on the roster that live and do not lead, and emits that once', async ({ scene }) => {
     const { call, emitted, flushes } = caller(scene);
     expect(await call()).toEqual({ standbys: [] });

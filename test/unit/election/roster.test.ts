@@ -3,10 +3,10 @@ import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { rosterKey } from '../../../lib/election/roster/roster-store.js';
 import type { ElectionEvents } from '../../../lib/index.js';
-import { type Candidate, type CandidateOptions, OUTSIDE, type Scene, test, untilAborted } from '../../support/scene.js';
+import { type Candidate, type CandidateOptions, OUTSIDE, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
-/** A leader loses nothing by a slow machine, and the first in the line is the first to lead. */
 const PATIENT = { leaseMs: 15_000, renewMs: 1_000, stepDownMs: 200, requestTimeoutMs: 1_000 };
 const LINE = { ...PATIENT, succession: 'seniority', rosterMs: 2_000, staggerMs: 4_000 } as const;
 
@@ -55,7 +55,7 @@ async function standInOrder(scene: Scene, count: number, options: CandidateOptio
 
 const leader = async (scene: Scene) => (await scene.item())?.holder?.S;
 
-describe.concurrent('seniority', () => {
+describe('seniority', () => {
   test('the office passes down the line, and the leader that ended goes to its end', async ({ scene }) => {
     const standing = await standInOrder(scene, 3);
     const outside = scene.candidate({ ...OUTSIDE, id: 'outside' });
@@ -99,7 +99,7 @@ describe.concurrent('seniority', () => {
   });
 });
 
-describe.concurrent('coming and going', () => {
+describe('coming and going', () => {
   test('a candidate that closes leaves the roster at once, and the others see it', async ({ scene }) => {
     const [a, b, c] = await standInOrder(scene, 3);
     const outside = scene.candidate({ ...OUTSIDE, id: 'outside' });
@@ -130,7 +130,7 @@ describe.concurrent('coming and going', () => {
   });
 });
 
-describe.concurrent('what fails on the roster', () => {
+describe('what fails on the roster', () => {
   // Caught: a candidate that may not write the roster and so does not stand at all.
   test('is reported again and again, and costs nobody the office', async ({ scene }) => {
     const refuse = () => Promise.reject(new Error('not allowed'));

@@ -2,10 +2,11 @@
 import { describe, expect } from 'vitest';
 import type { Leadership, TenureError } from '../../../lib/index.js';
 import { isResign } from '../../support/requests.js';
-import { gate, longer, OUTSIDE, TIMINGS, test, untilAborted } from '../../support/scene.js';
+import { gate, longer, OUTSIDE, TIMINGS, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
-describe.concurrent('run', () => {
+describe('run', () => {
   test('runs the work once per term, and resolves when its signal aborts', async ({ scene }) => {
     const a = scene.candidate();
     const stop = new AbortController();
@@ -189,7 +190,7 @@ describe.concurrent('run', () => {
   });
 });
 
-describe.concurrent('campaign', () => {
+describe('campaign', () => {
   test('the signal ends the waiting alone, and rejects with its reason', async ({ scene }) => {
     const a = scene.candidate();
     const b = scene.candidate();
@@ -275,7 +276,7 @@ describe.concurrent('campaign', () => {
   });
 });
 
-describe.concurrent('events and close', () => {
+describe('events and close', () => {
   // Caught: a listener that stops the demotion; `elected` twice for a term, or `lost` without it (S9).
   test('elected and lost alternate, whatever the listeners do', async ({ scene }) => {
     const a = scene.candidate();
@@ -317,7 +318,6 @@ describe.concurrent('events and close', () => {
     await until('requests', () => proxy.log.length >= 2);
     const listener = (error: TenureError) => void errors.push(error);
     lonely.on('error', listener);
-    // A busy machine may be late with its answer first, which is an error of its own.
     await until('the error', () => errors.some(({ code }) => code === 'TableMissing'));
     lonely.off('error', listener);
     const reported = errors.length;
@@ -391,7 +391,7 @@ describe.concurrent('events and close', () => {
   });
 });
 
-describe.concurrent('the health of the work', () => {
+describe('the health of the work', () => {
   const sick = (verdict: (signal: AbortSignal) => unknown) => {
     let ill = false;
     return {

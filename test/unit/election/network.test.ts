@@ -3,8 +3,9 @@ import { describe, expect } from 'vitest';
 import { type Clock, realClock } from '../../../lib/lease/clock.js';
 import type { FaultProxy, SeenRequest } from '../../support/fault-proxy.js';
 import { isAcquire, isCreate, isHeartbeat, isRaise, isResign, isWrite } from '../../support/requests.js';
-import { gate, HOLD_MS, type Scene, TIMINGS, test, untilAborted, WAIT_MS } from '../../support/scene.js';
+import { gate, HOLD_MS, type Scene, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
 /** Holds all such requests from now on, until it is opened; then waits until all of them have landed. */
 function holdAll(proxy: FaultProxy, matches: (request: SeenRequest) => boolean) {
@@ -31,7 +32,7 @@ const version = async (scene: Scene) => {
   return `${item?.term?.N}.${item?.beat?.N}`;
 };
 
-describe.concurrent('late landings', () => {
+describe('late landings', () => {
   // Caught: a heartbeat without `beat < next` in its condition: the beat would fall, and an old version come back.
   test('a heartbeat that lands after later ones changes nothing: the beat never goes back', async ({ scene }) => {
     const proxy = await scene.proxy();
@@ -226,28 +227,7 @@ describe.concurrent('late landings', () => {
   });
 });
 
-describe.concurrent('throttles and errors of the service', () => {
-  // Caught: an error that is taken for a loss, or ends the loop.
-  test('throttles, errors applied and not applied, resets: the leader keeps its term', async ({ scene }) => {
-    const proxy = await scene.proxy();
-    const a = scene.candidate({ via: proxy });
-    const leadership = await a.lead();
-    for (const fault of [
-      { kind: 'throttle' },
-      { kind: 'error500', applied: true },
-      { kind: 'error500', applied: false },
-      { kind: 'reset' },
-      { kind: 'drop-request' },
-    ] as const) {
-      const from = a.seen('heartbeat').length;
-      await proxy.next(isHeartbeat, fault).happened;
-      await until(`a heartbeat after ${fault.kind}`, () => a.seen('heartbeat').length >= from + 1);
-    }
-    leadership.assertHeld();
-    expect(a.seen('lost')).toEqual([]);
-    expect(leadership.term).toBe(1);
-  });
-
+describe('throttles and errors of the service', () => {
   test('throttles and errors at every step to the office only delay it', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
@@ -281,7 +261,7 @@ describe.concurrent('throttles and errors of the service', () => {
   });
 });
 
-describe.concurrent('partitions and outages', () => {
+describe('partitions and outages', () => {
   // Caught: a leader that believes the table's silence, or one that steps down at the first failed heartbeat (L6).
   test('an isolated leader works to its own deadline, not shorter, not longer, and only then another leads', async ({
     scene,

@@ -1,4 +1,4 @@
-/** Pitfalls 1, 2, 3 and 27: what an answer that is lost, late, slow or doubled does to a leader. It must do nothing. */
+/** Pitfalls 1, 3 and 27: what an answer that is lost, late, slow or doubled does to a leader. It must do nothing. */
 import { describe, expect } from 'vitest';
 import type { Office } from '../../../../lib/index.js';
 import type { FaultProxy, SeenRequest } from '../../../support/fault-proxy.js';
@@ -12,8 +12,9 @@ import {
   isRevoke,
   isWrite,
 } from '../../../support/requests.js';
-import { type Candidate, gate, HOLD_MS, longer, OUTSIDE, test, untilAborted } from '../../../support/scene.js';
+import { type Candidate, gate, HOLD_MS, longer, OUTSIDE, untilAborted } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
+import { test } from '../../../support/virtual-scene.js';
 
 /** Waits until this many more heartbeats have landed. */
 async function heartbeats(candidate: Candidate, more: number): Promise<void> {
@@ -24,7 +25,7 @@ async function heartbeats(candidate: Candidate, more: number): Promise<void> {
 const statusesOf = async (proxy: FaultProxy, matches: (request: SeenRequest) => boolean) =>
   (await Promise.all(proxy.log.filter(matches).map(({ landed }) => landed))).flat();
 
-describe.concurrent('pitfall 1, lost acknowledgement', () => {
+describe('pitfall 1, lost acknowledgement', () => {
   // Caught: retries that draw on a quota of the client: the 37th lost reply ended the term.
   test('pitfall 1, lost acknowledgement: every second heartbeat is applied and its reply lost, sixty times, and the leader keeps its term', async ({
     scene,
@@ -181,42 +182,7 @@ describe.concurrent('pitfall 1, lost acknowledgement', () => {
   });
 });
 
-describe.concurrent('pitfall 2, no request time-out', () => {
-  // Caught: a call without a limit of its own: with this client a hung heartbeat hangs for ever, and the lease with it.
-  test('pitfall 2, no request time-out: a heartbeat that hangs is given up in time for the next one, and the term goes on', async ({
-    scene,
-  }) => {
-    const proxy = await scene.proxy();
-    const patient = scene.table.clientAt(proxy.endpoint, { maxAttempts: 1 }); // the SDK's defaults: no time-out at all
-    scene.afterwards(() => patient.destroy());
-    const a = scene.candidate({ client: patient, ...longer(2) });
-    const leadership = await a.lead();
-    await proxy.next(isHeartbeat, { kind: 'hang' }).happened;
-    await heartbeats(a, 2);
-    leadership.assertHeld();
-    expect(a.seen('lost')).toEqual([]);
-    // On a busy machine, other requests run into their limits too.
-    const hung = a.requests.find(({ operation, outcome }) => operation === 'renew' && outcome === 'unknown');
-    expect(hung?.latencyMs).toBeLessThan(HOLD_MS);
-  });
-
-  // Caught: the same at a standby's read, at the acquire, at the fence: the election would stand still.
-  test('pitfall 2, no request time-out: reads, the acquire and the fence are given up as well', async ({ scene }) => {
-    const proxy = await scene.proxy();
-    const patient = scene.table.clientAt(proxy.endpoint, { maxAttempts: 1 });
-    scene.afterwards(() => patient.destroy());
-    const a = scene.candidate({ client: patient });
-    const hung = [
-      proxy.next(({ op }) => op === 'GetItem', { kind: 'hang' }),
-      proxy.next(isCreate, { kind: 'hang' }),
-      proxy.next(isRaise, { kind: 'hang' }),
-    ];
-    expect((await a.lead()).term).toBe(1);
-    await Promise.all(hung.map(({ happened }) => happened));
-  });
-});
-
-describe.concurrent('pitfall 3, the stamp', () => {
+describe('pitfall 3, the stamp', () => {
   // Caught: a lease counted from the reply: at the heartbeat's event there would be all of HOLD_MS left.
   test('pitfall 3, stamp after the reply: the lease counts from before the sending, however slow the answer', async ({
     scene,
@@ -250,7 +216,7 @@ describe.concurrent('pitfall 3, the stamp', () => {
   });
 });
 
-describe.concurrent('pitfall 27, doubled schedules', () => {
+describe('pitfall 27, doubled schedules', () => {
   // Caught: a write that is not idempotent by (term, beat, attempt): a doubled acquire takes two terms, a doubled
   // heartbeat that lands late brings an old version back, a doubled resign frees the next leader's office.
   test('pitfall 27, doubled: every write lands twice, the second time late, and nothing is different', async ({

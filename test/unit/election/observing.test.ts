@@ -2,8 +2,9 @@
 import { describe, expect } from 'vitest';
 import type { Office } from '../../../lib/index.js';
 import { isHeartbeat, isRead } from '../../support/requests.js';
-import { type Candidate, OUTSIDE, TIMINGS, test } from '../../support/scene.js';
+import { type Candidate, OUTSIDE, TIMINGS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
 /** Observes until it is stopped. */
 function observe({ election }: Candidate) {
@@ -22,7 +23,7 @@ function observe({ election }: Candidate) {
   };
 }
 
-describe.concurrent('leader()', () => {
+describe('leader()', () => {
   test('before the first election, under a leader, and in a vacancy', async ({ scene }) => {
     const outside = scene.candidate();
     expect(await outside.office()).toMatchObject({ election: scene.name, term: 0, holder: undefined });
@@ -48,7 +49,7 @@ describe.concurrent('leader()', () => {
   });
 });
 
-describe.concurrent('observe()', () => {
+describe('observe()', () => {
   test('yields the present state first, then each change in order, and ends when its signal aborts', async ({
     scene,
   }) => {
@@ -159,7 +160,7 @@ describe.concurrent('observe()', () => {
   });
 });
 
-describe.concurrent('proclaim()', () => {
+describe('proclaim()', () => {
   test('resolves once the value is in the record, survives lost replies, and can be taken back', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
@@ -215,7 +216,7 @@ describe.concurrent('proclaim()', () => {
   });
 });
 
-describe.concurrent('wake()', () => {
+describe('wake()', () => {
   // Caught: a wake-up that nobody hears: the vacancy is found at the next heartbeat's place, seconds later.
   test('a standby and an observer that hear of a vacancy look at once', async ({ scene }) => {
     const slow = { leaseMs: 60_000, renewMs: 20_000, stepDownMs: 500, requestTimeoutMs: 5_000 };

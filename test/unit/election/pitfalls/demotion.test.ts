@@ -1,10 +1,11 @@
 /** Pitfalls 4, 28 and 29: a leader stops itself, its candidate goes on, and everyone can see why. */
 import { describe, expect } from 'vitest';
 import type { Leadership, LostReason } from '../../../../lib/index.js';
-import { gate, HOLD_MS, OUTSIDE, test, WAIT_MS } from '../../../support/scene.js';
+import { gate, HOLD_MS, OUTSIDE, WAIT_MS } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
+import { test } from '../../../support/virtual-scene.js';
 
-describe.concurrent('pitfall 4, the holder never stops itself', () => {
+describe('pitfall 4, the holder never stops itself', () => {
   // Caught: a leader that steps down only when a renewal is refused: cut off from the table, it would lead for ever.
   test('pitfall 4, the holder never stops itself: cut off from the table, a leader ends by its own clock, with nobody there to depose it', async ({
     scene,
@@ -30,7 +31,7 @@ describe.concurrent('pitfall 4, the holder never stops itself', () => {
   });
 });
 
-describe.concurrent('pitfall 28, losing one term ends the elector', () => {
+describe('pitfall 28, losing one term ends the elector', () => {
   // Caught: a run that returns or throws when its term is lost, so that its user calls process.exit.
   test('pitfall 28, losing one term ends the elector: run outlives three lost terms, and serves a fourth', async ({
     scene,
@@ -50,7 +51,7 @@ describe.concurrent('pitfall 28, losing one term ends the elector', () => {
   });
 });
 
-describe.concurrent('pitfall 29, nobody can say why', () => {
+describe('pitfall 29, nobody can say why', () => {
   const reasonOf = (leadership: Leadership): unknown => {
     try {
       leadership.assertHeld();

@@ -4,9 +4,10 @@
  */
 import { describe, expect } from 'vitest';
 import { realChance } from '../../../lib/lease/chance.js';
-import { isHeartbeat, isRaise } from '../../support/requests.js';
-import { gate, type Scene, test, untilAborted } from '../../support/scene.js';
+import { isCreate, isHeartbeat, isRaise, isResign } from '../../support/requests.js';
+import { gate, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
 /** What a clone of the holder writes with its first heartbeat. */
 async function cloneRenews(scene: Scene): Promise<void> {
@@ -15,7 +16,7 @@ async function cloneRenews(scene: Scene): Promise<void> {
   await scene.table.set(scene.name, 'mark', { S: 'of the clone' });
 }
 
-describe.concurrent('of two clones of a leader', () => {
+describe('of two clones of a leader', () => {
   test('the second to renew ends with `cloned`, writes nothing more, and stands again under a new id', async ({
     scene,
   }) => {
@@ -57,7 +58,7 @@ describe.concurrent('of two clones of a leader', () => {
   });
 });
 
-describe.concurrent('of two clones of a standby', () => {
+describe('of two clones of a standby', () => {
   test('the second to raise the fence begins no work, although the record shows its attempt and its name', async ({
     scene,
   }) => {
@@ -80,7 +81,7 @@ describe.concurrent('of two clones of a standby', () => {
   });
 });
 
-describe.concurrent('resumed()', () => {
+describe('resumed()', () => {
   test('ends what was held, writes nothing, and stands again under a new id', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ id: 'a', via: proxy });
@@ -130,4 +131,56 @@ test('every write of a holder carries a mark of its own', async ({ scene }) => {
   });
   expect([...marks].every((mark) => drawn.includes(mark))).toBe(true);
   await leadership.resign();
+});
+
+describe('resumed() during another operation', () => {
+  // Caught: a candidate that leads under its new id a record that shows the old one.
+  test('while an acquisition is under way: its answer wins nothing', async ({ scene }) => {
+    const proxy = await scene.proxy();
+    const a = scene.candidate({ via: proxy });
+    const late = gate();
+    // Answered, but later than the hook was called.
+    const held = proxy.next(isCreate, { kind: 'hold', release: late.release });
+    const leading = a.lead();
+    await held.happened;
+    a.election.resumed();
+    late.open();
+    const leadership = await leading;
+    expect(leadership.id).toBe(a.election.id);
+    expect(leadership.term).toBe(2);
+    expect((await scene.item())?.holder?.S).toBe(a.election.id);
+    expect(a.seen('elected').map(({ id }) => id)).toEqual([a.election.id]);
+  });
+
+  // Caught: tries of a resignation that went on, under the marks of the process that this one is a copy of.
+  test('while the office is being given back: nothing more is written for that term', async ({ scene }) => {
+    const proxy = await scene.proxy();
+    const a = scene.candidate({ via: proxy });
+    const leadership = await a.lead();
+    proxy.on((request) => (isResign(request) ? { kind: 'drop-request' } : undefined));
+    const resigning = leadership.resign();
+    await until('a resignation is under way', () => proxy.log.some(isResign), { everyMs: 1 });
+    a.election.resumed();
+    expect(await resigning).toEqual({ released: false });
+    const sent = proxy.log.filter(isResign).length;
+    expect(sent).toBeLessThanOrEqual(2); // the one under way, and its answer may have come just before
+    await a.election.close();
+    expect(proxy.log.filter(isResign)).toHaveLength(sent);
+  });
+
+  // Caught: `lost` before `elected`, and `elected` under the id of another candidate.
+  test('in a listener of the beginning: the end is heard of after it', async ({ scene }) => {
+    const a = scene.candidate();
+    const off = a.election.on('state', ({ state }) => {
+      if (state !== 'leading') return;
+      off();
+      a.election.resumed();
+    });
+    const leadership = await a.lead();
+    expect(leadership.signal.aborted).toBe(true);
+    expect(() => leadership.assertHeld()).toThrow('copy of this one');
+    const reported = a.log.filter(({ name }) => name === 'elected' || name === 'lost');
+    expect(reported.map(({ name }) => name)).toEqual(['elected', 'lost']);
+    expect(a.seen('elected')[0]?.id).toBe('a');
+  });
 });

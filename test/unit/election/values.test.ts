@@ -4,8 +4,8 @@ import { describe, expect, test as plain } from 'vitest';
 import { checkId } from '../../../lib/election/candidate-id.js';
 import { resolveOptions } from '../../../lib/election/resolved-options.js';
 import { copyValue } from '../../../lib/lease/value.js';
-import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
 
 /** As DynamoDB answers where an index has `value` as its key: the engines for development do not look. */
 function refusing(client: DynamoDBClient): DynamoDBClient {
@@ -22,7 +22,7 @@ function refusing(client: DynamoDBClient): DynamoDBClient {
   return Object.assign(client, { send: stand });
 }
 
-describe.concurrent('a table with an index on `value`', () => {
+describe('a table with an index on `value`', () => {
   // Caught: an error that speaks of a key was taken for a table with another key; the value stayed wanted, no heartbeat landed
   // without it, and a healthy leader lost its term.
   test('refuses a value: the caller hears why, and the term goes on', async ({ scene }) => {
