@@ -3,19 +3,7 @@ import { until } from '../../../support/until.js';
 import type { Held, Sighting } from '../watch.js';
 import type { Deployed, World } from '../world.js';
 
-/** What is promised beyond the lease where notices are on. */
-export const BEYOND_MS = 2_000;
 const TICK_LIMIT_MS = 120_000;
-
-/**
- * Whether a failover that was a little late is measured again. The emulator starts functions on the cores on which other scenarios
- * deploy, so a cold start may take seconds. One that is much later, or late for the third time, fails.
- */
-export function isMeasuredAgain({ report }: World, beyondMs: number, tries: number): boolean {
-  const isAgain = beyondMs > BEYOND_MS && beyondMs <= 3 * BEYOND_MS && tries < 3;
-  if (isAgain) report.say(`  the failover took ${seconds(beyondMs)} beyond the lease: it is measured again`);
-  return isAgain;
-}
 
 /** What came of a kill. */
 export interface Failover {
@@ -25,8 +13,11 @@ export interface Failover {
   readonly next: Held;
 }
 
-/** Kills the leader in mid-invocation and measures until another leads. */
-export async function killLeader(world: World, deployed: Deployed, what: string, tries = 1): Promise<Failover> {
+/**
+ * Kills the leader in mid-invocation and reports the time until another leads. The emulator's cold starts dominate that time, so
+ * its bound is asserted in the simulator: test/unit/serverless/failover.test.ts.
+ */
+export async function killLeader(world: World, deployed: Deployed, what: string): Promise<Failover> {
   const { watch, stack } = deployed;
   // Not before it has written a heartbeat: one that dies in the moment of its election may take its notice with it.
   const dead = (await watch.until(
@@ -34,10 +25,10 @@ export async function killLeader(world: World, deployed: Deployed, what: string,
     ({ holder, beat }) => holder !== undefined && stack.candidates.has(holder) && beat > 0,
     { since: watch.sightings.length, limitMs: TICK_LIMIT_MS + 60_000 },
   )) as Held;
-  return kill(world, deployed, dead, what, tries);
+  return kill(world, deployed, dead, what);
 }
 
-async function kill(world: World, deployed: Deployed, dead: Held, what: string, tries = 1): Promise<Failover> {
+async function kill(world: World, deployed: Deployed, dead: Held, what: string): Promise<Failover> {
   const { report } = world;
   const { watch, stack } = deployed;
   const { term, holder } = dead.record;
@@ -50,16 +41,14 @@ async function kill(world: World, deployed: Deployed, dead: Held, what: string, 
   })) as Held;
   if (next.record.reason === 'yielded') {
     report.say(`  ${holder} had just handed over to its next runner, as each does when its time is up: once more`);
-    return killLeader(world, deployed, what, tries);
+    return killLeader(world, deployed, what);
   }
   const last = watch.sightings.findLast(({ record }) => record.term === term && record.holder === holder) ?? dead;
   const vacancy = watch.sightings.find(({ record }) => record.term === term && record.holder === undefined);
   const expired = vacancy === undefined ? 'without a vacancy' : `${seconds(vacancy.at - last.at)} to the vacancy`;
   report.say(`  ${next.record.holder} leads term ${next.record.term}; from the last heartbeat ${expired}`);
-  if (isMeasuredAgain(world, next.at - last.at - stack.leaseMs, tries))
-    return killLeader(world, deployed, `${what}, then once more`, tries + 1);
   report.time(`${what}, from the kill`, next.at - killedAt);
-  report.time(`${what}, from the last heartbeat seen`, next.at - last.at, stack.leaseMs + BEYOND_MS);
+  report.time(`${what}, from the last heartbeat seen`, next.at - last.at);
   report.check(
     `${what}: another runner leads, for the last one expired`,
     next.record.attempt !== dead.record.attempt && next.record.reason === 'expired' && next.record.term === term + 1,
@@ -83,6 +72,10 @@ export async function crash(world: World, deployed: Deployed): Promise<void> {
   );
   const again = await kill(world, deployed, first.next, 'killed right after its election');
   report.say(`  it had written ${again.last.record.beat} heartbeats`);
+  // A tick takes over without a vacancy. It may beat a slow watchdog once, but the kills are less than a minute apart.
+  const successors = [first, again].map(({ next }) => next.record);
+  const isByWatchdog = successors.some(({ vacatedAt }) => vacatedAt !== undefined);
+  report.check('the watchdog expired the lease of a killed leader', isByWatchdog, successors);
   for (const { dead } of [first, again]) await expiryIsPublished(world, deployed, dead.record.term);
   await forgedNotices(world, deployed);
 }

@@ -16,7 +16,6 @@ import { query } from '../signed.js';
 import { type DeployedFunction, Stack } from '../stack.js';
 import { type Sighting, Watch } from '../watch.js';
 import type { World } from '../world.js';
-import { BEYOND_MS, isMeasuredAgain } from './crash.js';
 
 const STACK = 'Tenure-shared';
 const TABLE = 'was-there-before';
@@ -114,8 +113,8 @@ async function revisions({ lambda }: Cloud, { functions }: Stack): Promise<Reado
   return new Map(await Promise.all(functions.map(read)));
 }
 
-/** The leader's process dies in the midst of its invocation; another leads within the lease and a little. */
-export async function leaderDies(world: World, watch: Watch, stack: Stack, election: string, tries = 1): Promise<void> {
+/** The leader's process dies in the midst of its invocation; another leads after its lease. */
+export async function leaderDies(world: World, watch: Watch, stack: Stack, election: string): Promise<void> {
   const { cloud, report } = world;
   const { record } = await watch.leader();
   await orderDeath(cloud.dynamodb, stack.table, election, record.term);
@@ -124,11 +123,7 @@ export async function leaderDies(world: World, watch: Watch, stack: Stack, elect
   const last = watch.sightings.findLast(ofDead);
   report.equal(`${election}: its leader kills its own process, and its lease runs out`, next.record.reason, 'expired');
   const ms = next.at - (last?.at ?? 0);
-  if (isMeasuredAgain(world, ms - stack.leaseMs, tries)) {
-    await watch.until('a heartbeat of the next leader', ({ term, beat }) => term > record.term && beat > 0);
-    return leaderDies(world, watch, stack, election, tries + 1);
-  }
-  report.time(`${election}: until another leads, from the last heartbeat seen`, ms, stack.leaseMs + BEYOND_MS);
+  report.time(`${election}: until another leads, from the last heartbeat seen`, ms);
 }
 
 /** The event of a leader's death wakes the candidates of its own election, and no others. */
