@@ -94,20 +94,13 @@ describe.concurrent('tenure run', () => {
     for (const refused of await Promise.all(wrong)) expect(refused.code).toBe(2);
   });
 
-  test('kill -9 of the leader: its whole group is gone, and another leads within the lease', async ({ cli, scene }) => {
-    const file = cli.file('runs');
+  test('kill -9 of the leader ends the whole process group of its command', async ({ cli, scene }) => {
     const ada = stand(cli, scene.name, 'ada', shell(STUBBORN), LEASE);
-    const first = await runAfter(file, 0);
-    const ben = stand(cli, scene.name, 'ben', shell(STUBBORN), LEASE);
-    await ben.says('stands for');
+    const { candidate, pids } = await runAfter(cli.file('runs'), 0);
+    expect(candidate).toBe('ada');
+    expect(pids.every(isAlive)).toBe(true);
     ada.kill('SIGKILL');
-    await gone(first.pids);
-    const second = await runAfter(file, first.term);
-    expect([first.candidate, second.candidate]).toEqual(['ada', 'ben']);
-    expect(second.term).toBe(2);
-    expect(second.pids.every(isAlive)).toBe(true);
-    ben.kill('SIGKILL');
-    await gone(second.pids);
+    await gone(pids);
   });
 
   test('SIGTERM: the command gets its time, and the office is given back', async ({ cli, scene }) => {

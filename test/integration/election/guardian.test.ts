@@ -90,6 +90,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     await until('it stands by', () => standby.election.state === 'standby');
     one.child.kill('SIGKILL');
     expect((await next).term).toBe(2);
+    expect(await reasonOf(scene)).toBe('crashed'); // released by the guardian, not by the lease
   });
 
   test('a stopped process keeps its office, and loses it when it is killed', async ({ scene }) => {

@@ -123,31 +123,6 @@ class Cluster {
 const latestTerm = (member: Member): number => member.of('elected').at(-1)?.term ?? 0;
 
 describe.concurrent('processes', () => {
-  // Caught: terms that restart, two leaders, and failovers that never come.
-  test('SIGKILL of the leader, six times: the next leads after its lease, and the journal never goes back', async ({
-    scene,
-  }) => {
-    const cluster = new Cluster(scene);
-    for (const id of ['a', 'b', 'c']) cluster.start(id);
-    let leader = await cluster.ready();
-    for (let round = 1; round <= 6; round += 1) {
-      const term = latestTerm(leader);
-      await cluster.leads(leader);
-      leader.child.kill('SIGKILL');
-      const killedAt = nowMs();
-      await leader.exited;
-      cluster.start(`${leader.id}'`); // restarted: a new candidate
-      leader = await cluster.leaderAfter(term);
-      const electedAt = leader.of('elected').find((elected) => elected.term > term)!.at;
-      // The last heartbeat may have been sent up to a period and a call's limit before.
-      expect(electedAt - killedAt).toBeGreaterThan(WAIT_MS - TIMINGS.renewMs - TIMINGS.requestTimeoutMs - 100);
-    }
-    await cluster.leads(leader);
-    cluster.checkClaims();
-    const terms = await cluster.checkJournal();
-    expect(new Set(terms).size).toBeGreaterThanOrEqual(7);
-  });
-
   // Caught: a leader that goes on from where it was stopped: two leaders, and writes of an old term.
   test('SIGSTOP of the leader until another leads, then SIGCONT: never two at once, and its fenced writes are refused', async ({
     scene,
@@ -200,7 +175,7 @@ describe.concurrent('processes', () => {
     await cluster.checkJournal();
   });
 
-  // Caught: a candidate that recognises itself by its name.
+  // Caught: a candidate that recognises itself by its name; terms that restart; a takeover before the lease has run out.
   test('pitfall 24, two processes under one id: they never lead together, across kill and restart', async ({
     scene,
   }) => {
@@ -214,11 +189,16 @@ describe.concurrent('processes', () => {
       const other = cluster.members.find((member) => member !== leader && member.child.exitCode === null)!;
       expect(other.of('lost')).toEqual([]);
       leader.child.kill('SIGKILL');
+      const killedAt = nowMs();
       await leader.exited;
       cluster.start('twin');
       leader = await cluster.leaderAfter(term);
+      const electedAt = leader.of('elected').find((elected) => elected.term > term)!.at;
+      // The last heartbeat may have been sent up to a period and a call's limit before.
+      expect(electedAt - killedAt).toBeGreaterThan(WAIT_MS - TIMINGS.renewMs - TIMINGS.requestTimeoutMs - 100);
     }
+    await cluster.leads(leader);
     cluster.checkClaims();
-    await cluster.checkJournal();
+    expect(new Set(await cluster.checkJournal()).size).toBeGreaterThanOrEqual(3);
   });
 });

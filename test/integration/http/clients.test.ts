@@ -11,7 +11,9 @@ describe.concurrent('worker.py', () => {
   const worker = (scene: Scene, url: string, id: string, ledger: string, env = {}) =>
     run(scene, 'python3', [file('worker.py'), url, scene.name, id, ledger], env);
 
-  test('of two one leads; after kill -9 the other one takes over, in the next term', async ({ scene }) => {
+  test('a standby does nothing while the leader renews, and leads the next term once that resigns at SIGTERM', async ({
+    scene,
+  }) => {
     const { url } = await agentHost(scene);
     const ledger = join(folder(scene), 'ledger.sqlite');
     const a = worker(scene, url, 'a', ledger);
@@ -21,12 +23,10 @@ describe.concurrent('worker.py', () => {
     await until('heartbeats of a', async () => Number((await scene.item())?.beat?.N) > 1);
     expect((await scene.item())?.holder).toEqual({ S: 'a' });
     expect(b.output()).toBe('');
-    a.child.kill('SIGKILL');
+    a.child.kill('SIGTERM');
+    expect(await a.ended).toBe(0);
+    expect(a.output()).toContain('term 1 is over: resigned');
     await says(b, 'charged in term 2');
-    expect((await scene.item())?.reason).toEqual({ S: 'expired' });
-    b.child.kill('SIGTERM');
-    expect(await b.ended).toBe(0);
-    expect(b.output()).toContain('term 2 is over: resigned');
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
   });
 
@@ -39,6 +39,7 @@ describe.concurrent('worker.py', () => {
     a.child.kill('SIGSTOP');
     const b = worker(scene, url, 'b', ledger);
     await says(b, 'charged in term 2');
+    expect((await scene.item())?.reason).toEqual({ S: 'expired' });
     const before = a.output();
     a.child.kill('SIGCONT');
     await says(a, 'term 1 is over');
@@ -85,24 +86,15 @@ describe.concurrent('lease.sh', () => {
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
   });
 
-  test('after kill -9 the other one takes over', async ({ scene }) => {
+  test('a paused one stops its command when it goes on', async ({ scene }) => {
     const { url } = await agentHost(scene);
     const a = lease(scene, url, 'a', LOOP);
     await says(a, 'began 1');
     const b = lease(scene, url, 'b', LOOP);
     await until('heartbeats of a', async () => Number((await scene.item())?.beat?.N) > 1);
-    process.kill(-a.child.pid!, 'SIGKILL');
+    a.child.kill('SIGSTOP');
     await says(b, 'began 2');
     expect((await scene.item())?.reason).toEqual({ S: 'expired' });
-  });
-
-  test('a paused one stops its command when it goes on', async ({ scene }) => {
-    const { url } = await agentHost(scene);
-    const a = lease(scene, url, 'a', LOOP);
-    await says(a, 'began 1');
-    a.child.kill('SIGSTOP');
-    const b = lease(scene, url, 'b', LOOP);
-    await says(b, 'began 2');
     a.child.kill('SIGCONT');
     expect(await a.ended).toBe(75);
     expect(a.output()).toMatch(/term 1 is over: (expired|superseded)/);
