@@ -17,6 +17,7 @@ import {
   shown,
 } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
+import { VirtualEngine } from '../../support/virtual-engine.js';
 
 const a = officeOf('a');
 const { marks } = by(a);
@@ -25,12 +26,12 @@ type PlaceOf = (name: string) => Place;
 
 const contract =
   (clientOf: (table: TestTable) => DynamoDBClient, placeOf: PlaceOf = electionPlace) =>
-  (endpoint: string) => {
+  (engine: string | VirtualEngine) => {
     let table: TestTable;
     let client: DynamoDBClient;
     let stage: Stage;
     beforeAll(async () => {
-      table = await freshTable(endpoint);
+      table = await (typeof engine === 'string' ? freshTable(engine) : engine.freshTable());
       client = clientOf(table);
     });
     const fresh = (by = client) => {
@@ -444,3 +445,5 @@ onEachEngine(
   "the contract in a member's place",
   contract(functionClient, (name) => memberPlace('shop', name, '0123456789abcdefghijkl')),
 );
+// Unit tests rely on it to answer as the engines do.
+describe('the contract on the virtual engine', () => contract(({ client }) => client)(new VirtualEngine()));
