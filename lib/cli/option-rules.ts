@@ -119,6 +119,9 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     },
     needs('--cell', '--region', '--endpoint'),
   ],
+  dev: [
+    { ignored: ['--endpoint'], reason: 'on this command, which starts its own DynamoDB: use --port', refuse: true },
+  ],
   'table create': [
     {
       ignored: ['--stream'],

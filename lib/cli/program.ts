@@ -13,6 +13,7 @@ import { registerCell } from './commands/cell.js';
 import { registerChallenge } from './commands/challenge.js';
 import { registerCompletion } from './commands/completion.js';
 import { registerConsole } from './commands/console.js';
+import { registerDev } from './commands/dev.js';
 import { registerHistory } from './commands/history.js';
 import { registerList } from './commands/list.js';
 import { registerMember } from './commands/member.js';
@@ -52,6 +53,7 @@ const COMMANDS: readonly RegisterCommand[] = [
   registerTasks,
   registerSubmit,
   registerWork,
+  registerDev,
   registerTable,
   registerConsole,
   registerSimulate,
@@ -89,6 +91,7 @@ export function makeProgram(ending: Ending): Command {
       'after',
       `
 Examples:
+  $ tenure dev                                 start a local DynamoDB with all tables
   $ tenure table create                        make the table (or deploy it: docs/deploying.md)
   $ tenure run billing -- node worker.js       run a command in the leader alone
   $ tenure status billing                      who leads, and how it came to be

@@ -13,7 +13,17 @@ export const ENDPOINT_VARIABLE = 'AWS_ENDPOINT_URL_DYNAMODB';
  */
 export function engineClient(endpoint: string, overrides: DynamoDBClientConfig = {}): DynamoDBClient {
   quietSdk();
-  return new DynamoDBClient({ endpoint, region: region(), credentials: credentialsFor(endpoint), ...overrides });
+  return new DynamoDBClient({
+    endpoint,
+    region: region(),
+    credentials: credentialsFor(endpoint),
+    // Override the user's configuration: the mode `auto` queries the instance metadata service, and the other two
+    // settings make the SDK reject a custom endpoint.
+    defaultsMode: 'legacy',
+    useFipsEndpoint: false,
+    useDualstackEndpoint: false,
+    ...overrides,
+  });
 }
 
 /**

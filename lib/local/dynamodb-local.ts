@@ -1,6 +1,6 @@
 /**
- * DynamoDB Local: AWS's own engine, a Java program. Maven fetches it once into `.engines/` at the package's root; from
- * then on Java alone is enough.
+ * DynamoDB Local: AWS's own engine, a Java program. Maven downloads it once into {@link downloadsFolder}; after that it
+ * needs only Java.
  */
 import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
@@ -10,7 +10,7 @@ import { basename, delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { endWithParent } from './end-with-parent.js';
 import { type EngineProbe, tailOf } from './engine-server.js';
-import { enginesFolder, packageRoot } from './package-root.js';
+import { downloadsFolder, enginesFolder } from './package-root.js';
 
 const JAVA_NEEDED = 17;
 const JAVA_LIMIT_MS = 30_000;
@@ -25,7 +25,7 @@ export async function findDynamoDbLocal(): Promise<EngineProbe> {
   const version = pinnedVersion();
   const title = `DynamoDB Local ${version}`;
   // Named after what it has to hold, so that another set of files gets another folder.
-  const folder = join(packageRoot(), '.engines', `dynamodb-local-${version}-${pinnedFiles().id}`);
+  const folder = join(downloadsFolder(), `dynamodb-local-${version}-${pinnedFiles().id}`);
 
   const java = await javaVersion();
   if (java === undefined) return { title, missing: `there is no java on the PATH (it needs Java ${JAVA_NEEDED}+)` };
@@ -37,9 +37,10 @@ export async function findDynamoDbLocal(): Promise<EngineProbe> {
     title,
     traits: "AWS's own engine; in memory",
     found: `Java ${java} is there, and ${fetched ? 'it is fetched' : 'Maven to fetch it'}`,
-    prepare: async (say) => {
+    prepare: async (say, dataFolder) => {
       if (!fetched) await fetchDynamoDbLocal(folder, say);
-      return (port, host) => ({ file: 'java', args: javaArguments(folder, port, host) });
+      if (dataFolder !== undefined) await mkdir(dataFolder, { recursive: true });
+      return (port, host) => ({ file: 'java', args: javaArguments(folder, port, host, dataFolder) });
     },
   };
 }
@@ -147,8 +148,9 @@ interface ExecFailure {
  */
 const FOR_A_SHORT_LIFE = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 
-function javaArguments(folder: string, port: number, host: string): string[] {
-  const settings = [`-Djava.library.path=${folder}`, `-Dhost=${host}`, `-Dport=${port}`];
+function javaArguments(folder: string, port: number, host: string, dataFolder?: string): string[] {
+  const storage = dataFolder === undefined ? [] : ['-DinMemory=false', `-DdbPath=${dataFolder}`];
+  const settings = [`-Djava.library.path=${folder}`, `-Dhost=${host}`, `-Dport=${port}`, ...storage];
   const server = join(enginesFolder(), 'dynamodb-local.xml');
   return [...FOR_A_SHORT_LIFE, ...settings, '-cp', join(folder, '*'), MAIN_CLASS, server];
 }

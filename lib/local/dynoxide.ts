@@ -1,16 +1,16 @@
-/** dynoxide: the DynamoDB API on SQLite, one static binary that npm brings. Starts in milliseconds. */
+/** dynoxide: the DynamoDB API on SQLite, one static binary, an optional dependency. Starts in milliseconds. */
 import { accessSync, chmodSync, constants, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { EngineProbe } from './engine-server.js';
-import { enginesFolder } from './package-root.js';
+import { packageRoot } from './package-root.js';
 
 export async function findDynoxide(): Promise<EngineProbe> {
   const platform = `${process.platform}-${process.arch}`;
   const manifest = resolve(`@dynoxide/${platform}/package.json`);
   if (manifest === undefined) return { title: 'dynoxide', missing: `no dynoxide binary is installed for ${platform}` };
 
-  const binary = join(dirname(manifest), 'dynoxide');
+  const binary = join(dirname(manifest), process.platform === 'win32' ? 'dynoxide.exe' : 'dynoxide');
   const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as { version: string };
   return {
     title: `dynoxide ${version}`,
@@ -28,7 +28,7 @@ export async function findDynoxide(): Promise<EngineProbe> {
 
 function resolve(request: string): string | undefined {
   try {
-    return createRequire(join(enginesFolder(), 'package.json')).resolve(request);
+    return createRequire(join(packageRoot(), 'package.json')).resolve(request);
   } catch {
     return undefined;
   }

@@ -18,7 +18,9 @@ export async function startBehindDoor({ port = 0, ...options }: ServerOptions): 
   if (port !== 0 && !(await isFree(port, NAMES[0]))) {
     throw new Error(`${options.title} was to listen on port ${port} of 127.0.0.1, which is taken. Choose another.`);
   }
-  const host = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
+  const drawn = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
+  // macOS has only 127.0.0.1 on its loopback interface. There the random port is all that hides the engine.
+  const host = (await isFree(0, drawn)) ? drawn : NAMES[0];
   const server = await startServer({ ...options, host });
   const far = new URL(server.endpoint);
   const sockets = new Set<Socket>();
@@ -54,6 +56,7 @@ export async function startBehindDoor({ port = 0, ...options }: ServerOptions): 
   return {
     endpoint: `http://127.0.0.1:${(door.address() as AddressInfo).port}`,
     pid: server.pid,
+    untilExit: server.untilExit,
     async stop() {
       door.close();
       for (const socket of sockets) socket.destroy();

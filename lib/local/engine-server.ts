@@ -15,6 +15,7 @@ import { endWithParent } from './end-with-parent.js';
 const ANSWER_LIMIT_MS = 60_000;
 const PROBE_LIMIT_MS = 2_000;
 const PROBE_EVERY_MS = 20;
+const SHUTDOWN_LIMIT_MS = 5_000;
 const PORT_ATTEMPTS = 5;
 const TAIL_CHARS = 4_000;
 
@@ -45,6 +46,8 @@ export interface Server {
   readonly pid: number;
   /** Kills the process and waits until it is gone. May be called again. */
   stop(): Promise<void>;
+  /** Resolves when the process has exited, with its exit status and last output. Keeps the event loop alive until then. */
+  untilExit(): Promise<string>;
 }
 
 export interface ServerOptions {
@@ -55,6 +58,8 @@ export interface ServerOptions {
   readonly port?: number | undefined;
   /** The loopback address to listen on. Default `127.0.0.1`. */
   readonly host?: string;
+  /** The server has data on disk, so `stop()` lets it shut down cleanly before killing it. */
+  readonly isPersistent?: boolean;
 }
 
 /** Starts a server and waits until it answers HTTP; a lost race for a port is run again with another one. */
@@ -106,12 +111,15 @@ class EarlyExit extends Error {
   }
 }
 
-async function startOn(host: string, port: number, { title, command }: ServerOptions): Promise<Server> {
+async function startOn(host: string, port: number, options: ServerOptions): Promise<Server> {
+  const { title, command, isPersistent = false } = options;
   const { file, args } = command(port, host);
   // Detached: Ctrl-C in the terminal is for this process, which may still need the server for an orderly end.
-  const child = spawn(file, args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+  // On Windows a hidden console does the same, and only a child that is not detached ends with its parent.
+  const detached = process.platform !== 'win32';
+  const child = spawn(file, args, { detached, windowsHide: true, stdio: ['ignore', 'pipe', 'pipe'] });
   endWithParent(child);
-  const stop = () => kill(child);
+  const stop = () => kill(child, isPersistent);
   const output = collect(child);
   let ended: string | undefined;
   child.once('error', (error) => {
@@ -131,7 +139,12 @@ async function startOn(host: string, port: number, { title, command }: ServerOpt
     if (error instanceof EarlyExit) throw error;
     throw new Error(`${title} did not start: ${(error as Error).message}. ${tailOf(output())}`, { cause: error });
   }
-  return { endpoint, pid: child.pid as number, stop };
+  const untilExit = async () => {
+    child.ref();
+    if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
+    return `${title} ended (${child.signalCode ?? `exit code ${child.exitCode}`}). ${tailOf(output())}`;
+  };
+  return { endpoint, pid: child.pid as number, stop, untilExit };
 }
 
 /** Keeps the end of what the child says, and keeps the child from holding this process's event loop. */
@@ -147,11 +160,16 @@ function collect(child: ChildProcess): () => string {
   return () => tail;
 }
 
-async function kill(child: ChildProcess): Promise<void> {
+async function kill(child: ChildProcess, gracefully: boolean): Promise<void> {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
   child.ref();
   const exit = once(child, 'exit');
-  // Nothing is to be saved, and SIGKILL also ends a process that is stopped or stuck.
+  if (gracefully) {
+    // On SIGTERM SQLite moves its write-ahead log into the database file, so a copy of that file alone is complete.
+    child.kill('SIGTERM');
+    await Promise.race([exit, once(AbortSignal.timeout(SHUTDOWN_LIMIT_MS), 'abort')]);
+  }
+  // SIGKILL also ends a process that is stopped or stuck.
   child.kill('SIGKILL');
   await exit;
 }

@@ -6,13 +6,13 @@ import { ENDPOINT_VARIABLE } from './client.js';
 import { findDynamoDbLocal } from './dynamodb-local.js';
 import { findDynoxide } from './dynoxide.js';
 import { startBehindDoor } from './engine-door.js';
-import { type EngineProbe, startServer, untilAnswers } from './engine-server.js';
+import { type EngineProbe, type Server, startServer, untilAnswers } from './engine-server.js';
 
 export { engineClient, engineEnv, quietSdk } from './client.js';
 
 export type EngineName = 'endpoint' | 'dynamodb-local' | 'dynoxide';
 
-type StartableName = Exclude<EngineName, 'endpoint'>;
+export type StartableName = Exclude<EngineName, 'endpoint'>;
 
 export interface Engine {
   readonly name: EngineName;
@@ -34,7 +34,7 @@ export interface EngineOptions {
   readonly say?: (line: string) => void;
   /** The port to listen on. Default: a free one. */
   readonly port?: number;
-  /** Where to keep the data, for an engine that can: dynoxide. Default: in memory. */
+  /** Where to keep the data: a file for dynoxide, a folder for DynamoDB Local. Default: in memory. */
   readonly file?: string;
 }
 
@@ -54,12 +54,27 @@ const WHAT_TO_DO = `Put Java 17+ and Maven on the PATH, or set ${ENDPOINT_VARIAB
  * const client = engineClient(engine.endpoint);
  */
 export async function startEngine(options: EngineOptions = {}): Promise<Engine> {
-  const { engine, prefer, say = () => {}, port, file } = options;
+  const { engine, prefer } = options;
   if (engine !== undefined) checkName(engine, 'engine', ['endpoint', ...Object.keys(FINDERS)]);
   if (prefer !== undefined) checkName(prefer, 'prefer', Object.keys(FINDERS));
   const named = process.env[ENDPOINT_VARIABLE];
   if (engine === 'endpoint' || (engine === undefined && named)) return useEndpoint(named);
+  return launchEngine({ ...options, engine });
+}
 
+/** No engine can run on this machine. */
+export class NoEngine extends Error {
+  /** @param missing for each engine, why it cannot run */
+  constructor(readonly missing: readonly string[]) {
+    super(`There is no DynamoDB to start on this machine: ${missing.join('; ')}. ${WHAT_TO_DO}`);
+  }
+}
+
+/** Like {@link startEngine}, but always starts a process, even if the environment names an endpoint. */
+export async function launchEngine(
+  options: EngineOptions & { readonly engine?: StartableName },
+): Promise<Engine & Server & { readonly name: StartableName; readonly title: string }> {
+  const { engine, prefer, say = () => {}, port, file } = options;
   const order: StartableName[] =
     engine !== undefined
       ? [engine]
@@ -75,12 +90,12 @@ export async function startEngine(options: EngineOptions = {}): Promise<Engine> 
     }
     const command = await probe.prepare(say, file);
     const start = probe.answersPages ? startBehindDoor : startServer;
-    const server = await start({ title: probe.title, command, port });
+    const server = await start({ title: probe.title, command, port, isPersistent: file !== undefined });
     const why = reason({ asked: engine === name, preferred: prefer === name, missing, found: probe.found });
     const line = `engine: ${probe.title} on ${server.endpoint} (${probe.traits}; ${why})`;
-    return { name, line, ...server };
+    return { name, title: probe.title, line, ...server };
   }
-  throw new Error(`There is no DynamoDB to start on this machine: ${missing.join('; ')}. ${WHAT_TO_DO}`);
+  throw new NoEngine(missing);
 }
 
 /** Why this engine: somebody wants it, or what comes before it is missing, or it comes first and is there. */

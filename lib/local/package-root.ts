@@ -1,6 +1,7 @@
 /** Finds the folder of this package, from the sources as from a build. */
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { homedir } from 'node:os';
+import { dirname, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The nearest folder above this file whose package.json is named "tenure". */
@@ -13,7 +14,13 @@ export function packageRoot(): string {
   }
 }
 
-/** The folder that pins the engines: kept apart, so that they are no dependencies of the published package. */
+/** The files that pin and configure DynamoDB Local. They ship with the package. */
 export function enginesFolder(): string {
   return join(packageRoot(), 'lib', 'local', 'engines');
+}
+
+/** Where engines are downloaded to. An installed package uses the user's cache: node_modules may be read-only, and npm wipes it. */
+export function downloadsFolder(root: string = packageRoot(), env: NodeJS.ProcessEnv = process.env): string {
+  if (!root.split(sep).includes('node_modules')) return join(root, '.engines');
+  return join(env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'tenure');
 }

@@ -115,7 +115,7 @@ interface Store {
   close(): Promise<void>;
 }
 
-async function storeOf({ options: { cell, file }, connection }: CommandCall<ServeFlags>): Promise<Store> {
+async function storeOf({ options: { cell, file }, connection, note }: CommandCall<ServeFlags>): Promise<Store> {
   const close = async () => {};
   if (cell !== undefined) {
     const { client, tableName, place } = connection;
@@ -123,13 +123,11 @@ async function storeOf({ options: { cell, file }, connection }: CommandCall<Serv
     return { options: { name: cell, table: { tableName, client } }, words, close };
   }
   if (file === undefined) return { options: {}, words: 'all is kept in memory', close };
-  const { engineClient, startEngine } = await import('../../local/engine.js');
+  const { startDatabase } = await import('../../local/database.js');
   const { createTable } = await import('../../lease/table.js');
-  const engine = await startEngine({ engine: 'dynoxide', file }).catch((error: Error) => {
-    const why = error.message.replace(/\s+/g, ' ');
-    throw new Failure(`No cell can be kept in ${file} (${why}). Name a new file, or one that --file has made.`);
+  const { client, stop } = await startDatabase({ file, note }).catch((error: Error) => {
+    throw new Failure(error.message.replace(/\s+/g, ' '));
   });
-  const client = engineClient(engine.endpoint);
   await createTable({ client, tableName: 'cells', stream: false });
-  return { options: { table: { tableName: 'cells', client } }, words: `all is kept in ${file}`, close: engine.stop };
+  return { options: { table: { tableName: 'cells', client } }, words: `all is kept in ${file}`, close: stop };
 }

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!DOCTYPE Configure PUBLIC "-//Jetty//Configure//EN" "https://jetty.org/configure_10_0.dtd">
 <!--
-  DynamoDB Local as its own main class starts it, in memory, but for its doors. That one listens on all interfaces and answers
+  DynamoDB Local as its own main class starts it, except for who may connect. That one listens on all interfaces and answers
   pages of every origin; this one listens on this machine alone, under its own names alone, and allows no page to ask.
 -->
 <Configure id="server" class="org.eclipse.jetty.server.Server">
@@ -27,8 +27,8 @@
           <Arg>
             <New class="software.amazon.dynamodb.services.local.server.LocalDynamoDBRequestHandler">
               <Arg type="int">0</Arg>
-              <Arg type="boolean">true</Arg><!-- in memory -->
-              <Arg/><!-- no file -->
+              <Arg type="boolean"><SystemProperty name="inMemory" default="true"/></Arg>
+              <Arg><SystemProperty name="dbPath"/></Arg><!-- the folder for the data, unless it is in memory -->
               <Arg type="boolean">true</Arg><!-- one database, whatever the credentials -->
               <Arg type="boolean">false</Arg><!-- no delays -->
             </New>
