@@ -22,18 +22,21 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 6,
     name: 'after an unknown outcome the lease counts from the read-back',
+    breaks: 'S2',
     patches: [recognisedFromNow('bid')],
     by: seeds(500),
   },
   {
     number: 7,
     name: 'takeover keeps the term',
+    breaks: 'S3',
     patches: [acquisition('Math.max(record?.term ?? 0, above) + 1', 'Math.max(record?.term ?? 0, above, 1)')],
     by: seeds(100),
   },
   {
     number: 17,
     name: 'a restarted process trusts its own name in the record',
+    breaks: 'S2',
     patches: [
       acquisition(
         '    const claim = this.#claims.wonBy(record, this.context.id);',
@@ -45,12 +48,14 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 26,
     name: 'a resigned node re-adopts its own version',
+    breaks: 'S10',
     patches: [acquisition('    this.#claims.clear(); // all of them were for terms up to this one\n', '')],
     by: { scenario: 'a read that overtakes a release' },
   },
   {
     number: 33,
     name: 'fence raised after the work began',
+    breaks: 'S9',
     patches: [
       candidate(
         'const raised = await raiseFence(context, term, stop);',
@@ -62,24 +67,28 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 40,
     name: 'a second attempt after an unknown acquire, and the first is forgotten',
+    breaks: 'L4',
     patches: [claims('if (known !== undefined) return known;', 'if (known !== undefined) this.drop(known);')],
     by: { scenario: 'an acquire that lands beside its second sending' },
   },
   {
     number: 49,
     name: "a handed office counts the newcomer's own lease",
+    breaks: 'S2',
     patches: [recognisedFromNow('challenge')],
     by: seeds(500),
   },
   {
     number: 51,
     name: 'the fence at my term counts as mine without the attempt',
+    breaks: 'to which it never raised the fence',
     patches: [fence('if (fence.term !== term || fence.attempt !== attempt) return', 'if (fence.term !== term) return')],
     by: { scenario: 'a fence that another attempt has raised' },
   },
   {
     number: 54,
     name: 'a leader does not go to the end of the line after its term',
+    breaks: 'seniority gave',
     patches: [
       succession(
         'return [...inLine.filter(({ id }) => id !== last), ...inLine.filter(({ id }) => id === last)];',
@@ -93,18 +102,21 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     // What is left behind costs others a lease, and the worlds ask only that somebody leads in the end.
     number: 80,
     name: 'a candidate that leaves does not look after its claims',
+    breaks: 'what was won is given back',
     patches: [acquisition('const taken = await this.#leave();', 'const taken = undefined as Won | undefined;')],
     by: { scenario: 'an acquisition whose answer is lost, of a candidate that leaves' },
   },
   {
     number: 81,
     name: 'a candidate that leaves does not withdraw its challenge',
+    breaks: 'a gave way to one that had left',
     patches: [acquisition('      await this.challenges.withdraw();\n', '')],
     by: { scenario: 'a challenger that leaves before it is heard' },
   },
   {
     number: 82,
     name: 'a second challenge takes the place of the first, and its refusal drops both',
+    breaks: 'b does not know the office that it asked for and was given',
     patches: [
       claims(
         '    const challenge: Challenge = {',
@@ -117,6 +129,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 83,
     name: 'a challenge is forgotten as soon as another version is seen',
+    breaks: 'b has forgotten its claim when the leader showed life',
     patches: [
       claims(
         '    this.#claims = this.#claims.filter(({ term }) => record.term <= term);',
@@ -128,6 +141,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 84,
     name: 'the loop of a standby waits for its health check',
+    breaks: 'L1',
     patches: [
       health('  isWell(whenWell: () => void): boolean {', '  async isWell(whenWell: () => void): Promise<boolean> {'),
       health('      void this.#check().then((error) => {', '      await this.#check().then((error) => {'),
@@ -138,6 +152,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 85,
     name: 'a candidate that is stopped during its last look acquires all the same',
+    breaks: 'b took an office after it was stopped',
     patches: [
       acquisition(
         'if (this.#courteousFor !== seen.key || stop.isSet) continue;',
@@ -150,6 +165,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 86,
     name: 'a candidate that is stopped while its acquisition is under way begins to work',
+    breaks: 'b began to work after it was stopped',
     patches: [
       candidate(
         'const raised = await raiseFence(context, term, stop);',
@@ -164,6 +180,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     // The simulated table refuses nothing but what the protocol says.
     number: 87,
     name: 'an acquisition that is refused by an unchanged version is sent again at once',
+    breaks: 'S12',
     patches: [
       acquisition(
         'if (freeAfter === undefined && reply.record !== undefined && sameVersion(reply.record, record)) {',
@@ -175,18 +192,21 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 88,
     name: "an operator's challenge does not replace an earlier operator's",
+    breaks: 'the later of two operators was not heard',
     patches: [challenges('const overEqual = rank >= OPERATOR_RANK;', 'const overEqual = rank > OPERATOR_RANK;')],
     by: { scenario: 'an operator that corrects another' },
   },
   {
     number: 90,
     name: 'a fence that was found ahead is forgotten',
+    breaks: 'S12',
     patches: [acquisition('    this.#fenceTerm = Math.max(this.#fenceTerm, term);', '    void term;')],
     by: { scenario: 'a fence far ahead of a restored record' },
   },
   {
     number: 91,
     name: 'a failed acquisition is tried again without a pause',
+    breaks: 'S12',
     patches: [failedTries('    if (!isLost) await sleep(', '    if (isLost && !isLost) await sleep(')],
     by: { scenario: 'an acquisition that the table refuses though nothing has changed' },
   },

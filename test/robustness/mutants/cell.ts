@@ -22,18 +22,21 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 301,
     name: 'a slot of a cell is written over whatever stands there',
+    breaks: 'C1',
     patches: [memory('const applied = isNext &&', 'const applied = (isNext || true) &&')],
     by: CHAOS,
   },
   {
     number: 302,
     name: 'the log goes round without a snapshot',
+    breaks: 'C10',
     patches: [snapshotter('return slot - this.context.log.ring <=', 'return -this.context.log.ring <=')],
     by: CHAOS,
   },
   {
     number: 303,
     name: 'a gateway does not notice that the log has gone round',
+    breaks: 'L3',
     patches: [
       ring("return found === awaited ? 'there' : 'lapped';", "return found === awaited ? 'there' : 'not yet';"),
       appender('if (found?.slot !== slot) throw new OutOfStep();', 'if (found?.slot !== slot) return;'),
@@ -43,12 +46,14 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 304,
     name: 'a slot that was read twice is applied twice',
+    breaks: 'had another state',
     patches: [replica('if (slot.slot === this.fold.slot + 1)', 'if (slot.slot >= this.fold.slot)')],
     by: CHAOS,
   },
   {
     number: 305,
     name: 'a parcel that lands twice takes effect twice',
+    breaks: 'C2',
     patches: [
       fold(
         'if (gateway === undefined || seq !== gateway.accepted + 1) return [];',
@@ -60,6 +65,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 306,
     name: 'a write without an answer is taken for done',
+    breaks: 'C2',
     patches: [
       appender(
         'await log.put({ slot, by, body: { ...parcel, digest: fold.digest } });',
@@ -71,6 +77,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 307,
     name: 'a parcel grows after it was sent',
+    breaks: 'the second is',
     patches: [
       appender(
         'return this.#frozen[0]!;',
@@ -87,18 +94,21 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 308,
     name: 'a parcel that the log has accepted is sent for ever',
+    breaks: 'L1',
     patches: [appender('this.#frozen[0]!.seq <= accepted', 'this.#frozen[0]!.seq < accepted')],
     by: CHAOS,
   },
   {
     number: 309,
     name: 'commands that wait together run in another order',
+    breaks: 'C4',
     patches: [parcel('this.#entries.push(entry);', 'this.#entries.unshift(entry);')],
     by: CHAOS,
   },
   {
     number: 310,
     name: 'the number of a gateway that has left is given again',
+    breaks: 'C13',
     patches: [
       fold('this.gateways.set(this.index, {', 'const id = 1 + this.gateways.size;\n    this.gateways.set(id, {'),
       fold('pieces: [] });\n    return this.index;', 'pieces: [] });\n    return id;'),
@@ -108,18 +118,21 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 311,
     name: 'a gateway that was closed goes on writing',
+    breaks: 'C14',
     patches: [fold('this.gateways.delete(id);', '')],
     by: CHAOS,
   },
   {
     number: 312,
     name: 'a gateway is closed although it has written meanwhile',
+    breaks: 'C15',
     patches: [fold('(id !== by && gateway.accepted !== accepted)', '(id !== by && gateway.accepted < accepted)')],
     by: CHAOS,
   },
   {
     number: 326,
     name: 'a sync takes the answer of a read that was under way',
+    breaks: 'it shows what was answered before',
     patches: [
       replica(
         'this.#next = undefined;\n        return this.#readOn(false);',
@@ -131,12 +144,14 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 327,
     name: 'a sync reads what may be stale',
+    breaks: 'C5',
     patches: [replica('return this.#readOn(false);', 'return this.#readOn(true);')],
     by: CHAOS,
   },
   {
     number: 328,
     name: 'a command is answered before its events',
+    breaks: 'C8',
     patches: [
       cell('if (events.length > 0) this.#outside(() => this.listener.events(events, index));', ''),
       cell(
@@ -149,6 +164,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 329,
     name: 'a snapshot does not know which parcels were accepted',
+    breaks: 'C10',
     patches: [
       fold(
         'gateways: [...this.gateways] };',
@@ -160,12 +176,14 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 330,
     name: 'a snapshot is without sessions',
+    breaks: 'C10',
     patches: [fold('yield { sessions: sessions.slice(from, from + 1_000) };', 'yield { sessions: [] };')],
     by: CHAOS,
   },
   {
     number: 331,
     name: 'a command sees the clock of the gateway that applies it',
+    breaks: 'C2',
     patches: [
       fold(
         'return { index: this.index, at, session,',
@@ -177,48 +195,56 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 332,
     name: 'the pieces of a long command stay for the next one',
+    breaks: 'C3',
     patches: [fold('    gateway.pieces = [];\n', '')],
     by: CHAOS,
   },
   {
     number: 335,
     name: 'a gateway that is closed while it loads its state never ends',
+    breaks: 'it has ended',
     patches: [cell('if (this.#closing.isSet) return; //', '//')],
     by: { scenario: 'a gateway that is closed while it loads its state ends' },
   },
   {
     number: 336,
     name: 'a gateway runs commands after it has left',
+    breaks: 'C14',
     patches: [fold('if (gateway !== 0 && !this.gateways.has(gateway)) break;', '')],
     by: { scenario: 'a gateway that leaves runs nothing after that' },
   },
   {
     number: 337,
     name: 'a gateway without clients writes nothing',
+    breaks: 'they serve',
     patches: [appender('timings.leaseMs / 3 - clock.now().mono', 'timings.leaseMs * 3 - clock.now().mono')],
     by: { scenario: 'gateways that have nothing to write keep their places' },
   },
   {
     number: 338,
     name: 'a gateway that is near to the table leaves no slot to others',
+    breaks: 'both write',
     patches: [appender('if (leftMs > 0) await sleep(clock, leftMs, stop);', 'void [leftMs, stop];')],
     by: TURNS,
   },
   {
     number: 351,
     name: 'the winner of a slot waits until the others have read it and written the next one',
+    breaks: 'together they write',
     patches: [turns('(missed(slot) + 1 / 8) * tookMs', '2 * tookMs')],
     by: { scenario: 'two gateways that write without a pause write nearly as much as one' },
   },
   {
     number: 339,
     name: 'a gateway that is behind learns one slot at a time',
+    breaks: 'both write',
     patches: [appender('if (this.#refused > this.replica.fold.gateways.size) await this.replica.catchUp();', '')],
     by: TURNS,
   },
   {
     number: 342,
     name: 'a snapshot counts before all of its parts are there',
+    breaks: 'C10',
     patches: [
       at('test/support/simulation/cell/stores.ts')(
         "await send('save', () => table.putPart(at.slot, id, place, text));",
@@ -230,6 +256,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 343,
     name: 'a snapshot is removed as soon as a newer one is there',
+    breaks: 'it serves',
     patches: [
       at('test/support/simulation/cell/stores.ts')('slot < pointer.slot - this.log.ring', 'slot < pointer.slot'),
     ],
@@ -238,12 +265,14 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 345,
     name: 'a snapshot is saved at a slot that it does not hold',
+    breaks: 'C10',
     patches: [snapshots('const at = { slot: fold.slot,', 'const at = { slot: fold.slot + 1,')],
     by: CHAOS,
   },
   {
     number: 352,
     name: 'a poke is trusted: the gateway reads on from the slot that it names',
+    breaks: 'had another state',
     patches: [
       cell(
         'appender.writing) replica.poke();',

@@ -16,12 +16,14 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   {
     number: 13,
     name: 'release before the work stopped',
+    breaks: 'while its work went on',
     patches: [term('if (this.#begun) await anySet(this.#workEnded, this.ended);', '')],
     by: seeds(100),
   },
   {
     number: 14,
     name: 'unknown renewal taken for success',
+    breaks: 'S2',
     patches: [
       term('  leftMs(): number {', '  restamp(sent: Instant) { this.#stamp = sent; }\n\n  leftMs(): number {'),
       renewals(
@@ -34,12 +36,14 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   {
     number: 16,
     name: 'lease counted from the reply',
+    breaks: 'S2',
     patches: [writes('return { fate, sent, record };', 'return { fate, sent: clock.now(), record };')],
     by: seeds(1_000, 2_501),
   },
   {
     number: 23,
     name: 'steps down only when a renewal fails',
+    breaks: 'S2',
     patches: [
       term("    if (leftMs <= 0) this.end('expired');\n    else if (", '    if (leftMs === undefined && '),
       term("    if (!this.#phase.is('leading', 'stopping')) return;", '    return;'),
@@ -50,6 +54,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   {
     number: 24,
     name: 'a refusal after a retry counts as loss',
+    breaks: 'L4',
     patches: [
       outcome(
         "return record.mark === marks.next ? { is: 'landed', record }",
@@ -61,6 +66,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   {
     number: 25,
     name: 'resign settles before the renewal under way',
+    breaks: 'S10',
     patches: [
       term(
         "    return this.quit({ reason: 'resigned', to });",
@@ -72,6 +78,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   {
     number: 29,
     name: 'leadership cached by a timer',
+    breaks: 'S2',
     patches: [
       term(`    this.#look();\n${REMAINING}`, "    return this.#phase.is('leading') ? 1 : 0;"),
       SIGNAL_WITHOUT_A_LOOK,
@@ -81,6 +88,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   {
     number: 35,
     name: 'a refused retry counts as mine by attempt and mark alone',
+    breaks: 'S2',
     patches: [
       outcome(
         "  if (applied) return { is: 'landed', record };\n",
@@ -92,12 +100,14 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   {
     number: 42,
     name: 'the signal alone, asked after a blocked loop, says nothing',
+    breaks: 'S9',
     patches: [SIGNAL_WITHOUT_A_LOOK],
     by: seeds(100),
   },
   {
     number: 45,
     name: 'the heartbeat waits for the queue',
+    breaks: 'L3',
     patches: [
       notice('  mail(version: Version): string {', '  async mail(version: Version) {'),
       notice('    this.#underWay.add(mailing);', '    this.#underWay.add(mailing);\n    await mailing;'),
@@ -109,18 +119,21 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   {
     number: 47,
     name: 'assertHeld() passes after a release was sent',
+    breaks: 'S2',
     patches: [term("if (!this.#phase.is('over')) this.#enter('releasing', expiring ? 'expired' : reason);", '')],
     by: seeds(100),
   },
   {
     number: 55,
     name: 'assertHeld() asks nothing',
+    breaks: 'S9',
     patches: [leadership('if (this.#term.remainingMs() <= 0) throw', 'if (this.#term === undefined) throw')],
     by: seeds(100),
   },
   {
     number: 56,
     name: 'a leader passes for deposed while its work goes on',
+    breaks: 'S9',
     patches: [term(REMAINING, `    if (this.#latest.beat < 2) return 0;\n${REMAINING}`)],
     by: seeds(100),
   },
@@ -128,12 +141,14 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     // Worlds have outages of any length, and none of them was said to be short enough to survive.
     number: 72,
     name: 'a heartbeat without an answer is not tried again before its next place',
+    breaks: 'L4',
     patches: [renewals('isRetry ? Math.min(this.#retryAt, this.#place) : this.#place', 'this.#place')],
     by: { scenario: 'outages that a term survives, whatever their phase' },
   },
   {
     number: 73,
     name: 'a heartbeat that is tried again moves the grid',
+    breaks: 'ms off the grid',
     patches: [
       renewals(
         '      this.#failures = 0;\n      if (this.term.landed',
@@ -146,6 +161,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     // The simulated work waits for each of its proclamations before it makes the next.
     number: 74,
     name: 'each proclamation is sent again with its own value, beside the next one',
+    breaks: 'an older value landed over a newer one',
     patches: [
       term(
         '    const landed = this.#proclamation.want(copy);\n    this.#renewals.ask();\n    await landed;',
@@ -158,6 +174,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     // The simulated table takes any value.
     number: 75,
     name: 'a value that the table finds invalid is sent again, where the heartbeats were',
+    breaks: 'a value that the table finds invalid cost a leader its term',
     patches: [
       renewals(
         "wanted !== undefined &&\n      (isTenureError(failure, 'RequestInvalid')",
@@ -170,6 +187,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     // As 74.
     number: 76,
     name: 'a value that landed settles a later one, which is never sent',
+    breaks: 'proclaim() resolved before its value landed',
     patches: [
       at('lib/election/candidate/proclamation.ts')(
         '    if (this.#wanted?.serial === serial) this.#wanted = undefined;\n    this.#settle(serial, ({ resolve }) => resolve());',
@@ -181,12 +199,14 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   {
     number: 77,
     name: "a copy's heartbeat in the record is not noticed",
+    breaks: 'a copy renewed, and a has lost',
     patches: [outcome("return isMine(record.mark) ? undefined : 'cloned';", 'return undefined;')],
     by: { scenario: 'a copy of the leader that renews first' },
   },
   {
     number: 78,
     name: "a refusal by a copy's heartbeat counts as an answer that was lost",
+    breaks: 'a copy renewed, and a has lost',
     patches: [
       outcome(
         "  if (applied) return { is: 'landed', record };\n",
@@ -198,6 +218,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   {
     number: 79,
     name: 'marks come from memory, which copies share',
+    breaks: 'of two copies lead after a heartbeat',
     patches: [
       notice(
         'const key = this.chance.attempt();',

@@ -11,6 +11,16 @@ export interface Mutant {
     | { readonly seeds: number; readonly from?: number }
     | { readonly scenario: string }
     | { readonly engine: true };
+  /** The guarantee, or the words of the scenario's assertion, that must report it. */
+  readonly breaks: string;
+}
+
+/** A crash or an unrelated timeout does not show that the checks can see this bug. */
+export function isCaughtBy({ breaks }: Mutant, violation: string): boolean {
+  return violation
+    .split(breaks)
+    .slice(1)
+    .some((rest) => !/^\d/.test(rest)); // S1 is not S16
 }
 
 /** How a place of this file is changed. */

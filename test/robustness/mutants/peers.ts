@@ -16,24 +16,28 @@ export const PEERS_MUTANTS: readonly Mutant[] = [
   {
     number: 261,
     name: 'peers suspect a member without asking others to ping it',
+    breaks: 'nobody is suspected',
     patches: [detector('this.#helpers(probe.target);', 'this.#helpers(probe.target).slice(0, 0);')],
     by: { scenario: 'peers: two that do not reach each other suspect nobody, if others reach both' },
   },
   {
     number: 262,
     name: 'a member does not refute a suspicion',
+    breaks: 'all trust it again',
     patches: [suspicions("if (is !== 'suspected') return;", 'return;')],
     by: STOOD_STILL,
   },
   {
     number: 263,
     name: 'peers do not compare how often a member has refuted a suspicion',
+    breaks: 'an old suspicion does not come back',
     patches: [suspicions('if (refuted < peer.refuted) {', 'if (refuted < 0) {')],
     by: STOOD_STILL,
   },
   {
     number: 264,
     name: 'a suspected member is expired',
+    breaks: 'S13',
     patches: [
       expiry(
         'const silent = held.filter((entry) => this.isStill(entry, now));',
@@ -45,6 +49,7 @@ export const PEERS_MUTANTS: readonly Mutant[] = [
   {
     number: 265,
     name: 'the lanes of a suspected worker are free',
+    breaks: 'S14',
     patches: [
       dealer(
         'rev + 1, ready, isLaneFree, isSuspected, isLeaving)',
@@ -56,24 +61,28 @@ export const PEERS_MUTANTS: readonly Mutant[] = [
   {
     number: 266,
     name: 'a member that hears late gives the others no more time',
+    breaks: 'few of the others are suspected',
     patches: [detector('this.settings.periodMs * (this.#health + 1)', 'this.settings.periodMs')],
     by: { scenario: 'peers: one that hears late blames itself, and not the others' },
   },
   {
     number: 267,
     name: 'a datagram is believed without the secret',
+    breaks: 'a stranger is not believed',
     patches: [wire('to !== me || !timingSafeEqual(', 'to !== me || !Boolean(')],
     by: FORGED,
   },
   {
     number: 268,
     name: 'a datagram is believed as often as it is sent',
+    breaks: 'what was sent before is not believed',
     patches: [mail('if (number <= (this.#heard.get(from) ?? 0)) {', 'if (number <= 0) {')],
     by: FORGED,
   },
   {
     number: 269,
     name: 'a member that is cut off suspects all others',
+    breaks: 'it reports nobody',
     patches: [detector('if (!stoodStill && !isDeaf)', 'if (!stoodStill)')],
     by: { scenario: 'peers: one that is cut off suspects nobody' },
   },

@@ -18,30 +18,35 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 313,
     name: 'a gateway is closed after half of its lease',
+    breaks: 'C15',
     patches: [silence('accepted}`, leaseMs))', 'accepted}`, leaseMs / 2))')],
     by: CHAOS,
   },
   {
     number: 314,
     name: 'the sessions of a closed gateway stay its own',
+    breaks: 'L2',
     patches: [fold('if (session.gateway !== id) continue;', 'if (session.gateway !== -id) continue;')],
     by: CHAOS,
   },
   {
     number: 315,
     name: 'a gateway serves for as long as it does not know that it was closed',
+    breaks: 'C12',
     patches: [appender('leftOfLease(this.#provenAt, clock.now(), timings) > 0', '(clock, timings) !== undefined')],
     by: CUT_OFF,
   },
   {
     number: 316,
     name: 'the lease of a gateway begins with the answer to its write',
+    breaks: 'C12',
     patches: [appender('this.#provenAt = this.#sentAt;', 'this.#provenAt = this.context.clock.now();')],
     by: CUT_OFF,
   },
   {
     number: 317,
     name: 'a gateway serves for the bare lease, without its half of the margin',
+    breaks: 'C12',
     patches: [
       appender(
         'leftOfLease(this.#provenAt, clock.now(), timings)',
@@ -53,6 +58,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 318,
     name: 'a gateway writes for a session that has moved',
+    breaks: 'nor does it write here',
     patches: [
       fold(
         'return session.gateway === gateway ? undefined : MOVED;',
@@ -64,12 +70,14 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 319,
     name: 'a session expires although it has moved',
+    breaks: 'C13',
     patches: [fold('if (isTheirs || session.epoch !== entry.epoch) return refused(MOVED);', 'void isTheirs;')],
     by: CHAOS,
   },
   {
     number: 320,
     name: 'the sessions of a dead gateway end at once',
+    breaks: 'its session lives',
     patches: [
       silence(
         '>= ttlMs * (1 + drift) + (gateway === 0 ? patienceMs : 0)',
@@ -81,6 +89,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 321,
     name: 'a gateway counts its own pause as the silence of its clients',
+    breaks: 'its session lives',
     patches: [
       silence(
         'Math.min(this.clock.now().mono - this.#lookedAt.mono, 2 * this.everyMs)',
@@ -93,6 +102,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 322,
     name: 'a client is answered while its session is about to end',
+    breaks: 'but not this client',
     patches: [
       silence('if (heard === undefined || heard.isEnding) return false;', 'if (heard === undefined) return false;'),
     ],
@@ -101,12 +111,14 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 323,
     name: 'a session expires after its bare time-out, without a margin',
+    breaks: 'its session of',
     patches: [silence('ttlMs * (1 + drift)', 'ttlMs * (drift / drift)')],
     by: HEARD,
   },
   {
     number: 324,
     name: 'a session that has ended can be taken up again',
+    breaks: 'C11',
     patches: [
       fold(
         'if (session === undefined || session.hash !== entry.hash) return refused(EXPIRED);',
@@ -122,12 +134,14 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 325,
     name: 'a session is taken over without its secret',
+    breaks: 'a wrong secret is refused',
     patches: [fold('session.hash !== entry.hash', 'session.hash === entry.hash + 1')],
     by: TAKEN_OVER,
   },
   {
     number: 333,
     name: 'a session that has moved is answered by its gateway before',
+    breaks: 'and no more here',
     patches: [
       cell("} else if (this.#served.delete(id)) this.#outside(() => this.listener.sessionLost(id, 'moved'));", '}'),
     ],
@@ -136,24 +150,28 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 334,
     name: 'silence counts during an outage',
+    breaks: 'its session lives',
     patches: [silence('if (isTrusted) this.#counted = this.#now();', 'this.#counted = this.#now();')],
     by: OUTAGE,
   },
   {
     number: 340,
     name: 'clients stay connected to a gateway that may not serve',
+    breaks: 'it has hung up on its clients',
     patches: [cell('if (wasTrusted && !isTrusted) this.#hangUp();', '')],
     by: OUTAGE,
   },
   {
     number: 346,
     name: 'a session has no more time after it has moved than before',
+    breaks: 'its session lives',
     patches: [silence('(hasMoved ? waitMs(leaseMs, drift) : 0)', '(hasMoved ? 0 * waitMs(leaseMs, drift) : 0)')],
     by: { scenario: 'a client that its gateway before still answers has all of its time after that' },
   },
   {
     number: 347,
     name: 'a gateway that stood still answers before it knows whether it was closed',
+    breaks: 'its client was hung up on',
     patches: [
       cell('if (this.isServing) this.#outside(() => then(outcome));', 'if (this) this.#outside(() => then(outcome));'),
     ],
@@ -162,18 +180,21 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 348,
     name: 'no session lasts longer than the longest lease',
+    breaks: 'its session of',
     patches: [silence('ttlMs * (1 + drift)', 'waitMs(ttlMs, drift)')],
     by: HEARD,
   },
   {
     number: 349,
     name: 'a gateway that leaves still answers the clients of its sessions',
+    breaks: 'it is answered no more',
     patches: [cell('!this.#closing.isSet && this.#served.has(session)', 'this.#served.has(session)')],
     by: { scenario: 'a client is answered by no gateway that leaves' },
   },
   {
     number: 350,
     name: 'what a client had sent before it connected again takes effect after it',
+    breaks: 'its older connection is lost',
     patches: [cell('if (isTheirs && this.#served.delete(session))', 'if (isTheirs && this.#served.has(-session))')],
     by: { scenario: 'while a client connects again, nothing counts that comes over its older connection' },
   },

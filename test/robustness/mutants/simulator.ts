@@ -18,12 +18,14 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     // Not seen before: no clocks erred by all they may, and networks were so slow that half of the margin never decided.
     number: 57,
     name: 'a standby waits the bare lease, without its half of the margin',
+    breaks: 'S2',
     patches: [timing('MAX_LEASE_MS) * (1 + drift);', 'MAX_LEASE_MS);')],
     by: { seeds: 1_000 },
   },
   {
     number: 66,
     name: 'a holder leads for the bare lease, without its half of the margin',
+    breaks: 'S2',
     patches: [timing('MAX_LEASE_MS) * (1 - drift);', 'MAX_LEASE_MS);')],
     by: { seeds: 1_000 },
   },
@@ -31,6 +33,7 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     // Not seen before: no table went back, so that no fence was ever ahead of its record.
     number: 58,
     name: 'an acquisition ignores how far the fence is',
+    breaks: 'S12',
     patches: [acquisition('Math.max(record?.term ?? 0, above) + 1', 'Math.max(record?.term ?? 0, 0 * above) + 1')],
     by: { scenario: 'a fence far ahead of a restored record' },
   },
@@ -38,6 +41,7 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     // Not seen before: as 58.
     number: 59,
     name: 'work begins although the fence was refused',
+    breaks: 'to which it never raised the fence',
     patches: [fence("return { is: 'ahead', term: fence.term };", "return { is: 'raised' };")],
     by: { seeds: 200 },
   },
@@ -45,6 +49,7 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     // Not seen before: monotonic clocks stood still at times, and none ran ahead.
     number: 60,
     name: 'a watch goes on although its monotonic clock ran ahead',
+    breaks: 'S2',
     patches: [plan("=== 'restart' ? now : since", "=== 'restart' ? since : since")],
     by: { seeds: 1_000 },
   },
@@ -52,6 +57,7 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     // Not seen before: an acquire out of turn is valid, so no invariant shows it, and nobody asked for the courtesy.
     number: 61,
     name: 'a vacancy that is reserved for another is taken at once',
+    breaks: 'took the vacancy of term',
     patches: [plan('record.successor === undefined ? 0 :', 'record.successor !== me.id ? 0 :')],
     by: { seeds: 200 },
   },
@@ -59,6 +65,7 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     // Not seen before: as 61.
     number: 62,
     name: 'a candidate that resigned takes the vacancy at once',
+    breaks: 'took the vacancy that it left by resigning term',
     patches: [holdOff('this.#until = this.clock.now().mono +', 'this.#until = 0 *')],
     by: { seeds: 200 },
   },
@@ -66,24 +73,28 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     // Not seen before: health checks failed, and the checker did not know whose; leaders alone were followed.
     number: 63,
     name: 'a candidate challenges although its health check fails',
+    breaks: 'sent a challenge although its health check fails',
     patches: [health('if (isFresh) return this.#latest!.well;', 'if (isFresh) return true;')],
     by: { seeds: 500 },
   },
   {
     number: 64,
     name: 'a leader goes on although its health check fails',
+    breaks: 'went on leading although its health check fails',
     patches: [health('      sick();', '      void sick;')],
     by: { seeds: 100 },
   },
   {
     number: 65,
     name: 'a table that went back is reported to nobody',
+    breaks: 'S8',
     patches: [view('      this.#rewound(was!, record);', '')],
     by: { seeds: 200 },
   },
   {
     number: 67,
     name: 'of two copies of a standby, both begin the work of a term',
+    breaks: 'began the work of term',
     patches: [
       fence("fence.mark === undefined || marks.has(fence.mark) ? { is: 'raised' }", "fence ? { is: 'raised' }"),
     ],
@@ -92,6 +103,7 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
   {
     number: 68,
     name: 'a heartbeat is applied whatever mark the record has',
+    breaks: 'the second of two copies to renew took the term over',
     patches: [
       at('lib/simulation/table.ts')(
         'ofTerm(record, office) && marks.known.includes(record.mark);',

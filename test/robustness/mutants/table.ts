@@ -20,12 +20,14 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 1,
     name: 'renew without condition',
+    breaks: 'S3',
     patches: [table('if (r === undefined || !isMine) return undefined;', 'if (r === undefined) return undefined;')],
     by: seeds(100),
   },
   {
     number: 2,
     name: 'renew that may lower or repeat a version',
+    breaks: 'simulated',
     patches: [
       writes("is('beat', 0)] : [...mine(office, marks), below('beat', beat)]", "is('beat', 0)] : mine(office, marks)"),
     ],
@@ -34,6 +36,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 3,
     name: 'no drift margin',
+    breaks: 'S2',
     patches: [
       timing('MAX_LEASE_MS) * (1 - drift);', 'MAX_LEASE_MS);'),
       timing('MAX_LEASE_MS) * (1 + drift);', 'MAX_LEASE_MS);'),
@@ -43,12 +46,14 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 4,
     name: 'takeover compares the term only',
+    breaks: 'S2',
     patches: [table('if (r === undefined || !sameVersion(r, seen)) return', 'if (r?.term !== seen.term) return')],
     by: { scenario: 'a takeover that lands after a sign of life' },
   },
   {
     number: 5,
     name: 'release deletes the record',
+    breaks: 'S8',
     patches: [
       table(
         '    return { applied: true, record: this.record };',
@@ -60,6 +65,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 8,
     name: 'expiry watched by term, not by version',
+    breaks: 'S2',
     patches: [
       watcher('!sameVersion(record, last.record);', 'last.record?.term !== record?.term;'),
       watcher('key: isNews ? versionKey(record) : last.key', 'key: versionKey(record)'),
@@ -69,12 +75,14 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 9,
     name: 'fenced write without condition',
+    breaks: 'S5',
     patches: [user('if (table.fence?.term !== term || table.fence.attempt !== attempt) return;', '')],
     by: seeds(200),
   },
   {
     number: 10,
     name: 'expiry by the wall clock in the record',
+    breaks: 'S2',
     patches: [
       plan(
         'const watched = since.mono + waitMs(record.leaseMs, me.drift);',
@@ -86,12 +94,14 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 11,
     name: 'observation stamped when the read was sent',
+    breaks: 'took the vacancy of term',
     patches: [watcher('return this.#seen(record, sent, clock.now());', 'return this.#seen(record, sent, sent);')],
     by: { scenario: 'a vacancy that a slow read shows' },
   },
   {
     number: 12,
     name: "release compares the holder's name only",
+    breaks: 'S3',
     patches: [
       table(
         'mine(r, office, marks) &&\n      r.beat < beat &&',
@@ -103,12 +113,14 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 18,
     name: 'monotonic clock alone across a freeze',
+    breaks: 'S2',
     patches: [timing('return Math.max(to.mono - from.mono, to.wall - from.wall);', 'return to.mono - from.mono;')],
     by: seeds(100),
   },
   {
     number: 19,
     name: "standby waits its own lease time, not the record's",
+    breaks: 'S2',
     patches: [
       plan(
         'const watched = since.mono + waitMs(record.leaseMs, me.drift);',
@@ -124,6 +136,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 20,
     name: 'fenced write as read, then put',
+    breaks: 'S6',
     patches: [
       user(
         '  for (const write of [check, stamp]) {',
@@ -135,6 +148,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 21,
     name: 'observer without filter on eventually consistent reads',
+    breaks: 'S8',
     patches: [
       view(
         '      if (strong === undefined || strong < this.#sightings) return;\n      this.#rewound(was!, record);',
@@ -147,6 +161,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 22,
     name: 'record removed by TTL',
+    breaks: 'S2',
     patches: [
       table(
         '    return { applied: true, record: this.record };',
@@ -158,24 +173,28 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 27,
     name: 'a notice of an old version expires the lease',
+    breaks: 'S2',
     patches: [watchdog(' || seen.mark !== sealOf(key, seen)', '')],
     by: { scenario: 'an old notice' },
   },
   {
     number: 30,
     name: "the record's lease time without a cap",
+    breaks: 'L5',
     patches: [timing('return Math.min(leaseMs, MAX_LEASE_MS) * (1 + drift);', 'return leaseMs * (1 + drift);')],
     by: { scenario: 'an absurd lease' },
   },
   {
     number: 31,
     name: 'an exception in a listener stops the demotion',
+    breaks: 'a bug of the user',
     patches: [events('        this.#failed(name, cause);\n      }\n    }', '        throw cause;\n      }\n    }')],
     by: { scenario: 'a listener that throws' },
   },
   {
     number: 32,
     name: 'two elections share a record',
+    breaks: 'simulated',
     // biome-ignore lint/suspicious/noTemplateCurlyInString: the text of the code itself
     patches: [place('`election#${election}`', '`election#one`')],
     by: { engine: true },
@@ -183,12 +202,14 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 36,
     name: 'acquire at once after a revoke without proof of death',
+    breaks: 'S2',
     patches: [reasons("reason === 'revoked' && dead === true", "reason === 'revoked'")],
     by: seeds(100),
   },
   {
     number: 38,
     name: "stamp joins the user's condition without parentheses",
+    breaks: 'fenced write',
     patches: [
       fence(
         // biome-ignore lint/suspicious/noTemplateCurlyInString: the text of the code itself
@@ -201,6 +222,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 39,
     name: 'readers cap the lease below what holders may take',
+    breaks: 'S2',
     patches: [
       timing('return Math.min(leaseMs, MAX_LEASE_MS) * (1 + drift);', 'return Math.min(leaseMs, 2_500) * (1 + drift);'),
     ],
@@ -209,6 +231,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 41,
     name: 'acquire leaves an old challenger in place',
+    breaks: 'S4',
     patches: [
       table(
         'const { challenger, successor, dead, value, ...kept } = r;',
@@ -220,6 +243,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 48,
     name: 'a watch counts from what renewedAt says is left of the lease',
+    breaks: 'S2',
     patches: [
       watcher(
         'since: isNews ? at : last.since };',
@@ -231,12 +255,14 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 52,
     name: 'two proclaims at once make a rhythm for standbys',
+    breaks: 'S12',
     patches: [at('lib/election/heartbeat-rhythm.ts')('Math.min(record.renewMs, most) / 4)', '0)')],
     by: { scenario: 'proclaims in a row' },
   },
   {
     number: 53,
     name: 'reads that fail are tried again at once',
+    breaks: 'S12',
     patches: [
       timing('return Math.min(mostMs, 50 * 2 ** Math.min(10, failures)) * (0.5 + unit / 2);', 'return 0 * unit;'),
     ],
@@ -245,18 +271,21 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 70,
     name: "a holder's writes do not compare the mark",
+    breaks: 'simulated',
     patches: [writes("[...ofTerm(office), oneOf('mark', marks.known)]", 'ofTerm(office)')],
     by: { engine: true },
   },
   {
     number: 71,
     name: 'the condition demands what the parser takes for optional',
+    breaks: 'simulated',
     patches: [expression('return optional ? [either(absent(path + name), fits)] : [fits];', 'return [fits];')],
     by: { engine: true },
   },
   {
     number: 92,
     name: 'takeover compares the numbers of the version, and not the attempt',
+    breaks: 'that it never saw for a lease',
     patches: [
       table(
         'if (r === undefined || !sameVersion(r, seen)) return',
@@ -269,24 +298,28 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     // Worlds with copies found it: a copy that is cut off from the table, and not from the queue, counts its beats on.
     number: 93,
     name: 'the keys of notices come from memory, which copies share',
+    breaks: 'S2',
     patches: [notice('const key = this.chance.attempt();', 'const key = String(version.beat);')],
     by: { scenario: 'a notice of a copy that is cut off from the table' },
   },
   {
     number: 94,
     name: 'a vacancy is written whatever challenge stands by then',
+    breaks: 'the later of two operators was not heard',
     patches: [table('(r.challenger?.attempt ?? answers) === (answers ?? r.challenger?.attempt)', 'r !== undefined')],
     by: { scenario: 'an operator that corrects another just before the vacancy' },
   },
   {
     number: 116,
     name: 'the mark that everybody can read proves a notice',
+    breaks: 'S2',
     patches: [watchdog('seen.mark !== sealOf(key, seen)', '![key, sealOf(key, seen)].includes(seen.mark!)')],
     by: { scenario: 'a notice that is made of what can be read' },
   },
   {
     number: 117,
     name: 'a notice without a key is heeded',
+    breaks: 'S2',
     patches: [
       watchdog("  if (key === undefined) return 'void';\n", ''),
       watchdog('seen.mark !== sealOf(key, seen)', '(key !== undefined && seen.mark !== sealOf(key, seen))'),
@@ -296,6 +329,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 118,
     name: 'the seal does not name its version',
+    breaks: 'S11',
     // biome-ignore lint/suspicious/noTemplateCurlyInString: the text of the code itself
     patches: [notice('`${term}.${beat}.${key}`', 'term > 0 && beat >= 0 ? key : key')],
     by: { scenario: 'a notice of the leader before one of an older version' },

@@ -17,6 +17,7 @@ import { inThreads } from '../../../lib/simulation/threads.js';
 import type { Totals } from '../../../lib/simulation/totals.js';
 import { sideBySide } from '../../../spec/programs.js';
 import { bundle, joinPackages, type Packages } from '../../support/simulation/build.js';
+import { isCaughtBy } from '../mutants/mutant.js';
 import { MUTANTS, type Mutant } from '../mutants/mutants.js';
 import { WORLD_MUTANTS } from '../mutants/simulator.js';
 import type { KillTask, Worlds } from './worker.js';
@@ -112,11 +113,11 @@ async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promi
   }
   const tried = 'seeds' in by ? `${by.seeds} seeds` : 'scenario' in by ? `scenario "${by.scenario}"` : 'a real engine';
   if (first === undefined) return { killed: false, how: `SURVIVED ${tried}` };
-  // It must run to be wrong: a name that is gone from the code would break any build.
-  if (/ is not defined\b/.test(first.violations[0]!))
-    return { killed: false, how: `CANNOT RUN: ${first.violations[0]}` };
+  const violation = first.violations.find((one) => isCaughtBy(mutant, one));
+  if (violation === undefined)
+    return { killed: false, how: `NOT BY "${mutant.breaks}": ${first.violations.join('; ')}` };
   const where = 'seeds' in by ? `${seeds} seeds (seed ${first.seed})` : tried;
-  return { killed: true, how: `${where}: ${first.violations[0]}` };
+  return { killed: true, how: `${where}: ${violation}`.slice(0, 160) };
 }
 
 /** The mutants that `--only`, `--sample` and `--seed` select. */
@@ -148,7 +149,7 @@ async function killAll(chosen: readonly Mutant[]): Promise<boolean> {
         how: error.message,
       }));
       if (result.killed) killed += 1;
-      console.log(`${String(mutant.number).padStart(2)} ${mutant.name}\n     ${result.how.slice(0, 160)}`);
+      console.log(`${String(mutant.number).padStart(2)} ${mutant.name}\n     ${result.how}`);
     });
   } finally {
     await engine.stop();
