@@ -36,13 +36,14 @@ export interface Effects {
   readonly roster: RosterStore;
 }
 
-/** A store of your own may lack the writes that came after the first release. Without `withdraw`, a challenge stays in the record. */
-type GivenStore = Omit<LeaseStore, 'bury' | 'withdraw'> & Partial<Pick<LeaseStore, 'bury' | 'withdraw'>>;
-
 /** Any of them; undefined stands for the default. */
-export type GivenEffects = {
-  readonly [E in keyof Effects]?: (E extends 'store' ? GivenStore : Effects[E]) | undefined;
-};
+export type GivenEffects = { readonly [E in keyof Effects]?: Effects[E] | undefined };
+
+/** A store written for release 8c5b21f lacks two writes. Without `withdraw`, a challenge stays in the record. */
+type AcceptedStore = Omit<LeaseStore, 'bury' | 'withdraw'> & Partial<Pick<LeaseStore, 'bury' | 'withdraw'>>;
+
+/** {@link GivenEffects}, with a store written for any release. */
+export type AcceptedEffects = Omit<GivenEffects, 'store'> & { readonly store?: AcceptedStore | undefined };
 
 /** One election of one candidate. */
 export interface Context
@@ -52,7 +53,7 @@ export interface Context
   id: string;
   /** Where the record is. */
   readonly place: Place;
-  readonly store: GivenStore;
+  readonly store: AcceptedStore;
   readonly rosterStore: RosterStore | undefined;
   readonly gate: Gate;
   readonly clock: Clock;
@@ -69,7 +70,7 @@ export interface Context
 }
 
 /** @throws TenureError `BadOption` or `RecordTooLarge`: what was expected, what came, what to do */
-export function contextOf(options: ElectionOptions, effects: GivenEffects): Context {
+export function contextOf(options: ElectionOptions, effects: AcceptedEffects): Context {
   const resolved = resolveOptions(options);
   const { name, client, sharedConnections, noticeQueueUrl, timings, tableName, succession } = resolved;
   const { requestTimeoutMs, leaseMs } = timings;

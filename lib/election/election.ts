@@ -5,7 +5,7 @@ import { OPERATOR_RANK } from './candidate/challenge-rules.js';
 import type { Leadership } from './candidate/leadership.js';
 import { resolveTrying, type TryOptions, type TryResult } from './candidate/try.js';
 import type { Work } from './candidate/work.js';
-import { type Context, contextOf, type GivenEffects } from './context.js';
+import { type AcceptedEffects, type Context, contextOf, type GivenEffects } from './context.js';
 import { type CampaignOptions, type Challenged, checkSignal, type UntilOptions } from './election-calls.js';
 import { optionsFromEnvironment } from './environment.js';
 import type { CandidateState, EventName, Listener } from './events.js';
@@ -39,7 +39,7 @@ export class Election implements AsyncDisposable {
    * @param effects replaces the store, the clock or the source of chance; for simulations and tests
    * @throws TenureError `BadOption` or `RecordTooLarge`: what was expected, what came, what to do
    */
-  constructor(options: ElectionOptions, effects: GivenEffects = {}) {
+  constructor(options: ElectionOptions, effects: GivenEffects | AcceptedEffects = {}) {
     this.#context = contextOf(options, effects);
     this.#lifecycle = new Lifecycle(this.#context);
     this.name = this.#context.election;

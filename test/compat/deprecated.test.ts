@@ -10,7 +10,7 @@ import {
   test,
   vi,
 } from 'vitest';
-import type { GivenEffects } from '../../lib/election/context.js';
+import type { AcceptedEffects } from '../../lib/election/context.js';
 import { leaseApi, startAgent } from '../../lib/http/index.js';
 import * as tenure from '../../lib/index.js';
 import { DynamoLeaseStore } from '../../lib/lease/dynamodb.js';
@@ -41,7 +41,7 @@ const sink = { add: nothing, flush: nothing };
 const onTable = () => ({ tableName: table.tableName, client: table.client });
 const storeOf = (name: string) => new DynamoLeaseStore(table.client, table.tableName, electionPlace(name));
 
-function candidate(options: Partial<tenure.ElectionOptions> = {}, effects?: GivenEffects): tenure.Election {
+function candidate(options: Partial<tenure.ElectionOptions> = {}, effects?: AcceptedEffects): tenure.Election {
   elections += 1;
   const election = new tenure.Election({ name: `e${elections}`, leaseMs: 60_000, ...onTable(), ...options }, effects);
   onTestFinished(() => election.close());
