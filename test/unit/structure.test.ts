@@ -55,6 +55,8 @@ const MAY_IMPORT_FILE: Readonly<Record<string, readonly string[]>> = {
   cloud: ['lease/timing.ts', 'lease/errors.ts'],
   // The rule by which the watchdog decides, in the simulated queue.
   simulation: ['serverless/watchdog.ts'],
+  // The deprecated aliases of `tenure/lambda`.
+  index: ['heartbeater', 'lambda', 'leader-only', 'meter', 'office-event'].map((name) => `serverless/${name}.ts`),
 };
 
 /** All files, and what each imports of `lib`: by `import`, `export ... from` and `import()`, types too. */

@@ -109,7 +109,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     name: 'the heartbeat waits for the queue',
     breaks: 'L3',
     patches: [
-      notice('  mail(version: Version): string {', '  async mail(version: Version) {'),
+      notice('  mail(version: NoticedVersion): string {', '  async mail(version: NoticedVersion) {'),
       notice('    this.#underWay.add(mailing);', '    this.#underWay.add(mailing);\n    await mailing;'),
       writes('        (options, at) => {', '        async (options, at) => {'),
       writes('this.#marks(mark())', 'this.#marks(await mark())'),
