@@ -1,0 +1,88 @@
+/** Differences from a release that are intended. Each has an upgrade step in docs/compatibility.md. */
+import type { INTERFACES } from './interfaces/index.js';
+
+export type Part = keyof typeof INTERFACES | 'data' | 'outputs';
+
+export interface Accepted {
+  readonly release: string;
+  /** Each pattern must match a change that is reported for its part. */
+  readonly changes: Partial<Record<Part, readonly RegExp[]>>;
+  readonly reason: string;
+  /** The heading in docs/compatibility.md. */
+  readonly heading: string;
+}
+
+export const ACCEPTED: readonly Accepted[] = [
+  {
+    release: '8c5b21f',
+    heading: 'The exit code of status',
+    reason: 'Nobody leads once the lease has run out, so 0 was a wrong result.',
+    changes: { outputs: [/^tenure status (held|handed-over): exit code no longer has 0$/] },
+  },
+  {
+    release: '8c5b21f',
+    heading: "A challenger's attempt",
+    reason: 'The token let a reader act as the next leader. It is still stored, but no longer shown.',
+    changes: {
+      types: [/^tenure: Challenger\.attempt was removed$/],
+      data: [/^elections\.held\.challenger\.attempt was removed$/],
+    },
+  },
+  {
+    release: '8c5b21f',
+    heading: 'Death notices',
+    reason: 'Without a key, anyone who could read the record could forge a notice.',
+    changes: {
+      types: [/^tenure: Notice\.key is now required$/, /^tenure: Notice\.(term|beat|attempt) may now be missing$/],
+    },
+  },
+  {
+    release: '8c5b21f',
+    heading: 'Effects and roster members',
+    reason: 'Programs written against eca13c7 rely on the later types.',
+    changes: {
+      types: [/^tenure: Effects\.store\..*\.marks? is now required$/, /^tenure: Member\.order may now be missing$/],
+    },
+  },
+  {
+    release: '8c5b21f',
+    heading: 'A lease table of your own',
+    reason: 'Programs written against eca13c7 may use these members of any lease table.',
+    changes: { types: [/^tenure\/cloud: ILeaseTable\.(grantItems|isNew|shared) is now required$/] },
+  },
+  {
+    release: '8c5b21f',
+    heading: 'The minute tick',
+    reason: 'The output named a rule that a schedule has replaced.',
+    changes: { stacks: [/^Tenure-demo\.output TickRule1 was removed$/] },
+  },
+  {
+    release: '8c5b21f',
+    heading: 'The bus and the queues',
+    reason: 'The releases have different logical ids, and only one set can be kept.',
+    changes: {
+      stacks: [
+        /::Queue (A|B|Billing|Election|Global)(DeadLetters|WatchdogNotices)\w{8} was removed$/,
+        /::EventBus \w+OfficeEventsBus\w{8} was removed$/,
+        /::LogGroup (\w+OfficeEventsPublisher|(A|B|Billing|Election|Global)Watchdog|AHeartbeaterAHeartbeater)Logs\w{8} was removed$/,
+        /^Separate\.AWS::Events::EventBus EventsBus\w{8}\.Name changed/,
+      ],
+    },
+  },
+  {
+    release: '8c5b21f',
+    heading: 'An app of two stacks',
+    reason: 'Export names contain the logical ids of the bus and the notice queue.',
+    changes: { stacks: [/^Shared\.export \S+Billing(WatchdogNotices|OfficeEventsBus)\w+ was removed$/] },
+  },
+];
+
+/** The changes that are not accepted, and the accepted ones that no longer occur. */
+export function unexplained(release: string, part: Part, changes: string[], accepted = ACCEPTED): string[] {
+  const patterns = accepted.filter((one) => one.release === release).flatMap((one) => one.changes[part] ?? []);
+  const stale = patterns.filter((pattern) => !changes.some((change) => pattern.test(change)));
+  return [
+    ...changes.filter((change) => !patterns.some((pattern) => pattern.test(change))),
+    ...stale.map((pattern) => `${pattern} matches no change: remove it from accepted.ts`),
+  ];
+}

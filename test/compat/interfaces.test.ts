@@ -1,0 +1,25 @@
+/** Programs written against a release keep working: its types, commands, routes, events and stacks are still there. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { ACCEPTED, type Part, unexplained } from './accepted.js';
+import { ROOT, workingTree } from './builds.js';
+import { INTERFACES } from './interfaces/index.js';
+import { readSnapshot, releases } from './snapshots.js';
+
+describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild, compare }) => {
+  let current: unknown;
+  beforeAll(async () => {
+    current = await describeBuild(workingTree());
+  });
+
+  test.each(releases())('nothing of release %s is broken', (release) => {
+    expect(unexplained(release, part as Part, compare(readSnapshot(release, part), current))).toEqual([]);
+  });
+});
+
+test.each(ACCEPTED)('the accepted difference "$heading" has a release and an upgrade step', ({ release, heading }) => {
+  const page = readFileSync(join(ROOT, 'docs/compatibility.md'), 'utf8');
+  expect(releases()).toContain(release);
+  expect([...page.matchAll(/^#+ (.+)$/gm)].map(([, text]) => text)).toContain(heading);
+});

@@ -1,0 +1,36 @@
+/**
+ * Records the snapshots of a release: `npm run compat:record -- <commit> [<folder in which it is already built>]`.
+ * Everything in them comes from running that build.
+ */
+import '../support/no-aws.js';
+import { mkdirSync, rmSync } from 'node:fs';
+import { engineEnv, startEngine } from '../../lib/local/engine.js';
+import { buildRelease, builtIn, fullCommit } from './builds.js';
+import { INTERFACES } from './interfaces/index.js';
+import { snapshotPath, writeSnapshot } from './snapshots.js';
+import { recordStoredData } from './stored/record.js';
+
+const [revision, folder, ...rest] = process.argv.slice(2);
+if (revision === undefined || rest.length > 0) {
+  console.error('Usage: npm run compat:record -- <commit> [<folder in which it is already built>]');
+  process.exit(2);
+}
+const release = fullCommit(revision).slice(0, 7);
+console.log(folder ? `Using the build in ${folder}` : `Building ${release}`);
+const build = folder ? builtIn(folder) : await buildRelease(release);
+
+const engine = await startEngine({ engine: 'dynamodb-local', say: console.log });
+Object.assign(process.env, engineEnv(engine.endpoint));
+try {
+  rmSync(snapshotPath(release), { recursive: true, force: true });
+  mkdirSync(snapshotPath(release), { recursive: true });
+  for (const [name, { describe }] of Object.entries(INTERFACES)) {
+    console.log(`Recording ${name}`);
+    writeSnapshot(release, name, await describe(build));
+  }
+  console.log('Recording stored data');
+  await recordStoredData(build, release);
+} finally {
+  await engine.stop();
+}
+console.log(`Commit ${snapshotPath(release)}`);

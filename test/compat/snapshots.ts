@@ -1,0 +1,28 @@
+/** The committed snapshots: a folder for each release, written by `npm run compat:record`. */
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT, readJson } from './builds.js';
+
+const FOLDER = join(ROOT, 'test/compat/releases');
+const LINE_WIDTH = 160;
+
+export const releases = (): string[] => readdirSync(FOLDER).sort();
+export const snapshotPath = (release: string, file = ''): string => join(FOLDER, release, file);
+export const hasSnapshot = (release: string, name: string): boolean =>
+  existsSync(snapshotPath(release, `${name}.json`));
+export const readSnapshot = (release: string, name: string) => readJson(snapshotPath(release, `${name}.json`));
+
+export function writeSnapshot(release: string, name: string, value: unknown): void {
+  writeFileSync(snapshotPath(release, `${name}.json`), `${format(JSON.parse(JSON.stringify(value)), '')}\n`);
+}
+
+/** JSON in which a short value stays on one line. */
+function format(value: unknown, indent: string): string {
+  const line = JSON.stringify(value);
+  if (line.length <= LINE_WIDTH || typeof value !== 'object' || value === null) return line;
+  const isArray = Array.isArray(value);
+  const lines = Object.entries(value).map(
+    ([key, inner]) => `${indent} ${isArray ? '' : `${JSON.stringify(key)}: `}${format(inner, `${indent} `)}`,
+  );
+  return `${isArray ? '[' : '{'}\n${lines.join(',\n')}\n${indent}${isArray ? ']' : '}'}`;
+}

@@ -1,0 +1,216 @@
+/** The data that each release has stored opens whole, and the current code continues to write to it. */
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { PutCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
+import zookeeper from 'node-zookeeper-client';
+import type { Office, TenureError } from 'tenure';
+import { afterAll, beforeAll, describe, expect, inject, test, vi } from 'vitest';
+import { engineEnv } from '../../lib/local/engine.js';
+import { until } from '../support/until.js';
+import { unexplained } from './accepted.js';
+import { workingTree } from './builds.js';
+import { breakingChanges, changedValues } from './shapes.js';
+import { hasSnapshot, readSnapshot, releases, snapshotPath } from './snapshots.js';
+import { type Deployment, deploymentOf, LEASE_MS, VALUE } from './stored/deployment.js';
+import { readTree, type StoredCell, startGateway } from './stored/gateway.js';
+import { modelOfOutputs, type Outputs, readData, runCommands } from './stored/read.js';
+import { loadTable, type TableDump } from './stored/tables.js';
+
+vi.setConfig({ maxConcurrency: 50 });
+afterAll(() => vi.resetConfig());
+
+const limited = () => ({ signal: AbortSignal.timeout(120_000) });
+
+/** A holder in the dump may still be alive, for all a new process knows. */
+async function afterStoredLease<T>(acquire: () => Promise<T>): Promise<T> {
+  const start = performance.now();
+  const acquired = await acquire();
+  expect(performance.now() - start, 'the wait for the stored lease').toBeGreaterThan(LEASE_MS);
+  return acquired;
+}
+
+const stampedItem = ({ tables }: Deployment, election: string) => ({
+  TableName: tables.own,
+  Item: { pk: election === 'handed-over' ? 'invoice' : election, sk: '1' },
+});
+
+const deployments = new Map<string, Deployment>();
+beforeAll(async () => {
+  for (const [name, value] of Object.entries(engineEnv(inject('engines').main.endpoint))) vi.stubEnv(name, value);
+  for (const release of releases()) {
+    const deployment = await deploymentOf(workingTree(), release);
+    for (const dump of readSnapshot(release, 'tables')) await loadTable(deployment.client, dump);
+    deployments.set(release, deployment);
+  }
+});
+
+describe.each(releases())('opening the data of release %s', (release) => {
+  const data = readSnapshot(release, 'data');
+
+  test('the library reads the same values as the release', async () => {
+    const tableNames = readSnapshot(release, 'tables').map(({ definition }: TableDump) => definition.TableName);
+    const read = await readData(deployments.get(release)!, tableNames);
+    expect(unexplained(release, 'data', changedValues(data, read))).toEqual([]);
+  });
+
+  test('commands have the same exit codes and JSON fields as in the release', async () => {
+    const before: Outputs = readSnapshot(release, 'outputs');
+    const after = await runCommands(deployments.get(release)!, Object.keys(before));
+    const changes = breakingChanges(modelOfOutputs(before), modelOfOutputs(after));
+    expect(unexplained(release, 'outputs', changes)).toEqual([]);
+    // The library cannot read an open task or a quota, so their values are compared here.
+    if (data.pools)
+      expect(after['task show shop/idle delayed']!.json).toMatchObject({ state: 'open', priority: 3, payload: VALUE });
+    if (hasSnapshot(release, 'cell'))
+      expect(after['cell quota --cell shop']).toMatchObject(before['cell quota --cell shop']!);
+  });
+
+  test('an item stamped in term 2 refuses term 1', async () => {
+    const current = deployments.get(release)!;
+    // The same election starts again from term 1 in another table.
+    const election = current.election('handed-over', { tableName: current.tables.own });
+    try {
+      const { fence } = await election.campaign(limited());
+      const written = current.documents.send(new PutCommand(fence.stamp(stampedItem(current, 'handed-over'))));
+      await expect(written).rejects.toSatisfy((error) => fence.refused(error));
+    } finally {
+      await election.close();
+    }
+  });
+
+  if (data.configuration) {
+    test('a barrier, an agreement and a configuration continue from their stored state', async () => {
+      const { recipes, place } = deployments.get(release)!;
+      const barrier = new recipes.Barrier({ ...place, name: 'phase', parties: 3 });
+      await barrier.arrive('c');
+      await barrier.wait(limited());
+      expect(await new recipes.Agreement({ ...place, name: 'key' }).propose('another')).toEqual(VALUE);
+      const limits = new recipes.Configuration({ ...place, name: 'limits' });
+      expect(await limits.set(0, { term: 4 })).toMatchObject({ applied: false });
+      expect(await limits.set(0, { term: 5, ifVersion: 2 })).toMatchObject({ applied: true, current: { version: 3 } });
+    });
+  }
+});
+
+// These tests wait for stored leases to expire, so all of them run at once.
+describe.concurrent.each(releases())('taking over from the dead processes of release %s', (release) => {
+  const data = readSnapshot(release, 'data');
+  let current: Deployment;
+  beforeAll(() => {
+    current = deployments.get(release)!;
+  });
+
+  test.each(Object.entries<Office>(data.elections))(
+    'election %s continues with the next term',
+    async (name, stored) => {
+      const election = current.election(name, { id: 'cleo', succession: 'seniority' });
+      const errors: TenureError[] = [];
+      election.on('error', (error) => errors.push(error));
+      try {
+        const campaign = () => election.campaign(limited());
+        const mayBeAlive = stored.holder !== undefined || name === 'revoked';
+        const { term, fence } = await (mayBeAlive ? afterStoredLease(campaign) : campaign());
+        expect(term).toBe(stored.term + 1);
+        const Put = { TableName: current.tables.own, Item: { pk: name, sk: 'written' } };
+        await current.documents.send(new TransactWriteCommand({ TransactItems: [fence.check(), { Put }] }));
+        await current.documents.send(new PutCommand(fence.stamp(stampedItem(current, name))));
+        expect(errors.filter(({ code }) => code !== 'RequestFailed')).toEqual([]);
+      } finally {
+        await election.close();
+      }
+    },
+  );
+
+  if (data.configuration) {
+    test('locks wait for their stored holders, and tokens keep rising', async () => {
+      const { recipes, leased } = current;
+      const token = ({ token }: { token: number }) => token;
+      const semaphore = new recipes.Semaphore({ ...leased, name: 'two', permits: 2 });
+      const [free, taken, writer] = await Promise.all([
+        new recipes.Mutex({ ...leased, name: 'free' }).run(token, limited()),
+        afterStoredLease(() => new recipes.Mutex({ ...leased, name: 'taken' }).run(token, limited())),
+        afterStoredLease(() =>
+          new recipes.ReadWriteLock({ ...leased, name: 'prices' }).writeLock.run(token, limited()),
+        ),
+        afterStoredLease(() => semaphore.run(() => semaphore.run(() => {}, limited()), limited())),
+      ]);
+      expect({ free, taken }).toEqual({ free: 2, taken: 2 });
+      expect(writer).toBeGreaterThan(1);
+    });
+  }
+
+  if (data.pools) {
+    test('a new member takes over the lanes, the open tasks and the change log', async () => {
+      await current.pools.createWorkTable({ client: current.client, tableName: current.tables.tasks });
+      const cluster = current.cluster();
+      const [sums, shards] = [current.pool(cluster, 'sums'), current.pool(cluster, 'shards')];
+      const started: string[] = [];
+      const lanes = new Set<number>();
+      try {
+        const member = await cluster.join({ id: 'web-9', ...limited() });
+        sums.work(member, ({ key, payload }) => started.push(key) && { echo: payload });
+        shards.own(member, ({ number, signal }) => lanes.add(number) && once(signal, 'abort'));
+        await sums.submit(4, { key: 'ordered-4', group: 'account', ordered: true });
+        expect(await sums.result('running', limited())).toMatchObject({ state: 'done', value: { echo: VALUE } });
+        await sums.result('ordered-4', limited());
+        expect([...new Set(started)].filter((key) => key !== 'running')).toEqual([
+          'ordered-2',
+          'ordered-3',
+          'ordered-4',
+        ]);
+        await until('both lanes', () => lanes.size === 2);
+
+        const changes = [];
+        for await (const change of cluster.watch({ from: 0, ...limited() })) {
+          if (change.member.id === 'web-9') break;
+          changes.push(change);
+        }
+        expect(changedValues(data.changes, changes.slice(0, data.changes.length))).toEqual([]);
+      } finally {
+        await Promise.all([sums.close(), shards.close()]);
+        await cluster.close();
+      }
+    });
+  }
+
+  if (hasSnapshot(release, 'cell')) {
+    test('a cell in a table keeps its session, nodes and counters', async () => {
+      await continueCell(readSnapshot(release, 'cell'), ['--cell', 'shop', '--table', current.tables.cells]);
+    });
+
+    test('a cell in a file keeps its session, nodes and counters', async () => {
+      const folder = mkdtempSync(join(tmpdir(), 'file-'));
+      for (const name of readdirSync(snapshotPath(release, 'file'))) {
+        writeFileSync(
+          join(folder, name.replace(/\.gz$/, '')),
+          gunzipSync(readFileSync(snapshotPath(release, `file/${name}`))),
+        );
+      }
+      const flags = ['--file', join(folder, 'cell.db')];
+      const continued = await continueCell(readSnapshot(release, 'file'), flags);
+      await continueCell(continued, flags); // the new writes are in the file too
+    });
+  }
+});
+
+/** Resumes the stored session, compares the whole tree, and adds a node. */
+async function continueCell({ session, tree }: StoredCell, flags: string[]): Promise<StoredCell> {
+  const gateway = await startGateway(workingTree(), flags, session);
+  try {
+    expect(await readTree(gateway)).toEqual(tree);
+    const mode = zookeeper.CreateMode.PERSISTENT_SEQUENTIAL;
+    const [path] = await gateway.call<[string]>('create', '/app/before/item-', Buffer.from('new'), mode);
+    const continued = await readTree(gateway);
+    // The release had also created, and deleted, the number after the first.
+    const first = Object.keys(tree).find((one) => one.startsWith('/app/before/item-'))!;
+    expect(Number(path.slice(-10))).toBeGreaterThan(Number(first.slice(-10)) + 1);
+    const zxid = (node: (typeof tree)[string]) => BigInt(`0x${node.stat.mzxid}`);
+    for (const node of Object.values(tree)) expect(zxid(continued[path]!)).toBeGreaterThan(zxid(node));
+    return { session, tree: continued };
+  } finally {
+    await gateway.stop('SIGTERM');
+  }
+}

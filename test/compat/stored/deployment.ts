@@ -1,0 +1,49 @@
+/** One build on the tables of one release, through public entries only. */
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
+import type * as Core from 'tenure';
+import type * as Clusters from 'tenure/cluster';
+import type * as Recipes from 'tenure/recipes';
+import type * as Pools from 'tenure/workforce';
+import { type Build, load } from '../builds.js';
+
+/** The lease of everything in a dump. A test waits this long for each holder that has died. */
+export const LEASE_MS = 8_000;
+export const VALUE = { address: '192.0.2.7:8080', weight: 1.5, list: [1, 'two', null, true], text: { de: 'Grüße 🙂' } };
+
+export type Deployment = Awaited<ReturnType<typeof deploymentOf>>;
+
+/** The endpoint and the credentials come from the environment. Entries that the build lacks are undefined. */
+export async function deploymentOf(build: Build, release: string) {
+  const entry = (name: string) => build.entries[name] && load(build, name);
+  const core: typeof Core = await entry('tenure');
+  const clusters: typeof Clusters = await entry('tenure/cluster');
+  const pools: typeof Pools = await entry('tenure/workforce');
+  const recipes: typeof Recipes = await entry('tenure/recipes');
+  const tables = {
+    leases: `${release}-leases`,
+    tasks: `${release}-tasks`,
+    cells: `${release}-cells`,
+    own: `${release}-own`,
+  };
+  const client = new DynamoDBClient({});
+  const place = { tableName: tables.leases, client };
+  const leased = { ...place, leaseMs: LEASE_MS };
+  return {
+    build,
+    core,
+    clusters,
+    pools,
+    recipes,
+    tables,
+    client,
+    documents: DynamoDBDocumentClient.from(new DynamoDBClient({})),
+    place,
+    leased,
+    election: (name: string, options?: Partial<Core.ElectionOptions>) =>
+      new core.Election({ ...leased, name, ...options }),
+    cluster: () => new clusters.Cluster({ ...leased, name: 'shop' }),
+    pool: (cluster: Clusters.Cluster, name: string, lanes?: number) =>
+      new pools.Workforce({ cluster, name, tableName: tables.tasks, lanes }),
+  };
+}

@@ -1,0 +1,122 @@
+/** Reads what `programs/write-data.ts` has stored. The release's own answers are in its snapshot, for later builds to match. */
+import { runProgram } from '../builds.js';
+import { type Model, type Shape, shapeOfValue } from '../shapes.js';
+import type { Deployment } from './deployment.js';
+
+/** Fields that depend on the time of the read. */
+const RELATIVE_TO_NOW = ['ageMs', 'present'];
+
+/** Writes nothing. @param tableNames the tables of the dump: an early release has no pools or recipes */
+export async function readData(deployment: Deployment, tableNames: string[]) {
+  const { election, tables } = deployment;
+  const hasPools = tableNames.includes(tables.tasks);
+  const names = [
+    'held',
+    'resigned',
+    'revoked',
+    'revoked-dead',
+    'handed-over',
+    ...(hasPools ? ['woken', 'crashed'] : []),
+  ];
+  const data = {
+    elections: await byKey(names, (name) => election(name).leader()),
+    // The order of a roster depends on who is present now.
+    roster: Object.fromEntries((await election('held').roster()).map((entry) => [entry.id, entry])),
+    ...(hasPools && { ...(await readCluster(deployment)), ...(await readRecipes(deployment)) }),
+  };
+  return JSON.parse(JSON.stringify(data, (key, value) => (RELATIVE_TO_NOW.includes(key) ? undefined : value)));
+}
+
+async function readCluster({ pools, pool, ...deployment }: Deployment) {
+  const cluster = deployment.cluster();
+  const signal = AbortSignal.timeout(60_000);
+  try {
+    const changes = [];
+    for await (const change of cluster.watch({ from: 0, signal })) {
+      changes.push(change);
+      if (change.member.id === 'last') break;
+    }
+    const ended = ['done', 'scattered', 'failed', 'cancelled', 'ordered-1'];
+    return {
+      changes,
+      members: await cluster.members(),
+      overrides: await cluster.overrides(),
+      pools: await pools.listPools(cluster),
+      laneOwners: await byKey(['sums', 'shards'], async (name) =>
+        (await pool(cluster, name).lanes()).map(({ owner }) => owner),
+      ),
+      results: await byKey(ended, (key) => pool(cluster, 'sums').result(key, { signal })),
+      deadTask: await pool(cluster, 'fatal').result('dead', { signal }),
+    };
+  } finally {
+    await cluster.close();
+  }
+}
+
+async function readRecipes({ recipes, place }: Deployment) {
+  return {
+    barrier: [...(await new recipes.Barrier({ ...place, name: 'phase', parties: 3 }).arrived())].sort(),
+    agreement: await new recipes.Agreement({ ...place, name: 'key' }).read(),
+    configuration: await new recipes.Configuration({ ...place, name: 'limits' }).read(),
+  };
+}
+
+async function byKey<T>(keys: string[], read: (key: string) => Promise<T>): Promise<Record<string, T>> {
+  return Object.fromEntries(await Promise.all(keys.map(async (key) => [key, await read(key)])));
+}
+
+/** By command line, what `tenure <line> --json` prints. */
+export type Outputs = Record<string, { exitCode: number; json: unknown }>;
+
+/** Command lines that end by themselves. They change only the election `operated`. */
+export const COMMAND_LINES = {
+  elections: [
+    'status held',
+    'status resigned',
+    'status handed-over',
+    'status unknown',
+    'ls',
+    'challenge operated',
+    'revoke operated --term 1 --yes',
+    'simulate --seed 1',
+  ],
+  pools: [
+    'members shop',
+    'pools shop',
+    'lanes shop/sums',
+    'tasks shop/sums',
+    'task show shop/idle delayed',
+    'task show shop/sums done',
+  ],
+  cells: ['cell quota --cell shop'],
+};
+
+export async function runCommands({ build, tables }: Deployment, lines: string[]): Promise<Outputs> {
+  const complete = lines.map((line) => `${line} --json${line.startsWith('cell ') ? ` --table ${tables.cells}` : ''}`);
+  const parts = (await runProgram('run-commands.ts', build, complete, { TENURE_TABLE: tables.leases })).split('\0');
+  const outputs = lines.map((line, index) => [
+    line,
+    { exitCode: Number(parts[2 * index + 1]), json: parse(parts[2 * index]!) },
+  ]);
+  return Object.fromEntries(outputs);
+}
+
+/** One document, or one for each line. */
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text
+      .split('\n')
+      .filter(Boolean)
+      .map((line) => JSON.parse(line));
+  }
+}
+
+export function modelOfOutputs(outputs: Outputs): Model {
+  const values = Object.entries(outputs).flatMap(([line, { exitCode, json }]): [string, Shape][] => [
+    [`tenure ${line}: exit code`, `${exitCode}`],
+    [`tenure ${line}: output`, shapeOfValue(json)],
+  ]);
+  return { values: Object.fromEntries(values) };
+}
