@@ -21,11 +21,11 @@ export interface Notice {
   /** Drawn for this one version, which has its seal as `mark`. It is a secret until the notice comes out of its queue. */
   readonly key: string;
   /** @deprecated The watchdog needs only `election` and `key`. The term of the version; not enumerable. */
-  readonly term: number;
+  readonly term?: number;
   /** @deprecated The watchdog needs only `election` and `key`. The beat of the version; not enumerable. */
-  readonly beat: number;
+  readonly beat?: number;
   /** @deprecated The watchdog needs only `election` and `key`. The term's secret owner token; not enumerable. Never log it. */
-  readonly attempt: string;
+  readonly attempt?: string;
 }
 
 /** The version of a record that a notice is about. */
