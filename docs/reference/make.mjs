@@ -22,7 +22,8 @@ const root = resolve(here, '../..');
 const out = resolve(process.argv[2] ?? here);
 
 const app = await Application.bootstrap({
-  entryPoints: ENTRIES.map(({ file }) => join(root, file)),
+  // A name is documented in the first entry that exports it. `tenure` has deprecated aliases, so it goes last.
+  entryPoints: [...ENTRIES.slice(1), ENTRIES[0]].map(({ file }) => join(root, file)),
   tsconfig: join(here, 'tsconfig.json'),
   logLevel: 'Warn',
   readme: 'none',
@@ -54,13 +55,23 @@ app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
   }
 });
 
+// Pages show summaries, so a deprecation note becomes part of the summary.
+app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => {
+  for (const { comment } of Object.values(project.reflections)) {
+    const note = comment?.getTag('@deprecated')?.content;
+    if (note === undefined) continue;
+    comment.summary.push({ kind: 'text', text: `${comment.summary.length > 0 ? ' ' : ''}**Deprecated.** ` }, ...note);
+  }
+});
+
 const project = await app.convert();
 if (project === undefined) process.exit(1);
 app.validate(project);
 
 const entries = ENTRIES.map((entry) => {
   const module = project.children.find((child) => child.name === entry.module);
-  return { ...entry, sections: sectionsOf(entry, module.children) };
+  const declared = module.children.filter((child) => !child.kindOf(ReflectionKind.Reference));
+  return { ...entry, sections: sectionsOf(entry, declared) };
 });
 /** Which page and heading each exported name has. */
 const places = new Map(
