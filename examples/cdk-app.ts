@@ -62,10 +62,12 @@ export class BillingStack extends Stack {
 export function reminders(scope: Construct, work: TableV2): ServerlessElection {
   // #region cdk-leader-only
   const election = new ServerlessElection(scope, 'Reminders', { election: 'reminders', candidates: 0 });
+  const { deadLetterQueue } = election; // keeps events that could not be delivered or handled
   const remind = new NodejsFunction(scope, 'Remind', {
     entry: 'examples/lambda.ts',
     runtime: Runtime.NODEJS_24_X,
     timeout: Duration.minutes(1),
+    deadLetterQueue,
     environment: { WORK_TABLE: work.tableName },
     bundling: { format: OutputFormat.ESM, mainFields: ['module', 'main'], bundleAwsSDK: true },
   });
@@ -73,7 +75,10 @@ export function reminders(scope: Construct, work: TableV2): ServerlessElection {
   Grant.addToPrincipal({ grantee: remind, actions: ['dynamodb:UpdateItem'], resourceArns: [work.tableArn] });
   new Schedule(scope, 'EveryHour', {
     schedule: ScheduleExpression.rate(Duration.hours(1)),
-    target: new LambdaInvoke(remind, { input: ScheduleTargetInput.fromObject({ customers: ['c1', 'c2'] }) }),
+    target: new LambdaInvoke(remind, {
+      input: ScheduleTargetInput.fromObject({ customers: ['c1', 'c2'] }),
+      deadLetterQueue,
+    }),
   });
   // #endregion
   return election;

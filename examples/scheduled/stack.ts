@@ -16,10 +16,12 @@ export class StatementsStack extends Stack {
     const work = new TableV2(this, 'Work', { partitionKey: { name: 'id', type: AttributeType.STRING } });
     const election = new ServerlessElection(this, 'Statements', { election: 'statements', candidates: 0 });
 
+    const { deadLetterQueue } = election; // keeps events that could not be delivered or handled
     const statements = new NodejsFunction(this, 'SendStatements', {
       entry: 'examples/scheduled/handler.ts',
       runtime: Runtime.NODEJS_24_X,
       timeout: Duration.minutes(5),
+      deadLetterQueue,
       retryAttempts: 2, // an invocation that fails is tried again after a minute, and after two more
       environment: { WORK_TABLE: work.tableName },
       bundling: { format: OutputFormat.ESM, mainFields: ['module', 'main'], bundleAwsSDK: true },
@@ -35,7 +37,7 @@ export class StatementsStack extends Stack {
     const input = ScheduleTargetInput.fromObject({ time: ContextAttribute.scheduledTime });
     new Schedule(this, 'Daily', {
       schedule: ScheduleExpression.cron({ hour: '6', minute: '0' }),
-      target: new LambdaInvoke(statements, { input }),
+      target: new LambdaInvoke(statements, { input, deadLetterQueue }),
     });
   }
 }
