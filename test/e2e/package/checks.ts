@@ -1,5 +1,6 @@
 /** What the checks of the package share: programs that run as a user would run them, and a count of what passed. */
 import { execFile } from 'node:child_process';
+import { devNull } from 'node:os';
 
 const LIMIT_MS = 600_000;
 /** What would change how the package behaves, or belongs to the command that runs this. How npm reaches its registry stays. */
@@ -11,8 +12,14 @@ export interface Ended {
   readonly err: string;
 }
 
-export const ownEnvironment = (): NodeJS.ProcessEnv =>
-  Object.fromEntries(Object.entries(process.env).filter(([name]) => !NOT_OF_A_USER.test(name)));
+/** Finds no AWS credentials: not in variables, not in the home folder, and not at the metadata address. */
+export const ownEnvironment = (): NodeJS.ProcessEnv => ({
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !NOT_OF_A_USER.test(name))),
+  AWS_EC2_METADATA_DISABLED: 'true',
+  AWS_CONFIG_FILE: devNull,
+  AWS_SHARED_CREDENTIALS_FILE: devNull,
+  npm_config_prefer_offline: 'true',
+});
 
 export function run(file: string, args: readonly string[], cwd: string, env: NodeJS.ProcessEnv = {}): Promise<Ended> {
   return new Promise((resolve) => {
@@ -38,11 +45,16 @@ export class Checks {
   that(what: string, problem: string | undefined): void {
     if (!problem) {
       this.passed += 1;
-      console.log(`  ok      ${what}`);
+      console.log(`  ok      ${what} (at ${Math.round(process.uptime())} s)`);
       return;
     }
     this.failures.push(what);
     console.log(`  FAILED  ${what}\n${problem.replace(/^/gm, '          ')}`);
+  }
+
+  /** One check that fails by throwing. */
+  async passes(what: string, check: () => Promise<unknown>): Promise<void> {
+    this.that(what, await check().then(() => undefined, String));
   }
 
   /** A program that ended as expected, with nothing on standard error. */

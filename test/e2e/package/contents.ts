@@ -32,7 +32,7 @@ const isBuilt = (path: string): boolean => {
   return source !== undefined && existsSync(join(ROOT, `${source}.ts`));
 };
 
-export function checkContents(checks: Checks, { files, size, unpackedSize }: Packed): void {
+export function checkContents(checks: Checks, { files, size, unpackedSize }: Packed, clone: string): void {
   const paths = files.map(({ path }) => path);
   const strange = paths.filter((path) => !isBuilt(path) && !EXPECTED.some((expected) => expected.test(path)));
   checks.that('the package holds what it should, and nothing else', strange.join('\n'));
@@ -46,7 +46,7 @@ export function checkContents(checks: Checks, { files, size, unpackedSize }: Pac
   ];
   const missing = entries.filter((path) => !paths.includes(path));
   checks.that('nothing is missing', missing.join('\n'));
-  checkLoaded(checks);
+  checkLoaded(checks, clone);
   const figures = `${files.length} files, ${size} bytes packed, ${unpackedSize} bytes unpacked`;
   const isSmall = size < MOST_PACKED_BYTES && unpackedSize < MOST_BYTES && files.length < MOST_FILES;
   const limits = `at most ${MOST_FILES} files, ${MOST_PACKED_BYTES} bytes packed, ${MOST_BYTES} unpacked`;
@@ -54,9 +54,9 @@ export function checkContents(checks: Checks, { files, size, unpackedSize }: Pac
 }
 
 /** What `import 'tenure'` costs beside the SDK's client: `npm run bench -- --only import` says it in time. */
-function checkLoaded(checks: Checks): void {
+function checkLoaded(checks: Checks, clone: string): void {
   const { inputs } = buildSync({
-    ...{ absWorkingDir: ROOT, entryPoints: ['dist/lib/index.js'], write: false, metafile: true },
+    ...{ absWorkingDir: clone, entryPoints: ['dist/lib/index.js'], write: false, metafile: true },
     ...{ bundle: true, format: 'esm', platform: 'node', packages: 'external', external: ['#*'] },
   }).metafile;
   const loaded = Object.keys(inputs);

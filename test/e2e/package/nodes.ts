@@ -11,6 +11,8 @@ import { packageRoot } from '../../../lib/local/package-root.js';
 
 const run = promisify(execFile);
 
+/** The oldest release that `engines` allows. Its `require` cannot load an ES module. */
+export const OLDEST = '20.12.0';
 /** One of each line that is maintained, the lowest first. */
 const VERSIONS = ['20.20.2', '22.23.3', '24.21.0'];
 
@@ -20,20 +22,21 @@ export interface NodeRelease {
   readonly file: string;
 }
 
-/** @param say prints, in one line each, what has to be fetched */
-export async function nodeReleases(say: (line: string) => void, major?: string): Promise<NodeRelease[]> {
+/** The maintained releases, or the one of this major version. @param say prints, in one line each, what has to be fetched */
+export function nodeReleases(say: (line: string) => void, major?: string): Promise<NodeRelease[]> {
+  const versions = VERSIONS.filter((version) => major === undefined || version.startsWith(`${major}.`));
+  return Promise.all(versions.map((version) => nodeRelease(version, say)));
+}
+
+export async function nodeRelease(version: string, say: (line: string) => void): Promise<NodeRelease> {
   const name = `node-${process.platform}-${process.arch}`;
-  return Promise.all(
-    VERSIONS.filter((version) => version.startsWith(major === undefined ? '' : `${major}.`)).map(async (version) => {
-      const folder = join(packageRoot(), 'node_modules', '.cache', 'tenure-nodes', `${name}-${version}`);
-      const file = join(folder, 'node_modules', name, 'bin', 'node');
-      if (!existsSync(file)) {
-        say(`fetching Node ${version} from npm's registry (once; about 45 MB) ...`);
-        await fetchInto(folder, `${name}@${version}`);
-      }
-      return { version, file };
-    }),
-  );
+  const folder = join(packageRoot(), 'node_modules', '.cache', 'tenure-nodes', `${name}-${version}`);
+  const file = join(folder, 'node_modules', name, 'bin', 'node');
+  if (!existsSync(file)) {
+    say(`fetching Node ${version} from npm's registry (once; about 45 MB) ...`);
+    await fetchInto(folder, `${name}@${version}`);
+  }
+  return { version, file };
 }
 
 /** The folder appears whole or not at all: an interrupted fetch leaves none that looks complete. */

@@ -1,4 +1,4 @@
-/** The package as npm packs it, and an empty project that has installed it. */
+/** A fresh clone, the package that npm packs in it, and an empty project that has installed it. */
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,6 +7,7 @@ import { must, run } from './checks.js';
 
 export const ROOT = packageRoot();
 export const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+export const QUIETLY = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
 
 export interface Packed {
   /** The tarball. */
@@ -17,26 +18,35 @@ export interface Packed {
   readonly files: readonly { readonly path: string; readonly size: number }[];
 }
 
-/** Packs what is built. */
-export async function pack(folder: string): Promise<Packed> {
-  if (!existsSync(join(ROOT, 'dist', 'lib', 'index.js'))) throw new Error('There is no build. First: npm run build');
-  const args = ['pack', '--json', '--ignore-scripts', '--pack-destination', folder];
-  const [packed] = JSON.parse(await must('npm pack', run('npm', args, ROOT)));
+/** A new repository with the working tree's files, uncommitted changes included. Nothing is installed or built in it. */
+export async function freshClone(folder: string): Promise<string> {
+  const clone = join(folder, 'clone');
+  const git = (cwd: string, ...args: string[]) => must(`git ${args.join(' ')}`, run('git', args, cwd));
+  const listed = await git(ROOT, 'ls-files', '-z', '--cached', '--others', '--exclude-standard');
+  for (const path of listed.split('\0')) {
+    if (path !== '' && existsSync(join(ROOT, path))) cpSync(join(ROOT, path), join(clone, path));
+  }
+  await git(clone, 'init');
+  await git(clone, 'add', '--all');
+  const settings = ['user.name=test', 'user.email=test@example.invalid', 'commit.gpgsign=false'];
+  await git(clone, ...settings.flatMap((setting) => ['-c', setting]), 'commit', '--no-verify', '--message=Snapshot');
+  return clone;
+}
+
+/** Fails if anything but npm's JSON is on standard output. */
+export async function pack(clone: string, folder: string): Promise<Packed> {
+  const args = ['pack', '--json', '--pack-destination', folder];
+  const [packed] = JSON.parse(await must('npm pack in a fresh clone', run('npm', args, clone)));
   return { ...packed, file: join(folder, packed.filename) };
 }
 
-/** An empty project with the package in it, and nothing else that a user did not ask for. */
-export async function projectWith(folder: string, tarball: string): Promise<string> {
-  const project = join(folder, 'project');
+/** Creates an ES module project that holds the programs of `project/`, and has installed nothing. */
+export function emptyProject(project: string): string {
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), JSON.stringify({ name: 'project', private: true, type: 'module' }));
   cpSync(fileURLToPath(new URL('project', import.meta.url)), project, { recursive: true });
-  await add(project, tarball);
   return project;
 }
 
 export const add = (project: string, ...specs: string[]): Promise<string> =>
-  must(
-    `npm install ${specs.join(' ')}`,
-    run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error', ...specs], project),
-  );
+  must(`npm install ${specs.join(' ')}`, run('npm', ['install', ...QUIETLY, ...specs], project));

@@ -1,77 +1,125 @@
 /**
- * The package as a user has it: packed, installed into an empty project, imported, compiled, bundled and run on each line of
- * Node that is maintained; and the documents' first programs as pasted. Needs the build (`npm run build`), and the registry
- * for what the package depends on.
+ * The package as a user has it: packed in a fresh clone, installed from git and from the tarball outside the checkout, and
+ * then imported, required, compiled, bundled and run. Needs git and the npm registry, but no build.
+ *
+ * `--long` adds each maintained line of Node, the oldest CDK, the examples, and the documents' programs as TypeScript.
  */
 import '../../support/no-aws.js';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startEngine } from '../../../lib/local/engine.js';
+import { pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
+import { type Engine, startEngine } from '../../../lib/local/engine.js';
+import { cdkApp, checkCdkApp } from './cdk-app.js';
 import { Checks, run } from './checks.js';
 import { checkBundles, checkTypes } from './consumers.js';
 import { checkContents, checkEntries } from './contents.js';
-import { electionOn } from './elections.js';
-import { checkExamples, checkFirstCode, checkJest } from './first-code.js';
-import { type NodeRelease, nodeReleases } from './nodes.js';
-import { add, MANIFEST, pack, projectWith } from './packed.js';
+import { electionOn, engineOfAUser, NOTICE_OF_THE_SDK } from './elections.js';
+import { checkExamples, checkFirstCode, checkJest, installAsPrinted } from './first-code.js';
+import {
+  checkFailover,
+  checkGlobalInstall,
+  checkNoBuildOnInstall,
+  checkServeFile,
+  checkSilentPack,
+} from './installs.js';
+import { type NodeRelease, nodeRelease, nodeReleases, OLDEST } from './nodes.js';
+import { add, emptyProject, freshClone, MANIFEST, pack } from './packed.js';
 
+const { long } = parseArgs({ options: { long: { type: 'boolean' } } }).values;
 const checks = new Checks();
+const WITHOUT_CDK = Object.keys(MANIFEST.exports)
+  .filter((entry) => entry !== './cloud' && entry !== './package.json')
+  .map((entry) => `tenure${entry.slice(1)}`);
 
 async function checkImports(releases: readonly NodeRelease[], project: string, ...entries: string[]): Promise<void> {
   for (const { version, file } of releases) {
-    const ended = await run(file, ['imports.mjs', ...entries], project);
+    const flags = version === OLDEST ? [] : ['--no-experimental-require-module'];
+    const ended = await run(file, [...flags, 'imports.mjs', ...entries], project);
     const expected = new RegExp(`^(\\S+: \\d+ names\\n){${entries.length}}$`);
-    checks.ended(`Node ${version}: imports ${entries.join(' and ')}`, ended, expected);
+    checks.ended(`Node ${version}: imports and requires ${entries.join(', ')}`, ended, expected);
   }
 }
 
-async function main(): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'tenure-package-'));
-  const engine = await startEngine({ engine: 'dynoxide' });
-  try {
-    const packed = await pack(folder);
-    checkContents(checks, packed);
-    await checkEntries(checks, packed);
-    const releases = await nodeReleases((line) => console.log(line));
-    const project = await projectWith(folder, packed.file);
-    // Before what is optional is there: a project without the constructs does not have to install the CDK.
-    await checkImports(
-      releases,
-      project,
-      'tenure',
-      'tenure/http',
-      'tenure/cluster',
-      'tenure/workforce',
-      'tenure/recipes',
-    );
-    for (const release of releases) await electionOn(checks, release, project, engine);
-    await checkFirstCode(checks, releases, folder, packed.file, engine);
-    await checkExamples(checks, releases, folder, engine);
-    await checkJest(checks, folder, packed.file);
-    await checkBundles(checks, releases, project, folder, engine);
-    const { 'aws-cdk-lib': cdk, constructs, esbuild, '@types/node': node } = MANIFEST.devDependencies;
-    await add(project, `constructs@${constructs}`, `esbuild@${esbuild}`, `@types/node@${node}`);
-    const oldest = MANIFEST.peerDependencies['aws-cdk-lib'].replace('^', '');
-    for (const version of [oldest, cdk]) {
-      await add(project, `aws-cdk-lib@${version}`);
-      const synthesised = await run(process.execPath, ['synth.mjs'], project);
-      // CDK's own notices about versions of Node are not ours.
-      checks.ended(`the constructs work with aws-cdk-lib ${version}`, synthesised, /LeadingKeys.*election#smoke/, {
-        err: '',
-      });
-    }
-    await checkTypes(checks, project);
-    await checkImports(releases, project, 'tenure/cloud');
-  } finally {
-    await engine.stop();
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
-  }
+async function checkSynthesis(project: string, cdk: string): Promise<void> {
+  const synthesised = await run(process.execPath, ['synth.mjs'], project);
+  // CDK's own notices about versions of Node are not ours.
+  checks.ended(`the constructs work with ${cdk}`, synthesised, /LeadingKeys.*election#smoke/, { err: '' });
 }
 
-await main().catch((error: Error) => {
-  checks.failures.push('the package can be tried at all');
-  console.error(error.message);
-});
+/** A project that has installed the tarball and nothing else: without the constructs, it needs no CDK. */
+async function inPlainProject(folder: string, tarball: string, releases: NodeRelease[], engine: Engine) {
+  const project = emptyProject(join(folder, 'project'));
+  await add(project, tarball);
+  await checkFailover(checks, 'the tarball', project);
+  await checkServeFile(checks, project);
+  await checkImports(releases, project, ...WITHOUT_CDK);
+  for (const release of releases) await electionOn(checks, release, project, engine);
+  await checkBundles(checks, releases, project, folder, engine);
+  if (!long) return;
+  const { 'aws-cdk-lib': cdk, constructs, esbuild, '@types/node': node } = MANIFEST.devDependencies;
+  await add(project, `constructs@${constructs}`, `esbuild@${esbuild}`, `@types/node@${node}`);
+  for (const version of [MANIFEST.peerDependencies['aws-cdk-lib'].replace('^', ''), cdk]) {
+    await add(project, `aws-cdk-lib@${version}`);
+    await checkSynthesis(project, `aws-cdk-lib ${version}`);
+  }
+  await checkTypes(checks, project);
+}
+
+async function inCdkApp(folder: string, tarball: string, releases: NodeRelease[], engine: Engine) {
+  const app = await cdkApp(folder, tarball);
+  await checkCdkApp(checks, app);
+  const project = emptyProject(join(app, 'project')); // ES modules, with the app's packages
+  await checkSynthesis(project, "the app's aws-cdk-lib");
+  await checkTypes(checks, project);
+  await checkImports(releases, project, 'tenure/cloud');
+  const env = engineOfAUser(engine);
+  await run('npx', ['tenure', '--table', 'copies', 'table', 'create'], app, env);
+  const ended = await run(process.execPath, ['two-copies.mjs', 'copies'], project, env);
+  const err = ended.err.replace(NOTICE_OF_THE_SDK, '');
+  checks.ended('the ES modules and the CommonJS copy work in one process', ended, /work together/, { err });
+}
+
+async function fromGit(folder: string, clone: string, releases: NodeRelease[], engine: Engine) {
+  const project = await installAsPrinted(join(folder, 'from-git'), `git+${pathToFileURL(clone)}`);
+  await checkFailover(checks, 'git', project);
+  if (!long) return;
+  const maintained = releases.filter(({ version }) => version !== OLDEST);
+  await checkFirstCode(checks, maintained, project, engine);
+  await checkExamples(checks, maintained, project, engine);
+}
+
+async function fromTarball(folder: string, clone: string, releases: NodeRelease[], engine: Engine) {
+  const packed = await pack(clone, folder);
+  checkContents(checks, packed, clone);
+  await together(
+    inCdkApp(folder, packed.file, releases, engine),
+    inPlainProject(folder, packed.file, releases, engine).then(async () => {
+      await checkEntries(checks, packed);
+      await checkGlobalInstall(checks, folder, packed.file);
+      await checkNoBuildOnInstall(checks, clone);
+      if (!long) return;
+      await checkSilentPack(checks, clone);
+      await checkJest(checks, folder, packed.file);
+    }),
+  );
+}
+
+/** Waits for all parts, and counts each that throws as a failed check. */
+async function together(...parts: Promise<void>[]): Promise<void> {
+  await Promise.all(parts.map((part) => part.catch((error) => checks.that('a step of the set-up', String(error)))));
+}
+
+const folder = mkdtempSync(join(tmpdir(), 'tenure-package-'));
+const engine = await startEngine({ engine: 'dynoxide' });
+try {
+  const releases = [await nodeRelease(OLDEST, console.log), ...(long ? await nodeReleases(console.log) : [])];
+  const clone = await freshClone(folder);
+  await together(fromGit(folder, clone, releases, engine), fromTarball(folder, clone, releases, engine));
+} finally {
+  await engine.stop();
+  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+}
 console.log(`\n${checks.passed} passed, ${checks.failures.length} failed`);
 process.exitCode = checks.failures.length > 0 ? 1 : 0;

@@ -4,6 +4,9 @@ import { Cluster } from 'tenure/cluster';
 import { leaderOnly } from 'tenure/lambda';
 import { Configuration, Mutex, Semaphore } from 'tenure/recipes';
 import { Workforce } from 'tenure/workforce';
+import required from './required.cjs';
+
+export const fromCommonJs: Election = required;
 
 const env = (name: string): string | undefined => process.env[name];
 const number = (name: string): number | undefined => (env(name) === undefined ? undefined : Number(env(name)));

@@ -1,0 +1,59 @@
+/** Each way to install the package gives a library and a command that work without the clone and without AWS. */
+import assert from 'node:assert/strict';
+import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Background, startsAndEnds } from './background.js';
+import { type Checks, must, run } from './checks.js';
+import { pasted } from './first-code.js';
+import { add, MANIFEST, QUIETLY } from './packed.js';
+
+/** The README's first program in two processes, on `tenure dev`: the leader is killed, and the standby leads. */
+export function checkFailover(checks: Checks, how: string, project: string): Promise<void> {
+  return checks.passes(`installed from ${how}: the README's first program fails over on \`tenure dev\``, async () => {
+    const { file, code } = pasted('README.md');
+    writeFileSync(join(project, file), code);
+    await using dev = new Background('npx tenure dev --port 0', project);
+    const [, port] = await dev.prints(/AWS_ENDPOINT_URL_DYNAMODB=http:\/\/127\.0\.0\.1:(\d+)\n/);
+    const command = `set -e; settings=$(npx tenure dev --env --port ${port}); eval "$settings"; node ${file}`;
+    await using leader = new Background(command, project);
+    await leader.prints(/leading term 1\n/);
+    await using standby = new Background(command, project);
+    await leader.prints(/(working\n[\s\S]*?){5}/);
+    assert.doesNotMatch(standby.output, /leading|working/);
+    await leader.stop('SIGKILL');
+    await standby.prints(/leading term 2\nworking\n/);
+    await standby.stop('SIGTERM');
+    await dev.stop('SIGTERM');
+  });
+}
+
+export function checkServeFile(checks: Checks, project: string): Promise<void> {
+  return checks.passes('`tenure serve --file` serves, and keeps its data in the file', async () => {
+    await startsAndEnds('npx tenure serve --file state.db --zookeeper 0', project, {}, /127\.0\.0\.1:\d+.*state\.db/);
+    assert.ok(statSync(join(project, 'state.db')).size > 0, 'the file is empty');
+  });
+}
+
+export async function checkGlobalInstall(checks: Checks, folder: string, tarball: string): Promise<void> {
+  const prefix = join(folder, 'global');
+  await add(folder, '--global', '--prefix', prefix, tarball);
+  await checks.passes('installed globally: `tenure dev` starts', () =>
+    startsAndEnds(`"${prefix}/bin/tenure" dev --port 0`, folder, {}, /AWS_ENDPOINT_URL_DYNAMODB=/),
+  );
+}
+
+/** Work in a clone runs from the sources, so installing its dependencies must not take the time of a build. */
+export async function checkNoBuildOnInstall(checks: Checks, clone: string): Promise<void> {
+  rmSync(join(clone, 'dist'), { recursive: true });
+  await must('npm install in the clone', run('npm', ['install', ...QUIETLY], clone));
+  checks.that('`npm install` in a clone builds nothing', existsSync(join(clone, 'dist')) ? 'it made dist' : undefined);
+}
+
+export async function checkSilentPack(checks: Checks, clone: string): Promise<void> {
+  const ended = await run('npm', ['pack', '--silent', '--dry-run'], clone);
+  checks.ended(
+    '`npm pack --silent` prints only the file name',
+    ended,
+    new RegExp(`^tenure-${MANIFEST.version}.tgz\n$`),
+  );
+}
