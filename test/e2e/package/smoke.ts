@@ -5,7 +5,7 @@
  * `--long` adds each maintained line of Node, the oldest CDK, the examples, and the documents' programs as TypeScript.
  */
 import '../../support/no-aws.js';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -119,7 +119,7 @@ try {
   await together(fromGit(folder, clone, releases, engine), fromTarball(folder, clone, releases, engine));
 } finally {
   await engine.stop();
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  await run('rm', ['-rf', folder], tmpdir()); // several installs: much quicker than Node's own removal
 }
 console.log(`\n${checks.passed} passed, ${checks.failures.length} failed`);
 process.exitCode = checks.failures.length > 0 ? 1 : 0;
