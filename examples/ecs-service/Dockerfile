@@ -1,7 +1,8 @@
-# The service in a container, built in a folder that holds this file, server.ts and package.json.
+# The service in a container, built in a folder that holds this file, server.ts, package.json and
+# the tarball that `npm pack` creates in a clone of Tenure.
 FROM public.ecr.aws/docker/library/node:24-slim AS build
 WORKDIR /app
-COPY package.json ./
+COPY package.json tenure-*.tgz ./
 RUN npm install --no-audit --no-fund
 COPY server.ts ./
 RUN npx esbuild server.ts --bundle --platform=node --format=esm --target=node24 \

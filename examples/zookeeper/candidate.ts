@@ -1,5 +1,5 @@
 /**
- * Leader election with ZooKeeper, as its own documentation describes it. Nothing here knows of Tenure: the client is a stock one.
+ * Leader election with ZooKeeper, as its own documentation describes it. It uses a stock client, and nothing from Tenure.
  * `npx tsx examples/zookeeper/candidate.ts 127.0.0.1:2181 ada`
  */
 import { CreateMode, createClient, State } from 'node-zookeeper-client';
@@ -10,22 +10,22 @@ const [servers = '127.0.0.1:2181', name = `candidate-${process.pid}`] = process.
 const ROOT = '/election';
 const client = createClient(servers, { sessionTimeout: 4_000, spinDelay: 100 });
 
-/** Each candidate makes a node that is numbered, and that goes when its session ends. */
-function stand(): void {
+/** Each candidate creates a sequential node, which is deleted when its session ends. */
+function campaign(): void {
   client.mkdirp(ROOT, (error) => {
     if (error) throw error;
     client.create(`${ROOT}/candidate-`, Buffer.from(name), CreateMode.EPHEMERAL_SEQUENTIAL, (error, path) => {
       if (error) throw error;
-      console.log(`${name} stands as ${path}`);
-      look(path.slice(ROOT.length + 1));
+      console.log(`${name} created ${path}`);
+      checkPosition(path.slice(ROOT.length + 1));
     });
   });
 }
 
-/** The lowest number leads. Each of the others watches the one before it, and looks again when that has gone. */
-function look(mine: string): void {
-  const again = () => look(mine);
-  const retry = () => setTimeout(again, 100); // the connection was lost, and comes back
+/** The lowest number leads. Every other candidate watches its predecessor, and checks again when that node is deleted. */
+function checkPosition(mine: string): void {
+  const again = () => checkPosition(mine);
+  const retry = () => setTimeout(again, 100); // the connection was lost; the client reconnects
   client.getChildren(ROOT, (error, children) => {
     if (error) return retry();
     const before = children.filter((child) => child < mine).sort();
@@ -37,7 +37,7 @@ function look(mine: string): void {
   });
 }
 
-client.once('connected', stand);
+client.once('connected', campaign);
 client.on('state', (state) => {
   if (state === State.EXPIRED) process.exit(1); // another candidate may lead by now
 });

@@ -1,0 +1,212 @@
+/** Follows a tutorial as its reader would: takes its code blocks in order, and runs each in a terminal of its own. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  chmodSync,
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect } from 'vitest';
+import { endWithParent } from '../../../lib/local/end-with-parent.js';
+import { freePort } from '../../../lib/local/engine-server.js';
+import { packageRoot } from '../../../lib/local/package-root.js';
+import { built } from '../../support/built.js';
+import { until } from '../../support/until.js';
+
+const ROOT = packageRoot();
+const CLONE = 'git+file:///path/to/tenure';
+/** A fenced block, and the comment `<!-- not run: REASON -->` if that is on the line before it. */
+const BLOCK = /^(<!-- not run: \S.* -->\n)? *```(\w*).*\n([\s\S]*?)^ *```$/gm;
+
+/** A shell that runs one block. Its process group stands for the terminal's foreground job. */
+export class Terminal {
+  output = '';
+  readonly #shell: ChildProcess;
+  readonly #closed: Promise<unknown[]>;
+  #isClosed = false;
+
+  constructor(
+    readonly commands: string,
+    cwd: string,
+    env: NodeJS.ProcessEnv,
+  ) {
+    this.#shell = spawn('sh', ['-ec', commands], { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    endWithParent(this.#shell);
+    for (const stream of [this.#shell.stdout!, this.#shell.stderr!]) {
+      stream.setEncoding('utf8').on('data', (text: string) => {
+        this.output += text;
+      });
+    }
+    this.#closed = once(this.#shell, 'close').finally(() => {
+      this.#isClosed = true;
+    });
+  }
+
+  async prints(text: string): Promise<this> {
+    await until(`"${text}" from ${this.commands}`, () => this.output.includes(text) || this.#isClosed);
+    expect(this.output, this.commands).toContain(text);
+    return this;
+  }
+
+  /** Waits for the block to end without an error, and returns its output. */
+  async succeeds(): Promise<string> {
+    const [code] = await this.#closed;
+    expect(code, `${this.commands}\n${this.output}`).toBe(0);
+    return this.output;
+  }
+
+  /** Signals the whole job, as Ctrl-C does, and waits for it to end. */
+  async stop(signal: NodeJS.Signals = 'SIGINT'): Promise<void> {
+    try {
+      if (!this.#isClosed) process.kill(-this.#shell.pid!, signal);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    }
+    await this.#closed;
+  }
+}
+
+export class TutorialReader {
+  readonly #folder = mkdtempSync(join(tmpdir(), 'tenure-tutorial-'));
+  readonly #blocks: { language: string; text: string }[];
+  readonly #terminals: Terminal[] = [];
+  /** Printed ports, and the free ports that replace them. */
+  readonly #ports = new Map<number, number>();
+  readonly #initialEnv: NodeJS.ProcessEnv;
+  #env: NodeJS.ProcessEnv;
+
+  private constructor(private readonly page: string) {
+    this.#blocks = [...readFileSync(join(ROOT, page), 'utf8').matchAll(BLOCK)]
+      .filter(([, notRun]) => notRun === undefined)
+      .map(([, , language = '', text = '']) => ({ language, text }));
+    // The reader has not set an endpoint yet, and npx must never download anything.
+    const inherited = Object.entries(process.env).filter(([name]) => !/^(npm_|TENURE_|AWS_ENDPOINT_URL_)/i.test(name));
+    this.#initialEnv = {
+      ...Object.fromEntries(inherited),
+      npm_config_offline: 'true',
+      npm_config_yes: 'false',
+      npm_config_update_notifier: 'false',
+    };
+    this.#env = this.#initialEnv;
+  }
+
+  /** Runs `steps`, which must use every block of the page that is not marked as not run. */
+  static async follow(page: string, steps: (reader: TutorialReader) => Promise<void>): Promise<void> {
+    const reader = new TutorialReader(page);
+    try {
+      for (const port of [8000, 2181, 2182, 7655]) reader.#ports.set(port, await freePort('127.0.0.1'));
+      await steps(reader);
+      expect(reader.#blocks, `blocks of ${page} that are neither run nor marked <!-- not run: REASON -->`).toEqual([]);
+    } finally {
+      await Promise.all(reader.#terminals.map((terminal) => terminal.stop('SIGKILL')));
+      rmSync(reader.#folder, { recursive: true, force: true });
+    }
+  }
+
+  port(printed: number): number {
+    return this.#ports.get(printed)!;
+  }
+
+  /** The next block, which must be in `language` and contain `expected`. */
+  next(language: string, expected = ''): string {
+    const block = this.#blocks.shift();
+    expect(block, `the next block of ${this.page}`).toEqual({ language, text: expect.stringContaining(expected) });
+    return block!.text;
+  }
+
+  /** Starts commands in a new terminal. They run as printed, except on free ports, so that they meet no other program. */
+  start(commands: string): Terminal {
+    const onFreePorts = commands
+      .replace(/tenure dev\b/, '$& --port 8000')
+      .replace(/tenure serve\b(?!.*--zookeeper)/, '$& --zookeeper 2181')
+      .replace(/tenure console\b/, '$& --port 7655')
+      .replace(/(?<=--port |--zookeeper |127\.0\.0\.1:)\d+/g, (port) => String(this.port(Number(port))));
+    return this.#open(onFreePorts, this.#folder, this.#env);
+  }
+
+  /** Starts the next block. */
+  startNext(expected: string): Terminal {
+    return this.start(this.next('sh', expected));
+  }
+
+  /** Runs the next block to its end. */
+  runNext(expected: string): Promise<string> {
+    return this.startNext(expected).succeeds();
+  }
+
+  /** Runs the next block, a `kill`, with the reader's own process id. */
+  killNext(expected: string, pid: number): Promise<string> {
+    expect(pid).toBeGreaterThan(1);
+    return this.start(this.next('sh', expected).replace(/^(kill(?: -\w+)?) \d+/, `$1 ${pid}`)).succeeds();
+  }
+
+  runNextInClone(expected: string): Promise<string> {
+    return this.#open(this.next('sh', expected), ROOT, this.#initialEnv).succeeds();
+  }
+
+  /** Runs the next block, and gives the environment that it sets to all later terminals. */
+  async setEnvironment(): Promise<void> {
+    await this.start(`${this.next('sh', 'eval')}node -p 'JSON.stringify(process.env)' > env.json`).succeeds();
+    this.#env = JSON.parse(readFileSync(join(this.#folder, 'env.json'), 'utf8'));
+  }
+
+  save(file: string): void {
+    writeFileSync(join(this.#folder, file), this.next('js'));
+  }
+
+  /** Checks output against the next block. Times, durations and ids may differ, and `...` stands for omitted lines. */
+  matchesNext(output: string): void {
+    const printed = this.next('text').trimEnd().split('\n');
+    const lines = printed.map((line) => (line === '...' ? '(.*\\n)*' : `${patternOf(line)}\\n`));
+    expect(output.split('\n').map(generalized).join('\n')).toMatch(new RegExp(`^${lines.join('')}`, 'm'));
+  }
+
+  /**
+   * Runs the next block, but links the packages that its `npm install` names instead of downloading and building them.
+   * test/e2e/package installs from a clone for real.
+   */
+  async install(): Promise<void> {
+    const block = this.next('sh', `npm install ${CLONE}`);
+    const [line, packages] = /^npm install (.*)\n/m.exec(block)!;
+    const link = (target: string, path: string) => {
+      const at = join(this.#folder, 'node_modules', path);
+      mkdirSync(dirname(at), { recursive: true });
+      symlinkSync(target, at);
+    };
+    for (const name of packages!.split(' ').filter((name) => name !== CLONE)) {
+      link(join(ROOT, 'node_modules', name), name);
+      if (name === 'tsx') link(join(ROOT, 'node_modules/.bin/tsx'), '.bin/tsx');
+    }
+    const program = built('bin/tenure.ts');
+    chmodSync(program, 0o755);
+    link(program, '.bin/tenure');
+    link(join(program, '../..'), 'tenure/dist');
+    link(join(ROOT, 'examples'), 'tenure/examples');
+    copyFileSync(join(ROOT, 'package.json'), join(this.#folder, 'node_modules/tenure/package.json'));
+    await this.start(block.replace(line, '')).succeeds();
+  }
+
+  #open(commands: string, cwd: string, env: NodeJS.ProcessEnv): Terminal {
+    const terminal = new Terminal(commands, cwd, env);
+    this.#terminals.push(terminal);
+    return terminal;
+  }
+}
+
+/** Replaces the parts of a line that differ from run to run. */
+const generalized = (line: string): string =>
+  line
+    .replace(/\d{4}-\d\d-\d\d \d\d:\d\d:\d\dZ/g, 'TIME')
+    .replace(/[\w.-]+-\d+-[0-9a-f]{8}\b/g, 'ID')
+    .replace(/\d[\d.,]* (ms|s|min)\b( \d+ s\b)?/g, 'DURATION')
+    .replace(/\s+/g, ' ')
+    .trim();
+
+const patternOf = (line: string): string => generalized(line).replace(/[^\w ]/g, '\\$&');

@@ -1,0 +1,112 @@
+/** Runs the code blocks of the tutorials, in order. A block that no step uses fails the test, unless the page marks it as not run. */
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { expect, test } from 'vitest';
+import { until } from '../../support/until.js';
+import { type Terminal, TutorialReader } from './tutorial-reader.js';
+
+/** The process id inside the first candidate's or member's id in this output. */
+const pidIn = (output: string): number => Number(/-(\d+)-[0-9a-f]{8}\b/.exec(output)?.[1]);
+
+async function startDynamoDb(reader: TutorialReader): Promise<Terminal> {
+  const dev = await reader.startNext('tenure dev').prints('export ');
+  await reader.setEnvironment();
+  return dev;
+}
+
+test.concurrent('docs/tutorial.md', () =>
+  TutorialReader.follow('docs/tutorial.md', async (reader) => {
+    await reader.install();
+    const dev = await startDynamoDb(reader);
+    reader.save('leader.mjs');
+    const first = await reader.startNext('node leader.mjs').prints('leading term 1\n');
+    const second = reader.start(first.commands);
+    reader.matchesNext(first.output);
+    const status = await reader.runNext('status');
+    reader.matchesNext(status);
+
+    await reader.killNext('kill -9', pidIn(status));
+    reader.matchesNext((await second.prints('leading term 2\n')).output);
+
+    const third = reader.startNext('node leader.mjs');
+    const paused = pidIn(await reader.runNext('status'));
+    await reader.killNext('kill -STOP', paused);
+    await third.prints('leading term 3\n');
+    await reader.killNext('kill -CONT', paused);
+    reader.matchesNext((await second.prints('term 2 is over')).output);
+
+    const leader = pidIn(await reader.start('npx tenure status billing').succeeds());
+    await reader.killNext('kill', leader);
+    const farewell = await third.succeeds();
+    await second.prints('leading term 4\n');
+    reader.matchesNext(farewell + second.output.slice(second.output.indexOf('leading term 4')));
+    reader.matchesNext(await reader.runNext('history'));
+    await second.stop();
+    await dev.stop();
+
+    const story = await reader.runNextInClone('story.ts');
+    reader.matchesNext(story);
+  }));
+
+test.concurrent('docs/cluster-tutorial.md', () =>
+  TutorialReader.follow('docs/cluster-tutorial.md', async (reader) => {
+    await reader.install();
+    await startDynamoDb(reader);
+    const work = reader.next('sh', 'tenure work');
+    const workers = [reader.start(work), reader.start(work)];
+    await Promise.all(workers.map((worker) => worker.prints('\n')));
+    const listMembers = reader.next('sh', 'members');
+    const members = await until('two members', async () => {
+      const output = await reader.start(listMembers).succeeds();
+      return output.match(/ up /g)?.length === 2 ? output : undefined;
+    });
+    reader.matchesNext(members);
+
+    reader.matchesNext(await reader.runNext('--key page-1'));
+    await reader.runNext('--key book');
+    expect(await reader.killNext('tenure tasks', pidIn(members))).toMatch(/^book-\d +(running|waiting)/m);
+    const results = await reader.runNext('task wait');
+    reader.matchesNext(results);
+    const pages = [1, 2, 3, 4, 5, 6, 7, 8].map((page) => `book-${page}  done  "page ${page} is printed"`);
+    for (const page of pages) expect(results).toContain(page);
+
+    // Without any worker, results can only come from the table.
+    await Promise.all(workers.map((worker) => worker.stop()));
+    const again = await reader.runNext('--key book --wait');
+    for (const page of pages) expect(again).toContain(page);
+  }));
+
+test.concurrent('docs/zookeeper.md', () =>
+  TutorialReader.follow('docs/zookeeper.md', async (reader) => {
+    const startCandidates = async () => {
+      const ada = await reader.startNext(' ada').prints('ada leads');
+      return { ada, ben: await reader.startNext(' ben').prints('ben created') };
+    };
+    await reader.install();
+    const inMemory = await reader.startNext('tenure serve').prints('127.0.0.1:');
+    // snippets.test.ts checks that this block is part of candidate.ts, which the next block copies and runs.
+    reader.next('ts', 'createClient');
+    const before = await startCandidates();
+    expect(before.ben.output).not.toContain('leads');
+    await before.ada.stop();
+    await before.ben.prints('ben leads');
+    await Promise.all([before.ben.stop(), inMemory.stop()]);
+
+    await startDynamoDb(reader);
+    const firstGateway = await reader.startNext('--cell shop').prints('127.0.0.1:');
+    const { ben } = await startCandidates();
+    const sessionsAt = async (port: number) => {
+      const connections = await text(connect(reader.port(port), '127.0.0.1').end('cons'));
+      return (connections.match(/sid=0x[0-9a-f]+/g) ?? []).sort();
+    };
+    const sessions = await sessionsAt(2181);
+    expect(sessions).toHaveLength(2);
+    await reader.startNext('--cell shop').prints('127.0.0.1:');
+    await firstGateway.stop('SIGKILL');
+    await until('both sessions to move', async () => (await sessionsAt(2182)).join() === sessions.join());
+
+    const page = await reader.startNext('tenure console').prints('\n');
+    const cell = await text((await fetch(new URL('cell', page.output.trim()))).body!);
+    expect(new Set(cell.match(/candidate-\d{10}/g)).size).toBe(2);
+    expect(ben.output).not.toContain('leads');
+  }));
