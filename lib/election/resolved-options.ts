@@ -1,8 +1,10 @@
 /** The options of an election, checked in one place and completed with defaults. */
+
 import type { AnyDynamoDBClient } from '../lease/client.js';
 import { show } from '../lease/errors.js';
 import { resolveTimings, type Timings, wholeMs, wholeNumber } from '../lease/timing.js';
 import { copyValue } from '../lease/value.js';
+import { warnOnce } from '../lease/warnings.js';
 import { ORDERS, type Order } from '../names/succession.js';
 import { checkId, ownId } from './candidate-id.js';
 import { bad, checkFlag, checkKeys, checkName, warnOfUnknownKeys } from './option-checks.js';
@@ -101,6 +103,9 @@ export function resolveOptions(options: ElectionOptions): ResolvedOptions {
     throw bad('`build`', '1 to 16 letters or digits', build);
   }
   const timings = resolveTimings(options);
+  if (options.rosterMs !== undefined && succession === undefined && options.wake === undefined) {
+    warnOnce('`rosterMs` (TENURE_ROSTER_MS) has no effect without `succession` or `wake`.', 'NoEffect');
+  }
   const { rosterMs = Math.min(900_000, 3 * timings.leaseMs) } = options;
   return {
     name: checkName(options.name),

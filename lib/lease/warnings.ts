@@ -2,9 +2,9 @@
 
 const emitted = new Set<string>();
 
-/** Emits a `TenureWarning` with the code `Deprecated`, once per process for each message. */
-export function warnOnce(message: string): void {
+/** Emits a `TenureWarning` once per process for each message. */
+export function warnOnce(message: string, code: 'Deprecated' | 'NoEffect' = 'Deprecated'): void {
   if (emitted.has(message)) return;
   emitted.add(message);
-  process.emitWarning(message, { type: 'TenureWarning', code: 'Deprecated' });
+  process.emitWarning(message, { type: 'TenureWarning', code });
 }

@@ -1,5 +1,5 @@
 /** An election as the environment describes it: what `connect()` sets, and what a person may get wrong. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { optionsFromEnvironment } from '../../../lib/election/environment.js';
 import { Election } from '../../../lib/index.js';
 import { ENVIRONMENT } from '../../../lib/names/environment.js';
@@ -86,4 +86,16 @@ test('every variable has a name of its own', () => {
 test('Election.fromEnvironment() ignores an override that is undefined', () => {
   const env = { TENURE_ELECTION: 'billing', TENURE_TABLE: 'tenure', TENURE_CANDIDATE: 'eu' };
   expect(Election.fromEnvironment({ id: undefined }, env).id).toBe('eu');
+});
+
+test('TENURE_ROSTER_MS warns that it has no effect when there is no roster', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const env = { TENURE_ELECTION: 'billing', TENURE_TABLE: 'tenure', TENURE_ROSTER_MS: '5000' };
+  await Election.fromEnvironment({ succession: 'ring' }, env).close();
+  expect(warn).not.toHaveBeenCalled();
+  await Election.fromEnvironment({}, env).close();
+  expect(warn).toHaveBeenCalledWith(
+    expect.stringContaining('TENURE_ROSTER_MS'),
+    expect.objectContaining({ code: 'NoEffect' }),
+  );
 });
