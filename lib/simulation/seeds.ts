@@ -2,6 +2,7 @@
 import { setFlagsFromString } from 'node:v8';
 import type { Failover } from './failovers.js';
 import { type Outcome, type SimulationOptions, simulate } from './run.js';
+import { noSums } from './sums.js';
 import { added, type Rest } from './traffic.js';
 
 /** Which seeds: `from`, `from + step`, ... below `end`. */
@@ -39,9 +40,6 @@ export interface Progress {
 }
 
 const REPORT_EVERY_MS = 250;
-
-/** What is summed up, of nothing yet. */
-export const noSums = () => ({ seeds: 0, elections: 0, relays: 0, simulatedMs: 0, events: 0, refusedStamps: 0 });
 
 export const freshProgress = (): Progress => ({
   ...noSums(),

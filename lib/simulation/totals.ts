@@ -1,6 +1,7 @@
 /** What many seeds came to. The same whatever the order in which threads reported it. */
 import { CAUSES, type Cause } from './failovers.js';
-import { noSums, type Progress, type Violated } from './seeds.js';
+import type { Progress, Violated } from './seeds.js';
+import { noSums } from './sums.js';
 import { added, type Rest } from './traffic.js';
 
 /** How long nobody led, over all failovers of one cause: in leases, and in ms, which says something where leases are the same. */
