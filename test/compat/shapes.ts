@@ -6,7 +6,7 @@
 /** A kind (`string`, `AbortSignal`), a JSON literal (`"lost"`), a reference (`#name`), a union, or a structure. */
 export type Shape = string | Shape[] | Structure;
 
-export interface Structure {
+interface Structure {
   readonly kind: string;
   /** The members of an object or the parameters of a function. The key of an optional one ends in `?`. */
   readonly members?: Record<string, Shape>;
