@@ -104,7 +104,8 @@ export function resolveOptions(options: ElectionOptions): ResolvedOptions {
   }
   const timings = resolveTimings(options);
   if (options.rosterMs !== undefined && succession === undefined && options.wake === undefined) {
-    warnOnce('`rosterMs` (TENURE_ROSTER_MS) has no effect without `succession` or `wake`.', 'NoEffect');
+    const setting = `\`rosterMs\` (TENURE_ROSTER_MS) of ${show(options.rosterMs)}`;
+    warnOnce(`${setting} has no effect without \`succession\` or \`wake\`.`, 'NoEffect');
   }
   const { rosterMs = Math.min(900_000, 3 * timings.leaseMs) } = options;
   return {

@@ -90,7 +90,8 @@ test('Election.fromEnvironment() ignores an override that is undefined', () => {
 
 test('TENURE_ROSTER_MS warns that it has no effect when there is no roster', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  const env = { TENURE_ELECTION: 'billing', TENURE_TABLE: 'tenure', TENURE_ROSTER_MS: '5000' };
+  // A message is emitted once per process, so this value must differ from those of other tests.
+  const env = { TENURE_ELECTION: 'billing', TENURE_TABLE: 'tenure', TENURE_ROSTER_MS: '5077' };
   await Election.fromEnvironment({ succession: 'ring' }, env).close();
   expect(warn).not.toHaveBeenCalled();
   await Election.fromEnvironment({}, env).close();
