@@ -4,6 +4,7 @@ import { show } from '../../lease/errors.js';
 import { anySet } from '../../lease/latch.js';
 import { createTable } from '../../lease/table.js';
 import type { StartableName } from '../../local/engine.js';
+import { watchNpmParent } from '../../local/npm-parent.js';
 import { ENVIRONMENT } from '../../names/environment.js';
 import type { CommandCall, ToAction } from '../command.js';
 import { EXIT, Failure, usage } from '../failure.js';
@@ -71,6 +72,9 @@ async function dev(call: CommandCall<DevFlags>): Promise<number> {
     throw new Failure(error.message.replace(/\s+/g, ' '));
   });
   const terminated = terminationSignal();
+  // npx does not pass SIGTERM on, so `kill` would otherwise leave this process holding the port and the file.
+  const orphaned = new AbortController();
+  if (process.env.npm_lifecycle_event === 'npx') watchNpmParent(() => orphaned.abort());
   try {
     const { client, endpoint, title, pid } = database;
     await createTable({ client, tableName: tables.elections });
@@ -84,7 +88,7 @@ async function dev(call: CommandCall<DevFlags>): Promise<number> {
       note(`Tables: ${Object.values(tables).join(', ')}. Ctrl-C stops it. In other terminals, set:`);
       printForShell(env, call);
     }
-    const crash = await Promise.race([anySet(terminated), database.untilExit()]);
+    const crash = await Promise.race([anySet(terminated, orphaned.signal), database.untilExit()]);
     if (typeof crash === 'string') throw new Failure(crash.replace(/\s+/g, ' '));
     return EXIT.done;
   } finally {

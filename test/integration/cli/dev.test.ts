@@ -1,5 +1,5 @@
 /** `tenure dev`, run as the built program. */
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -14,6 +14,7 @@ import {
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { GetItemCommand, ListTablesCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, onTestFinished } from 'vitest';
@@ -159,6 +160,16 @@ describe('tenure dev', () => {
     ['--env', '--region', 'two words'],
   ])('refuses %s %s', async (args, { cli }) => {
     expect(await cli.run(['dev', ...args])).toMatchObject({ code: 2, out: '' });
+  });
+
+  test('stops when the npx that started it is killed', async ({ cli }) => {
+    const command = `"${process.execPath}" "${PROGRAM}" ${ARGS.join(' ')}`;
+    const npx = spawn('npx', ['--offline', '--call', command], { cwd: cli.file('.'), env: cli.env });
+    const [line] = await once(createInterface(npx.stdout), 'line');
+    const { pid } = JSON.parse(line);
+    expect(isAlive(pid)).toBe(true);
+    npx.kill('SIGTERM');
+    await until('the engine to end', () => !isAlive(pid));
   });
 
   test('fails when its engine dies', async ({ cli }) => {
