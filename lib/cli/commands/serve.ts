@@ -64,13 +64,14 @@ async function serve(call: CommandCall<ServeFlags>): Promise<number> {
   const { options, connection, print, note, json } = call;
   const { zookeeper: port, host, cell, file, lease, admin, superDigest } = options;
   if (cell !== undefined && file !== undefined) throw usage('--cell and --file exclude each other: choose one place.');
+  const where = file === undefined ? connection : { tableName: 'cells', place: `in ${file}` };
   const isNews = newsOnly();
   const common: GatewayOptions = {
     ...(lease !== undefined && { leaseMs: parseDurationMs('--lease', lease) }),
     zookeeper: { port, host, tls: await tlsOf(options), superDigest },
     ...(admin !== undefined && { admin: { port: admin } }),
     report(error) {
-      const { message } = explainError(error, connection);
+      const { message } = explainError(error, where);
       if (isNews(message)) note(`tenure: ${message}`);
     },
   };
