@@ -40,7 +40,7 @@ onEachEngine('a signed request', (endpoint) => {
 describe('its way to the table', () => {
   const routed = async (config: Partial<DynamoDBClientConfig>) => {
     const { tls, proxy } = await burial(
-      new DynamoDBClient({ region: 'eu-west-1', credentials: CREDENTIALS, ...config }),
+      new DynamoDBClient({ endpoint: 'https://127.0.0.1:1', region: 'eu-west-1', credentials: CREDENTIALS, ...config }),
     );
     return { tls, proxy };
   };
