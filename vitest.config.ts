@@ -5,6 +5,8 @@ import { defineConfig } from 'vitest/config';
 
 const at = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 const CORES = availableParallelism();
+/** Each of these must have 95 % branch coverage. */
+const COVERED = ['lib/{base,dynamo,lease}/**', 'lib/election/**', 'lib/serverless/**'];
 
 /** The examples import the package by its name, as users do. */
 const resolve = {
@@ -43,13 +45,9 @@ export default defineConfig({
     teardownTimeout: 30_000,
     coverage: {
       provider: 'v8',
-      include: ['lib/lease/**', 'lib/election/**', 'lib/serverless/**'],
+      include: COVERED,
       reporter: ['text-summary', 'html', 'json-summary'],
-      thresholds: {
-        'lib/lease/**': { branches: 95 },
-        'lib/election/**': { branches: 95 },
-        'lib/serverless/**': { branches: 95 },
-      },
+      thresholds: Object.fromEntries(COVERED.map((files) => [files, { branches: 95 }])),
     },
     projects: [
       tier(1, 'unit', CORES, { engines: false }),

@@ -1,6 +1,6 @@
 /** One candidate of one system, in a process of its own. Reports what happens, on the host's monotonic clock. */
-import { hostMs } from '../lib/local/host-clock.js';
-import { givenTask, SupervisorChannel } from '../lib/local/supervisor-channel.js';
+import { hostMs } from '../lib/local/process/host-clock.js';
+import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
 import { awslabsLoop } from './systems/awslabs-loop.js';
 import { clientGoLoop } from './systems/client-go-loop.js';
 import { deliveryhero } from './systems/deliveryhero.js';

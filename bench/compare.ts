@@ -1,6 +1,6 @@
 /** The side-by-side part: a team of each system on one engine, all at the same time, so that all meet the same machine. */
-import { createTable } from '../lib/lease/table.js';
-import { engineClient, startEngine } from '../lib/local/engine.js';
+import { createTable } from '../lib/dynamo/table.js';
+import { engineClient, startEngine } from '../lib/local/engine/engine.js';
 import { countTraffic, crash, handOver, loseReplies } from './failovers.js';
 import type { Options, Part } from './options.js';
 import type { Results } from './results.js';

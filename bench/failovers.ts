@@ -1,6 +1,6 @@
 /** Crashes, closes, resignations and lost replies of one team, one after another, each at a moment of chance. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hostMs } from '../lib/local/host-clock.js';
+import { hostMs } from '../lib/local/process/host-clock.js';
 import type { Report } from './candidate-program.js';
 import { isWrite, type MeasuredCandidate, type Sent } from './measured-candidate.js';
 import { HEARTBEAT_MS, LEASE_MS, type Team } from './team.js';

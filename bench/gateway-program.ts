@@ -2,7 +2,7 @@
 import type { Socket } from 'node:dgram';
 import { subscribe } from 'node:diagnostics_channel';
 import { startGateway } from '../lib/gateway/gateway.js';
-import { givenTask, SupervisorChannel } from '../lib/local/supervisor-channel.js';
+import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
 
 export interface GatewayTask {
   /** Default: in memory. */

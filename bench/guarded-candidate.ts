@@ -1,8 +1,8 @@
 /** A candidate with a guardian that wakes others, in a process of its own. Reports on the host's monotonic clock. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Election, leaseClientConfig } from '../lib/index.js';
-import { hostMs } from '../lib/local/host-clock.js';
-import { givenTask, SupervisorChannel } from '../lib/local/supervisor-channel.js';
+import { hostMs } from '../lib/local/process/host-clock.js';
+import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
 
 export interface GuardedTask {
   readonly name: string;

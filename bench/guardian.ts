@@ -4,11 +4,11 @@
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createTable } from '../lib/dynamo/table.js';
 import { GUARDIAN_PROGRAM } from '../lib/election/guardian/guardian-program.js';
-import { createTable } from '../lib/lease/table.js';
-import { engineClient, startEngine } from '../lib/local/engine.js';
-import { hostMs } from '../lib/local/host-clock.js';
-import { SupervisedProcess } from '../lib/local/supervised-process.js';
+import { engineClient, startEngine } from '../lib/local/engine/engine.js';
+import { hostMs } from '../lib/local/process/host-clock.js';
+import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import type { GuardedOrder, GuardedReport, GuardedTask } from './guarded-candidate.js';
 import type { Options } from './options.js';
 import type { Results } from './results.js';

@@ -37,7 +37,7 @@ async function main(args: readonly string[]): Promise<void> {
   const all = await keepResults(join(options.quick ? short : join(ROOT, 'bench'), 'results.json'), found);
   const drawn = picture(all);
   if (drawn !== undefined) await writeFile(join(options.quick ? short : join(ROOT, 'docs', 'img'), 'bench.svg'), drawn);
-  if (!options.quick) await putTables(join(ROOT, 'docs', 'pace.md'), tables(all));
+  if (!options.quick) await putTables(join(ROOT, 'docs', 'reference', 'benchmarks.md'), tables(all));
   say(`\n${tables(found)}\n`);
 }
 

@@ -1,6 +1,6 @@
 /** One candidate process of the bench: its own proxy to the engine, all of its requests, and what it reported. */
-import { hostMs } from '../lib/local/host-clock.js';
-import { SupervisedProcess } from '../lib/local/supervised-process.js';
+import { hostMs } from '../lib/local/process/host-clock.js';
+import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import { type FaultProxy, type SeenRequest, startProxy } from '../test/support/fault-proxy.js';
 import type { Order, Report } from './candidate-program.js';
 import type { Settings } from './systems/system.js';

@@ -1,6 +1,6 @@
 /** The options of `npm run bench`, and how much it measures: in full, or `--quick` to see that it works. */
 import { parseArgs } from 'node:util';
-import type { EngineName } from '../lib/local/engine.js';
+import type { EngineName } from '../lib/local/engine/engine.js';
 
 export const PARTS = [
   'failover',

@@ -79,7 +79,7 @@ export function picture(results: Results): string | undefined {
 function svg(height: number, lines: readonly string[]): string {
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" width="${WIDTH}" height="${height}" role="img" aria-labelledby="t d" font-family="system-ui, -apple-system, 'Segoe UI', Roboto, 'DejaVu Sans', sans-serif">
   <title id="t">The pace of elections, measured side by side</title>
-  <desc id="d">For each system: the time to the next leader after a crash, the time without a leader at a close, and how many healthy leaders fall by lost replies. The figures are in docs/pace.md.</desc>
+  <desc id="d">For each system: the time to the next leader after a crash, the time without a leader at a close, and how many healthy leaders fall by lost replies. The figures are in docs/reference/benchmarks.md.</desc>
   <style>${STYLE}
   </style>
   <rect x="0" y="0" width="${WIDTH}" height="${height}" rx="10" fill="#f7f8fb"/>
@@ -147,7 +147,9 @@ function scaleSentences(runs: NonNullable<Results['scale']>['runs']): string[] {
     return [
       `${most.elections.toLocaleString('en-GB')} elections in one process, a heartbeat every ${most.heartbeatMs / 1000} s, ${where}: ` +
         `${most.cpuPercent.toFixed(0)} % of a core, ${((100 * most.late) / most.heartbeats).toFixed(1)} % late, no term lost` +
-        (tooMuch === undefined ? '' : `; ${tooMuch.elections.toLocaleString('en-GB')} are too many (docs/pace.md)`),
+        (tooMuch === undefined
+          ? ''
+          : `; ${tooMuch.elections.toLocaleString('en-GB')} are too many (docs/reference/benchmarks.md)`),
     ];
   });
 }
@@ -155,7 +157,7 @@ function scaleSentences(runs: NonNullable<Results['scale']>['runs']): string[] {
 function caption({ command, date, machine, node, engine, commit }: Setting): string[] {
   return [
     `${command}   ·   ${date} UTC   ·   commit ${commit}`,
-    `${machine}   ·   Node ${node}   ·   ${engine}   ·   tables: docs/pace.md`,
+    `${machine}   ·   Node ${node}   ·   ${engine}   ·   tables: docs/reference/benchmarks.md`,
   ];
 }
 

@@ -1,5 +1,5 @@
 /** One process of the comparison of queues: it submits, and measures that, or it works. */
-import { givenTask, SupervisorChannel } from '../lib/local/supervisor-channel.js';
+import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
 import { bullmq } from './queues/bullmq.js';
 import type { Queue, QueueName, QueuePlace } from './queues/queue.js';
 import { sqs } from './queues/sqs.js';

@@ -1,8 +1,8 @@
 /** How soon a watcher of a cluster hears of members that join and leave. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from '../lib/cluster/index.js';
-import { createTable } from '../lib/lease/table.js';
-import { engineClient, startEngine } from '../lib/local/engine.js';
+import { createTable } from '../lib/dynamo/table.js';
+import { engineClient, startEngine } from '../lib/local/engine/engine.js';
 import type { Options } from './options.js';
 import type { Results } from './results.js';
 import { describeSetting, load, QUICKEST } from './setup.js';

@@ -1,9 +1,9 @@
 /** Many elections in one process: on a local engine, and on a store in memory for what the library costs by itself. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { createTable } from '../lib/lease/table.js';
-import { endWithParent } from '../lib/local/end-with-parent.js';
-import { engineClient, engineEnv, startEngine } from '../lib/local/engine.js';
+import { createTable } from '../lib/dynamo/table.js';
+import { engineClient, engineEnv, startEngine } from '../lib/local/engine/engine.js';
+import { endWithParent } from '../lib/local/process/end-with-parent.js';
 import type { Options } from './options.js';
 import type { Results, Scale } from './results.js';
 import type { ScaleSettings } from './scale-process.js';

@@ -1,7 +1,7 @@
 /** One leader and two standbys of one system, as processes of their own, and the waiting for what they do. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hostMs } from '../lib/local/host-clock.js';
+import { hostMs } from '../lib/local/process/host-clock.js';
 import type { Report } from './candidate-program.js';
 import { MeasuredCandidate } from './measured-candidate.js';
 import { between } from './statistics.js';

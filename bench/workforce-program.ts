@@ -1,7 +1,7 @@
 /** One worker of the bench, as a process of its own: it does nothing but say when it begins a task, or wait. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Cluster } from '../lib/cluster/index.js';
-import { givenTask, SupervisorChannel } from '../lib/local/supervisor-channel.js';
+import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
 import { Workforce } from '../lib/workforce/index.js';
 
 export interface WorkerTask {

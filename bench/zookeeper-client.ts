@@ -1,7 +1,7 @@
 /** What is measured of a server of ZooKeeper's protocol, whichever it is: by one client, the same for all. */
 
-import { type Packet, WireClient } from '../lib/heads/zookeeper/client.js';
-import { OPERATION } from '../lib/heads/zookeeper/codes.js';
+import { type Packet, WireClient } from '../lib/zookeeper/wire/client.js';
+import { OPERATION } from '../lib/zookeeper/wire/codes.js';
 
 const DATA = Buffer.alloc(100, 'x');
 

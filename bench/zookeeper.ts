@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AttributeValue, type DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
-import { createTable } from '../lib/lease/table.js';
-import { type Engine, engineClient, startEngine } from '../lib/local/engine.js';
-import { SupervisedProcess } from '../lib/local/supervised-process.js';
+import { createTable } from '../lib/dynamo/table.js';
+import { type Engine, engineClient, startEngine } from '../lib/local/engine/engine.js';
+import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import { DynamoLogStore } from '../lib/log/dynamodb.js';
 import { missingHere, startZooKeeper } from '../test/robustness/zookeeper/real/server.js';
 import type { GatewayReady, GatewayTask } from './gateway-program.js';
@@ -40,7 +40,7 @@ export async function zookeeper(
   say: (line: string) => void,
 ): Promise<Found> {
   const program = await bundle('gateway-program');
-  await bundle('../lib/gateway/snapshot-program'); // a gateway looks for it beside its own program
+  await bundle('../lib/zookeeper/snapshot-program'); // a gateway looks for it beside its own program
   const engine = await startEngine({ engine: asked, prefer: QUICKEST, say });
   const setting = await describeSetting(args, engine.line);
   const amounts = quick ? QUICK : FULL;

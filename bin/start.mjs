@@ -14,7 +14,7 @@ try {
   console.error(error.message);
   process.exit(1);
 }
-const { runnable } = await loadRunnable(join(root, 'lib/local/runnable.ts'));
+const { runnable } = await loadRunnable(join(root, 'lib/local/process/runnable.ts'));
 const { start } = await import(pathToFileURL(runnable(join(root, 'bin/start.ts'))).href);
 process.exitCode = await start(process.argv.slice(2));
 

@@ -1,6 +1,6 @@
 /**
  * A function of your own that works in the leader alone: several may be woken for the same thing, and one does it. Its
- * environment and its grants come from `connect()` of the constructs; see docs/functions.md.
+ * environment and its grants come from `connect()` of the constructs; see docs/guides/lambda.md.
  */
 // #region leader-only
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';

@@ -1,6 +1,6 @@
 /** The lease API as a Lambda function behind a function URL, with access by IAM. */
 import { handle } from 'hono/aws-lambda';
-import { leaseApi } from '../lib/http/app.js';
+import { leaseApi } from '../lib/http/api/app.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
 import { required } from './shared/environment.js';
 import { loggerOf } from './shared/telemetry.js';

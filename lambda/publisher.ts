@@ -2,7 +2,7 @@
 
 import type { DynamoDBBatchResponse, DynamoDBStreamEvent } from 'aws-lambda';
 import { ENVIRONMENT } from '../lib/names/environment.js';
-import type { Change } from '../lib/serverless/office-event.js';
+import type { Change } from '../lib/serverless/leadership-event.js';
 import { publishBatch } from '../lib/serverless/publishing.js';
 import { busOf } from './shared/bus.js';
 import { deadLettersOf } from './shared/dead-letters.js';

@@ -5,7 +5,7 @@ import { CLUSTER_METRICS, POOL_METRICS } from '../lib/names/cluster-metrics.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
 import { beforeTheEnd, type LambdaContext } from '../lib/serverless/lambda.js';
 import { type CountedCluster, countCluster, expireMembersOf, keepRegistry } from '../lib/serverless/registrar.js';
-import { parseTaskState } from '../lib/serverless/undertaker.js';
+import { parseTaskState } from '../lib/serverless/task-stopped.js';
 import { busOf } from './shared/bus.js';
 import { loggerOf, writeMetrics } from './shared/telemetry.js';
 

@@ -1,7 +1,7 @@
 /** Counts the standbys on the roster of an election. It does the same whatever wakes it: a rule, once a minute, or a call. */
 import { Election } from '../lib/election/election.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
-import { callRoll, type Present } from '../lib/serverless/roll-call.js';
+import { callRoll, type Present } from '../lib/serverless/standby-counter.js';
 import { required } from './shared/environment.js';
 import { loggerOf, sinkOf } from './shared/telemetry.js';
 

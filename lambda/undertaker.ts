@@ -1,6 +1,6 @@
 /** Removes a leader from office when its ECS task is reported as stopped. */
 import { Election } from '../lib/election/election.js';
-import { buryLeader, parseTaskState } from '../lib/serverless/undertaker.js';
+import { buryLeader, parseTaskState } from '../lib/serverless/task-stopped.js';
 import { deadLettersOf } from './shared/dead-letters.js';
 import { loggerOf } from './shared/telemetry.js';
 

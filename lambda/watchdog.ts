@@ -2,11 +2,11 @@
 
 import type { SQSBatchResponse, SQSEvent, SQSRecord } from 'aws-lambda';
 import { DynamoDBClient } from '#dynamodb';
-import { leaseClientConfig } from '../lib/lease/client.js';
-import { realClock } from '../lib/lease/clock.js';
+import { realClock } from '../lib/base/clock.js';
+import { isTenureError } from '../lib/base/errors.js';
+import { leaseClientConfig } from '../lib/dynamo/client.js';
 import { DynamoLeaseStore } from '../lib/lease/dynamodb.js';
-import { isTenureError } from '../lib/lease/errors.js';
-import { electionPlace } from '../lib/lease/place.js';
+import { electionPlace } from '../lib/lease/key.js';
 import { resolveTimings } from '../lib/lease/timing.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
 import { type DueNotice, heed, parseNotice } from '../lib/serverless/watchdog.js';

@@ -5,8 +5,8 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { DynamoDBClient, UpdateItemCommand } from '#dynamodb';
+import { toItem } from '../lib/dynamo/item.js';
 import type { Leadership } from '../lib/index.js';
-import { toItem } from '../lib/lease/item.js';
 import type { Handler } from '../lib/workforce/index.js';
 
 /** The demo's task, for a worker of a pool: it returns what it was given. */

@@ -4,25 +4,25 @@
  * @module
  */
 
-export type { Released } from './election/candidate/giving-back.js';
-export type { Leadership } from './election/candidate/leadership.js';
-export type { TryOptions, TryResult } from './election/candidate/try.js';
-export type { Work } from './election/candidate/work.js';
+export { isTenureError, TenureError, type TenureErrorCode } from './base/errors.js';
+export { type AnyDynamoDBClient, leaseClientConfig } from './dynamo/client.js';
+export { createTable } from './dynamo/table.js';
+export type { TryOptions, TryResult } from './election/campaign/try.js';
 export type { Effects, GivenEffects } from './election/context.js';
 export { Election } from './election/election.js';
 export type { CampaignOptions, Challenged, UntilOptions } from './election/election-calls.js';
 export type { CandidateState, ElectionEvents, EventName, Listener, Operation } from './election/events.js';
 export type { Fence, FenceCheck, StampableInput, Stamped, StampOptions } from './election/fence.js';
-export type { Notice, Post } from './election/notices/notice.js';
-export type { Challenger, Office } from './election/office.js';
+export type { Challenger, Office } from './election/leader-status.js';
 export type { ChallengeOptions, Revocation } from './election/operator.js';
 export type { ElectionOptions, HealthCheck, WakeOptions, YieldTo } from './election/options.js';
 export type { Member, RosterStore } from './election/roster/roster-store.js';
 export type { RosterMember } from './election/roster/succession.js';
-export { type AnyDynamoDBClient, leaseClientConfig } from './lease/client.js';
-export { isTenureError, TenureError, type TenureErrorCode } from './lease/errors.js';
+export type { Leadership } from './election/term/leadership.js';
+export type { Released } from './election/term/release.js';
+export type { Work } from './election/term/work.js';
+export type { Notice, Post } from './election/timers/expiry-timer.js';
 export type { LostReason } from './lease/outcome.js';
-export { createTable } from './lease/table.js';
 export { MAX_LEASE_MS } from './lease/timing.js';
 export {
   /** @deprecated Import it from `tenure/lambda`. */
@@ -53,13 +53,13 @@ export {
   /** @deprecated Import it from `tenure/lambda`. */
   leaderOnly,
 } from './serverless/leader-only.js';
+export type {
+  /** @deprecated Import it from `tenure/lambda`. */
+  OfficeEvent,
+} from './serverless/leadership-event.js';
 export {
   /** @deprecated Import it from `tenure/lambda`. */
   type MetricSink,
   /** @deprecated Import it from `tenure/lambda`. */
   meter,
 } from './serverless/meter.js';
-export type {
-  /** @deprecated Import it from `tenure/lambda`. */
-  OfficeEvent,
-} from './serverless/office-event.js';

@@ -1,7 +1,7 @@
 /*
- * How two gateways write into the log of a cell, and how a session moves between them (docs/cell.md): every schedule of writes that land late
+ * How two gateways write into the log of a cell, and how a session moves between them (docs/internals/cell.md): every schedule of writes that land late
  * or never, answers that are lost, and a client that goes to the other gateway. Slots are put in order and applied in order; nothing here has
- * a clock. One rule is left out in each known-bad variant (-DVARIANT_305), which has its number in docs/verification.md.
+ * a clock. One rule is left out in each known-bad variant (-DVARIANT_305), which has its number in docs/internals/verification.md.
  */
 #ifndef SLOTS
 #define SLOTS 5         /* of the log */

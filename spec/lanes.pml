@@ -1,7 +1,7 @@
 /*
- * How a lane moves from one worker to the other (docs/workforce.md): every schedule of two workers that read the plan, two leaders
+ * How a lane moves from one worker to the other (docs/guides/tasks.md): every schedule of two workers that read the plan, two leaders
  * that write it, answers that come late or never, and writes that land late. Time goes by in ticks; what clocks may err by is in
- * tenure.pml. One rule is left out in each known-bad variant (-DVARIANT_170), which has its number in docs/verification.md.
+ * tenure.pml. One rule is left out in each known-bad variant (-DVARIANT_170), which has its number in docs/internals/verification.md.
  */
 #ifndef LEASE
 #define LEASE 2         /* ticks: drainMs */

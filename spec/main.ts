@@ -7,7 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { startEngine } from '../lib/local/engine.js';
+import { startEngine } from '../lib/local/engine/engine.js';
 import { CORES, coreSeconds, sideBySide } from './programs.js';
 import { randomTraces, typeCheck, variants } from './quint.js';
 import { replay } from './replay.js';

@@ -1,5 +1,5 @@
 /*
- * The protocol of docs/protocol.md for Spin: every schedule of two candidates, a bounded number of requests, and a bounded
+ * The protocol of docs/internals/election.md for Spin: every schedule of two candidates, a bounded number of requests, and a bounded
  * number of faults. tenure.qnt is the one to read first; this one has the same writes and the same rules, in as few bits
  * as they fit into. Time is what each clock shows since something happened (an age), and no clock errs by more than DRIFT.
  *

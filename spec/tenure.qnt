@@ -1,5 +1,5 @@
 // -*- mode: Bluespec; -*-
-// The protocol of docs/protocol.md, as a model that can be run. Read it from top to bottom: the record, the writes, the
+// The protocol of docs/internals/election.md, as a model that can be run. Read it from top to bottom: the record, the writes, the
 // network, the candidates, what goes wrong, and at the end what must hold whatever went wrong (section 9).
 //
 // A write is a message on the wire. A message lands once, twice, late, or never; its answer comes, or

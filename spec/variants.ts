@@ -1,5 +1,5 @@
 /**
- * The known-bad variants of the protocol that the models can express, with the numbers of docs/verification.md (from 101
+ * The known-bad variants of the protocol that the models can express, with the numbers of docs/internals/verification.md (from 101
  * on they are the models' own). One rule is left out of each; Spin must find that within its bounds, and Quint's random
  * traces where they can.
  */

@@ -14,12 +14,12 @@ export const ENTRIES = Object.values(exports).flatMap((entry) => entry.default?.
 /** Programs that are started by their path, so no import leads to them. */
 const PROGRAMS = [
   'bin/tenure.js',
-  'lib/cli/run/deadline-enforcer.js',
-  'lib/gateway/snapshot-program.js',
-  'lib/simulation/worker.js',
+  'lib/cli/process/deadline-enforcer.js',
+  'lib/zookeeper/snapshot-program.js',
+  'lib/simulation/election/worker.js',
 ];
 
-/** Included in the package: it is small, and `lib/lease/item.ts` patches one of its classes. */
+/** Included in the package: it is small, and `lib/dynamo/item.ts` patches one of its classes. */
 const INLINED = '@aws-sdk/util-dynamodb';
 
 /** Rollup's warnings about modules of types alone, and about the compiler's helpers for `using`. */

@@ -3,7 +3,7 @@
  * same kill, pause and failover happen twice, without the fence and with it.
  */
 import { createTable } from 'tenure';
-import { engineClient, startEngine } from '../../lib/local/engine.js';
+import { engineClient, startEngine } from '../../lib/local/engine/engine.js';
 import { bill, type Payment } from './run.js';
 
 const tableName = process.env.TENURE_TABLE ?? 'tenure-billing';

@@ -1,7 +1,7 @@
 /**
  * AWS's SDK, as far as Tenure's own functions need it: a few requests to DynamoDB, SQS and EventBridge, all of one kind. Its
  * clients are two thirds of a bundle, and a candidate's start is part of its failover. Signature and connections are the
- * SDK's here too. A bundle has this in place of `#dynamodb`, `#sqs` and `#eventbridge` (`lib/cloud/function.ts`); what users
+ * SDK's here too. A bundle has this in place of `#dynamodb`, `#sqs` and `#eventbridge` (`lib/cloud/shared/function.ts`); what users
  * import of the SDK is the real one.
  */
 import { createHash, createHmac } from 'node:crypto';

@@ -1,6 +1,6 @@
 /** How functions put events on a bus. */
 import { EventBridgeClient, PutEventsCommand } from '#eventbridge';
-import { EVENT_SOURCE } from '../../lib/names/office-events.js';
+import { EVENT_SOURCE } from '../../lib/names/leadership-events.js';
 import type { Logger } from './telemetry.js';
 
 /** An event as it goes on the bus. */

@@ -2,7 +2,7 @@
  * Logs and metrics of the functions: lines of JSON, and metrics within them in CloudWatch's embedded metric format (EMF).
  * By hand, because a candidate's start is part of its failover, and a library for this takes a tenth of it.
  */
-import { visible } from '../../lib/lease/plain-text.js';
+import { visible } from '../../lib/base/plain-text.js';
 import { ENVIRONMENT } from '../../lib/names/environment.js';
 import { METRIC_DIMENSION, METRICS, type MetricName } from '../../lib/names/metrics.js';
 import type { MetricSink } from '../../lib/serverless/meter.js';

@@ -3,16 +3,16 @@
  * unchanged, until the log has accepted it: so it takes effect once, whatever became of each try. A write that is refused returns the slot
  * that was there first, and so needs no read.
  */
-import { type Instant, sleep } from '../lease/clock.js';
-import { Latch, type Once } from '../lease/latch.js';
+import { type Instant, sleep } from '../base/clock.js';
+import { Latch, type Once } from '../base/latch.js';
 import { backoffMs, leftOfLease } from '../lease/timing.js';
+import { bytesOf, type Entry, Packing, type Parcel } from './batch.js';
 import type { CellContext } from './context.js';
-import type { Ran } from './fold.js';
-import { bytesOf, type Entry, Packing, type Parcel } from './parcel.js';
 import { OutOfStep, type Replica, reportPassing } from './replica.js';
+import type { Ran } from './replicated-state.js';
 import type { Snapshotter } from './snapshotter.js';
-import { restMs } from './turns.js';
 import type { Then } from './types.js';
+import { restMs } from './write-fairness.js';
 
 type Answer = Then<never>;
 

@@ -1,15 +1,15 @@
 /** A gateway's part in a cell: it loads the state, follows the log, writes for its clients, and says when it may not answer them. */
 import { hash } from 'node:crypto';
-import { sleep } from '../lease/clock.js';
-import { isTenureError, isUnreadable, show, TenureError } from '../lease/errors.js';
-import { anySet, Latch } from '../lease/latch.js';
+import { sleep } from '../base/clock.js';
+import { isTenureError, isUnreadable, show, TenureError } from '../base/errors.js';
+import { anySet, Latch } from '../base/latch.js';
 import { backoffMs } from '../lease/timing.js';
 import { Appender } from './appender.js';
+import type { Entry } from './batch.js';
 import type { CellContext } from './context.js';
-import type { Fold, Ran } from './fold.js';
-import type { Entry } from './parcel.js';
+import { Silence } from './liveness.js';
 import { OutOfStep, Replica } from './replica.js';
-import { Silence } from './silence.js';
+import type { Fold, Ran } from './replicated-state.js';
 import { lastSnapshot } from './snapshots.js';
 import { Snapshotter } from './snapshotter.js';
 import type { CellListener, CellView, SessionHandle, Then } from './types.js';

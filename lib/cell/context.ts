@@ -1,10 +1,11 @@
 /** What every part of one cell is given: its machine, its stores, its timings, and its effects on the world. */
-import type { Chance } from '../lease/chance.js';
-import type { Clock } from '../lease/clock.js';
-import type { TenureError } from '../lease/errors.js';
-import type { Once } from '../lease/latch.js';
+
+import type { Clock } from '../base/clock.js';
+import type { TenureError } from '../base/errors.js';
+import type { Once } from '../base/latch.js';
+import type { Chance } from '../base/random.js';
 import type { LogStore } from '../log/store.js';
-import type { Machine } from '../machines/machine.js';
+import type { Machine } from './machine.js';
 import type { Pointer, SnapshotStore } from './snapshot-store.js';
 
 /** How long things last in a cell. All in ms. */

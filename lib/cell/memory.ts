@@ -1,5 +1,5 @@
 /** Snapshots in memory: for a cell that lives as long as its process, for tests, and for simulations. */
-import { TenureError } from '../lease/errors.js';
+import { TenureError } from '../base/errors.js';
 import type { Pointer, SnapshotStore } from './snapshot-store.js';
 
 export class MemorySnapshots implements SnapshotStore {

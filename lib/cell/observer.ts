@@ -1,8 +1,8 @@
 /** A cell as it is seen by programs that only show it: they take no part, and write nothing. */
-import { isTenureError } from '../lease/errors.js';
+import { isTenureError } from '../base/errors.js';
 import type { CellContext } from './context.js';
-import type { Fold, Ran } from './fold.js';
 import { OutOfStep, Replica } from './replica.js';
+import type { Fold, Ran } from './replicated-state.js';
 import { lastSnapshot } from './snapshots.js';
 
 export class CellObserver<State, Command, Result, Event> {

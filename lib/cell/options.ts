@@ -1,18 +1,19 @@
 /** Opening a cell: on a table, where any number of gateways share it, or in memory, for as long as the process runs. */
-import { type Chance, realChance } from '../lease/chance.js';
-import { type AnyDynamoDBClient, lendClient } from '../lease/client.js';
-import { type Clock, realClock, sleep } from '../lease/clock.js';
-import { isTenureError, show, TenureError } from '../lease/errors.js';
-import { isTableName } from '../lease/table-name.js';
+
+import { type Clock, realClock, sleep } from '../base/clock.js';
+import { isTenureError, show, TenureError } from '../base/errors.js';
+import { type Chance, realChance } from '../base/random.js';
+import { type AnyDynamoDBClient, lendClient } from '../dynamo/client.js';
+import { isTableName } from '../dynamo/table-name.js';
 import { backoffMs, wholeMs } from '../lease/timing.js';
 import { MemoryLogStore } from '../log/memory.js';
-import type { Machine } from '../machines/machine.js';
 import { Cell } from './cell.js';
 import type { CellContext, CellEffects, CellTimings, Pokes } from './context.js';
 import { effectsOf, findHead, headOf, titleOf } from './dynamodb.js';
-import type { Ran } from './fold.js';
+import type { Machine } from './machine.js';
 import { MemorySnapshots } from './memory.js';
 import { CellObserver } from './observer.js';
+import type { Ran } from './replicated-state.js';
 import { inThread } from './snapshot-thread.js';
 import type { CellListener } from './types.js';
 

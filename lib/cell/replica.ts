@@ -1,10 +1,10 @@
 /** The state of this gateway, and how it learns what others have written. */
-import { sleep } from '../lease/clock.js';
-import { isTenureError } from '../lease/errors.js';
-import { Latch, type Once } from '../lease/latch.js';
+import { sleep } from '../base/clock.js';
+import { isTenureError } from '../base/errors.js';
+import { Latch, type Once } from '../base/latch.js';
 import type { Slot } from '../log/store.js';
 import type { CellContext } from './context.js';
-import type { Fold, Ran } from './fold.js';
+import type { Fold, Ran } from './replicated-state.js';
 
 /** How many slots are read at a time, at most. */
 const MOST_SLOTS = 64;

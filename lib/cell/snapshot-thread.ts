@@ -5,14 +5,14 @@
 import { once } from 'node:events';
 import { MessageChannel, type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { DeleteItemCommand, GetItemCommand, PutItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
-import type { Sender } from '../lease/client.js';
-import { show, TenureError } from '../lease/errors.js';
-import type { Item } from '../lease/item.js';
-import type { Once } from '../lease/latch.js';
-import { startThread } from '../lease/thread.js';
-import type { Machine } from '../machines/machine.js';
+import { show, TenureError } from '../base/errors.js';
+import type { Once } from '../base/latch.js';
+import { startThread } from '../base/thread.js';
+import type { Sender } from '../dynamo/client.js';
+import type { Item } from '../dynamo/item.js';
 import type { SnapshotThread } from './context.js';
 import { type CellPlace, effectsOf, type Head, titleOf } from './dynamodb.js';
+import type { Machine } from './machine.js';
 import type { Pointer } from './snapshot-store.js';
 import { makeSnapshot } from './snapshots.js';
 

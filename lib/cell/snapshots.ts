@@ -2,9 +2,9 @@
  * Snapshots of a cell: without them its log, which is a ring, could not go on. Any gateway makes one, at any time: it loads the last one
  * into a state apart from the one that serves, applies the log to it, and saves that. Clients are served between its parts.
  */
-import { sleep } from '../lease/clock.js';
+import { sleep } from '../base/clock.js';
 import type { CellContext } from './context.js';
-import { Fold } from './fold.js';
+import { Fold } from './replicated-state.js';
 import type { Pointer } from './snapshot-store.js';
 
 type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'log' | 'snapshots' | 'clock'>;

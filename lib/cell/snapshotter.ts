@@ -1,6 +1,6 @@
 /** When this gateway makes a snapshot: before the log has grown long for a gateway that starts, and before it has no room left. */
-import { sleep } from '../lease/clock.js';
-import type { Once } from '../lease/latch.js';
+import { sleep } from '../base/clock.js';
+import type { Once } from '../base/latch.js';
 import type { CellContext } from './context.js';
 import type { Replica } from './replica.js';
 import { reportPassing } from './replica.js';

@@ -1,8 +1,8 @@
 /** What every command is given and returns: the contract between `program.ts` and the files in `commands`. */
 import type { Command } from 'commander';
 import type { Connection, SharedOptions } from './connection.js';
-import type { Style } from './style.js';
-import type { Terminal } from './terminal.js';
+import type { Style } from './output/style.js';
+import type { Terminal } from './output/terminal.js';
 
 /** One call of a command. */
 export interface CommandCall<O> extends Terminal {

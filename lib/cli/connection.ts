@@ -1,12 +1,12 @@
 /** Which table, where, and with what client: from the options that all commands share, and the environment. */
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
+import { show } from '../base/errors.js';
 import type { Cluster, ClusterOptions } from '../cluster/index.js';
 import { Election } from '../election/election.js';
 import { OUTSIDE } from '../election/options.js';
 import type { ElectionOptions } from '../index.js';
-import { show } from '../lease/errors.js';
-import type { Where } from './explain-error.js';
 import { usage } from './failure.js';
+import type { Where } from './output/explain-error.js';
 import { type Environment, type TableFlags, type TableKind, tableKindOf, tableNameOf } from './tables.js';
 
 /** The options of every command. */

@@ -1,6 +1,6 @@
 /** How the program ends: the exit codes, and an end that a command has foreseen. */
 
-/** One meaning per number, the same for all commands. docs/cli.md has the table. */
+/** One meaning per number, the same for all commands. docs/reference/cli.md has the table. */
 export const EXIT = {
   done: 0,
   /** The table could not be used: unreachable, missing, refused, malformed. */

@@ -1,14 +1,14 @@
 /** The command line from arguments to exit code. An error ends in words for people, never in a stack. */
 import { CommanderError } from 'commander';
-import { quietSdk } from '../local/quiet-sdk.js';
-import { explainError } from './explain-error.js';
+import { quietSdk } from '../local/engine/quiet-sdk.js';
 import { EXIT } from './failure.js';
+import { explainError } from './output/explain-error.js';
+import { terminal, watchTheOutput } from './output/terminal.js';
+import { OWN_FLAGS } from './process/find-command.js';
 import { type Ending, makeProgram } from './program.js';
-import { OWN_FLAGS } from './run/find-command.js';
 import { DEFAULT_TABLE } from './tables.js';
-import { terminal, watchTheOutput } from './terminal.js';
 
-/** @returns the exit code; docs/cli.md lists them */
+/** @returns the exit code; docs/reference/cli.md lists them */
 export async function main(argv: readonly string[]): Promise<number> {
   quietSdk();
   watchTheOutput();

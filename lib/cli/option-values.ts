@@ -1,6 +1,6 @@
 /** The values of options, as people write them on a command line. Pure. */
 import { InvalidArgumentError } from 'commander';
-import { show } from '../lease/errors.js';
+import { show } from '../base/errors.js';
 import { usage } from './failure.js';
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, min: 60_000, h: 3_600_000 };

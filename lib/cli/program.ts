@@ -5,36 +5,36 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { packageRoot } from '../local/package-root.js';
+import { packageRoot } from '../base/package-root.js';
 import type { RegisterCommand, ToAction } from './command.js';
-import { registerAgent } from './commands/agent.js';
-import { registerBrake } from './commands/brake.js';
-import { registerCell } from './commands/cell.js';
-import { registerChallenge } from './commands/challenge.js';
-import { registerCompletion } from './commands/completion.js';
-import { registerConsole } from './commands/console.js';
-import { registerDev } from './commands/dev.js';
-import { registerHistory } from './commands/history.js';
-import { registerList } from './commands/list.js';
-import { registerMember } from './commands/member.js';
-import { registerMembers } from './commands/members.js';
-import { registerPools } from './commands/pools.js';
-import { registerResign } from './commands/resign.js';
-import { registerRevoke } from './commands/revoke.js';
-import { registerRun } from './commands/run.js';
-import { registerServe } from './commands/serve.js';
-import { registerSimulate } from './commands/simulate.js';
-import { registerStatus } from './commands/status.js';
-import { registerSubmit } from './commands/submit.js';
-import { registerTable } from './commands/table.js';
-import { registerTasks } from './commands/tasks.js';
-import { registerTransfer } from './commands/transfer.js';
-import { registerWatch } from './commands/watch.js';
-import { registerWork } from './commands/work.js';
+import { registerCell } from './commands/cell/cell.js';
+import { registerServe } from './commands/cell/serve.js';
+import { registerBrake } from './commands/cluster/brake.js';
+import { registerMember } from './commands/cluster/member.js';
+import { registerMembers } from './commands/cluster/members.js';
+import { registerChallenge } from './commands/election/challenge.js';
+import { registerHistory } from './commands/election/history.js';
+import { registerList } from './commands/election/list.js';
+import { registerResign } from './commands/election/resign.js';
+import { registerRevoke } from './commands/election/revoke.js';
+import { registerRun } from './commands/election/run.js';
+import { registerStatus } from './commands/election/status.js';
+import { registerTransfer } from './commands/election/transfer.js';
+import { registerWatch } from './commands/election/watch.js';
+import { registerAgent } from './commands/local/agent.js';
+import { registerCompletion } from './commands/local/completion.js';
+import { registerConsole } from './commands/local/console.js';
+import { registerDev } from './commands/local/dev.js';
+import { registerSimulate } from './commands/local/simulate.js';
+import { registerTable } from './commands/local/table.js';
+import { registerPools } from './commands/tasks/pools.js';
+import { registerSubmit } from './commands/tasks/submit.js';
+import { registerTasks } from './commands/tasks/tasks.js';
+import { registerWork } from './commands/tasks/work.js';
 import { Connection, type SharedOptions } from './connection.js';
 import { checkOptions, commandChain } from './option-rules.js';
-import { styleOf } from './style.js';
-import { terminal, writeErr, writeOut } from './terminal.js';
+import { styleOf } from './output/style.js';
+import { terminal, writeErr, writeOut } from './output/terminal.js';
 
 const COMMANDS: readonly RegisterCommand[] = [
   registerStatus,
@@ -92,12 +92,12 @@ export function makeProgram(ending: Ending): Command {
       `
 Examples:
   $ tenure dev                                 start a local DynamoDB with all tables
-  $ tenure table create                        make the table (or deploy it: docs/deploying.md)
+  $ tenure table create                        make the table (or deploy it: docs/operating/deploy.md)
   $ tenure run billing -- node worker.js       run a command in the leader alone
   $ tenure status billing                      who leads, and how it came to be
   $ tenure challenge billing --wait            ask the leader to hand over
 
-Credentials and Region come from where all AWS tools take them. Exit codes: docs/cli.md.`,
+Credentials and Region come from where all AWS tools take them. Exit codes: docs/reference/cli.md.`,
     );
   const toAction: ToAction =
     (run) =>

@@ -1,6 +1,6 @@
 /** Resolves the name of the table for every command, from the flags, the environment and the defaults. */
-import { show } from '../lease/errors.js';
-import { isTableName } from '../lease/table-name.js';
+import { show } from '../base/errors.js';
+import { isTableName } from '../dynamo/table-name.js';
 import { ENVIRONMENT } from '../names/environment.js';
 import { usage } from './failure.js';
 

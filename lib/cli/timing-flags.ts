@@ -1,5 +1,5 @@
 /** Timings that were given on a command line. What cannot be is refused in the words of that command line, with timings that can. */
-import { isTenureError } from '../lease/errors.js';
+import { isTenureError } from '../base/errors.js';
 import { MAX_LEASE_MS, resolveTimings, type Timings } from '../lease/timing.js';
 import { usage } from './failure.js';
 import { asFlag } from './option-values.js';

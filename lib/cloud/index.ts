@@ -12,35 +12,41 @@ export type { ClusterMonitoring, ClusterMonitoringOptions } from './cluster/moni
 export type { Registrar } from './cluster/registrar.js';
 export { TenureCluster, type TenureClusterProps } from './cluster/tenure-cluster.js';
 export type { WorkPool } from './cluster/work-pool.js';
-export type { Connectable, ConnectOptions } from './connect.js';
-export type { IElection } from './election-base.js';
-export type { CandidateSettings, ServerlessElectionProps } from './election-props.js';
-export type { ExistingTableOptions } from './existing-table.js';
-export type { FunctionSettings, PassedProps } from './function-settings.js';
-export { Heartbeater, type HeartbeaterOptions, type HeartbeaterProps, type Mode, type Work } from './heartbeater.js';
-export type { ElectionAttributes, ElectionParameter } from './joined-election.js';
-export { LeaseApi, type LeaseApiProps } from './lease-api.js';
-export { LeaseTable, type LeaseTableProps } from './lease-table.js';
-export type { ILeaseTable, SharedSettings } from './lease-table-grants.js';
-export { MinuteTick, type MinuteTickProps } from './minute-tick.js';
-export type { AlarmName } from './monitoring/alarm-table.js';
-export type { AlarmSettings, AlarmsSettings } from './monitoring/alarms.js';
-export type { MonitoredFunctions, MonitoredQueues } from './monitoring/monitored-parts.js';
+export { ProofOfDeath, type ProofOfDeathProps } from './election/crash-release.js';
+export type { IElection } from './election/election-base.js';
+export type { CandidateSettings, ServerlessElectionProps } from './election/election-props.js';
+export {
+  Heartbeater,
+  type HeartbeaterOptions,
+  type HeartbeaterProps,
+  type Mode,
+  type Work,
+} from './election/heartbeater.js';
+export type { ElectionAttributes, ElectionParameter } from './election/joined-election.js';
+export { OfficeEvents, type OfficeEventsProps } from './election/leadership-events.js';
+export { LeaseApi, type LeaseApiProps } from './election/lease-api.js';
+export type { AlarmName } from './election/monitoring/alarm-table.js';
+export type { MonitoredFunctions, MonitoredQueues } from './election/monitoring/monitored-parts.js';
 export {
   type DashboardSettings,
   Monitoring,
   type MonitoringOptions,
   type MonitoringProps,
-} from './monitoring.js';
-export type { NagPackName } from './nag-packs.js';
-export { OfficeEvents, type OfficeEventsProps } from './office-events.js';
-export { ProofOfDeath, type ProofOfDeathProps } from './proof-of-death.js';
-export { ReElection, type ReElectionProps } from './re-election.js';
-export type { MultiRegion } from './regions.js';
-export { RollCall, type RollCallProps } from './roll-call.js';
-export type { StackTemplate } from './rules/estate.js';
+} from './election/monitoring.js';
+export { ReElection, type ReElectionProps } from './election/re-election.js';
+export { ServerlessElection } from './election/serverless-election.js';
+export { SharedParts } from './election/shared-parts.js';
+export { RollCall, type RollCallProps } from './election/standby-counter.js';
+export { Watchdog, type WatchdogProps } from './election/watchdog.js';
+export type { AlarmSettings, AlarmsSettings } from './monitoring/alarms.js';
+export type { StackTemplate } from './rules/deployment.js';
 export { checkTemplates, type RuleId, TenureRules, type Violation } from './rules/tenure-rules.js';
-export { ServerlessElection } from './serverless-election.js';
-export { SharedParts } from './shared-parts.js';
-export type { Timings } from './timings.js';
-export { Watchdog, type WatchdogProps } from './watchdog.js';
+export type { Connectable, ConnectOptions } from './shared/connect.js';
+export type { ExistingTableOptions } from './shared/existing-table.js';
+export type { FunctionSettings, PassedProps } from './shared/function-settings.js';
+export { LeaseTable, type LeaseTableProps } from './shared/lease-table.js';
+export type { ILeaseTable, SharedSettings } from './shared/lease-table-grants.js';
+export { MinuteTick, type MinuteTickProps } from './shared/minute-tick.js';
+export type { NagPackName } from './shared/nag-packs.js';
+export type { MultiRegion } from './shared/regions.js';
+export type { Timings } from './shared/timings.js';

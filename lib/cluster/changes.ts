@@ -5,7 +5,7 @@
  * - a registrar appends slot n + 1 only after it has read slot n and noted every change of it on the items;
  * - and what is noted on an item is not said again.
  */
-import { show, TenureError } from '../lease/errors.js';
+import { show, TenureError } from '../base/errors.js';
 import type { Slot } from '../log/store.js';
 import { type Entry, isLive, isSame, isStatus, isTexts, type Member } from './member.js';
 

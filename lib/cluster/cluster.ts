@@ -1,11 +1,12 @@
 /** The face of a cluster, as users call it. It checks what comes in and wires the parts; they do the work. */
+
+import { isTenureError, show, TenureError } from '../base/errors.js';
+import { anySet, firstOf, Latch } from '../base/latch.js';
+import { bad, checkKeys, givenOf } from '../base/option-checks.js';
 import { checkId } from '../election/candidate-id.js';
 import type { Election } from '../election/election.js';
 import { checkSignal } from '../election/election-calls.js';
-import { bad, checkKeys, givenOf } from '../election/option-checks.js';
 import type { WakeOptions } from '../election/options.js';
-import { isTenureError, show, TenureError } from '../lease/errors.js';
-import { anySet, firstOf, Latch } from '../lease/latch.js';
 import { wholeNumber } from '../lease/timing.js';
 import { type ClusterContext, type ClusterEffects, type ClusterOptions, clusterContext } from './context.js';
 import { Directory, type DiscoverOptions, type Target } from './directory.js';
@@ -20,7 +21,7 @@ import { Registrar, registrarElection } from './registrar.js';
 import { Registration } from './registration.js';
 import { type MemberChange, Watcher } from './watch.js';
 
-/** Set in the bundles of Tenure's functions alone (lib/cloud/function.ts): they carry nothing that a function cannot use. */
+/** Set in the bundles of Tenure's functions alone (lib/cloud/shared/function.ts): they carry nothing that a function cannot use. */
 declare const TENURE_IN_FUNCTION: true | undefined;
 
 /** More are refused. Those that join at the same moment may exceed it a little. */

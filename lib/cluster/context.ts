@@ -1,12 +1,13 @@
 /** What every part of one cluster is given: its options, checked, and its effects on the world. */
+
+import { type Clock, realClock } from '../base/clock.js';
+import { show } from '../base/errors.js';
+import { bad, checkKeys } from '../base/option-checks.js';
+import { type Chance, realChance } from '../base/random.js';
+import { type AnyDynamoDBClient, type Lent, lendClient } from '../dynamo/client.js';
 import type { GivenEffects } from '../election/context.js';
-import { bad, checkKeys } from '../election/option-checks.js';
-import { type Chance, realChance } from '../lease/chance.js';
-import { type AnyDynamoDBClient, type Lent, lendClient } from '../lease/client.js';
-import { type Clock, realClock } from '../lease/clock.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
-import { show } from '../lease/errors.js';
-import { clusterKey, electionPlace, type Place } from '../lease/place.js';
+import { clusterKey, electionPlace, type Place } from '../lease/key.js';
 import type { LeaseStore } from '../lease/store.js';
 import { resolveTimings, type Timings, wholeMs } from '../lease/timing.js';
 import { DynamoLogStore } from '../log/dynamodb.js';

@@ -1,8 +1,9 @@
 /** The members as this process last saw them, to choose one for a request: to read the table for each request would cost too much. */
-import { bad, checkKeys } from '../election/option-checks.js';
+
+import { sleep } from '../base/clock.js';
+import { Latch } from '../base/latch.js';
+import { bad, checkKeys } from '../base/option-checks.js';
 import { asTenureError } from '../election/request.js';
-import { sleep } from '../lease/clock.js';
-import { Latch } from '../lease/latch.js';
 import { type ClusterContext, isDoubted } from './context.js';
 import { isLive, type Member } from './member.js';
 import { Sightings } from './sightings.js';

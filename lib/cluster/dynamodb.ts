@@ -1,14 +1,14 @@
 /** The `ClusterStore` on DynamoDB: what the registrar reads and notes beside the members' leases, with its conditions. */
 import type { QueryCommandInput, QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
+import { isTenureError, show, type TenureError } from '../base/errors.js';
+import type { Sender } from '../dynamo/client.js';
+import { isRefusal, sendUpdate } from '../dynamo/conditional-update.js';
+import { absent, below, either, is, rendered, shapeOf } from '../dynamo/expression.js';
+import { explained } from '../dynamo/failure.js';
+import { type Item, toItem } from '../dynamo/item.js';
 import { type Attributes, malformed, may, must, parse, RECORD, text, time } from '../lease/attributes.js';
-import type { Sender } from '../lease/client.js';
-import { isRefusal, sendUpdate } from '../lease/conditional-update.js';
-import { isTenureError, show, type TenureError } from '../lease/errors.js';
-import { absent, below, either, is, rendered, shapeOf } from '../lease/expression.js';
-import { explained } from '../lease/failure.js';
-import { type Item, toItem } from '../lease/item.js';
-import { clusterKey, keyOf, MEMBER_PREFIX, memberPlace } from '../lease/place.js';
+import { clusterKey, keyOf, MEMBER_PREFIX, memberPlace } from '../lease/key.js';
 import type { Change } from './changes.js';
 import { type Entry, isStatus, NOTED, noteOf, parseEntry } from './member.js';
 import { MAX_REASON_BYTES, type Override } from './override.js';

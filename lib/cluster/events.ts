@@ -1,5 +1,5 @@
 /** The events of a cluster. A listener can stop nothing: what it throws becomes an `error` event. */
-import { show, TenureError } from '../lease/errors.js';
+import { show, TenureError } from '../base/errors.js';
 import type { Member } from './member.js';
 
 /** Every event of a {@link Cluster}, by name. */

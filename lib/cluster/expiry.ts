@@ -1,6 +1,6 @@
 /** Which members are silent, and which of them may be expired now: by the reader's own clock, and within the brake. */
-import { type Instant, sleep } from '../lease/clock.js';
-import type { Once } from '../lease/latch.js';
+import { type Instant, sleep } from '../base/clock.js';
+import type { Once } from '../base/latch.js';
 import { waitMs } from '../lease/timing.js';
 import { brake, isMissing } from './brake.js';
 import type { ClusterContext } from './context.js';

@@ -1,8 +1,8 @@
 /** A member of a cluster: what others see of it, and how that is read from its item. */
 import { isDeepStrictEqual } from 'node:util';
+import type { Item } from '../dynamo/item.js';
 import { type Attributes, any, malformed, may, must, parse, parseRecord, text, whole } from '../lease/attributes.js';
-import type { Item } from '../lease/item.js';
-import { MEMBER_PREFIX, memberPlace, type Place } from '../lease/place.js';
+import { MEMBER_PREFIX, memberPlace, type Place } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
 
 /** Whether a member takes requests. Only an operator sets `down`, by `Cluster.override`. */

@@ -1,13 +1,14 @@
 /** The membership of this process, from `join` to `leave`: it outlives its registrations, of which each is a lease. */
+
+import { sleep } from '../base/clock.js';
+import { isTenureError, show, TenureError } from '../base/errors.js';
+import { anySet, Latch } from '../base/latch.js';
+import { bad, checkFlag, checkKeys } from '../base/option-checks.js';
+import { itemBytes, toItem } from '../dynamo/item.js';
 import { checkId, ownId } from '../election/candidate-id.js';
 import { fargateId } from '../election/environment.js';
-import { bad, checkFlag, checkKeys } from '../election/option-checks.js';
 import type { WakeOptions } from '../election/options.js';
 import { resolveWake } from '../election/resolved-options.js';
-import { sleep } from '../lease/clock.js';
-import { isTenureError, show, TenureError } from '../lease/errors.js';
-import { itemBytes, toItem } from '../lease/item.js';
-import { anySet, Latch } from '../lease/latch.js';
 import { backoffMs } from '../lease/timing.js';
 import { copyValue, hasReservedKey } from '../lease/value.js';
 import type { ClusterContext } from './context.js';

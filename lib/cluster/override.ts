@@ -1,6 +1,6 @@
 /** A status that an operator sets for a member, whatever the member says itself. */
-import { bad, checkKeys } from '../election/option-checks.js';
-import { isPlain, PLAINLY } from '../lease/plain-text.js';
+import { bad, checkKeys } from '../base/option-checks.js';
+import { isPlain, PLAINLY } from '../base/plain-text.js';
 import type { MemberStatus } from './member.js';
 
 export const MAX_REASON_BYTES = 200;

@@ -3,12 +3,13 @@
  * and leaves. It holds nothing that another could not read from the table: a new one goes on at the next slot, and the slot's own
  * condition keeps the order, even against a registrar that does not know yet that it leads no more.
  */
-import type { Leadership } from '../election/candidate/leadership.js';
+
+import { sleep } from '../base/clock.js';
+import { isTenureError, isUnreadable, TenureError } from '../base/errors.js';
+import { anySet, Latch } from '../base/latch.js';
 import { Election } from '../election/election.js';
 import { asTenureError } from '../election/request.js';
-import { sleep } from '../lease/clock.js';
-import { isTenureError, isUnreadable, TenureError } from '../lease/errors.js';
-import { anySet, Latch } from '../lease/latch.js';
+import type { Leadership } from '../election/term/leadership.js';
 import { findNewest } from '../log/ring.js';
 import type { Slot } from '../log/store.js';
 import { type Change, changesIn, difference, superseded } from './changes.js';

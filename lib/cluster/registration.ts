@@ -2,13 +2,14 @@
  * The registration of a process: a campaign for a place of its own, by the same candidate that stands for an office. Heartbeats, lost
  * answers, the deadline by its own clock and the resignation are those of a leader.
  */
-import { Candidate } from '../election/candidate/candidate.js';
-import type { Leadership } from '../election/candidate/leadership.js';
+
+import { sleep } from '../base/clock.js';
+import { isTenureError } from '../base/errors.js';
+import { Latch, type Once } from '../base/latch.js';
+import { Candidate } from '../election/campaign/candidate.js';
 import { contextOf } from '../election/context.js';
-import { sleep } from '../lease/clock.js';
-import { isTenureError } from '../lease/errors.js';
-import { Latch, type Once } from '../lease/latch.js';
-import { memberPlace } from '../lease/place.js';
+import type { Leadership } from '../election/term/leadership.js';
+import { memberPlace } from '../lease/key.js';
 import { sameVersion } from '../lease/record.js';
 import { type ClusterContext, registrarOf } from './context.js';
 import { type Entry, isLive, type MemberDetails } from './member.js';

@@ -1,5 +1,5 @@
 /** Since when each member's item has been at the same version, by the reader's own clock: so silence is found, without comparing clocks. */
-import type { Instant } from '../lease/clock.js';
+import type { Instant } from '../base/clock.js';
 import { versionKey } from '../lease/record.js';
 import { judgeWatch, waitMs } from '../lease/timing.js';
 import type { Entry } from './member.js';

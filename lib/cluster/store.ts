@@ -1,5 +1,5 @@
 /** The items of one cluster, as an interface: `dynamodb.ts` is the one that ships, a simulation brings its own. */
-import type { TenureError } from '../lease/errors.js';
+import type { TenureError } from '../base/errors.js';
 import type { Change } from './changes.js';
 import type { Entry } from './member.js';
 import type { Override } from './override.js';

@@ -1,7 +1,8 @@
 /** Following the log of a cluster: the members that are there, then each join and leave once, in order. A watcher only reads. */
+
+import { sleep } from '../base/clock.js';
+import type { Once } from '../base/latch.js';
 import { asTenureError } from '../election/request.js';
-import { sleep } from '../lease/clock.js';
-import type { Once } from '../lease/latch.js';
 import { backoffMs } from '../lease/timing.js';
 import { findNewest, judgeFound } from '../log/ring.js';
 import { type Change, changesIn, cursorAfter, PLACES } from './changes.js';

@@ -1,5 +1,5 @@
 /** What the console tells the page of a cell. */
-import type { NodeKind } from '../machines/zookeeper/types.js';
+import type { NodeKind } from '../zookeeper/machine/types.js';
 
 export interface NodeView {
   /** The last part of its path; `/` for the root. */

@@ -2,8 +2,9 @@
  * What the console sends to the page: events, each once, in the protocol's words, under the name `fact`. The page is made
  * from them alone, in their order: so a page that was disconnected and comes back is sent what it missed, and no more.
  */
+
+import type { FencedBy } from '../demo/election/candidate-messages.js';
 import type { LostReason } from '../index.js';
-import type { FencedBy } from '../local/candidate-messages.js';
 
 /** How one leader came after another: what was waited for. */
 export type Passing = 'failover' | 'hand-over';

@@ -2,11 +2,11 @@
 
 import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
-import { bad } from '../election/option-checks.js';
-import { checkAddress, drain, LOOPBACK, listen } from '../http/http-server.js';
-import { LEAST_TOKEN_LENGTH, RequestGuard } from '../http/request-guard.js';
-import { TenureError } from '../lease/errors.js';
-import { Latch } from '../lease/latch.js';
+import { TenureError } from '../base/errors.js';
+import { Latch } from '../base/latch.js';
+import { bad } from '../base/option-checks.js';
+import { LEAST_TOKEN_LENGTH, RequestGuard } from '../http/server/guard.js';
+import { checkAddress, drain, LOOPBACK, listen } from '../http/server/listen.js';
 import { wholeNumber } from '../lease/timing.js';
 import { consoleApp, refusal } from './app.js';
 import type { ConsoleSource } from './console-source.js';

@@ -3,9 +3,10 @@
  * by several candidates that report it), late and out of order: each is emitted once, by its version, and no older
  * version after a newer one.
  */
+
+import { show } from '../base/errors.js';
+import { plainText } from '../base/plain-text.js';
 import type { Office } from '../index.js';
-import { show } from '../lease/errors.js';
-import { plainText } from '../lease/plain-text.js';
 import { endingOf } from '../names/reasons.js';
 import type { EmitEvent, Passing } from './console-events.js';
 import { whyTermBegan, whyVacant } from './event-sentences.js';

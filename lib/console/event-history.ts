@@ -1,6 +1,6 @@
 /** The last events, numbered, as many as a page needs; and a way to wait for the next. */
 import { randomBytes } from 'node:crypto';
-import { anySet, Latch, type Once } from '../lease/latch.js';
+import { anySet, Latch, type Once } from '../base/latch.js';
 import { type ConsoleEvent, replacementKey } from './console-events.js';
 
 /** At three heartbeats a second this is half an hour. */

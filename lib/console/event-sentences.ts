@@ -1,5 +1,5 @@
 /** The sentences of the console's log that say why. Pure. */
-import { exactMs } from '../names/durations.js';
+import { exactMs } from '../base/durations.js';
 
 export interface TermStart {
   readonly previous?: string;

@@ -1,8 +1,8 @@
 /** The stream of one page: what it missed, then each event as it comes, and a sign of life in between. */
 import type { Context } from 'hono';
 import { streamSSE } from 'hono/streaming';
-import { realClock, sleep } from '../lease/clock.js';
-import { firstOf, Latch, type Once } from '../lease/latch.js';
+import { realClock, sleep } from '../base/clock.js';
+import { firstOf, Latch, type Once } from '../base/latch.js';
 import type { ConsoleSource } from './console-source.js';
 import type { EventHistory } from './event-history.js';
 

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../local/package-root.js';
+import { packageRoot } from '../base/package-root.js';
 
 /** Made by `npm run build`, beside the built file. */
 const PACKED = join(dirname(fileURLToPath(import.meta.url)), 'vendor');

@@ -1,11 +1,12 @@
 /** One cell as its log shows it: the tree, sessions and gateways. It is read when a page asks, and not otherwise. */
-import type { Fold } from '../cell/fold.js';
+
+import { realClock } from '../base/clock.js';
+import { show, TenureError } from '../base/errors.js';
 import { type CellTable, type ObservedCell, observeCell } from '../cell/options.js';
-import { realClock } from '../lease/clock.js';
-import { show, TenureError } from '../lease/errors.js';
-import { zookeeper } from '../machines/zookeeper/machine.js';
-import { byteLength, type Node, type Tree } from '../machines/zookeeper/tree.js';
-import type { AnyCommand, Result, TreeEvent } from '../machines/zookeeper/types.js';
+import type { Fold } from '../cell/replicated-state.js';
+import { zookeeper } from '../zookeeper/machine/machine.js';
+import { byteLength, type Node, type Tree } from '../zookeeper/machine/tree.js';
+import type { AnyCommand, Result, TreeEvent } from '../zookeeper/machine/types.js';
 import type { CellView, NodeView, SessionView } from './cell-view.js';
 
 /** A tree may have millions of nodes, and a page shows the first ones. */

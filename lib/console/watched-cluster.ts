@@ -7,7 +7,7 @@ import { registrarOf } from '../cluster/context.js';
 import { Expiry } from '../cluster/expiry.js';
 import { isLive } from '../cluster/member.js';
 import type { AnyDynamoDBClient } from '../index.js';
-import { electionPlace } from '../lease/place.js';
+import { electionPlace } from '../lease/key.js';
 import { listPools, Workforce } from '../workforce/index.js';
 import { dealerOf } from '../workforce/worker.js';
 import type { ClusterView, LeaderView, PoolView } from './cluster-view.js';

@@ -3,11 +3,11 @@
  * leader's own rhythm; the line of succession comes from `roster()`.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { failureInWords, TABLE_SILENT } from '../http/failure-words.js';
+import { type Clock, realClock, sleep } from '../base/clock.js';
+import { isTenureError } from '../base/errors.js';
+import { failureOf } from '../dynamo/failure.js';
+import { failureInWords, TABLE_SILENT } from '../http/api/table-errors.js';
 import type { Election, Office, TenureError } from '../index.js';
-import { type Clock, realClock, sleep } from '../lease/clock.js';
-import { isTenureError } from '../lease/errors.js';
-import { failureOf } from '../lease/failure.js';
 import type { EmitEvent, RosterEntry } from './console-events.js';
 import { ImpossibleAction } from './console-source.js';
 import { ElectionTracker } from './election-tracker.js';

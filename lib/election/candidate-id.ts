@@ -1,8 +1,8 @@
 /** A candidate's id: checked, drawn where none is given, and drawn anew for a process that turns out to be a clone. */
 import { hostname } from 'node:os';
-import { type Chance, kernelBytes } from '../lease/chance.js';
-import { show, TenureError } from '../lease/errors.js';
-import { isPlain, PLAINLY } from '../lease/plain-text.js';
+import { show, TenureError } from '../base/errors.js';
+import { isPlain, PLAINLY } from '../base/plain-text.js';
+import { type Chance, kernelBytes } from '../base/random.js';
 import { MAX_ID_BYTES } from '../lease/record.js';
 
 /** Checks the id of a candidate that is to be written down; `option` is what the message calls it. */

@@ -1,20 +1,20 @@
 /** What every part of one election is given: its options, checked, and its effects on the world. */
 
-import { type Chance, realChance } from '../lease/chance.js';
-import { type Lent, lendClient } from '../lease/client.js';
-import { type Clock, realClock } from '../lease/clock.js';
+import { type Clock, realClock } from '../base/clock.js';
+import { Gate } from '../base/limiter.js';
+import { bad } from '../base/option-checks.js';
+import { type Chance, realChance } from '../base/random.js';
+import { type Lent, lendClient } from '../dynamo/client.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
-import { Gate } from '../lease/gate.js';
-import { electionPlace, type Place } from '../lease/place.js';
+import { electionPlace, type Place } from '../lease/key.js';
 import type { LeaseStore } from '../lease/store.js';
 import { Emitter } from './events.js';
 import { type Guardian, ProcessGuardian } from './guardian/guardian.js';
-import { Notices, type Post } from './notices/notice.js';
-import { sqsPost } from './notices/sqs-queue.js';
-import { bad } from './option-checks.js';
 import type { ElectionOptions } from './options.js';
 import { type ResolvedOptions, resolveOptions } from './resolved-options.js';
 import { DynamoRosterStore, type RosterStore } from './roster/roster-store.js';
+import { Notices, type Post } from './timers/expiry-timer.js';
+import { sqsPost } from './timers/sqs-queue.js';
 import { View } from './view.js';
 import { type Datagrams, type Listener, UdpDatagrams } from './wake/datagrams.js';
 

@@ -1,6 +1,7 @@
 /** What the methods of an election take and return. */
-import type { Challenger, Office } from './office.js';
-import { bad, warnOfUnknownKeys } from './option-checks.js';
+
+import { bad, warnOfUnknownKeys } from '../base/option-checks.js';
+import type { Challenger, Office } from './leader-status.js';
 
 /** When to end; see each method. */
 export interface UntilOptions {

@@ -1,22 +1,22 @@
 /** The face of Tenure: one election, as users call it. It checks what comes in; its parts do the work. */
-import { TenureError } from '../lease/errors.js';
+import { TenureError } from '../base/errors.js';
+import { bad, checkFlag, givenOf } from '../base/option-checks.js';
 import type { LeaseRecord } from '../lease/record.js';
-import { OPERATOR_RANK } from './candidate/challenge-rules.js';
-import type { Leadership } from './candidate/leadership.js';
-import { resolveTrying, type TryOptions, type TryResult } from './candidate/try.js';
-import type { Work } from './candidate/work.js';
+import { OPERATOR_RANK } from './campaign/challenge-rules.js';
+import { resolveTrying, type TryOptions, type TryResult } from './campaign/try.js';
 import { type AcceptedEffects, type Context, contextOf, type GivenEffects } from './context.js';
 import { type CampaignOptions, type Challenged, checkSignal, type UntilOptions } from './election-calls.js';
 import { optionsFromEnvironment } from './environment.js';
 import type { CandidateState, EventName, Listener } from './events.js';
+import { type Office, officeOf } from './leader-status.js';
 import { Lifecycle } from './lifecycle.js';
-import { type Office, officeOf } from './office.js';
 import { type ChallengeOptions, challenge, type Revocation, resolveChallenge, revoke } from './operator.js';
-import { bad, checkFlag, givenOf } from './option-checks.js';
 import type { ElectionOptions } from './options.js';
 import { readNow } from './request.js';
 import { listRoster } from './roster/roster.js';
 import type { RosterMember } from './roster/succession.js';
+import type { Leadership } from './term/leadership.js';
+import type { Work } from './term/work.js';
 
 /**
  * One candidate in one election. Making it sends nothing; it observes when asked, and stands by {@link run}, {@link tryRun} or

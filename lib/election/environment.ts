@@ -1,6 +1,7 @@
 /** An election's options from environment variables: the other end of what the constructs' `connect()` sets. */
-import { kernelBytes } from '../lease/chance.js';
-import { show, TenureError } from '../lease/errors.js';
+
+import { show, TenureError } from '../base/errors.js';
+import { kernelBytes } from '../base/random.js';
 import { ENVIRONMENT } from '../names/environment.js';
 import { ORDERS } from '../names/succession.js';
 import type { ElectionOptions } from './options.js';

@@ -2,10 +2,10 @@
  * What happened, as typed events. Sinks (a log, metrics, a console) subscribe here. A listener can stop nothing:
  * one that throws, or whose promise rejects, becomes an `error` event, and an `error` without a listener is dropped.
  */
-import { show, TenureError } from '../lease/errors.js';
+import { show, TenureError } from '../base/errors.js';
+import { warnOnce } from '../base/warnings.js';
 import type { LostReason } from '../lease/outcome.js';
-import { warnOnce } from '../lease/warnings.js';
-import type { Challenger, Office } from './office.js';
+import type { Challenger, Office } from './leader-status.js';
 
 /**
  * Where a candidate is in its life. `idle`: neither run nor campaign is under way. `standby`: it

@@ -3,10 +3,10 @@
  * here looks at a clock. The shapes are those of the commands of `@aws-sdk/lib-dynamodb`.
  */
 
-import { show, TenureError } from '../lease/errors.js';
-import { partitionKey } from '../lease/place.js';
-import { warnOnce } from '../lease/warnings.js';
-import { bad, checkFlag, warnOfUnknownKeys } from './option-checks.js';
+import { show, TenureError } from '../base/errors.js';
+import { bad, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
+import { warnOnce } from '../base/warnings.js';
+import { partitionKey } from '../lease/key.js';
 
 /** What a fence is bound to: one election's term, in one table. */
 export interface FenceScope {

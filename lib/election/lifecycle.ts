@@ -1,12 +1,12 @@
 /** The parts of one election, from their wiring to their close. Between the two, it stands for office one call at a time. */
-import { firstOf, Latch, type Once } from '../lease/latch.js';
+import { firstOf, Latch, type Once } from '../base/latch.js';
 import type { Version } from '../lease/record.js';
-import { Candidate } from './candidate/candidate.js';
-import { busyError, closedError, notElected } from './candidate/ended-errors.js';
-import type { Leadership } from './candidate/leadership.js';
+import { Candidate } from './campaign/candidate.js';
 import type { Context } from './context.js';
 import { Observer } from './observer.js';
 import { Roster } from './roster/roster.js';
+import { busyError, closedError, notElected } from './term/ended-errors.js';
+import type { Leadership } from './term/leadership.js';
 import { Waker } from './wake/waker.js';
 
 export class Lifecycle {

@@ -2,10 +2,10 @@
  * Observing: changes of office, the latest state, in order, none older than the last (S8). While this process stands
  * for the office itself, it knows already; otherwise it polls, in the leader's rhythm and at half the price.
  */
-import { sleep } from '../lease/clock.js';
-import { anySet, firstOf, Latch, type Once } from '../lease/latch.js';
+import { sleep } from '../base/clock.js';
+import { anySet, firstOf, Latch, type Once } from '../base/latch.js';
 import type { Context } from './context.js';
-import { type Office, officeOf } from './office.js';
+import { type Office, officeOf } from './leader-status.js';
 import { RecordWatcher } from './record-watcher.js';
 
 export class Observer {

@@ -1,14 +1,14 @@
 /** What an operator does to an election from outside, without standing for it. */
-import { sleep } from '../lease/clock.js';
-import { isTenureError, TenureError } from '../lease/errors.js';
+import { sleep } from '../base/clock.js';
+import { isTenureError, TenureError } from '../base/errors.js';
+import { bad, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
+import { isPlain, PLAINLY } from '../base/plain-text.js';
 import { refusedUnchanged } from '../lease/outcome.js';
-import { isPlain, PLAINLY } from '../lease/plain-text.js';
 import { type LeaseRecord, MAX_WHY_BYTES, sameVersion } from '../lease/record.js';
 import type { Reply } from '../lease/store.js';
 import { backoffMs, wholeNumber } from '../lease/timing.js';
 import { checkId } from './candidate-id.js';
 import type { Context } from './context.js';
-import { bad, checkFlag, warnOfUnknownKeys } from './option-checks.js';
 import { call, readNow } from './request.js';
 
 /** How often a revoke without an answer is tried. */

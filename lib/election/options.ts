@@ -1,5 +1,5 @@
 /** The options of an election, as users give them. They are checked and completed in `resolved-options.ts`. */
-import type { AnyDynamoDBClient } from '../lease/client.js';
+import type { AnyDynamoDBClient } from '../dynamo/client.js';
 import type { Order } from '../names/succession.js';
 
 /** The challengers that a leader yields to: operators alone, or also candidates of a higher priority. */

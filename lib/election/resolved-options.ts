@@ -1,13 +1,13 @@
 /** The options of an election, checked in one place and completed with defaults. */
 
-import type { AnyDynamoDBClient } from '../lease/client.js';
-import { show } from '../lease/errors.js';
+import { show } from '../base/errors.js';
+import { bad, checkFlag, checkKeys, checkName, warnOfUnknownKeys } from '../base/option-checks.js';
+import { warnOnce } from '../base/warnings.js';
+import type { AnyDynamoDBClient } from '../dynamo/client.js';
 import { resolveTimings, type Timings, wholeMs, wholeNumber } from '../lease/timing.js';
 import { copyValue } from '../lease/value.js';
-import { warnOnce } from '../lease/warnings.js';
 import { ORDERS, type Order } from '../names/succession.js';
 import { checkId, ownId } from './candidate-id.js';
-import { bad, checkFlag, checkKeys, checkName, warnOfUnknownKeys } from './option-checks.js';
 import type { ElectionOptions, HealthCheck, WakeOptions, YieldTo } from './options.js';
 
 /** A health check, complete. */

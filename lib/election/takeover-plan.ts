@@ -2,7 +2,7 @@
  * Whether an office may be taken, and when (section 6): vacancies that are free, versions that have expired, and the courtesy
  * among candidates before they write. Pure.
  */
-import type { Instant } from '../lease/clock.js';
+import type { Instant } from '../base/clock.js';
 import type { LeaseRecord, Version } from '../lease/record.js';
 import { judgeWatch, waitMs } from '../lease/timing.js';
 import { endingOf } from '../names/reasons.js';

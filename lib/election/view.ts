@@ -2,12 +2,12 @@
  * What this process knows of the office. Everything that shows the record (reads, replies of writes) passes through
  * here, in any order, and only what is newer is an event (S8).
  */
-import type { Clock } from '../lease/clock.js';
-import { TenureError } from '../lease/errors.js';
-import { Latch, type Once } from '../lease/latch.js';
+import type { Clock } from '../base/clock.js';
+import { TenureError } from '../base/errors.js';
+import { Latch, type Once } from '../base/latch.js';
 import { compareVersions, type LeaseRecord, sameVersion } from '../lease/record.js';
 import type { Emitter } from './events.js';
-import { officeOf, sameOffice } from './office.js';
+import { officeOf, sameOffice } from './leader-status.js';
 
 /** Marks the moment before a strongly consistent read was sent: what it returns is no older than all seen by then. */
 export type Mark = number;

@@ -1,8 +1,8 @@
 /** What operators and monitors ask a gateway over HTTP: ZooKeeper's commands, its metrics for Prometheus, and whether it serves. */
 import { Hono } from 'hono';
-import { ADMIN_COMMANDS, answerCommand } from '../heads/zookeeper/admin.js';
-import type { Context } from '../heads/zookeeper/context.js';
-import { COUNTERS, metrics } from '../heads/zookeeper/figures.js';
+import { ADMIN_COMMANDS, answerCommand } from '../zookeeper/server/admin.js';
+import type { Context } from '../zookeeper/server/context.js';
+import { COUNTERS, metrics } from '../zookeeper/server/statistics.js';
 
 /** @param isClosing whether this gateway is about to end: a load balancer sends it no more clients then */
 export function adminApp(head: Context, isClosing: () => boolean): Hono {

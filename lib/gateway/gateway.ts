@@ -1,15 +1,16 @@
 /** A gateway: a process through which ZooKeeper's clients use a cell. Any number of them share one; none is special. */
-import { ZooKeeperHead } from '../heads/zookeeper/head.js';
-import { drain, type ListeningServer, listen } from '../http/http-server.js';
-import { every, realClock } from '../lease/clock.js';
-import { show, TenureError } from '../lease/errors.js';
+
+import { every, realClock } from '../base/clock.js';
+import { show, TenureError } from '../base/errors.js';
+import { drain, type ListeningServer, listen } from '../http/server/listen.js';
 import { wholeMs } from '../lease/timing.js';
-import { zookeeper } from '../machines/zookeeper/machine.js';
+import { openTree } from '../zookeeper/cell.js';
+import { zookeeper } from '../zookeeper/machine/machine.js';
+import { type Listening, listenPlain, listenTls } from '../zookeeper/server/listening.js';
+import { ZooKeeperHead } from '../zookeeper/server/server.js';
 import { adminApp } from './admin.js';
-import { type Listening, listenPlain, listenTls } from './listening.js';
 import { type CellFigures, meterOf } from './meter.js';
 import { type GatewayOptions, MOST_MS, settingsOf } from './options.js';
-import { openTree } from './tree.js';
 
 /** A gateway that runs. */
 export interface Gateway {

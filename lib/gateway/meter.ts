@@ -1,7 +1,8 @@
 /** The figures of a gateway, one set for each time between two looks. */
-import type { Context } from '../heads/zookeeper/context.js';
-import { outstandingOf } from '../heads/zookeeper/figures.js';
+
 import type { CellMetricName } from '../names/cell-metrics.js';
+import type { Context } from '../zookeeper/server/context.js';
+import { outstandingOf } from '../zookeeper/server/statistics.js';
 
 export type CellFigures = Readonly<Record<CellMetricName, number>>;
 

@@ -1,10 +1,11 @@
 /** The options of a gateway, with their defaults, checked before anything is opened. */
+
+import { show, TenureError } from '../base/errors.js';
 import type { CellEffects } from '../cell/context.js';
 import type { CellOptions, CellTable } from '../cell/options.js';
 import type { WakeOptions } from '../election/options.js';
-import type { ZooKeeperSettings } from '../heads/zookeeper/context.js';
-import { show, TenureError } from '../lease/errors.js';
 import { wholeMs } from '../lease/timing.js';
+import type { ZooKeeperSettings } from '../zookeeper/server/context.js';
 
 /** Connections with TLS (`secureClientPort`). */
 export interface TlsOptions {

@@ -1,11 +1,12 @@
 /** What operators do to a cell. Each takes part for a moment, as a gateway without clients. */
+
+import { show, TenureError } from '../base/errors.js';
+import type { Entry } from '../cell/batch.js';
 import { type CellPlace, findHead, titleOf } from '../cell/dynamodb.js';
 import { type CellOptions, type CellTable, observeCell, openCell } from '../cell/options.js';
-import type { Entry } from '../cell/parcel.js';
-import { show, TenureError } from '../lease/errors.js';
-import { zookeeper } from '../machines/zookeeper/machine.js';
-import type { AnyCommand } from '../machines/zookeeper/types.js';
-import type { TreeCell } from './tree.js';
+import type { TreeCell } from '../zookeeper/cell.js';
+import { zookeeper } from '../zookeeper/machine/machine.js';
+import type { AnyCommand } from '../zookeeper/machine/types.js';
 
 export interface Upkeep extends CellOptions, CellTable {
   /** A request has failed, and is sent again. */

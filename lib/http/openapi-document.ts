@@ -1,9 +1,9 @@
 /** The OpenAPI document of either host: the function answers less than the agent, and carries less. */
-import { CLUSTER_ROUTES } from './cluster-routes.js';
-import { NAMED_OF_CLUSTERS } from './cluster-schemas.js';
-import { documentOf } from './openapi.js';
-import { ROUTES } from './routes.js';
-import { NAMED } from './schemas.js';
+import { CLUSTER_ROUTES } from './agent/cluster-routes.js';
+import { NAMED_OF_CLUSTERS } from './agent/cluster-schemas.js';
+import { documentOf } from './api/openapi.js';
+import { ROUTES } from './api/routes.js';
+import { NAMED } from './api/schemas.js';
 
 /**
  * The OpenAPI 3.1 document of the lease API, as `docs/openapi.json` holds it: for generators of clients.

@@ -3,10 +3,11 @@
  * the condition of every write is made from it (`expression.ts`): what the one refuses, the other refuses, but for
  * fractions, which no condition can see.
  */
-import { show, TenureError } from './errors.js';
-import { exactValue, type Item, plain, valueBytes } from './item.js';
-import type { Place } from './place.js';
-import { beginning } from './plain-text.js';
+import { show, TenureError } from '../base/errors.js';
+import { beginning } from '../base/plain-text.js';
+import { hideSecret } from '../base/redaction.js';
+import { exactValue, type Item, plain, valueBytes } from '../dynamo/item.js';
+import type { Place } from './key.js';
 import {
   type Challenger,
   type FenceRecord,
@@ -16,7 +17,6 @@ import {
   MAX_READ_VALUE_BYTES,
   MAX_WHY_BYTES,
 } from './record.js';
-import { hideSecret } from './redaction.js';
 
 /** What one attribute may hold. Sizes of text are bytes of UTF-8. */
 export type Bounds =

@@ -4,14 +4,14 @@
  * `writes.ts`. No transaction, no delete, no condition on any clock.
  */
 import { GetItemCommand } from '#dynamodb';
+import { show } from '../base/errors.js';
+import type { Sender } from '../dynamo/client.js';
+import { sendUpdate } from '../dynamo/conditional-update.js';
+import type { Update } from '../dynamo/expression.js';
+import { failureOf } from '../dynamo/failure.js';
+import type { Item } from '../dynamo/item.js';
 import { parseFence, parseRecord } from './attributes.js';
-import type { Sender } from './client.js';
-import { sendUpdate } from './conditional-update.js';
-import { show } from './errors.js';
-import type { Update } from './expression.js';
-import { failureOf } from './failure.js';
-import type { Item } from './item.js';
-import { keyOf, type Place } from './place.js';
+import { keyOf, type Place } from './key.js';
 import type { FenceRecord } from './record.js';
 import type * as write from './store.js';
 import type { CallOptions, LeaseStore, Reply } from './store.js';

@@ -2,7 +2,7 @@
  * What an answer says about one's own write (section 5). A write whose reply is lost was applied, or was not, or will be
  * later; and a request that the network repeats comes back refused although it was applied. Pure.
  */
-import { isTenureError, TenureError } from './errors.js';
+import { isTenureError, TenureError } from '../base/errors.js';
 import type { LeaseRecord } from './record.js';
 import type { Marks, Reply, Tenancy } from './store.js';
 

@@ -3,7 +3,7 @@
  * its own. An implementation sends a request, once, and returns what came back. What a refusal or a lost answer **means**
  * is decided above it (`outcome.ts`, section 5).
  */
-import type { Once } from './latch.js';
+import type { Once } from '../base/latch.js';
 import type { Challenger, FenceRecord, LeaseRecord } from './record.js';
 
 /** Given to every call. When it aborts, nobody listens for the answer any more; the write may still land. */

@@ -1,6 +1,6 @@
 /** The arithmetic of time (section 4): whether a holder may still lead, whether another may take over, which timings are safe. Pure. */
-import type { Instant } from './clock.js';
-import { show, TenureError } from './errors.js';
+import type { Instant } from '../base/clock.js';
+import { show, TenureError } from '../base/errors.js';
 
 /**
  * No lease is longer, in ms, for holders and readers alike: a constant of the protocol, so that no two

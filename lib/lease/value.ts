@@ -1,8 +1,8 @@
 /** What a leader proclaims: checked as DynamoDB checks it, before anything is sent, and copied. */
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
-import { show, TenureError } from './errors.js';
-import { exactValue, itemBytes, toItem, valueBytes } from './item.js';
-import type { Place } from './place.js';
+import { show, TenureError } from '../base/errors.js';
+import { exactValue, itemBytes, toItem, valueBytes } from '../dynamo/item.js';
+import type { Place } from './key.js';
 import { FORMAT, type LeaseRecord, MAX_RECORD_BYTES } from './record.js';
 
 /** How much a leader may proclaim, in bytes as DynamoDB counts them. */

@@ -7,8 +7,21 @@
  *   compares:     term+beat+attempt  term+attempt+holder, beat<n   term+beat+attempt
  *        └─ raise           └─ raise                                 └─ raise   the fence: term < mine
  */
+
+import {
+  absent,
+  all,
+  atMost,
+  below,
+  either,
+  is,
+  oneOf,
+  present,
+  RAISED,
+  shapeOf,
+  type Update,
+} from '../dynamo/expression.js';
 import { FENCE, RECORD } from './attributes.js';
-import { absent, all, atMost, below, either, is, oneOf, present, RAISED, shapeOf, type Update } from './expression.js';
 import { FORMAT, type LeaseRecord } from './record.js';
 import type {
   AcquireWrite,

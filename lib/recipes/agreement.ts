@@ -1,7 +1,8 @@
 /** Agreement on one value: the first one that is proposed. */
-import { bad } from '../election/option-checks.js';
-import { show } from '../lease/errors.js';
-import { jsonText } from '../lease/json-text.js';
+
+import { show } from '../base/errors.js';
+import { jsonText } from '../base/json-text.js';
+import { bad } from '../base/option-checks.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { MAX_VALUE_BYTES, RecipeItem } from './dynamodb.js';
 

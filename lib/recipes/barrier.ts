@@ -1,9 +1,10 @@
 /** A barrier: no participant goes on before all have arrived. */
+
+import { show, TenureError } from '../base/errors.js';
+import { firstOf } from '../base/latch.js';
+import { bad } from '../base/option-checks.js';
+import { isPlain } from '../base/plain-text.js';
 import { checkSignal } from '../election/election-calls.js';
-import { bad } from '../election/option-checks.js';
-import { show, TenureError } from '../lease/errors.js';
-import { firstOf } from '../lease/latch.js';
-import { isPlain } from '../lease/plain-text.js';
 import { wholeNumber } from '../lease/timing.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { type Arrivals, RecipeItem } from './dynamodb.js';

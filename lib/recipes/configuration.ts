@@ -1,9 +1,10 @@
 /** A value that all processes read, and that changes: each change replaces a version that its writer has seen. */
+
+import { show } from '../base/errors.js';
+import { jsonText } from '../base/json-text.js';
+import { firstOf } from '../base/latch.js';
+import { bad, checkKeys } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
-import { bad, checkKeys } from '../election/option-checks.js';
-import { show } from '../lease/errors.js';
-import { jsonText } from '../lease/json-text.js';
-import { firstOf } from '../lease/latch.js';
 import { wholeNumber } from '../lease/timing.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { MAX_VALUE_BYTES, RecipeItem } from './dynamodb.js';

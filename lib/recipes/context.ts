@@ -1,12 +1,13 @@
 /** What every recipe is given: its options, checked, and its effects on the world. */
+
+import { type Clock, realClock } from '../base/clock.js';
+import type { TenureError } from '../base/errors.js';
+import { Gate } from '../base/limiter.js';
+import { bad, checkKeys } from '../base/option-checks.js';
+import { type Chance, realChance } from '../base/random.js';
+import { type AnyDynamoDBClient, lendClient, type Sender } from '../dynamo/client.js';
 import { checkId, ownId } from '../election/candidate-id.js';
 import { Emitter } from '../election/events.js';
-import { bad, checkKeys } from '../election/option-checks.js';
-import { type Chance, realChance } from '../lease/chance.js';
-import { type AnyDynamoDBClient, lendClient, type Sender } from '../lease/client.js';
-import { type Clock, realClock } from '../lease/clock.js';
-import type { TenureError } from '../lease/errors.js';
-import { Gate } from '../lease/gate.js';
 import { resolveTimings, type Timings, wholeMs } from '../lease/timing.js';
 
 /** The options that all recipes have. Only `name` and `tableName` are needed. */

@@ -1,6 +1,7 @@
 /** What a process holds that has acquired something: for as long as it renews its lease, and until it gives it back. */
-import type { Leadership } from '../election/candidate/leadership.js';
+
 import type { Fence } from '../election/fence.js';
+import type { Leadership } from '../election/term/leadership.js';
 
 /**
  * A lease that this process holds. It is renewed by itself until it is released. Made by `acquire()` and `tryAcquire()`.

@@ -1,9 +1,10 @@
 /** What mutex, semaphore and read-write lock have in common. */
-import type { Leadership } from '../election/candidate/leadership.js';
+
+import { sleep } from '../base/clock.js';
+import { firstOf } from '../base/latch.js';
+import { bad } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
-import { bad } from '../election/option-checks.js';
-import { sleep } from '../lease/clock.js';
-import { firstOf } from '../lease/latch.js';
+import type { Leadership } from '../election/term/leadership.js';
 import { wholeMs } from '../lease/timing.js';
 import type { RecipeContext } from './context.js';
 import type { FencedLease, Lease } from './lease.js';

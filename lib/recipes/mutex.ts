@@ -1,5 +1,5 @@
 /** A mutex: one process at a time. */
-import { show } from '../lease/errors.js';
+import { show } from '../base/errors.js';
 import { type LockOptions, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';
 import { Lock } from './lock.js';

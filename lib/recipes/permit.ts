@@ -1,13 +1,14 @@
 /** Permits: leases of which each belongs to one process at a time. A mutex has one, a semaphore several. */
-import { Candidate } from '../election/candidate/candidate.js';
-import type { Leadership } from '../election/candidate/leadership.js';
-import { patienceMs } from '../election/candidate/wake-verdict.js';
+
+import { Latch } from '../base/latch.js';
+import { Candidate } from '../election/campaign/candidate.js';
+import { patienceMs } from '../election/campaign/wake-verdict.js';
 import { type Context, contextOf } from '../election/context.js';
 import { readNow } from '../election/request.js';
 import { isFree } from '../election/takeover-plan.js';
+import type { Leadership } from '../election/term/leadership.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
-import { Latch } from '../lease/latch.js';
-import { electionPlace, type Place } from '../lease/place.js';
+import { electionPlace, type Place } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
 import { lookUntil, type Waiting } from './waiting.js';

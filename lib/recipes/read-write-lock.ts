@@ -2,9 +2,10 @@
  * A read-write lock: many readers, or one writer. Each side writes its own lease, waits for the answer, and only then reads what the
  * other side has: so of a reader and a writer that come at the same time, one sees the other.
  */
-import type { Leadership } from '../election/candidate/leadership.js';
-import { show } from '../lease/errors.js';
-import type { Place } from '../lease/place.js';
+
+import { show } from '../base/errors.js';
+import type { Leadership } from '../election/term/leadership.js';
+import type { Place } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import { type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { leasesAt } from './dynamodb.js';

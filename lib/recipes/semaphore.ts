@@ -1,5 +1,5 @@
 /** A semaphore: so many processes at a time. */
-import { isTenureError, show } from '../lease/errors.js';
+import { isTenureError, show } from '../base/errors.js';
 import { wholeNumber } from '../lease/timing.js';
 import { type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';

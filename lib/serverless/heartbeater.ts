@@ -2,14 +2,15 @@
  * A candidate that is a Lambda function (section 8). The minute tick and the vacancy events wake it; it leads for as long
  * as its invocation lasts, and hands over to its own next invocation (relay), or does the work that is due and ends (duty).
  */
-import type { Work } from '../election/candidate/work.js';
+
+import { show, TenureError } from '../base/errors.js';
+import { bad, warnOfUnknownKeys } from '../base/option-checks.js';
 import { Election } from '../election/election.js';
-import { bad, warnOfUnknownKeys } from '../election/option-checks.js';
-import { show, TenureError } from '../lease/errors.js';
+import type { Work } from '../election/term/work.js';
 import type { LostReason } from '../lease/outcome.js';
 import { ENVIRONMENT } from '../names/environment.js';
+import { EVENT_SOURCE, OFFICE_EVENTS, VACANCY_EVENTS } from '../names/leadership-events.js';
 import { DUTY_RESERVED_MS, RELAY_WINDOW_MS } from '../names/limits.js';
-import { EVENT_SOURCE, OFFICE_EVENTS, VACANCY_EVENTS } from '../names/office-events.js';
 import { beforeTheEnd, failIfUnled, type LambdaContext } from './lambda.js';
 import { checkSink, type MetricSink, meter } from './meter.js';
 

@@ -13,6 +13,6 @@ export {
 } from './heartbeater.js';
 export type { LambdaContext } from './lambda.js';
 export { type LeaderHandler, leaderOnly } from './leader-only.js';
+export type { OfficeEvent } from './leadership-event.js';
 export { type MetricSink, meter } from './meter.js';
-export type { OfficeEvent } from './office-event.js';
 export { type TaskWorkerOptions, taskWorker } from './task-worker.js';

@@ -1,6 +1,7 @@
 /** What the functions need of AWS Lambda: the remaining time of an invocation, and when it has failed. */
-import type { TryResult } from '../election/candidate/try.js';
-import { realClock } from '../lease/clock.js';
+
+import { realClock } from '../base/clock.js';
+import type { TryResult } from '../election/campaign/try.js';
 import { END_MARGIN_MS } from '../names/limits.js';
 
 /** The part of a function's context that is needed. */

@@ -1,12 +1,12 @@
 /** A user's own function that runs in the leader alone (section 8, duty). */
 
-import type { Leadership } from '../election/candidate/leadership.js';
+import { isTenureError } from '../base/errors.js';
+import { bad, warnOfUnknownKeys } from '../base/option-checks.js';
 import type { Election } from '../election/election.js';
-import type { Office } from '../election/office.js';
-import { bad, warnOfUnknownKeys } from '../election/option-checks.js';
-import { isTenureError } from '../lease/errors.js';
+import type { Office } from '../election/leader-status.js';
+import type { Leadership } from '../election/term/leadership.js';
+import { EVENT_SOURCE, OFFICE_EVENTS } from '../names/leadership-events.js';
 import { DUTY_RESERVED_MS } from '../names/limits.js';
-import { EVENT_SOURCE, OFFICE_EVENTS } from '../names/office-events.js';
 import { beforeTheEnd, failIfUnled, type LambdaContext } from './lambda.js';
 
 /** What {@link leaderOnly} calls in the leader. */

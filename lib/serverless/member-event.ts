@@ -3,9 +3,9 @@
  * no order and may deliver twice, so each join and leave carries its cursor.
  */
 import * as z from 'zod/mini';
+import { show } from '../base/errors.js';
 import { type Change, changesIn, cursorAfter } from '../cluster/changes.js';
-import { show } from '../lease/errors.js';
-import type { Item } from '../lease/item.js';
+import type { Item } from '../dynamo/item.js';
 import { slotOf } from '../log/dynamodb.js';
 import { CLUSTER_EVENTS, type ClusterEventType } from '../names/cluster-events.js';
 import { described } from './described.js';

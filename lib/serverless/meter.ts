@@ -1,8 +1,9 @@
 /** The metrics of a candidate for CloudWatch: collected from the election's events, flushed once a minute. */
+
+import { type Clock, realClock } from '../base/clock.js';
+import { show } from '../base/errors.js';
+import { bad, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
 import type { Election } from '../election/election.js';
-import { bad, checkFlag, warnOfUnknownKeys } from '../election/option-checks.js';
-import { type Clock, realClock } from '../lease/clock.js';
-import { show } from '../lease/errors.js';
 import type { MetricName } from '../names/metrics.js';
 
 /** How often a running candidate's values are flushed: one line of log a minute, whatever the heartbeats. */

@@ -2,9 +2,9 @@
  * The publisher (section 8): a batch of the table's stream is published one change after another, because the events of an
  * election, or of a cluster, must keep the order of the stream. What can never be published goes to the dead letters, and holds up nobody.
  */
-import { show } from '../lease/errors.js';
+import { show } from '../base/errors.js';
+import { type Change, changeOf, type OfficeEvent } from './leadership-event.js';
 import { clusterOf, type MemberEvent, memberEventsOf } from './member-event.js';
-import { type Change, changeOf, type OfficeEvent } from './office-event.js';
 
 /** The effects of the publisher. */
 export interface Publishing {

@@ -2,6 +2,8 @@
  * What a function does for a cluster once a minute: it counts members and tasks, for metrics, and is the registrar where no member
  * is. And it expires members whose ECS task has stopped.
  */
+
+import { sleep } from '../base/clock.js';
 import { brake, isMissing } from '../cluster/brake.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { ClusterContext } from '../cluster/context.js';
@@ -9,10 +11,9 @@ import { type Entry, isLive } from '../cluster/member.js';
 import { Registrar, registrarElection } from '../cluster/registrar.js';
 import { ownId } from '../election/candidate-id.js';
 import { asTenureError } from '../election/request.js';
-import { sleep } from '../lease/clock.js';
 import { waitMs } from '../lease/timing.js';
 import { listPools, Workforce } from '../workforce/workforce.js';
-import { belongsTo } from './undertaker.js';
+import { belongsTo } from './task-stopped.js';
 
 /** After so many periods without a heartbeat, a member is a suspect: `discover` leaves it out by then. */
 const SILENT_PERIODS = 2;

@@ -1,9 +1,10 @@
 /** A worker of a pool that is a Lambda function: it does tasks for as long as some are due, within its invocation. */
+
+import { realClock, sleep } from '../base/clock.js';
+import type { TenureError } from '../base/errors.js';
+import { bad, checkKeys } from '../base/option-checks.js';
 import { variablesOf } from '../election/environment.js';
-import { bad, checkKeys } from '../election/option-checks.js';
-import { realClock, sleep } from '../lease/clock.js';
-import type { TenureError } from '../lease/errors.js';
-import type { Handler } from '../workforce/claim.js';
+import type { Handler } from '../workforce/tasks/claim.js';
 import type { Workforce } from '../workforce/workforce.js';
 import type { LambdaContext } from './lambda.js';
 

@@ -4,9 +4,9 @@
  * whether the time has really passed.
  */
 import * as z from 'zod/mini';
-import { type Notice, sealOf } from '../election/notices/notice.js';
-import { type Clock, sleep } from '../lease/clock.js';
-import { show } from '../lease/errors.js';
+import { type Clock, sleep } from '../base/clock.js';
+import { show } from '../base/errors.js';
+import { type Notice, sealOf } from '../election/timers/expiry-timer.js';
 import type { LeaseStore } from '../lease/store.js';
 import { waitMs } from '../lease/timing.js';
 import { MAX_WATCHDOG_WAIT_MS } from '../names/limits.js';

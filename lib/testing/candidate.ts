@@ -1,10 +1,11 @@
 /** One candidate of a test, and what a test can do to it. */
+
+import { sleep } from '../base/clock.js';
 import { Election } from '../election/election.js';
 import type { ElectionOptions } from '../election/options.js';
-import { sleep } from '../lease/clock.js';
-import { Machine } from '../simulation/machine.js';
-import type { Link, Networked } from '../simulation/network.js';
-import { SimulatedStore } from '../simulation/store.js';
+import { SimulatedStore } from '../simulation/election/store.js';
+import { Machine } from '../simulation/kernel/machine.js';
+import type { Link, Networked } from '../simulation/kernel/network.js';
 
 /** A process that stands for election on a machine of its own. Made by `world.candidate()`. */
 export class TestCandidate {

@@ -1,8 +1,8 @@
 /** What every part of one pool is given. */
 import type { ClusterContext } from '../cluster/context.js';
-import type { Groups } from './groups.js';
-import type { PlanStore } from './plan.js';
-import type { TaskStore } from './tasks.js';
+import type { PlanStore } from './lanes/plan.js';
+import type { Groups } from './tasks/groups.js';
+import type { TaskStore } from './tasks/store.js';
 import type { Turns } from './turns.js';
 
 export interface PoolContext {

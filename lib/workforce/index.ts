@@ -3,13 +3,13 @@
  * @module
  */
 
-export type { Handler, Task } from './claim.js';
+export type { LaneWork, OwnedLane } from './lanes/owned-lane.js';
 export type { LaneView } from './overview.js';
-export type { LaneWork, OwnedLane } from './owned-lane.js';
-export type { TaskResult } from './results.js';
-export type { SubmitOptions, Submitted } from './submission.js';
-export type { TaskFence } from './task-fence.js';
-export type { Priority, TaskState } from './tasks.js';
-export { createWorkTable } from './work-table.js';
+export type { Handler, Task } from './tasks/claim.js';
+export type { TaskResult } from './tasks/results.js';
+export type { Priority, TaskState } from './tasks/store.js';
+export type { SubmitOptions, Submitted } from './tasks/submission.js';
+export type { TaskFence } from './tasks/task-fence.js';
+export { createWorkTable } from './tasks/work-table.js';
 export type { Worker } from './worker.js';
 export { listPools, type WaitOptions, Workforce, type WorkforceOptions, type WorkOptions } from './workforce.js';

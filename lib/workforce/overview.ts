@@ -1,10 +1,11 @@
 /** A pool as people and metrics see it: which member has which lane, what waits there, and how a task stands. */
+
+import { TenureError } from '../base/errors.js';
 import { isLive } from '../cluster/member.js';
-import { TenureError } from '../lease/errors.js';
-import { batchesOf } from './batches.js';
 import type { PoolContext } from './context.js';
-import { incarnationOf } from './plan.js';
-import { MOST_READ, type Priority, readDue, type TaskRecord, type TaskState } from './tasks.js';
+import { incarnationOf } from './lanes/plan.js';
+import { batchesOf } from './tasks/batches.js';
+import { MOST_READ, type Priority, readDue, type TaskRecord, type TaskState } from './tasks/store.js';
 
 /** One lane, as it is now. */
 export interface LaneView {

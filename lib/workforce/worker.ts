@@ -1,12 +1,13 @@
 /** One worker of a pool, from its first lane to the last. */
+
+import { Latch, type Once } from '../base/latch.js';
 import type { Membership } from '../cluster/membership.js';
 import { Election } from '../election/election.js';
-import { Latch, type Once } from '../lease/latch.js';
-import { electionPlace } from '../lease/place.js';
+import { electionPlace } from '../lease/key.js';
 import { MAX_LEASE_MS, wholeMs } from '../lease/timing.js';
 import type { PoolContext } from './context.js';
-import { Dealer } from './dealer.js';
-import type { LaneHolder } from './lane-holder.js';
+import { Dealer } from './lanes/assigner.js';
+import type { LaneHolder } from './lanes/holder.js';
 
 /** The leader's lease is no longer than this, in ms: without a leader, no lane moves. */
 const LEADER_LEASE_MS = 10_000;

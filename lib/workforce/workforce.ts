@@ -1,26 +1,27 @@
 /** The face of a pool, as users call it. It checks what comes in and wires the parts; they do the work. */
+
+import { show, TenureError } from '../base/errors.js';
+import { firstOf, Latch, type Once } from '../base/latch.js';
+import { bad, checkKeys } from '../base/option-checks.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Membership } from '../cluster/membership.js';
+import { type Lent, lendClient, type Sender } from '../dynamo/client.js';
+import { isTableName } from '../dynamo/table-name.js';
 import { checkSignal } from '../election/election-calls.js';
-import { bad, checkKeys } from '../election/option-checks.js';
-import { type Lent, lendClient, type Sender } from '../lease/client.js';
-import { show, TenureError } from '../lease/errors.js';
-import { firstOf, Latch, type Once } from '../lease/latch.js';
-import { isTableName } from '../lease/table-name.js';
 import { MAX_LEASE_MS, wholeMs, wholeNumber } from '../lease/timing.js';
-import { expiresAt, type Handler } from './claim.js';
 import type { PoolContext } from './context.js';
-import { Groups } from './groups.js';
-import { lanesOf } from './lane-count.js';
-import { LaneHolder } from './lane-holder.js';
+import { DynamoPlanStore, poolsOf } from './lanes/dynamodb.js';
+import { LaneHolder } from './lanes/holder.js';
+import { lanesOf } from './lanes/lane-count.js';
+import { type LaneWork, workOn } from './lanes/owned-lane.js';
 import { type LaneView, lanesNow } from './overview.js';
-import { type LaneWork, workOn } from './owned-lane.js';
-import { DynamoPlanStore, poolsOf } from './plan-dynamodb.js';
-import { resultsOf, type TaskResult } from './results.js';
-import { checkTaskKey, type SubmitOptions, type Submitted, submit, submitAll } from './submission.js';
-import { TaskRunner } from './task-runner.js';
-import { DynamoTaskStore } from './tasks-dynamodb.js';
-import { withTimeLimit } from './time-limit.js';
+import { expiresAt, type Handler } from './tasks/claim.js';
+import { DynamoTaskStore } from './tasks/dynamodb.js';
+import { Groups } from './tasks/groups.js';
+import { resultsOf, type TaskResult } from './tasks/results.js';
+import { TaskRunner } from './tasks/runner.js';
+import { checkTaskKey, type SubmitOptions, type Submitted, submit, submitAll } from './tasks/submission.js';
+import { withTimeLimit } from './tasks/time-limit.js';
 import { Turns } from './turns.js';
 import { Worker } from './worker.js';
 

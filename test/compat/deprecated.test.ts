@@ -1,4 +1,4 @@
-/** Names and calls of release 8c5b21f that are deprecated and still work. See docs/compatibility.md. */
+/** Names and calls of release 8c5b21f that are deprecated and still work. See docs/reference/compatibility.md. */
 import {
   afterEach,
   beforeAll,
@@ -14,7 +14,7 @@ import type { AcceptedEffects } from '../../lib/election/context.js';
 import { leaseApi, startAgent } from '../../lib/http/index.js';
 import * as tenure from '../../lib/index.js';
 import { DynamoLeaseStore } from '../../lib/lease/dynamodb.js';
-import { electionPlace } from '../../lib/lease/place.js';
+import { electionPlace } from '../../lib/lease/key.js';
 import * as lambda from '../../lib/serverless/index.js';
 import { heed, parseNotice } from '../../lib/serverless/watchdog.js';
 import { freshTable, type TestTable } from '../support/table.js';

@@ -19,7 +19,7 @@ describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild
 });
 
 test.each(ACCEPTED)('the accepted difference "$heading" has a release and an upgrade step', ({ release, heading }) => {
-  const page = readFileSync(join(ROOT, 'docs/compatibility.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/reference/compatibility.md'), 'utf8');
   expect(releases()).toContain(release);
   expect([...page.matchAll(/^#+ (.+)$/gm)].map(([, text]) => text)).toContain(heading);
 });

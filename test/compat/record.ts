@@ -4,7 +4,7 @@
  */
 import '../support/no-aws.js';
 import { mkdirSync, rmSync } from 'node:fs';
-import { engineEnv, startEngine } from '../../lib/local/engine.js';
+import { engineEnv, startEngine } from '../../lib/local/engine/engine.js';
 import { buildRelease, builtIn, fullCommit } from './builds.js';
 import { INTERFACES } from './interfaces/index.js';
 import { snapshotPath, writeSnapshot } from './snapshots.js';

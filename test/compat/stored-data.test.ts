@@ -8,7 +8,7 @@ import { PutCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import zookeeper from 'node-zookeeper-client';
 import type { Office, TenureError } from 'tenure';
 import { afterAll, beforeAll, describe, expect, inject, test, vi } from 'vitest';
-import { engineEnv } from '../../lib/local/engine.js';
+import { engineEnv } from '../../lib/local/engine/engine.js';
 import { until } from '../support/until.js';
 import { unexplained } from './accepted.js';
 import { workingTree } from './builds.js';

@@ -6,7 +6,7 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { engineEnv } from '../../lib/local/engine.js';
+import { engineEnv } from '../../lib/local/engine/engine.js';
 import { type Build, buildRelease, programArgs, TSX, workingTree } from '../compat/builds.js';
 import type { CandidateCommand, Report } from '../compat/programs/candidate.js';
 import { releases } from '../compat/snapshots.js';

@@ -7,8 +7,8 @@ import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { wholeNumber } from '../../lib/local/arguments.js';
-import { SeededRandom } from '../../lib/simulation/seeded-random.js';
+import { wholeNumber } from '../../lib/local/process/arguments.js';
+import { SeededRandom } from '../../lib/simulation/kernel/seeded-random.js';
 
 const ENGINES = /dynamodb-local\.xml|^\S*\/dynoxide /;
 const WORKERS = /vitest\/dist\/workers/;

@@ -1,4 +1,4 @@
-/** What deploying costs a month: the arithmetic of docs/costs.md, and its tables as they stand there. */
+/** What deploying costs a month: the arithmetic of docs/operating/costs.md, and its tables as they stand there. */
 
 /** On demand, us-east-1, 2026, in dollars. The free tier is left out. */
 export const PRICES = {
@@ -28,7 +28,7 @@ export const PRICES = {
 const SECONDS = 730 * 3600;
 export const MINUTES = 730 * 60;
 
-/** What is assumed where nothing is laid down; docs/costs.md says so. */
+/** What is assumed where nothing is laid down; docs/operating/costs.md says so. */
 const ASSUMED = {
   tickS: 0.05,
   watchdogS: 0.02,
@@ -166,7 +166,7 @@ export function clusterOnAws() {
   };
 }
 
-/** The table of docs/cluster.md. */
+/** The table of docs/guides/cluster.md. */
 export const clusterTable = (): string =>
   table(
     ['members', 'heartbeats', 'watching', 'the registrar', 'all'],
@@ -238,7 +238,7 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
 
 const LEASES = [3, 5, 10, 30, 60, 300];
 
-/** The tables of docs/costs.md, by what they show. */
+/** The tables of docs/operating/costs.md, by what they show. */
 export function tables(): Readonly<Record<string, string>> {
   const one = always(DEFAULT);
   const other = duty(DEFAULT);

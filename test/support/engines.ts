@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import type { TestProject } from 'vitest/node';
-import { type Engine, startEngine } from '../../lib/local/engine.js';
+import { type Engine, startEngine } from '../../lib/local/engine/engine.js';
 
 declare module 'vitest' {
   interface ProvidedContext {

@@ -1,8 +1,8 @@
 /** What somebody who may write one election's items could put there, for fast-check. */
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import fc from 'fast-check';
+import type { Item } from '../../lib/dynamo/item.js';
 import { RECORD } from '../../lib/lease/attributes.js';
-import type { Item } from '../../lib/lease/item.js';
 
 /** Nothing that a terminal obeys, turns around or leaves out, but the ends of our own lines. */
 export const UNSEEN = /[^\P{C}\n]|[\u2028\u2029\u3164\u115f\u1160\uffa0]/u;

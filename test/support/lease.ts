@@ -5,12 +5,12 @@ import { type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { describe, inject, test, vi } from 'vitest';
 import { DynamoDBClient as FunctionClient } from '../../lambda/shared/aws.js';
+import type { Item } from '../../lib/dynamo/item.js';
 import { DynamoLeaseStore } from '../../lib/lease/dynamodb.js';
-import type { Item } from '../../lib/lease/item.js';
-import { electionPlace, keyOf, type Place } from '../../lib/lease/place.js';
+import { electionPlace, keyOf, type Place } from '../../lib/lease/key.js';
 import type { Challenger, LeaseRecord } from '../../lib/lease/record.js';
 import type { Declaration, Marks, Tenancy } from '../../lib/lease/store.js';
-import { engineEnv } from '../../lib/local/client.js';
+import { engineEnv } from '../../lib/local/engine/client.js';
 import type { TestTable } from './table.js';
 
 interface EngineCase {

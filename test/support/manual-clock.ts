@@ -1,6 +1,6 @@
 /** A clock that stands still until the test moves it: no lease and no request runs out, however slow the machine is. */
 import { setImmediate } from 'node:timers/promises';
-import type { Clock } from '../../lib/lease/clock.js';
+import type { Clock } from '../../lib/base/clock.js';
 
 export function manualClock() {
   const beganAt = Date.now();

@@ -5,8 +5,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { isOnPath } from '../../lib/local/dynamodb-local.js';
-import { packageRoot } from '../../lib/local/package-root.js';
+import { packageRoot } from '../../lib/base/package-root.js';
+import { isOnPath } from '../../lib/local/engine/dynamodb-local.js';
 
 /** Another one for each content of the file. */
 function folderOf(name: string, pom: string): string {

@@ -3,12 +3,12 @@
  * after its landing it is seen. Nothing waits: each read moves the clock by its delays.
  */
 
+import type { Clock, Instant } from '../../lib/base/clock.js';
+import { Gate } from '../../lib/base/limiter.js';
 import type { Context } from '../../lib/election/context.js';
 import { Emitter } from '../../lib/election/events.js';
 import { RecordWatcher } from '../../lib/election/record-watcher.js';
 import { View } from '../../lib/election/view.js';
-import type { Clock, Instant } from '../../lib/lease/clock.js';
-import { Gate } from '../../lib/lease/gate.js';
 import type { LeaseRecord } from '../../lib/lease/record.js';
 import type { LeaseStore } from '../../lib/lease/store.js';
 import { resolveTimings } from '../../lib/lease/timing.js';

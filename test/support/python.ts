@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../lib/local/package-root.js';
+import { packageRoot } from '../../lib/base/package-root.js';
 
 const run = promisify(execFile);
 const LEAST = [3, 10] as const;

@@ -8,6 +8,7 @@ import { randomBytes } from 'node:crypto';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { test as base } from 'vitest';
+import type { Item } from '../../lib/dynamo/item.js';
 import {
   type CampaignOptions,
   type Effects,
@@ -21,7 +22,6 @@ import {
   type TenureError,
   type TenureErrorCode,
 } from '../../lib/index.js';
-import type { Item } from '../../lib/lease/item.js';
 import { type FaultProxy, startProxy } from './fault-proxy.js';
 import { freshTable, type TestTable } from './table.js';
 import { until } from './until.js';

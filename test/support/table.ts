@@ -10,11 +10,11 @@ import {
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb';
 import { inject } from 'vitest';
+import type { Item } from '../../lib/dynamo/item.js';
+import { createTable } from '../../lib/dynamo/table.js';
 import { rosterKey } from '../../lib/election/roster/roster-store.js';
-import type { Item } from '../../lib/lease/item.js';
-import { partitionKey } from '../../lib/lease/place.js';
-import { createTable } from '../../lib/lease/table.js';
-import { engineClient } from '../../lib/local/engine.js';
+import { partitionKey } from '../../lib/lease/key.js';
+import { engineClient } from '../../lib/local/engine/engine.js';
 
 export interface TestTable {
   readonly endpoint: string;

@@ -3,8 +3,8 @@
  * through a fault proxy. All delays use the global timers, so it runs on the virtual clock.
  */
 import { type DynamoDBClient, type DynamoDBClientConfig, DynamoDBServiceException } from '@aws-sdk/client-dynamodb';
-import type { Item } from '../../lib/lease/item.js';
-import { engineClient } from '../../lib/local/client.js';
+import type { Item } from '../../lib/dynamo/item.js';
+import { engineClient } from '../../lib/local/engine/client.js';
 import { type FaultProxy, faultInjector, type Wire } from './fault-proxy.js';
 import { type Reply, refusal } from './faults.js';
 import { MemoryTable } from './simulation/workforce/memory-table.js';

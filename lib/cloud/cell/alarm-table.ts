@@ -5,7 +5,7 @@ import type { ITable, ITableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { FargateService } from 'aws-cdk-lib/aws-ecs';
 import type { NetworkTargetGroup } from 'aws-cdk-lib/aws-elasticloadbalancingv2';
 import { Duration } from 'aws-cdk-lib/core';
-import type { AlarmPlan } from '../monitoring/alarm-table.js';
+import type { AlarmPlan } from '../election/monitoring/alarm-table.js';
 
 /** The gateways of a cell that run behind a load balancer. */
 export interface WatchedGateways {

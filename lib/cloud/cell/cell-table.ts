@@ -2,10 +2,10 @@
 import { type ITable, type ITableV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { Grant, IGrantable, IResourceWithPolicyV2 } from 'aws-cdk-lib/aws-iam';
 import type { Construct } from 'constructs';
-import { grantTableKey } from '../grants.js';
-import { type KeyedTableProps, keyedTable } from '../keyed-table.js';
-import { onItemsOf } from '../lease-table-grants.js';
-import { permit } from '../permit.js';
+import { grantTableKey } from '../shared/grants.js';
+import { type KeyedTableProps, keyedTable } from '../shared/keyed-table.js';
+import { onItemsOf } from '../shared/lease-table-grants.js';
+import { permit } from '../shared/permit.js';
 
 /** All that a gateway sends. It deletes old snapshots, and nothing else. */
 const ACTIONS = ['GetItem', 'Query', 'PutItem', 'UpdateItem', 'DeleteItem'].map((action) => `dynamodb:${action}`);

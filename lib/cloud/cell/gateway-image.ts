@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { DockerImageAsset, Platform } from 'aws-cdk-lib/aws-ecr-assets';
 import { Stack } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
-import { refusal } from '../errors.js';
+import { refusal } from '../shared/errors.js';
 
 /** No step runs anything, so any machine can build it for any processor. */
 const DOCKERFILE = `FROM public.ecr.aws/docker/library/node:24-slim
@@ -42,7 +42,7 @@ function moduleOf(scope: Construct, path: string): string {
 
 function bundle(scope: Construct, outdir: string): void {
   esbuildOf(scope).buildSync({
-    entryPoints: ['bin/tenure', 'lib/gateway/snapshot-program'].map((path) => moduleOf(scope, path)),
+    entryPoints: ['bin/tenure', 'lib/zookeeper/snapshot-program'].map((path) => moduleOf(scope, path)),
     outdir,
     entryNames: '[name]',
     outExtension: { '.js': '.mjs' },

@@ -15,11 +15,11 @@ import { Duration } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { CELL_METRICS, type CellMetricName } from '../../names/cell-metrics.js';
 import { METRIC_NAMESPACE } from '../../names/metrics.js';
-import type { AlarmPlan } from '../monitoring/alarm-table.js';
+import type { AlarmPlan } from '../election/monitoring/alarm-table.js';
+import { wordsOf } from '../election/monitoring/metrics.js';
+import type { MonitoringOptions } from '../election/monitoring.js';
 import { type AlarmsSettings, checkAlarms, makeAlarm, settingsOfAlarm } from '../monitoring/alarms.js';
 import { Board, type Draw, graph, row } from '../monitoring/board.js';
-import { wordsOf } from '../monitoring/metrics.js';
-import type { MonitoringOptions } from '../monitoring.js';
 import {
   CELL_ALARMS,
   type CellAlarmName,

@@ -3,7 +3,7 @@
 import { ComparisonOperator, type Metric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import { Duration } from 'aws-cdk-lib/core';
 import type { ClusterMetricName, PoolMetricName } from '../../names/cluster-metrics.js';
-import type { AlarmPlan } from '../monitoring/alarm-table.js';
+import type { AlarmPlan } from '../election/monitoring/alarm-table.js';
 
 /** What is watched. */
 export interface MonitoredCluster {

@@ -5,9 +5,9 @@ import type { Function as Handler } from 'aws-cdk-lib/aws-lambda';
 import { Duration } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
-import { checkWhole } from '../errors.js';
-import { lambdaEntry, makeFunction, ONCE, workEntry } from '../function.js';
-import { type FunctionSettings, settingsOf } from '../function-settings.js';
+import { checkWhole } from '../shared/errors.js';
+import { lambdaEntry, makeFunction, ONCE, workEntry } from '../shared/function.js';
+import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 
 /** What can be chosen for a worker that is a function. All of it is optional. */
 export interface LambdaWorkerOptions extends FunctionSettings {

@@ -21,12 +21,12 @@ import {
   type PoolMetricName,
 } from '../../names/cluster-metrics.js';
 import { METRIC_NAMESPACE } from '../../names/metrics.js';
-import type { ILeaseTable } from '../lease-table-grants.js';
-import type { AlarmPlan } from '../monitoring/alarm-table.js';
+import type { AlarmPlan } from '../election/monitoring/alarm-table.js';
+import { wordsOf } from '../election/monitoring/metrics.js';
+import type { MonitoringOptions } from '../election/monitoring.js';
 import { type AlarmsSettings, checkAlarms, makeAlarm, settingsOfAlarm } from '../monitoring/alarms.js';
 import { Board, graph, row } from '../monitoring/board.js';
-import { wordsOf } from '../monitoring/metrics.js';
-import type { MonitoringOptions } from '../monitoring.js';
+import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { CLUSTER_ALARMS, type ClusterAlarmName, type MonitoredCluster, POOL_ALARMS } from './alarm-table.js';
 
 /** What can be chosen of the watch over a cluster; every property is optional. */

@@ -8,12 +8,12 @@ import { Annotations, Duration } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { waitMs } from '../../lease/timing.js';
 import { ENVIRONMENT } from '../../names/environment.js';
-import { makeFunction, ONCE } from '../function.js';
-import { type FunctionSettings, settingsOf } from '../function-settings.js';
-import { letEventsUseKey } from '../grants.js';
-import type { MinuteTick } from '../minute-tick.js';
-import { permit } from '../permit.js';
-import type { Timings } from '../timings.js';
+import { makeFunction, ONCE } from '../shared/function.js';
+import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
+import { letEventsUseKey } from '../shared/grants.js';
+import type { MinuteTick } from '../shared/minute-tick.js';
+import { permit } from '../shared/permit.js';
+import type { Timings } from '../shared/timings.js';
 
 interface RegistrarProps extends FunctionSettings {
   readonly cluster: string;

@@ -4,11 +4,11 @@ import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
-import { type Connectable, equip } from '../connect.js';
-import { refusal, show } from '../errors.js';
-import type { FunctionSettings } from '../function-settings.js';
-import type { ILeaseTable } from '../lease-table-grants.js';
-import type { MinuteTick } from '../minute-tick.js';
+import { type Connectable, equip } from '../shared/connect.js';
+import { refusal, show } from '../shared/errors.js';
+import type { FunctionSettings } from '../shared/function-settings.js';
+import type { ILeaseTable } from '../shared/lease-table-grants.js';
+import type { MinuteTick } from '../shared/minute-tick.js';
 import { LambdaWorker, type LambdaWorkerOptions } from './lambda-worker.js';
 import { Tasks } from './work-table.js';
 

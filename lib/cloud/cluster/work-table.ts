@@ -2,12 +2,12 @@
 import { AttributeType, type ITable, type ITableV2, ProjectionType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { Grant, IGrantable, IResourceWithPolicyV2 } from 'aws-cdk-lib/aws-iam';
 import type { Construct } from 'constructs';
-import { refusal } from '../errors.js';
-import { grantTableKey } from '../grants.js';
-import { type KeyedTableProps, keyedTable } from '../keyed-table.js';
-import { type ILeaseTable, onItemsOf } from '../lease-table-grants.js';
-import { permit } from '../permit.js';
-import { shapeOf } from '../table-rules.js';
+import { refusal } from '../shared/errors.js';
+import { grantTableKey } from '../shared/grants.js';
+import { type KeyedTableProps, keyedTable } from '../shared/keyed-table.js';
+import { type ILeaseTable, onItemsOf } from '../shared/lease-table-grants.js';
+import { permit } from '../shared/permit.js';
+import { shapeOf } from '../shared/table-rules.js';
 
 /** The index of open tasks, by lane and by when they are due. */
 const INDEX = 'open';

@@ -5,8 +5,8 @@ import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
 import type { ITopic } from 'aws-cdk-lib/aws-sns';
 import { type Duration, Lazy } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
-import { checkWhole, refusal, show } from '../errors.js';
-import type { AlarmName, AlarmPlan, Limits } from './alarm-table.js';
+import type { AlarmName, AlarmPlan, Limits } from '../election/monitoring/alarm-table.js';
+import { checkWhole, refusal, show } from '../shared/errors.js';
 import { describeWithin } from './description.js';
 import { letAlarmsIn } from './topics.js';
 

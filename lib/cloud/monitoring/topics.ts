@@ -4,9 +4,9 @@ import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { type ITopic, TopicPolicy } from 'aws-cdk-lib/aws-sns';
 import { Annotations, Aspects, type IAspect, Stack, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
-import { processWide } from '../../names/process-wide.js';
-import { refusal } from '../errors.js';
-import { grantKeyToService, isOwn } from '../grants.js';
+import { processWide } from '../../base/process-wide.js';
+import { refusal } from '../shared/errors.js';
+import { grantKeyToService, isOwn } from '../shared/grants.js';
 
 const CLOUDWATCH = 'cloudwatch.amazonaws.com';
 /** The accounts whose alarms a topic lets in already. */

@@ -1,6 +1,6 @@
 /** What a function uses is named by its environment, and what a schedule wakes by its target: their roles must be allowed to. */
 import { ENVIRONMENT } from '../../names/environment.js';
-import { type Estate, isOurs, type Placed } from './estate.js';
+import { type Estate, isOurs, type Placed } from './deployment.js';
 import { isAllowed, type Request } from './policies.js';
 
 /** Something that runs, with its settings and its role. */

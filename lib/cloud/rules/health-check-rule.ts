@@ -1,5 +1,5 @@
 /** The limits that `CreateTargetGroup` puts on a health check. CDK checks only the values that are given, and not the defaults. */
-import type { Estate, Placed } from './estate.js';
+import type { Estate, Placed } from './deployment.js';
 
 const RANGES: Readonly<Record<string, readonly [min: number, max: number]>> = {
   HealthCheckIntervalSeconds: [5, 300],

@@ -2,7 +2,7 @@
  * Judges requests by policies as IAM does, as far as the policies of elections need it: a deny decides, else one allow is
  * enough, by the role's own policies or by those of the resource. Permissions boundaries and managed policies are not read.
  */
-import type { Estate, Placed, StackTemplate } from './estate.js';
+import type { Estate, Placed, StackTemplate } from './deployment.js';
 
 /** A request to be judged. */
 export interface Request {

@@ -2,7 +2,7 @@
  * What AWS enforces, or punishes later, and no synthesis sees: rules for the templates of any app. They are written from
  * AWS's documentation, and know nothing of how the constructs make their parts.
  */
-import { type Estate, isOurs, type Placed } from './estate.js';
+import { type Estate, isOurs, type Placed } from './deployment.js';
 import { grantsTookEffect } from './grants-rule.js';
 import { invalidHealthChecks } from './health-check-rule.js';
 import { NO_DESTINATION, REPLICAS_EXIST } from './metadata.js';

@@ -7,7 +7,7 @@ import type {
   PolicyValidationPluginReport,
   PolicyValidationStack,
 } from 'aws-cdk-lib/core';
-import { Estate, type StackTemplate } from './estate.js';
+import { Estate, type StackTemplate } from './deployment.js';
 import { RULES, type Rule } from './rules.js';
 
 /** The id of a rule, for `Validations.of(construct).acknowledge({ id, reason })`. */

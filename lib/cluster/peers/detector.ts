@@ -3,8 +3,9 @@
  * turn. If that does not answer, three more are asked to ping it. If none of them reaches it either, it is suspected. Pure but for what
  * it is given: a clock, chance, and a way to send.
  */
-import type { Chance } from '../../lease/chance.js';
-import type { Clock } from '../../lease/clock.js';
+
+import type { Clock } from '../../base/clock.js';
+import type { Chance } from '../../base/random.js';
 import type { Message, PeerKey } from './message.js';
 import { SETTINGS, type Settings } from './settings.js';
 import { Suspicions } from './suspicions.js';

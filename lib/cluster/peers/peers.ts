@@ -4,18 +4,19 @@
  * **This is a source of hints, and of nothing else.** `discover()` leaves out the members that they suspect, and those get no new lane. They never
  * end a lease or shorten it, expire no member, and free no lane: two owners would come of it. Only the table decides that.
  */
+
+import { sleep } from '../../base/clock.js';
+import { show, TenureError } from '../../base/errors.js';
+import { Latch } from '../../base/latch.js';
 import type { WakeOptions } from '../../election/options.js';
 import { asTenureError } from '../../election/request.js';
-import { sleep } from '../../lease/clock.js';
-import { show, TenureError } from '../../lease/errors.js';
-import { Latch } from '../../lease/latch.js';
 import { backoffMs } from '../../lease/timing.js';
 import type { ClusterContext } from '../context.js';
 import type { Member } from '../member.js';
 import { Watcher } from '../watch.js';
 import { Detector } from './detector.js';
-import { type DroppedDatagrams, Mail } from './mail.js';
 import type { PeerKey } from './message.js';
+import { type DroppedDatagrams, Mail } from './outbox.js';
 import { SETTINGS } from './settings.js';
 import { openUdp, type PeerSocket } from './udp.js';
 import { peerKey } from './wire.js';

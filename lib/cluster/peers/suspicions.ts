@@ -2,7 +2,7 @@
  * What a member makes of the others, from its own probes and from what it hears. A suspicion is a hint, and never more: no member is
  * expired by it, no lease is shorter, and no lane is free.
  */
-import type { Clock } from '../../lease/clock.js';
+import type { Clock } from '../../base/clock.js';
 import { Gossip } from './gossip.js';
 import { MOST_REFUTED, type PeerKey, type Rumor } from './message.js';
 import { repeatsOf, type Settings, suspicionMs } from './settings.js';

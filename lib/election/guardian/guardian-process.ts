@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { SignedRequest } from '../../lease/signed-request.js';
+import type { SignedRequest } from '../../dynamo/signed-request.js';
 import { GUARDIAN_PROGRAM, SEES_NO_PARENT } from './guardian-program.js';
 
 /** What it is given for an office: what to send at this process's death, and for how long that is of use without another. */

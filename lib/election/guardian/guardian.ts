@@ -3,17 +3,17 @@
  * What it is to write is laid down, and signed, with each write that begins or extends the lease.
  */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { TenureError } from '../../base/errors.js';
+import { type SignedRequest, signedRequest } from '../../dynamo/signed-request.js';
 import { DynamoLeaseStore } from '../../lease/dynamodb.js';
-import { TenureError } from '../../lease/errors.js';
-import { electionPlace } from '../../lease/place.js';
-import { type SignedRequest, signedRequest } from '../../lease/signed-request.js';
+import { electionPlace } from '../../lease/key.js';
 import type { BuryWrite } from '../../lease/store.js';
 import type { Emitter } from '../events.js';
 import type { Listener } from '../wake/datagrams.js';
 import { parseAddress } from '../wake/hint.js';
 import { guardianProcess as ofThisProcess } from './guardian-process.js';
 
-/** Set in the bundles of Tenure's functions alone (lib/cloud/function.ts): they carry nothing that a function cannot use. */
+/** Set in the bundles of Tenure's functions alone (lib/cloud/shared/function.ts): they carry nothing that a function cannot use. */
 declare const TENURE_IN_FUNCTION: true | undefined;
 const guardianProcess = typeof TENURE_IN_FUNCTION === 'undefined' ? ofThisProcess : undefined;
 

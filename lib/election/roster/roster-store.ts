@@ -6,12 +6,12 @@
 
 import type { QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
+import { isTenureError, show, type TenureError } from '../../base/errors.js';
+import type { Sender } from '../../dynamo/client.js';
+import { rendered } from '../../dynamo/expression.js';
+import { explained } from '../../dynamo/failure.js';
+import { type Item, toItem } from '../../dynamo/item.js';
 import { type Attributes, any, malformed, may, must, parse, text, time, whole } from '../../lease/attributes.js';
-import type { Sender } from '../../lease/client.js';
-import { isTenureError, show, type TenureError } from '../../lease/errors.js';
-import { rendered } from '../../lease/expression.js';
-import { explained } from '../../lease/failure.js';
-import { type Item, toItem } from '../../lease/item.js';
 import { FORMAT, MAX_ID_BYTES } from '../../lease/record.js';
 import type { CallOptions } from '../../lease/store.js';
 import { ORDERS, type Order } from '../../names/succession.js';

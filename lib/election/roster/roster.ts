@@ -2,8 +2,8 @@
  * A candidate's place on the roster: gives a sign of life now and then, sees which others do, and knows its place in the
  * line of succession (section 6). What fails here is an `error` event, and costs courtesy alone.
  */
-import { sleep } from '../../lease/clock.js';
-import { Latch, type Once } from '../../lease/latch.js';
+import { sleep } from '../../base/clock.js';
+import { Latch, type Once } from '../../base/latch.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { CallOptions } from '../../lease/store.js';
 import { backoffMs } from '../../lease/timing.js';

@@ -3,7 +3,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { processWide } from '../../names/process-wide.js';
+import { processWide } from '../../base/process-wide.js';
 import type { WakeOptions } from '../options.js';
 import { type Hint, hintText, parseAddress, parseHint } from './hint.js';
 

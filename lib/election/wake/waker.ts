@@ -2,7 +2,7 @@
  * Standbys that hear of a vacancy look at once (section 6, wake). A datagram is a hint: lost, it costs what polling costs;
  * forged, it causes a look, and fewer and fewer of them while nothing comes of it (S11, S12).
  */
-import { TenureError } from '../../lease/errors.js';
+import { TenureError } from '../../base/errors.js';
 import { compareVersions, type Version, versionKey } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import type { Roster } from '../roster/roster.js';

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Pins DynamoDB Local. lib/local/dynamodb-local.ts has Maven download it once. -->
+<!-- Pins DynamoDB Local. lib/local/engine/dynamodb-local.ts has Maven download it once. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>tenure</groupId>

@@ -1,7 +1,7 @@
 /** The contract of the store (protocol, section 3) on both engines: what each write compares, sets and takes away. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { electionPlace, memberPlace, type Place } from '../../../lib/lease/place.js';
+import { electionPlace, memberPlace, type Place } from '../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import {
   AT,

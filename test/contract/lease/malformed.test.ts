@@ -2,10 +2,10 @@
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { beforeAll, expect, test } from 'vitest';
+import { isTenureError, type TenureError } from '../../../lib/base/errors.js';
+import type { Item } from '../../../lib/dynamo/item.js';
 import { parseRecord } from '../../../lib/lease/attributes.js';
-import { isTenureError, type TenureError } from '../../../lib/lease/errors.js';
-import type { Item } from '../../../lib/lease/item.js';
-import { electionPlace, partitionKey } from '../../../lib/lease/place.js';
+import { electionPlace, partitionKey } from '../../../lib/lease/key.js';
 import type { LeaseStore } from '../../../lib/lease/store.js';
 import { AT, by, challengerOf, DECLARED, functionClient, officeOf, onEachEngine, Stage } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';

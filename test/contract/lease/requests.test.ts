@@ -1,6 +1,6 @@
 /** What is sent, and what it costs: single conditional updates only, under 1 KB, within DynamoDB's own limits; and what failures become. */
 import { beforeAll, describe, expect, test } from 'vitest';
-import { type Item, itemBytes } from '../../../lib/lease/item.js';
+import { type Item, itemBytes } from '../../../lib/dynamo/item.js';
 import { MAX_RECORD_BYTES } from '../../../lib/lease/record.js';
 import type { LeaseStore } from '../../../lib/lease/store.js';
 import { AT, by, challengerOf, DECLARED, officeOf, onEachEngine, Stage } from '../../support/lease.js';

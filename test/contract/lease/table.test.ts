@@ -8,8 +8,8 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { afterAll, beforeAll, expect, inject, test } from 'vitest';
-import { createTable } from '../../../lib/lease/table.js';
-import { engineClient } from '../../../lib/local/engine.js';
+import { createTable } from '../../../lib/dynamo/table.js';
+import { engineClient } from '../../../lib/local/engine/engine.js';
 
 let client: DynamoDBClient;
 beforeAll(() => {

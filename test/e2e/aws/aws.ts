@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
-import { watchNpmParent } from '../../../lib/local/npm-parent.js';
+import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
 import { always, cloudWatch, DEFAULT, dollars, PRICES } from '../../support/costs.js';
 import { Cloud, type Context } from './cloud.js';
 import type { Report } from './report.js';

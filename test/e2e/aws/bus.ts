@@ -14,7 +14,7 @@ import {
   ReceiveMessageCommand,
   SetQueueAttributesCommand,
 } from '@aws-sdk/client-sqs';
-import { EVENT_SOURCE } from '../../../lib/names/office-events.js';
+import { EVENT_SOURCE } from '../../../lib/names/leadership-events.js';
 import { until } from '../../support/until.js';
 import type { Cloud } from './cloud.js';
 

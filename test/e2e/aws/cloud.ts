@@ -10,7 +10,7 @@ import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynam
 import { EventBridgeClient } from '@aws-sdk/client-eventbridge';
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { SQSClient } from '@aws-sdk/client-sqs';
-import { packageRoot } from '../../../lib/local/package-root.js';
+import { packageRoot } from '../../../lib/base/package-root.js';
 import { withoutAws } from '../../support/python.js';
 import type { Emulator } from './emulator.js';
 import { runGroup } from './processes.js';

@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { packageRoot } from '../../../lib/local/package-root.js';
+import { packageRoot } from '../../../lib/base/package-root.js';
 import { LeftOut, type PythonPackages, withoutAws } from '../../support/python.js';
 import { until } from '../../support/until.js';
 import { startGroup } from './processes.js';

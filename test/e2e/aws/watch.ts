@@ -7,7 +7,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { parseRecord } from '../../../lib/lease/attributes.js';
-import { electionPlace, partitionKey } from '../../../lib/lease/place.js';
+import { electionPlace, partitionKey } from '../../../lib/lease/key.js';
 import { type LeaseRecord, versionKey } from '../../../lib/lease/record.js';
 import { until } from '../../support/until.js';
 

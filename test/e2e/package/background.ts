@@ -1,6 +1,6 @@
 /** A shell command that keeps running, as in a terminal of its own. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { endWithParent } from '../../../lib/local/end-with-parent.js';
+import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { until } from '../../support/until.js';
 import { ownEnvironment } from './checks.js';
 

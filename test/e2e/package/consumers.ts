@@ -1,7 +1,7 @@
 /** Projects of other people: their compiler's settings, and their bundlers. */
 import { join } from 'node:path';
 import { build, type Format } from 'esbuild';
-import type { Engine } from '../../../lib/local/engine.js';
+import type { Engine } from '../../../lib/local/engine/engine.js';
 import { type Checks, run } from './checks.js';
 import { engineOfAUser, NOTICE_OF_THE_SDK } from './elections.js';
 import type { NodeRelease } from './nodes.js';

@@ -39,7 +39,7 @@ export function checkContents(checks: Checks, { files, size, unpackedSize }: Pac
   const entries = [
     'dist/lib/index.js',
     'dist/bin/tenure.js',
-    'dist/lib/gateway/snapshot-program.js',
+    'dist/lib/zookeeper/snapshot-program.js',
     'README.md',
     'LICENSE',
     'docs/README.md',

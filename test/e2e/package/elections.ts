@@ -1,11 +1,11 @@
 /** The installed package leads an election, on each line of Node: by the command line and by the library. */
 import { join } from 'node:path';
-import { type Engine, engineEnv } from '../../../lib/local/engine.js';
+import { type Engine, engineEnv } from '../../../lib/local/engine/engine.js';
 import { type Checks, run } from './checks.js';
 import type { NodeRelease } from './nodes.js';
 import { MANIFEST } from './packed.js';
 
-/** As docs/cli.md has it: nobody leads. */
+/** As docs/reference/cli.md has it: nobody leads. */
 const NOBODY = 3;
 /** AWS's own notice to authors of programs for Node 20: the command line keeps it from its users, the library must not. */
 export const NOTICE_OF_THE_SDK =

@@ -5,14 +5,14 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { transformSync } from 'esbuild';
-import type { Engine } from '../../../lib/local/engine.js';
+import type { Engine } from '../../../lib/local/engine/engine.js';
 import { startsAndEnds } from './background.js';
 import { type Checks, must, ownEnvironment, run } from './checks.js';
 import { engineOfAUser } from './elections.js';
 import type { NodeRelease } from './nodes.js';
 import { ROOT } from './packed.js';
 
-const PAGES = ['README.md', 'docs/tutorial.md'];
+const PAGES = ['README.md', 'docs/start/election.md'];
 const JEST = '30.5.2';
 /** How the pages name the reader's clone. */
 const CLONE = 'git+file:///path/to/tenure';
@@ -111,7 +111,7 @@ export async function checkExamples(
   }
 }
 
-/** The test that docs/testing.md shows for vitest, as that page says that jest runs it. */
+/** The test that docs/guides/testing.md shows for vitest, as that page says that jest runs it. */
 export async function checkJest(checks: Checks, folder: string, tarball: string): Promise<void> {
   const project = join(folder, 'with-jest');
   mkdirSync(project);
@@ -126,5 +126,5 @@ export async function checkJest(checks: Checks, folder: string, tarball: string)
     writeFileSync(join(project, name), transformSync(code, { loader: 'ts' }).code);
   }
   const command = 'NODE_OPTIONS=--experimental-vm-modules npx jest 2>&1';
-  checks.ended('docs/testing.md: jest runs the test too', await run('sh', ['-c', command], project), /1 passed/);
+  checks.ended('docs/guides/testing.md: jest runs the test too', await run('sh', ['-c', command], project), /1 passed/);
 }

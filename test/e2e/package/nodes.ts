@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../../lib/local/package-root.js';
+import { packageRoot } from '../../../lib/base/package-root.js';
 
 const run = promisify(execFile);
 

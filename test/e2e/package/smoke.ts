@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { type Engine, startEngine } from '../../../lib/local/engine.js';
+import { type Engine, startEngine } from '../../../lib/local/engine/engine.js';
 import { cdkApp, checkCdkApp } from './cdk-app.js';
 import { Checks, run } from './checks.js';
 import { checkBundles, checkTypes } from './consumers.js';

@@ -8,7 +8,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { extname, join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { packageRoot } from '../../../lib/local/package-root.js';
+import { packageRoot } from '../../../lib/base/package-root.js';
 import { findChromium, NO_CHROMIUM, openBrowser } from '../../integration/console/browser.js';
 import { until } from '../../support/until.js';
 import { Checks, must, run } from '../package/checks.js';

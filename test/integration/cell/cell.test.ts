@@ -1,9 +1,9 @@
 /** What heads rely on: sessions, writes in one order, and the same state at every gateway. In memory, and on both engines. */
 import { beforeAll, describe, expect, test } from 'vitest';
+import type { TenureError } from '../../../lib/base/errors.js';
 import type { CellUse, OpenCell } from '../../../lib/cell/options.js';
 import { cellInMemory, openCell, openCellInMemory } from '../../../lib/cell/options.js';
 import type { CellListener, CellView, Then } from '../../../lib/cell/types.js';
-import type { TenureError } from '../../../lib/lease/errors.js';
 import { freshName, onEachEngine } from '../../support/lease.js';
 import {
   type LedgerCommand,

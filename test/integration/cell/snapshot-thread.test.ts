@@ -1,12 +1,12 @@
 /** Snapshots in a thread of their own, of a log that is so short that writes wait for them. */
 import { expect, vi } from 'vitest';
+import type { TenureError } from '../../../lib/base/errors.js';
+import { Latch } from '../../../lib/base/latch.js';
+import { programBeside } from '../../../lib/base/thread.js';
 import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
 import { inThread } from '../../../lib/cell/snapshot-thread.js';
-import type { TenureError } from '../../../lib/lease/errors.js';
-import { Latch } from '../../../lib/lease/latch.js';
-import { programBeside } from '../../../lib/lease/thread.js';
-import { runnable } from '../../../lib/local/runnable.js';
+import { runnable } from '../../../lib/local/process/runnable.js';
 import { gate, type Scene, test } from '../../support/scene.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
 

@@ -5,9 +5,9 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
 import { findHead } from '../../../lib/cell/dynamodb.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
-import { WireClient } from '../../../lib/heads/zookeeper/client.js';
-import { OPERATION } from '../../../lib/heads/zookeeper/codes.js';
-import { engineEnv } from '../../../lib/local/engine.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { freshTable } from '../../support/table.js';
 import { type Cli, test } from './cli.js';
 

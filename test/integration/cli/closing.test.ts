@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { Agent, request } from 'node:http';
 import { describe, expect } from 'vitest';
 import { createTable } from '../../../lib/index.js';
-import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine.js';
+import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/engine.js';
 import { OUTSIDE, type Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { type Cli, type Tenure, test } from './cli.js';

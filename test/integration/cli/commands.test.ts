@@ -7,7 +7,7 @@ import {
   UpdateTableCommand,
 } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
-import { engineClient } from '../../../lib/local/engine.js';
+import { engineClient } from '../../../lib/local/engine/engine.js';
 import { OUTSIDE, type Scene, untilAborted } from '../../support/scene.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';

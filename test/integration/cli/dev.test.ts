@@ -18,10 +18,10 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { GetItemCommand, ListTablesCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, onTestFinished } from 'vitest';
-import { engineClient } from '../../../lib/local/client.js';
-import { findDynamoDbLocal } from '../../../lib/local/dynamodb-local.js';
-import { packageRoot } from '../../../lib/local/package-root.js';
-import { lockPath } from '../../../lib/local/path-lock.js';
+import { packageRoot } from '../../../lib/base/package-root.js';
+import { engineClient } from '../../../lib/local/engine/client.js';
+import { findDynamoDbLocal } from '../../../lib/local/engine/dynamodb-local.js';
+import { lockPath } from '../../../lib/local/engine/path-lock.js';
 import { until } from '../../support/until.js';
 import { type Cli, isAlive, PROGRAM, Tenure, test } from './cli.js';
 

@@ -6,9 +6,9 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { changeRow } from '../../../lib/cli/office-changes.js';
-import type { Item } from '../../../lib/lease/item.js';
-import { changeOf } from '../../../lib/serverless/office-event.js';
+import { changeRow } from '../../../lib/cli/commands/election/leader-changes.js';
+import type { Item } from '../../../lib/dynamo/item.js';
+import { changeOf } from '../../../lib/serverless/leadership-event.js';
 import { spoilt, texts, UNSEEN } from '../../support/hostile.js';
 import { tenure } from './in-process.js';
 

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { DynamoRosterStore } from '../../../lib/election/roster/roster-store.js';
-import { endWithParent } from '../../../lib/local/end-with-parent.js';
+import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { until } from '../../support/until.js';
 import { type Cli, PROGRAM, test } from './cli.js';
 import { tenure } from './in-process.js';

@@ -1,6 +1,6 @@
 /** `tenure simulate` as its users have it: no table, no credentials, real worlds. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { suggest } from '../../../lib/cli/completion-suggestions.js';
+import { suggest } from '../../../lib/cli/commands/local/completion-suggestions.js';
 import { makeProgram } from '../../../lib/cli/program.js';
 import { MUTANTS } from '../../robustness/mutants/mutants.js';
 import { bundle } from '../../support/simulation/build.js';
@@ -139,7 +139,7 @@ async function refusal(args: readonly string[]): Promise<string> {
 test('a broken promise is reported, with the command that repeats it, and the exit code says so', async () => {
   // The command as it ships, around a known-bad election: a takeover that keeps the term.
   const { patches } = MUTANTS.find(({ number }) => number === 7)!;
-  const program = await bundle('bin/tenure.ts', patches, ['lib/simulation/worker.ts']);
+  const program = await bundle('bin/tenure.ts', patches, ['lib/simulation/election/worker.ts']);
   onTestFinished(program.remove);
   const { code, out } = await simulate('--seeds 4 --lease 10s --fault kill', program.file);
   expect(code).toBe(1);

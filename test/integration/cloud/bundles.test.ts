@@ -14,7 +14,7 @@ import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LeaseApi, RollCall, ServerlessElection, TenureCluster } from '../../../lib/cloud/index.js';
 import { Cluster } from '../../../lib/cluster/index.js';
-import { engineEnv } from '../../../lib/local/client.js';
+import { engineEnv } from '../../../lib/local/engine/client.js';
 import { freshTable } from '../../support/table.js';
 import { makeApp, makeDemo, Synthesised } from './template.js';
 

@@ -10,12 +10,12 @@ import { LogGroup } from 'aws-cdk-lib/aws-logs';
 import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { describe, expect, expectTypeOf, test } from 'vitest';
+import { Monitoring, type MonitoringProps } from '../../../lib/cloud/election/monitoring.js';
 import { LeaseTable } from '../../../lib/cloud/index.js';
-import { Monitoring, type MonitoringProps } from '../../../lib/cloud/monitoring.js';
+import { OFFICE_EVENTS } from '../../../lib/names/leadership-events.js';
 import { METRICS, type MetricName } from '../../../lib/names/metrics.js';
-import { OFFICE_EVENTS } from '../../../lib/names/office-events.js';
+import { type Change, OFFICE_EVENT_SCHEMAS } from '../../../lib/serverless/leadership-event.js';
 import type { MetricSink } from '../../../lib/serverless/meter.js';
-import { type Change, OFFICE_EVENT_SCHEMAS } from '../../../lib/serverless/office-event.js';
 import { makeStack, Synthesised, withNag } from './template.js';
 
 const TABLE = Object.keys(METRICS).sort();

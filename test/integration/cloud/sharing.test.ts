@@ -9,7 +9,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { expect, test } from 'vitest';
 import { LeaseTable, OfficeEvents, ServerlessElection, SharedParts } from '../../../lib/cloud/index.js';
-import { Estate, type Template } from '../../../lib/cloud/rules/estate.js';
+import { Estate, type Template } from '../../../lib/cloud/rules/deployment.js';
 import { isAllowed } from '../../../lib/cloud/rules/policies.js';
 import { makeApp, makeStack, Synthesised } from './template.js';
 

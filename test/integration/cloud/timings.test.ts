@@ -3,7 +3,13 @@ import { fileURLToPath } from 'node:url';
 import { Duration, Lazy, Stack } from 'aws-cdk-lib';
 import { build } from 'esbuild';
 import { expect, test } from 'vitest';
-import { checkDrift, checkTimeout, resolveNotices, resolveTimings, type Timings } from '../../../lib/cloud/timings.js';
+import {
+  checkDrift,
+  checkTimeout,
+  resolveNotices,
+  resolveTimings,
+  type Timings,
+} from '../../../lib/cloud/shared/timings.js';
 
 const stack = new Stack();
 
@@ -96,9 +102,9 @@ test('the constructs import the CDK alone, and of the runtime only what needs no
   expect(packages.filter((path) => !/^(node:|aws-cdk-lib(\/|$)|constructs$)/.test(path))).toEqual([]);
   const others = Object.keys(metafile.inputs).filter((path) => !/^lib\/(cloud|names)\//.test(path));
   expect(others.sort()).toEqual([
-    'lib/lease/errors.ts',
-    'lib/lease/plain-text.ts',
-    'lib/lease/redaction.ts',
+    'lib/base/errors.ts',
+    'lib/base/plain-text.ts',
+    'lib/base/redaction.ts',
     'lib/lease/timing.ts',
   ]);
 });

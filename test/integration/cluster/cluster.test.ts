@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { DeleteItemCommand, PutItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Cluster, type ClusterOptions, type JoinOptions } from '../../../lib/cluster/index.js';
-import { itemBytes } from '../../../lib/lease/item.js';
+import { itemBytes } from '../../../lib/dynamo/item.js';
 import { startProxy } from '../../support/fault-proxy.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';

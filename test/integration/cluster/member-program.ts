@@ -1,6 +1,6 @@
 /** A member with peers, as a process of its own. */
 import { Cluster } from '../../../lib/cluster/index.js';
-import { givenTask, SupervisorChannel } from '../../../lib/local/supervisor-channel.js';
+import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 
 export interface MemberTask {
   readonly name: string;

@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { expect, onTestFinished, test } from 'vitest';
 import { Cluster } from '../../../lib/cluster/index.js';
-import { SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { built } from '../../support/built.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';

@@ -1,7 +1,7 @@
 /** Asks a console over HTTP, as the page does: its stream of facts, and what its buttons ask for. */
 import { expect } from 'vitest';
+import { anySignal } from '../../../lib/base/latch.js';
 import type { Console } from '../../../lib/console/console.js';
-import { anySignal } from '../../../lib/lease/latch.js';
 import { TOKEN } from './test-group.js';
 
 export interface Message {

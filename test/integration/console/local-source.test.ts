@@ -1,8 +1,8 @@
 /** The console beside the candidates of `npm start`, over HTTP: what may be done to a process, and what the page gets to know of it. */
 import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
 import { type Console, startConsole } from '../../../lib/console/console.js';
-import { localSource, openLocalConsole } from '../../../lib/console/local-source.js';
-import { CandidateGroup } from '../../../lib/local/candidate-group.js';
+import { localSource, openLocalConsole } from '../../../lib/demo/console/local-source.js';
+import { CandidateGroup } from '../../../lib/demo/election/candidate-group.js';
 import { until } from '../../support/until.js';
 import { askOf, facts, type Message, readFrom } from './console-client.js';
 import { startTestGroup, type TestGroup, TOKEN } from './test-group.js';

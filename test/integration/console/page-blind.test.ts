@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
 import { createTable, Election } from '../../../lib/index.js';
-import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine.js';
+import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/engine.js';
 import { OUTSIDE } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../cli/cli.js';

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, inject, test } from 'vitest';
 import type { Console } from '../../../lib/console/console.js';
-import { openTcpProxy } from '../../../lib/local/tcp-proxy.js';
+import { openTcpProxy } from '../../../lib/local/process/tcp-proxy.js';
 import { until } from '../../support/until.js';
 import { findChromium, NO_CHROMIUM } from './browser.js';
 import { leader, log, Pages, row, shapes } from './pages.js';

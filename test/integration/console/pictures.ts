@@ -1,19 +1,19 @@
 /**
- * Takes the pictures of docs/console.md, of a real run: `npx tsx test/integration/console/pictures.ts [FOLDER]`. Leaders are killed,
+ * Takes the pictures of docs/operating/console.md, of a real run: `npx tsx test/integration/console/pictures.ts [FOLDER]`. Leaders are killed,
  * paused, cut off and challenged by the page's own buttons, and each picture is of what the page then shows.
  */
 import '../../support/no-aws.js';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
+import { packageRoot } from '../../../lib/base/package-root.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { openCellConsole } from '../../../lib/console/cell-source.js';
-import { openClusterConsole } from '../../../lib/console/cluster-console.js';
+import { MemberGroup } from '../../../lib/demo/cluster/member-group.js';
+import { openClusterConsole } from '../../../lib/demo/console/cluster-console.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { resolveTimings } from '../../../lib/lease/timing.js';
-import { LineProcess } from '../../../lib/local/line-process.js';
-import { MemberGroup } from '../../../lib/local/member-group.js';
-import { packageRoot } from '../../../lib/local/package-root.js';
+import { LineProcess } from '../../../lib/local/process/line-process.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { until } from '../../support/until.js';
 import { findChromium, NO_CHROMIUM, openBrowser } from './browser.js';

@@ -1,11 +1,11 @@
 /** A real engine, candidates on it, and a console beside: for the tests and the pictures. */
 import { randomBytes } from 'node:crypto';
 import { type Console, startConsole } from '../../../lib/console/console.js';
-import { localSource } from '../../../lib/console/local-source.js';
+import { localSource } from '../../../lib/demo/console/local-source.js';
+import { CandidateGroup } from '../../../lib/demo/election/candidate-group.js';
 import { createTable } from '../../../lib/index.js';
 import { resolveTimings } from '../../../lib/lease/timing.js';
-import { CandidateGroup } from '../../../lib/local/candidate-group.js';
-import { engineClient, startEngine } from '../../../lib/local/engine.js';
+import { engineClient, startEngine } from '../../../lib/local/engine/engine.js';
 
 export const TOKEN = 'a-token-of-the-tests';
 const TABLE = 'tenure-console';

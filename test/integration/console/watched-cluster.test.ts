@@ -4,7 +4,7 @@ import { PutItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { tableSource } from '../../../lib/console/table-source.js';
-import { clusterKey, MEMBER_PREFIX } from '../../../lib/lease/place.js';
+import { clusterKey, MEMBER_PREFIX } from '../../../lib/lease/key.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';

@@ -22,9 +22,9 @@ import {
 } from '../../../examples/cdk-app.js';
 import { ServerlessElection } from '../../../lib/cloud/index.js';
 import { Election } from '../../../lib/index.js';
-import { endWithParent } from '../../../lib/local/end-with-parent.js';
-import { engineEnv } from '../../../lib/local/engine.js';
-import { OFFICE_EVENTS } from '../../../lib/names/office-events.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
+import { OFFICE_EVENTS } from '../../../lib/names/leadership-events.js';
 import { heartbeater } from '../../../lib/serverless/index.js';
 import { built } from '../../support/built.js';
 import { freshTable, type TestTable, workTableOf } from '../../support/table.js';

@@ -1,14 +1,14 @@
-/** The commands of docs/operating.md do what the page says: each expression is run as it stands there. */
+/** The commands of docs/operating/runbook.md do what the page says: each expression is run as it stands there. */
 import { readFileSync } from 'node:fs';
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { ALARMS } from '../../../lib/cloud/monitoring/alarm-table.js';
+import { ALARMS } from '../../../lib/cloud/election/monitoring/alarm-table.js';
 import { Election } from '../../../lib/index.js';
 import { METRICS } from '../../../lib/names/metrics.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 
-const text = readFileSync(new URL('../../../docs/operating.md', import.meta.url), 'utf8');
+const text = readFileSync(new URL('../../../docs/operating/runbook.md', import.meta.url), 'utf8');
 
 test('every alarm has its section, and every metric is named', () => {
   for (const name of Object.keys(ALARMS)) expect(text).toContain(`### ${name}\n`);

@@ -14,9 +14,9 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
-import { endWithParent } from '../../../lib/local/end-with-parent.js';
-import { freePort } from '../../../lib/local/engine-server.js';
-import { packageRoot } from '../../../lib/local/package-root.js';
+import { packageRoot } from '../../../lib/base/package-root.js';
+import { freePort } from '../../../lib/local/engine/server.js';
+import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { built } from '../../support/built.js';
 import { until } from '../../support/until.js';
 

@@ -14,8 +14,8 @@ async function startDynamoDb(reader: TutorialReader): Promise<Terminal> {
   return dev;
 }
 
-test.concurrent('docs/tutorial.md', () =>
-  TutorialReader.follow('docs/tutorial.md', async (reader) => {
+test.concurrent('docs/start/election.md', () =>
+  TutorialReader.follow('docs/start/election.md', async (reader) => {
     await reader.install();
     const dev = await startDynamoDb(reader);
     reader.save('leader.mjs');
@@ -48,8 +48,8 @@ test.concurrent('docs/tutorial.md', () =>
     reader.matchesNext(story);
   }));
 
-test.concurrent('docs/cluster-tutorial.md', () =>
-  TutorialReader.follow('docs/cluster-tutorial.md', async (reader) => {
+test.concurrent('docs/start/tasks.md', () =>
+  TutorialReader.follow('docs/start/tasks.md', async (reader) => {
     await reader.install();
     await startDynamoDb(reader);
     const work = reader.next('sh', 'tenure work');
@@ -76,8 +76,8 @@ test.concurrent('docs/cluster-tutorial.md', () =>
     for (const page of pages) expect(again).toContain(page);
   }));
 
-test.concurrent('docs/zookeeper.md', () =>
-  TutorialReader.follow('docs/zookeeper.md', async (reader) => {
+test.concurrent('docs/start/zookeeper.md', () =>
+  TutorialReader.follow('docs/start/zookeeper.md', async (reader) => {
     const startCandidates = async () => {
       const ada = await reader.startNext(' ada').prints('ada leads');
       return { ada, ben: await reader.startNext(' ben').prints('ben created') };

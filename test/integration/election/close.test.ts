@@ -1,7 +1,7 @@
 /** A closed election leaves no open handle. */
 import { spawn } from 'node:child_process';
 import { expect } from 'vitest';
-import { engineEnv } from '../../../lib/local/engine.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { built } from '../../support/built.js';
 import { test } from '../../support/scene.js';
 

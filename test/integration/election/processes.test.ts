@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { type DynamoDBDocumentClient, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect } from 'vitest';
-import { endWithParent } from '../../../lib/local/end-with-parent.js';
-import { engineEnv } from '../../../lib/local/engine.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { bundled } from '../../support/bundled.js';
 import type { CandidateTask, Report } from '../../support/candidate.js';
 import { type Scene, TIMINGS, test, WAIT_MS } from '../../support/scene.js';

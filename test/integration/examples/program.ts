@@ -1,8 +1,8 @@
 /** An example as a real process: what it prints, and its end. It goes when the tests go. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { endWithParent } from '../../../lib/local/end-with-parent.js';
-import { engineEnv } from '../../../lib/local/engine.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { built } from '../../support/built.js';
 import { until } from '../../support/until.js';
 

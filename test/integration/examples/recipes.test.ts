@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { expect, test, vi } from 'vitest';
 import * as examples from '../../../examples/recipes/recipes.js';
-import { engineEnv } from '../../../lib/local/client.js';
+import { engineEnv } from '../../../lib/local/engine/client.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 

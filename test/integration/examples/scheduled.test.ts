@@ -4,8 +4,8 @@ import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aw
 import { App } from 'aws-cdk-lib';
 import { expect, type TestContext, test } from 'vitest';
 import { StatementsStack } from '../../../examples/scheduled/stack.js';
-import { endWithParent } from '../../../lib/local/end-with-parent.js';
-import { engineEnv } from '../../../lib/local/engine.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { built } from '../../support/built.js';
 import { freshTable, type TestTable, workTableOf } from '../../support/table.js';
 import { until } from '../../support/until.js';

@@ -3,7 +3,7 @@ import cron from 'node-cron';
 import { beforeAll, expect, test, vi } from 'vitest';
 import type { TenureCoordinator } from '../../../examples/schedulers/node-cron.js';
 import type { onOneHost } from '../../../examples/schedulers/on-one-host.js';
-import { engineEnv } from '../../../lib/local/engine.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 

@@ -8,8 +8,8 @@ import { afterEach, expect, test } from 'vitest';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
 import type { GatewayOptions } from '../../../lib/gateway/options.js';
-import { WireClient } from '../../../lib/heads/zookeeper/client.js';
-import { OPERATION } from '../../../lib/heads/zookeeper/codes.js';
+import { WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
 import { until } from '../../support/until.js';
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { describe, expect } from 'vitest';
-import { type AgentOptions, startAgent } from '../../../lib/http/agent.js';
+import { type AgentOptions, startAgent } from '../../../lib/http/agent/agent.js';
 import { OUTSIDE, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost } from './hosts.js';

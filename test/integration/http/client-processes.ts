@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { endWithParent } from '../../../lib/local/end-with-parent.js';
+import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import type { Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, inject } from 'vitest';
 import { Cluster } from '../../../lib/cluster/index.js';
-import { engineClient } from '../../../lib/local/engine.js';
+import { engineClient } from '../../../lib/local/engine/engine.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect } from 'vitest';
-import { startEngine } from '../../../lib/local/engine.js';
+import { startEngine } from '../../../lib/local/engine/engine.js';
 import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { findChromium, openBrowser } from '../console/browser.js';

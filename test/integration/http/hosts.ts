@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { LambdaEvent } from 'hono/aws-lambda';
-import { type AgentOptions, startAgent } from '../../../lib/http/agent.js';
+import { type AgentOptions, startAgent } from '../../../lib/http/agent/agent.js';
 import { openApiDocument } from '../../../lib/http/openapi-document.js';
-import { engineEnv } from '../../../lib/local/engine.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { type Scene, TIMINGS } from '../../support/scene.js';
 import type { TestTable } from '../../support/table.js';
 

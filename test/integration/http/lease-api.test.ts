@@ -2,8 +2,8 @@
 import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { Key } from 'aws-cdk-lib/aws-kms';
 import { expect, test } from 'vitest';
+import { LeaseApi, type LeaseApiProps } from '../../../lib/cloud/election/lease-api.js';
 import { LeaseTable } from '../../../lib/cloud/index.js';
-import { LeaseApi, type LeaseApiProps } from '../../../lib/cloud/lease-api.js';
 import { makeStack, Synthesised, withNag } from '../cloud/template.js';
 
 function made(props: Partial<LeaseApiProps> = {}) {

@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
-import { OPERATOR_RANK } from '../../../lib/election/candidate/challenge-rules.js';
+import { OPERATOR_RANK } from '../../../lib/election/campaign/challenge-rules.js';
 import { HOLD_MS, type Scene, test as staged, TIMINGS, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost, Client, type Host, lambdaHost } from './hosts.js';

@@ -2,8 +2,8 @@
 import type { HttpBindings } from '@hono/node-server';
 import { Hono } from 'hono';
 import { describe, expect } from 'vitest';
-import { listen } from '../../../lib/http/http-server.js';
-import { limitRequests } from '../../../lib/http/request-limits.js';
+import { limitRequests } from '../../../lib/http/server/limits.js';
+import { listen } from '../../../lib/http/server/listen.js';
 import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost } from './hosts.js';

@@ -1,10 +1,10 @@
 /** Following the office: requests that wait, and the agent's stream of events. */
 import { performance } from 'node:perf_hooks';
 import { describe, expect } from 'vitest';
-import { ApiTable } from '../../../lib/http/api-table.js';
-import { Observers } from '../../../lib/http/office-observers.js';
-import { type Clock, realClock } from '../../../lib/lease/clock.js';
-import { Latch } from '../../../lib/lease/latch.js';
+import { type Clock, realClock } from '../../../lib/base/clock.js';
+import { Latch } from '../../../lib/base/latch.js';
+import { Observers } from '../../../lib/http/api/leader-observers.js';
+import { ApiTable } from '../../../lib/http/api/table.js';
 import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost, Client, lambdaHost } from './hosts.js';

@@ -1,9 +1,9 @@
 /** The document in the package is the one that the code makes, and says what OpenAPI asks for. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { CLUSTER_ROUTES } from '../../../lib/http/cluster-routes.js';
+import { CLUSTER_ROUTES } from '../../../lib/http/agent/cluster-routes.js';
+import { ROUTES } from '../../../lib/http/api/routes.js';
 import { openApiDocument } from '../../../lib/http/openapi-document.js';
-import { ROUTES } from '../../../lib/http/routes.js';
 import { test as staged } from '../../support/scene.js';
 import { agentHost, lambdaHost } from './hosts.js';
 

@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, expect, test, vi } from 'vitest';
-import { engineClient, engineEnv } from '../../../lib/local/engine.js';
-import { packageRoot } from '../../../lib/local/package-root.js';
+import { packageRoot } from '../../../lib/base/package-root.js';
+import { engineClient, engineEnv } from '../../../lib/local/engine/engine.js';
 import { eachOnItsOwn, start } from './helpers.js';
 
 eachOnItsOwn();

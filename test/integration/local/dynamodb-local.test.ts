@@ -2,7 +2,7 @@
 import { mkdir, readdir, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { fetchDynamoDbLocal } from '../../../lib/local/dynamodb-local.js';
+import { fetchDynamoDbLocal } from '../../../lib/local/engine/dynamodb-local.js';
 import { bareFolder, eachOnItsOwn, program, tempFolder } from './helpers.js';
 
 eachOnItsOwn();

@@ -13,7 +13,7 @@ describe('life and death', () => {
   /** A parent of its own, that starts an engine, says where, and does what `then` says. */
   const parent = async (then: string) => {
     const source = `
-      import { startEngine } from ${JSON.stringify(built('lib/local/engine.ts'))};
+      import { startEngine } from ${JSON.stringify(built('lib/local/engine/engine.ts'))};
       const engine = await startEngine({ engine: 'dynoxide' });
       console.log(JSON.stringify({ pid: engine.pid, endpoint: engine.endpoint }));
       ${then}`;

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, test, vi } from 'vitest';
-import { findDynamoDbLocal } from '../../../lib/local/dynamodb-local.js';
+import { findDynamoDbLocal } from '../../../lib/local/engine/dynamodb-local.js';
 import { until } from '../../support/until.js';
 import { afterwards, bareFolder, eachOnItsOwn, isDead, isGone, program, start, tablesAt } from './helpers.js';
 

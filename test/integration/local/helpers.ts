@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ListTablesCommand } from '@aws-sdk/client-dynamodb';
 import { afterEach, beforeEach, vi } from 'vitest';
-import { type Engine, type EngineOptions, engineClient, startEngine } from '../../../lib/local/engine.js';
+import { type Engine, type EngineOptions, engineClient, startEngine } from '../../../lib/local/engine/engine.js';
 
 const cleanUps: (() => unknown)[] = [];
 

@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { ensureInstalled, nodeComplaint, whatIsMissing } from '../../../bin/install.mjs';
-import { packageRoot } from '../../../lib/local/package-root.js';
+import { packageRoot } from '../../../lib/base/package-root.js';
 import { eachOnItsOwn, program, tempFolder } from './helpers.js';
 
 eachOnItsOwn();

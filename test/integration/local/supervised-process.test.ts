@@ -3,8 +3,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
-import { packageRoot } from '../../../lib/local/package-root.js';
-import { type Exit, SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import { packageRoot } from '../../../lib/base/package-root.js';
+import { type Exit, SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { until } from '../../support/until.js';
 import { afterwards, eachOnItsOwn, isGone, tempFolder } from './helpers.js';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { canProxy, openTcpProxy, type TcpProxy } from '../../../lib/local/tcp-proxy.js';
+import { canProxy, openTcpProxy, type TcpProxy } from '../../../lib/local/process/tcp-proxy.js';
 import { until } from '../../support/until.js';
 import { afterwards, eachOnItsOwn } from './helpers.js';
 

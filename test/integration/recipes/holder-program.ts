@@ -1,5 +1,5 @@
 /** A process that holds a mutex, a permit and a write lock, and says until when it may believe that. */
-import { givenTask, SupervisorChannel } from '../../../lib/local/supervisor-channel.js';
+import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 import { Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
 
 export interface HolderTask {

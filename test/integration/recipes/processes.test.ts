@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';

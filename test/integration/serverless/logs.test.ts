@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { DynamoDBStreamEvent, SQSEvent } from 'aws-lambda';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { sealOf } from '../../../lib/election/notices/notice.js';
+import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import { ENVIRONMENT } from '../../../lib/names/environment.js';
 import { AT, DECLARED, officeOf, Stage } from '../../support/lease.js';
 import { freshTable } from '../../support/table.js';

@@ -2,11 +2,16 @@
 import { Ajv2020 as Ajv } from 'ajv/dist/2020.js';
 import { beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod/mini';
-import type { Item } from '../../../lib/lease/item.js';
+import type { Item } from '../../../lib/dynamo/item.js';
 import type { Reply } from '../../../lib/lease/store.js';
+import { OFFICE_EVENTS, type OfficeEventType, VACANCY_EVENTS } from '../../../lib/names/leadership-events.js';
 import { METRICS } from '../../../lib/names/metrics.js';
-import { OFFICE_EVENTS, type OfficeEventType, VACANCY_EVENTS } from '../../../lib/names/office-events.js';
-import { type Change, changeOf, OFFICE_EVENT_SCHEMAS, type OfficeEvent } from '../../../lib/serverless/office-event.js';
+import {
+  type Change,
+  changeOf,
+  OFFICE_EVENT_SCHEMAS,
+  type OfficeEvent,
+} from '../../../lib/serverless/leadership-event.js';
 import { AT, by, challengerOf, DECLARED, officeOf, Stage } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 

@@ -1,7 +1,7 @@
 /** The watchdog on a real engine: a notice may be early, late, doubled, forged or old, and can only cause a check (S11). */
 import { beforeAll, describe, expect, test, vi } from 'vitest';
-import { sealOf } from '../../../lib/election/notices/notice.js';
-import { realClock } from '../../../lib/lease/clock.js';
+import { realClock } from '../../../lib/base/clock.js';
+import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import { type DueNotice, heed, parseNotice } from '../../../lib/serverless/watchdog.js';
 import { AT, DECLARED, officeOf, Stage } from '../../support/lease.js';

@@ -1,14 +1,14 @@
 /** Many seeds: the same result on any number of threads, and worlds with timings that somebody gave. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { resolveTimings } from '../../../lib/lease/timing.js';
-import type { Cause } from '../../../lib/simulation/failovers.js';
-import { FAULTS, type Fault } from '../../../lib/simulation/faults.js';
-import { type SimulationOptions, simulate } from '../../../lib/simulation/run.js';
-import { SeededRandom } from '../../../lib/simulation/seeded-random.js';
-import type { Task } from '../../../lib/simulation/seeds.js';
-import { NEVER_PLANNED, settingsOf } from '../../../lib/simulation/settings.js';
-import { inThreads } from '../../../lib/simulation/threads.js';
-import { Totals } from '../../../lib/simulation/totals.js';
+import type { Cause } from '../../../lib/simulation/election/failovers.js';
+import { FAULTS, type Fault } from '../../../lib/simulation/election/faults.js';
+import { type SimulationOptions, simulate } from '../../../lib/simulation/election/run.js';
+import type { Task } from '../../../lib/simulation/election/seeds.js';
+import { NEVER_PLANNED, settingsOf } from '../../../lib/simulation/election/settings.js';
+import { inThreads } from '../../../lib/simulation/election/threads.js';
+import { Totals } from '../../../lib/simulation/election/totals.js';
+import { SeededRandom } from '../../../lib/simulation/kernel/seeded-random.js';
 import { bundle } from '../../support/simulation/build.js';
 
 const plan = {
@@ -26,7 +26,7 @@ async function tallied(file: string, options: SimulationOptions, cores: number) 
 }
 
 test('the result is the same on one thread and on three', async () => {
-  const built = await bundle('lib/simulation/worker.ts');
+  const built = await bundle('lib/simulation/election/worker.ts');
   onTestFinished(built.remove);
   for (const options of [{}, { plan }]) {
     const alone = await tallied(built.file, options, 1);

@@ -8,7 +8,7 @@ import {
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { type Engine, engineClient, startEngine } from '../../../lib/local/engine.js';
+import { type Engine, engineClient, startEngine } from '../../../lib/local/engine/engine.js';
 import { type FaultProxy, type SeenRequest, startProxy } from '../../support/fault-proxy.js';
 import { until } from '../../support/until.js';
 

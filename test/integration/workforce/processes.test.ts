@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, paginateScan } from '@aws-sdk/lib-dynamodb';
 import { expect, test } from 'vitest';
 import { Cluster } from '../../../lib/cluster/index.js';
-import { SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { dealerOf } from '../../../lib/workforce/worker.js';
 import { built } from '../../support/built.js';

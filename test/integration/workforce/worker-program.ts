@@ -2,7 +2,7 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { Cluster } from '../../../lib/cluster/index.js';
-import { givenTask, SupervisorChannel } from '../../../lib/local/supervisor-channel.js';
+import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 import { type Handler, type LaneWork, Workforce } from '../../../lib/workforce/index.js';
 
 /** What the parent asks for. */

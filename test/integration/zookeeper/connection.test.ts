@@ -1,9 +1,9 @@
 /** What a connection promises beyond single answers: their order, and what a client may send. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
-import { type Packet, WireClient } from '../../../lib/heads/zookeeper/client.js';
-import { ERROR, OPERATION } from '../../../lib/heads/zookeeper/codes.js';
-import type { JuteWriter } from '../../../lib/heads/zookeeper/jute.js';
+import { type Packet, WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
+import type { JuteWriter } from '../../../lib/zookeeper/wire/jute.js';
 import { until } from '../../support/until.js';
 
 const MOST_BYTES = 100_000;

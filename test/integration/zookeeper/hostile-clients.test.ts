@@ -1,14 +1,14 @@
 /** Clients that take what belongs to others: their places, and memory. */
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { TenureError } from '../../../lib/base/errors.js';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
-import { WireClient } from '../../../lib/heads/zookeeper/client.js';
-import { ERROR, OPERATION } from '../../../lib/heads/zookeeper/codes.js';
-import { JuteWriter } from '../../../lib/heads/zookeeper/jute.js';
-import { PacketSplitter } from '../../../lib/heads/zookeeper/packet-splitter.js';
-import { writeLastPart } from '../../../lib/heads/zookeeper/writes.js';
-import { TenureError } from '../../../lib/lease/errors.js';
+import { writeLastPart } from '../../../lib/zookeeper/server/writes.js';
+import { WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
+import { JuteWriter } from '../../../lib/zookeeper/wire/jute.js';
+import { PacketSplitter } from '../../../lib/zookeeper/wire/packet-splitter.js';
 import { until } from '../../support/until.js';
 
 let gateway: Gateway;

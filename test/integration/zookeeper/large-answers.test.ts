@@ -1,9 +1,9 @@
 /** Small requests with large answers: their client gets them, and the others do not pay for it. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
-import { WireClient } from '../../../lib/heads/zookeeper/client.js';
-import { ERROR, OPERATION } from '../../../lib/heads/zookeeper/codes.js';
-import { writeLastPart } from '../../../lib/heads/zookeeper/writes.js';
+import { writeLastPart } from '../../../lib/zookeeper/server/writes.js';
+import { WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { until } from '../../support/until.js';
 
 const MB = 1_000_000;

@@ -1,12 +1,12 @@
-/** What docs/zookeeper-protocol.md says that is answered and refused, asked of a gateway. */
+/** What docs/guides/zookeeper.md says that is answered and refused, asked of a gateway. */
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
-import { WireClient } from '../../../lib/heads/zookeeper/client.js';
-import { ERROR, type ErrorName, OPERATION } from '../../../lib/heads/zookeeper/codes.js';
+import { WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { ERROR, type ErrorName, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 
-const PAGE = readFileSync('docs/zookeeper-protocol.md', 'utf8');
+const PAGE = readFileSync('docs/guides/zookeeper.md', 'utf8');
 const REQUESTS = [...PAGE.matchAll(/^\| `(\w+)` +\| (.*?) *\|$/gm)].map(([, name, answered]) => ({
   name: name as keyof typeof OPERATION,
   answered: answered!,

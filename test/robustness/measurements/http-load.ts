@@ -1,7 +1,7 @@
 /**
  * A load run of the servers: `npx tsx test/robustness/measurements/http-load.ts [STREAMS] [SECONDS]`. It follows one election with many streams, and
  * floods the same server with requests, while a leader holds its office through it. All on this machine, for seconds.
- * It prints the table of docs/http.md.
+ * It prints the table of docs/guides/other-languages.md.
  */
 import '../../support/no-aws.js';
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -9,11 +9,11 @@ import { readFileSync } from 'node:fs';
 import { Agent, get } from 'node:http';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
+import { packageRoot } from '../../../lib/base/package-root.js';
 import { OUTSIDE } from '../../../lib/election/options.js';
 import { createTable, Election } from '../../../lib/index.js';
-import { endWithParent } from '../../../lib/local/end-with-parent.js';
-import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine.js';
-import { packageRoot } from '../../../lib/local/package-root.js';
+import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/engine.js';
+import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { startProxy } from '../../support/fault-proxy.js';
 import { until } from '../../support/until.js';
 

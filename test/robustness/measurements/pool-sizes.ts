@@ -1,15 +1,15 @@
 /**
  * `npm run sizes`: the largest clusters and pools, in worlds of their own time. It fails if a member is expired too soon, a task is
- * lost, or a task costs more than it should. docs/verification.md has its figures.
+ * lost, or a task costs more than it should. docs/internals/verification.md has its figures.
  */
 import '../../support/no-aws.js';
 import { parseArgs } from 'node:util';
-import { type Item, itemBytes } from '../../../lib/lease/item.js';
+import { type Item, itemBytes } from '../../../lib/dynamo/item.js';
 import { LEASE_MS } from '../../support/simulation/cluster/table.js';
 import { ClusterWorld } from '../../support/simulation/cluster/world.js';
 import { WorkWorld } from '../../support/simulation/workforce/world.js';
 
-/** Of these, docs/workforce.md says what a task costs. */
+/** Of these, docs/guides/tasks.md says what a task costs. */
 const MOST_WRITE_UNITS = 5.1;
 
 const { values } = parseArgs({

@@ -3,16 +3,16 @@
  * steps on the serving thread, as in memory.
  */
 import '../../support/no-aws.js';
+import { Latch } from '../../../lib/base/latch.js';
 import { Cell } from '../../../lib/cell/cell.js';
 import { effectsOf } from '../../../lib/cell/dynamodb.js';
 import { inThread } from '../../../lib/cell/snapshot-thread.js';
 import { makeSnapshot } from '../../../lib/cell/snapshots.js';
-import { SNAPSHOT_PROGRAM } from '../../../lib/gateway/tree.js';
-import { Latch } from '../../../lib/lease/latch.js';
-import { createTable } from '../../../lib/lease/table.js';
-import { engineClient, startEngine } from '../../../lib/local/engine.js';
-import { runnable } from '../../../lib/local/runnable.js';
-import { zookeeper } from '../../../lib/machines/zookeeper/machine.js';
+import { createTable } from '../../../lib/dynamo/table.js';
+import { engineClient, startEngine } from '../../../lib/local/engine/engine.js';
+import { runnable } from '../../../lib/local/process/runnable.js';
+import { SNAPSHOT_PROGRAM } from '../../../lib/zookeeper/cell.js';
+import { zookeeper } from '../../../lib/zookeeper/machine/machine.js';
 
 const NODES = 34_000;
 const AT_A_TIME = 1_000;

@@ -1,13 +1,13 @@
 /** Known-bad variants of the candidate: claims and acquisitions, the fence, challenges, and how it leaves. */
 import { at, type Mutant, seeds } from './mutant.js';
 
-const candidate = at('lib/election/candidate/candidate.ts');
-const acquisition = at('lib/election/candidate/acquisition.ts');
-const failedTries = at('lib/election/candidate/failed-tries.ts');
-const challenges = at('lib/election/candidate/challenges.ts');
-const claims = at('lib/election/candidate/claims.ts');
-const fence = at('lib/election/candidate/fence-raising.ts');
-const health = at('lib/election/candidate/health.ts');
+const candidate = at('lib/election/campaign/candidate.ts');
+const acquisition = at('lib/election/campaign/acquisition.ts');
+const failedTries = at('lib/election/campaign/failed-tries.ts');
+const challenges = at('lib/election/campaign/challenges.ts');
+const claims = at('lib/election/campaign/claims.ts');
+const fence = at('lib/election/term/fence-raising.ts');
+const health = at('lib/election/term/health.ts');
 const succession = at('lib/election/roster/succession.ts');
 
 /** A claim that was recognised gives no lease by itself: section 4. */

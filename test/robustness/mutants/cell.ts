@@ -6,12 +6,12 @@ import { at, type Mutant } from './mutant.js';
 
 const appender = at('lib/cell/appender.ts');
 const cell = at('lib/cell/cell.ts');
-const fold = at('lib/cell/fold.ts');
-const parcel = at('lib/cell/parcel.ts');
+const fold = at('lib/cell/replicated-state.ts');
+const parcel = at('lib/cell/batch.ts');
 const replica = at('lib/cell/replica.ts');
 const snapshots = at('lib/cell/snapshots.ts');
 const snapshotter = at('lib/cell/snapshotter.ts');
-const turns = at('lib/cell/turns.ts');
+const turns = at('lib/cell/write-fairness.ts');
 const ring = at('lib/log/ring.ts');
 const memory = at('lib/log/memory.ts');
 

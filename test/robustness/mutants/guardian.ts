@@ -1,12 +1,12 @@
 /** Known-bad variants of the guardian, of what it writes, and of the datagrams that wake standbys. */
 import { at, type Mutant } from './mutant.js';
 
-const guardian = at('lib/simulation/guardian.ts');
+const guardian = at('lib/simulation/election/guardian.ts');
 const LOOK = 'if (this.parent.alive) return;';
-const table = at('lib/simulation/table.ts');
+const table = at('lib/simulation/election/table.ts');
 const BURY = "mine(r, office, marks) ? { ...vacated(r, 'revoked', at), reason: 'crashed'";
 const writes = at('lib/lease/writes.ts');
-const acquisition = at('lib/election/candidate/acquisition.ts');
+const acquisition = at('lib/election/campaign/acquisition.ts');
 const roster = at('lib/election/roster/roster.ts');
 
 const HANDED_LATE = 'a hand-over that comes after the renewal that takes it up, which is delivered twice';
@@ -129,7 +129,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 276,
     name: 'a leader that gives its office back says so when it has its answer, and not before',
     breaks: 'b leads before a has its answer',
-    patches: [at('lib/election/candidate/giving-back.ts')('if (tries === 1) wakeNext', 'if (tries < 1) wakeNext')],
+    patches: [at('lib/election/term/release.ts')('if (tries === 1) wakeNext', 'if (tries < 1) wakeNext')],
     by: { scenario: 'a vacancy that the next candidate takes unread' },
   },
   {
@@ -157,7 +157,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 280,
     name: 'a new leader does not know the marks of what it sent before it knew that it leads',
     breaks: 'b leads',
-    patches: [at('lib/election/candidate/term-writes.ts')('this.#sent = [...sent];', 'this.#sent = [];')],
+    patches: [at('lib/election/term/term-writes.ts')('this.#sent = [...sent];', 'this.#sent = [];')],
     by: { scenario: 'the same, when the challenger has just seen that the office is its own' },
   },
   {

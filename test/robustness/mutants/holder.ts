@@ -2,11 +2,11 @@
 import { at, type Mutant, seeds } from './mutant.js';
 
 const outcome = at('lib/lease/outcome.ts');
-const leadership = at('lib/election/candidate/leadership.ts');
-const term = at('lib/election/candidate/term.ts');
-const writes = at('lib/election/candidate/term-writes.ts');
-const renewals = at('lib/election/candidate/renewals.ts');
-const notice = at('lib/election/notices/notice.ts');
+const leadership = at('lib/election/term/leadership.ts');
+const term = at('lib/election/term/term.ts');
+const writes = at('lib/election/term/term-writes.ts');
+const renewals = at('lib/election/term/renewals.ts');
+const notice = at('lib/election/timers/expiry-timer.ts');
 
 /** The signal as a timer left it. */
 const SIGNAL_WITHOUT_A_LOOK = term('get signal(): AbortSignal {\n    this.#look();', 'get signal(): AbortSignal {');
@@ -189,7 +189,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     name: 'a value that landed settles a later one, which is never sent',
     breaks: 'proclaim() resolved before its value landed',
     patches: [
-      at('lib/election/candidate/proclamation.ts')(
+      at('lib/election/term/proclamation.ts')(
         '    if (this.#wanted?.serial === serial) this.#wanted = undefined;\n    this.#settle(serial, ({ resolve }) => resolve());',
         '    this.#wanted = undefined;\n    this.#settle(Math.max(serial, this.#serial), ({ resolve }) => resolve());',
       ),

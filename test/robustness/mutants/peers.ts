@@ -4,9 +4,9 @@ import { at, type Mutant } from './mutant.js';
 const detector = at('lib/cluster/peers/detector.ts');
 const suspicions = at('lib/cluster/peers/suspicions.ts');
 const wire = at('lib/cluster/peers/wire.ts');
-const mail = at('lib/cluster/peers/mail.ts');
+const mail = at('lib/cluster/peers/outbox.ts');
 const expiry = at('lib/cluster/expiry.ts');
-const dealer = at('lib/workforce/dealer.ts');
+const dealer = at('lib/workforce/lanes/assigner.ts');
 
 const PARTED = { scenario: 'peers that cannot reach each other lose no member and move no lane' };
 const STOOD_STILL = { scenario: 'peers: one that stood still is trusted again by all, and old rumors change nothing' };

@@ -3,8 +3,8 @@ import { at, type Mutant } from './mutant.js';
 
 const appender = at('lib/cell/appender.ts');
 const cell = at('lib/cell/cell.ts');
-const fold = at('lib/cell/fold.ts');
-const silence = at('lib/cell/silence.ts');
+const fold = at('lib/cell/replicated-state.ts');
+const silence = at('lib/cell/liveness.ts');
 
 const CHAOS = { scenario: 'cells under faults of all kinds' };
 const CUT_OFF = {

@@ -6,11 +6,11 @@ import type { Mutant } from './mutants.js';
 
 const at = (file: string) => (find: string, replace: string) => ({ file, find, replace });
 const timing = at('lib/lease/timing.ts');
-const acquisition = at('lib/election/candidate/acquisition.ts');
-const fence = at('lib/election/candidate/fence-raising.ts');
+const acquisition = at('lib/election/campaign/acquisition.ts');
+const fence = at('lib/election/term/fence-raising.ts');
 const plan = at('lib/election/takeover-plan.ts');
-const health = at('lib/election/candidate/health.ts');
-const holdOff = at('lib/election/candidate/hold-off.ts');
+const health = at('lib/election/term/health.ts');
+const holdOff = at('lib/election/campaign/hold-off.ts');
 const view = at('lib/election/view.ts');
 
 export const WORLD_MUTANTS: readonly Mutant[] = [
@@ -105,7 +105,7 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     name: 'a heartbeat is applied whatever mark the record has',
     breaks: 'the second of two copies to renew took the term over',
     patches: [
-      at('lib/simulation/table.ts')(
+      at('lib/simulation/election/table.ts')(
         'ofTerm(record, office) && marks.known.includes(record.mark);',
         'ofTerm(record, office) && !!marks;',
       ),

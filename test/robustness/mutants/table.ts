@@ -2,19 +2,19 @@
 import { at, type Mutant, seeds } from './mutant.js';
 
 const timing = at('lib/lease/timing.ts');
-const place = at('lib/lease/place.ts');
+const place = at('lib/lease/key.ts');
 const writes = at('lib/lease/writes.ts');
-const expression = at('lib/lease/expression.ts');
+const expression = at('lib/dynamo/expression.ts');
 const fence = at('lib/election/fence.ts');
 const watcher = at('lib/election/record-watcher.ts');
 const plan = at('lib/election/takeover-plan.ts');
 const reasons = at('lib/names/reasons.ts');
 const view = at('lib/election/view.ts');
 const events = at('lib/election/events.ts');
-const notice = at('lib/election/notices/notice.ts');
+const notice = at('lib/election/timers/expiry-timer.ts');
 const watchdog = at('lib/serverless/watchdog.ts');
-const table = at('lib/simulation/table.ts');
-const user = at('lib/simulation/work.ts');
+const table = at('lib/simulation/election/table.ts');
+const user = at('lib/simulation/election/work.ts');
 
 export const TABLE_MUTANTS: readonly Mutant[] = [
   {
@@ -256,7 +256,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     number: 52,
     name: 'two proclaims at once make a rhythm for standbys',
     breaks: 'S12',
-    patches: [at('lib/election/heartbeat-rhythm.ts')('Math.min(record.renewMs, most) / 4)', '0)')],
+    patches: [at('lib/election/poll-schedule.ts')('Math.min(record.renewMs, most) / 4)', '0)')],
     by: { scenario: 'proclaims in a row' },
   },
   {

@@ -1,8 +1,8 @@
 /** Known-bad variants of what operators do to a cell. */
 import { at, type Mutant } from './mutant.js';
 
-const fold = at('lib/cell/fold.ts');
-const operations = at('lib/machines/zookeeper/operations.ts');
+const fold = at('lib/cell/replicated-state.ts');
+const operations = at('lib/zookeeper/machine/operations.ts');
 
 const FULL = { scenario: 'a full tree refuses what adds to it, and lets clients make room' };
 const RESTORED = { scenario: 'a restore ends all sessions, also at a gateway that runs already' };
@@ -55,7 +55,7 @@ export const UPKEEP_MUTANTS: readonly Mutant[] = [
     number: 359,
     name: 'a snapshot is without the quota',
     breaks: 'a snapshot leads to the same',
-    patches: [at('lib/machines/zookeeper/saved.ts')('yield { quota: tree.quota };', ';')],
+    patches: [at('lib/zookeeper/machine/saved.ts')('yield { quota: tree.quota };', ';')],
     by: FULL,
   },
   {
@@ -76,7 +76,7 @@ export const UPKEEP_MUTANTS: readonly Mutant[] = [
     number: 362,
     name: 'sequence numbers come again after a restore',
     breaks: 'the numbers were skipped once',
-    patches: [at('lib/machines/zookeeper/machine.ts')('node.created + count', 'node.created')],
+    patches: [at('lib/zookeeper/machine/machine.ts')('node.created + count', 'node.created')],
     by: { scenario: 'a restore raises all sequence numbers, or changes nothing' },
   },
 ];

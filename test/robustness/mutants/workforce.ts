@@ -1,18 +1,18 @@
 /** Known-bad variants of a workforce: who has a lane and until when, and what becomes of a task. */
 import { at, type Mutant } from './mutant.js';
 
-const assign = at('lib/workforce/assign.ts');
-const free = at('lib/workforce/free-lane.ts');
-const waits = at('lib/lease/waits.ts');
-const authority = at('lib/workforce/authority.ts');
-const dealer = at('lib/workforce/dealer.ts');
-const holder = at('lib/workforce/lane-holder.ts');
-const plans = at('lib/workforce/plan-dynamodb.ts');
-const tasks = at('lib/workforce/tasks-dynamodb.ts');
-const runner = at('lib/workforce/task-runner.ts');
-const groups = at('lib/workforce/groups.ts');
-const claim = at('lib/workforce/claim.ts');
-const fence = at('lib/workforce/task-fence.ts');
+const assign = at('lib/workforce/lanes/assign.ts');
+const free = at('lib/workforce/lanes/free-lane.ts');
+const waits = at('lib/lease/observed-age.ts');
+const authority = at('lib/workforce/lanes/authority.ts');
+const dealer = at('lib/workforce/lanes/assigner.ts');
+const holder = at('lib/workforce/lanes/holder.ts');
+const plans = at('lib/workforce/lanes/dynamodb.ts');
+const tasks = at('lib/workforce/tasks/dynamodb.ts');
+const runner = at('lib/workforce/tasks/runner.ts');
+const groups = at('lib/workforce/tasks/groups.ts');
+const claim = at('lib/workforce/tasks/claim.ts');
+const fence = at('lib/workforce/tasks/task-fence.ts');
 const worker = at('lib/workforce/worker.ts');
 
 const ANSWERS = { scenario: 'every answer about a task is lost once' };
@@ -276,7 +276,9 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 203,
     name: 'a task that has failed waits for the time that a wrong clock gave it',
     breaks: 'all tasks have ended',
-    patches: [at('lib/workforce/tasks.ts')("(waits !== '!' && at > now + longestPauseMs(Number(waits)))", 'false')],
+    patches: [
+      at('lib/workforce/tasks/store.ts')("(waits !== '!' && at > now + longestPauseMs(Number(waits)))", 'false'),
+    ],
     by: { scenario: 'a task fails under a clock that is an hour ahead, and waits no hour' },
   },
   {
@@ -318,7 +320,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 209,
     name: 'submissions to a group do not wait for each other',
     breaks: 'all have failed',
-    patches: [at('lib/workforce/submission.ts')('Promise.resolve(appending.get(group))', 'Promise.resolve()')],
+    patches: [at('lib/workforce/tasks/submission.ts')('Promise.resolve(appending.get(group))', 'Promise.resolve()')],
     by: { scenario: 'a submission that fails is not overtaken by those behind it' },
   },
   {

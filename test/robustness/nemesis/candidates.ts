@@ -4,11 +4,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Leadership } from '../../../lib/election/candidate/leadership.js';
+import type { FencedBy } from '../../../lib/demo/election/candidate-messages.js';
 import { Election } from '../../../lib/election/election.js';
-import type { FencedBy } from '../../../lib/local/candidate-messages.js';
-import { givenTask, SupervisorChannel } from '../../../lib/local/supervisor-channel.js';
-import { passes } from '../../../lib/simulation/checker.js';
+import type { Leadership } from '../../../lib/election/term/leadership.js';
+import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
+import { passes } from '../../../lib/simulation/election/checker.js';
 import { hostClock } from './host-clock.js';
 import { Journal } from './journal.js';
 import type { Order, Report, Task } from './messages.js';

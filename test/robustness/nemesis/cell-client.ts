@@ -5,8 +5,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { create, set } from '../../../bench/zookeeper-client.js';
-import { type Packet, type Session, WireClient } from '../../../lib/heads/zookeeper/client.js';
-import { OPERATION } from '../../../lib/heads/zookeeper/codes.js';
+import { type Packet, type Session, WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { oneOf, type Random } from './random.js';
 import type { Received } from './watch-checker.js';
 

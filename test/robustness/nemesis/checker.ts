@@ -3,7 +3,7 @@
  * they come late and in any order: a stopped process reports its claims when it is continued. Only what is proved by
  * them counts: a busy machine makes the times wider, and never a violation.
  */
-import type { FencedBy } from '../../../lib/local/candidate-messages.js';
+import type { FencedBy } from '../../../lib/demo/election/candidate-messages.js';
 import { History } from './history.js';
 import type { Report } from './messages.js';
 

@@ -1,5 +1,5 @@
 /** The last things that happened, so that a violation can be shown with what surrounds it. */
-import { hostMs } from '../../../lib/local/host-clock.js';
+import { hostMs } from '../../../lib/local/process/host-clock.js';
 
 interface Note {
   readonly at: number;

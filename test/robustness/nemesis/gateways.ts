@@ -6,12 +6,12 @@
 import { randomBytes } from 'node:crypto';
 import type { GatewayReady, GatewayTask } from '../../../bench/gateway-program.js';
 import { create } from '../../../bench/zookeeper-client.js';
-import { WireClient } from '../../../lib/heads/zookeeper/client.js';
-import { OPERATION } from '../../../lib/heads/zookeeper/codes.js';
-import { anySignal } from '../../../lib/lease/latch.js';
-import { createTable } from '../../../lib/lease/table.js';
-import { engineClient } from '../../../lib/local/engine.js';
-import { SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import { anySignal } from '../../../lib/base/latch.js';
+import { createTable } from '../../../lib/dynamo/table.js';
+import { engineClient } from '../../../lib/local/engine/engine.js';
+import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
+import { WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { until } from '../../support/until.js';
 import { CellClient, judgeWrites, type Shared, WATCHED } from './cell-client.js';
 import { type Fake, sweep } from './clocks.js';

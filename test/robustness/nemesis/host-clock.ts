@@ -3,7 +3,7 @@
  * which is coarse but true.
  */
 import { readFileSync } from 'node:fs';
-import { hostMs } from '../../../lib/local/host-clock.js';
+import { hostMs } from '../../../lib/local/process/host-clock.js';
 import type { Between, ClockTask } from './messages.js';
 
 const HUNDREDTH_MS = 10;

@@ -5,10 +5,10 @@
 
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
+import type { FencedBy } from '../../../lib/demo/election/candidate-messages.js';
+import { leaseClientConfig } from '../../../lib/dynamo/client.js';
+import { createTable } from '../../../lib/dynamo/table.js';
 import type { Fence } from '../../../lib/election/fence.js';
-import { leaseClientConfig } from '../../../lib/lease/client.js';
-import { createTable } from '../../../lib/lease/table.js';
-import type { FencedBy } from '../../../lib/local/candidate-messages.js';
 import type { Outcome } from './messages.js';
 
 /** The table of the journals that belongs to a table of elections. */

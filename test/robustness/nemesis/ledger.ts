@@ -8,13 +8,13 @@ import {
   GetItemCommand,
 } from '@aws-sdk/client-dynamodb';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
+import { isTenureError } from '../../../lib/base/errors.js';
+import type { FencedBy } from '../../../lib/demo/election/candidate-messages.js';
+import { createTable } from '../../../lib/dynamo/table.js';
 import { Election } from '../../../lib/election/election.js';
 import { parseFence, parseRecord } from '../../../lib/lease/attributes.js';
-import { isTenureError } from '../../../lib/lease/errors.js';
-import { electionPlace, partitionKey } from '../../../lib/lease/place.js';
-import { createTable } from '../../../lib/lease/table.js';
-import type { FencedBy } from '../../../lib/local/candidate-messages.js';
-import { engineClient } from '../../../lib/local/engine.js';
+import { electionPlace, partitionKey } from '../../../lib/lease/key.js';
+import { engineClient } from '../../../lib/local/engine/engine.js';
 import type { Checker } from './checker.js';
 import type { EventLog } from './event-log.js';
 import { createJournal, journalKey, nameOf } from './journal.js';

@@ -3,8 +3,8 @@ import '../../support/no-aws.js';
 import { setMaxListeners } from 'node:events';
 import { installPeers } from '../../../bench/setup.js';
 import { TITLES } from '../../../bench/systems/system.js';
-import { BadArguments } from '../../../lib/local/arguments.js';
-import { type Engine, quietSdk, startEngine } from '../../../lib/local/engine.js';
+import { type Engine, quietSdk, startEngine } from '../../../lib/local/engine/engine.js';
+import { BadArguments } from '../../../lib/local/process/arguments.js';
 import { bundle } from '../../support/simulation/build.js';
 import { Clocks, missingFaketime } from './clocks.js';
 import { unleashGateways } from './gateways.js';
@@ -102,7 +102,7 @@ async function judgeWorkers({ seed, each }: Settings, { leaseMs }: Field, ground
 async function judgeGateways({ seed, each }: Settings, { leaseMs }: Field, ground: Ground): Promise<boolean> {
   const { engine, ...rest } = ground;
   const shared = { endpoint: engine.endpoint, leaseMs, ...rest };
-  const build = (plant?: Plant) => bundle(GATEWAY_PROGRAM, plant?.patches, ['lib/gateway/snapshot-program.ts']);
+  const build = (plant?: Plant) => bundle(GATEWAY_PROGRAM, plant?.patches, ['lib/zookeeper/snapshot-program.ts']);
   const [correct, faulty] = await Promise.all([build(), build(GATEWAY_PLANT)]);
   try {
     const outcome = await unleashGateways({ ...shared, program: correct.file, seed, each, processes: 3 });

@@ -1,6 +1,7 @@
 /** What the nemesis and its processes of candidates say to each other, over IPC. */
+
+import type { FencedBy } from '../../../lib/demo/election/candidate-messages.js';
 import type { Timings } from '../../../lib/lease/timing.js';
-import type { FencedBy } from '../../../lib/local/candidate-messages.js';
 
 /** Other locks, to which the same is done: the packages themselves, as the bench runs them. */
 export const PEERS = ['deliveryhero', 'dynamodb-lock-client'] as const;

@@ -1,6 +1,7 @@
 /** The options of `npm run nemesis`, checked in one place. */
-import { oneOf, parseArguments, wholeNumber } from '../../../lib/local/arguments.js';
-import type { EngineName } from '../../../lib/local/engine.js';
+
+import type { EngineName } from '../../../lib/local/engine/engine.js';
+import { oneOf, parseArguments, wholeNumber } from '../../../lib/local/process/arguments.js';
 import { PEERS, type PeerName } from './messages.js';
 import { LEAST_LEASE_MS } from './timings.js';
 

@@ -34,7 +34,7 @@ export const WORK_PLANT: Plant = {
     ...variant(191).patches,
     ...variant(200).patches,
     {
-      file: 'lib/workforce/task-runner.ts',
+      file: 'lib/workforce/tasks/runner.ts',
       find: 'due.filter((one) => !this.#busy.has(titleOf(one))).map(',
       replace: 'due.map(',
     },

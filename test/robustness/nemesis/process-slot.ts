@@ -2,8 +2,8 @@
  * One place for a process of candidates: each process in it has its id, its elections, its proxy and its clock. Usually
  * that is one process; sometimes one that was stopped comes back while another runs under its id.
  */
-import { hostMs } from '../../../lib/local/host-clock.js';
-import { SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import { hostMs } from '../../../lib/local/process/host-clock.js';
+import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { type Fake, sweep } from './clocks.js';
 import type { Crash, Order, Report, Task } from './messages.js';
 

@@ -1,6 +1,6 @@
 /** One run of the nemesis against one build: so many processes, elections and seconds, a quiet end, and what was found. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hostMs } from '../../../lib/local/host-clock.js';
+import { hostMs } from '../../../lib/local/process/host-clock.js';
 import { guardiansLeft } from '../../support/guardians.js';
 import { Acts } from './acts.js';
 import { Checker, type Kind, type Violation } from './checker.js';

@@ -6,8 +6,8 @@ import {
   GetRecordsCommand,
   GetShardIteratorCommand,
 } from '@aws-sdk/client-dynamodb-streams';
-import type { Item } from '../../../lib/lease/item.js';
-import { engineEnv } from '../../../lib/local/engine.js';
+import type { Item } from '../../../lib/dynamo/item.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
 
 /** One item's change. Without `item` it was removed. */
 export interface Change {

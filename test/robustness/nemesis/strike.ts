@@ -1,6 +1,6 @@
 /** Injects faults into processes: the workers of a pool, or the gateways of a cell. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import type { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import type { Clocks } from './clocks.js';
 import type { Network } from './network.js';
 import { between, type Random } from './random.js';

@@ -9,8 +9,8 @@ import {
   TransactWriteItemsCommand,
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb';
-import { createTable } from '../../../lib/lease/table.js';
-import { engineClient } from '../../../lib/local/engine.js';
+import { createTable } from '../../../lib/dynamo/table.js';
+import { engineClient } from '../../../lib/local/engine/engine.js';
 
 const TABLE = 'nemesis-warm-up';
 const AT_A_TIME = 8;

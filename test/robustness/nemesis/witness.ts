@@ -2,7 +2,7 @@
  * What a process of candidates says of itself: it asks again and again whether it still leads, notes the answers on the
  * host's clock, and reports them to the nemesis. It goes on asking after the end of a term: that must never pass again.
  */
-import type { SupervisorChannel } from '../../../lib/local/supervisor-channel.js';
+import type { SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 import type { Between, Crash, Order, Report } from './messages.js';
 
 const ASK_EVERY_MS = 8;

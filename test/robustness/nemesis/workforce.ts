@@ -4,11 +4,11 @@
  */
 import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
+import { anySignal } from '../../../lib/base/latch.js';
 import { Cluster } from '../../../lib/cluster/index.js';
-import { anySignal } from '../../../lib/lease/latch.js';
-import { createTable } from '../../../lib/lease/table.js';
-import { engineClient } from '../../../lib/local/engine.js';
-import { SupervisedProcess } from '../../../lib/local/supervised-process.js';
+import { createTable } from '../../../lib/dynamo/table.js';
+import { engineClient } from '../../../lib/local/engine/engine.js';
+import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import type { WorkerReport, WorkerTask } from '../../integration/workforce/worker-program.js';
 import { type Clocks, type Fake, sweep } from './clocks.js';

@@ -4,17 +4,23 @@
 import '../../support/no-aws.js';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { runMany } from '../../../lib/cli/simulate/many.js';
-import { grouped, RESTLESS, spreadLines, totalsLines, worldLines } from '../../../lib/cli/simulate/report.js';
-import { startEngine } from '../../../lib/local/engine.js';
-import { showMs } from '../../../lib/names/durations.js';
-import { lineOf } from '../../../lib/simulation/event-log.js';
-import { FAULTS, type Fault } from '../../../lib/simulation/faults.js';
-import { simulate } from '../../../lib/simulation/run.js';
-import { SeededRandom } from '../../../lib/simulation/seeded-random.js';
-import type { Violated } from '../../../lib/simulation/seeds.js';
-import { inThreads } from '../../../lib/simulation/threads.js';
-import type { Totals } from '../../../lib/simulation/totals.js';
+import { showMs } from '../../../lib/base/durations.js';
+import { runMany } from '../../../lib/cli/commands/local/simulate/many.js';
+import {
+  grouped,
+  RESTLESS,
+  spreadLines,
+  totalsLines,
+  worldLines,
+} from '../../../lib/cli/commands/local/simulate/report.js';
+import { startEngine } from '../../../lib/local/engine/engine.js';
+import { FAULTS, type Fault } from '../../../lib/simulation/election/faults.js';
+import { simulate } from '../../../lib/simulation/election/run.js';
+import type { Violated } from '../../../lib/simulation/election/seeds.js';
+import { inThreads } from '../../../lib/simulation/election/threads.js';
+import type { Totals } from '../../../lib/simulation/election/totals.js';
+import { lineOf } from '../../../lib/simulation/kernel/event-log.js';
+import { SeededRandom } from '../../../lib/simulation/kernel/seeded-random.js';
 import { sideBySide } from '../../../spec/programs.js';
 import { bundle, joinPackages, type Packages } from '../../support/simulation/build.js';
 import { isCaughtBy } from '../mutants/mutant.js';

@@ -10,7 +10,7 @@ import {
   preparedThread,
   runSeeds,
   type Task,
-} from '../../../lib/simulation/seeds.js';
+} from '../../../lib/simulation/election/seeds.js';
 import { chaos as cells, chaosWithPokes } from '../../support/simulation/cell/chaos.js';
 import { CELL_SCENARIOS } from '../../support/simulation/cell/scenarios.js';
 import { chaos as clusters } from '../../support/simulation/cluster/chaos.js';

@@ -2,7 +2,7 @@
  * What tries each mutant of the election's code: simulated worlds until one is violated, and then every directed scenario.
  * In one thread, for many of these run side by side. Ends with 1 if the mutant was caught.
  */
-import { preparedThread, runSeeds } from '../../../lib/simulation/seeds.js';
+import { preparedThread, runSeeds } from '../../../lib/simulation/election/seeds.js';
 import { SCENARIOS } from '../../support/simulation/election/scenarios.js';
 
 /** Most of the known-bad variants die within 15; more would make each mutant that lives take longer. */

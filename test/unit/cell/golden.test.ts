@@ -4,12 +4,12 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { Fold } from '../../../lib/cell/fold.js';
-import type { Entry } from '../../../lib/cell/parcel.js';
+import type { Entry } from '../../../lib/cell/batch.js';
+import type { Machine } from '../../../lib/cell/machine.js';
+import { Fold } from '../../../lib/cell/replicated-state.js';
 import type { Outcome } from '../../../lib/cell/types.js';
 import type { Slot } from '../../../lib/log/store.js';
-import type { Machine } from '../../../lib/machines/machine.js';
-import { zookeeper } from '../../../lib/machines/zookeeper/machine.js';
+import { zookeeper } from '../../../lib/zookeeper/machine/machine.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
 
 type AnyMachine = Machine<unknown, unknown, unknown, unknown>;

@@ -1,4 +1,4 @@
-/** Cells in worlds of their own time. After every slot, and at every answer to a client, the promises of docs/cell.md are asked. */
+/** Cells in worlds of their own time. After every slot, and at every answer to a client, the promises of docs/internals/cell.md are asked. */
 import { expect, test } from 'vitest';
 import { importBundled } from '../../support/simulation/build.js';
 

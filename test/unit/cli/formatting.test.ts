@@ -1,16 +1,22 @@
 /** The pure parts: durations, columns, colours, explanations, and what to suggest. */
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
-import { explainError } from '../../../lib/cli/explain-error.js';
+import { showMs } from '../../../lib/base/durations.js';
+import {
+  changeLine,
+  leaseLeftMs,
+  officeJson,
+  stateOf,
+  whenFree,
+} from '../../../lib/cli/commands/election/leader-state.js';
 import { Failure } from '../../../lib/cli/failure.js';
-import { changeLine, leaseLeftMs, officeJson, stateOf, whenFree } from '../../../lib/cli/office-state.js';
 import { parseDurationMs } from '../../../lib/cli/option-values.js';
+import { explainError } from '../../../lib/cli/output/explain-error.js';
+import { inColumns, styleOf } from '../../../lib/cli/output/style.js';
 import { makeProgram } from '../../../lib/cli/program.js';
-import { inColumns, styleOf } from '../../../lib/cli/style.js';
-import { officeOf } from '../../../lib/election/office.js';
+import { officeOf } from '../../../lib/election/leader-status.js';
 import { TenureError } from '../../../lib/index.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
-import { showMs } from '../../../lib/names/durations.js';
 
 test.each([
   ['10s', 10_000],
@@ -158,7 +164,7 @@ describe('errors explained', () => {
     Object.assign(new Error(message), { name, ...more });
   test.each([
     [named('ResourceNotFoundException'), 'tenure table create --table elections', true],
-    [named('AccessDeniedException', 'not authorized to perform dynamodb:Scan'), 'docs/cli.md', true],
+    [named('AccessDeniedException', 'not authorized to perform dynamodb:Scan'), 'docs/reference/cli.md', true],
     [named('ExpiredTokenException'), 'Sign in again', true],
     [named('CredentialsProviderError'), 'AWS_PROFILE', true],
     [new Error('Region is missing'), '--region', true],

@@ -1,8 +1,8 @@
 /** Options without effect, on the real program. Only the commands' actions are replaced. */
 import type { Command } from 'commander';
 import { afterEach, expect, test, vi } from 'vitest';
+import { terminal } from '../../../lib/cli/output/terminal.js';
 import { makeProgram } from '../../../lib/cli/program.js';
-import { terminal } from '../../../lib/cli/terminal.js';
 
 afterEach(() => {
   vi.unstubAllEnvs();

@@ -1,7 +1,7 @@
 /** Calls of users that overlap, or alternate. */
 import { expect, test, vi } from 'vitest';
+import { sleep } from '../../../lib/base/clock.js';
 import type { MemberChange, Target } from '../../../lib/cluster/index.js';
-import { sleep } from '../../../lib/lease/clock.js';
 import { ClusterWorld } from '../../support/simulation/cluster/world.js';
 
 async function scene() {

@@ -8,8 +8,8 @@ import type { ConsoleEvent } from '../../../lib/console/console-events.js';
 // @ts-expect-error It is the page's own module, which has no types.
 import { nextInLine, officeOf, State } from '../../../lib/console/public/state.js';
 import { WatchedElection } from '../../../lib/console/watched-election.js';
+import type { Item } from '../../../lib/dynamo/item.js';
 import { Election } from '../../../lib/index.js';
-import type { Item } from '../../../lib/lease/item.js';
 import { spoilt, UNSEEN } from '../../support/hostile.js';
 
 const numRuns = Number(process.env.FUZZ_RUNS ?? 300);

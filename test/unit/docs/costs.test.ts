@@ -1,4 +1,4 @@
-/** The tables of docs/costs.md are what the arithmetic says. */
+/** The tables of docs/operating/costs.md are what the arithmetic says. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { METRICS } from '../../../lib/names/metrics.js';
@@ -26,7 +26,7 @@ import {
 /** Padding and line breaks of a page do not matter. */
 const unpadded = (markdown: string) => markdown.replace(/-{2,}/g, '---').replace(/\s+/g, ' ');
 const read = (path: string) => unpadded(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
-const text = read('docs/costs.md');
+const text = read('docs/operating/costs.md');
 
 test.each(Object.entries(tables()))('the table `%s`', (_, table) => {
   expect(text).toContain(unpadded(table));
@@ -49,7 +49,7 @@ test('the sums that are named in the text', () => {
 });
 
 test('the page of clusters has the table of a cluster', () => {
-  expect(read('docs/cluster.md')).toContain(unpadded(clusterTable()));
+  expect(read('docs/guides/cluster.md')).toContain(unpadded(clusterTable()));
 });
 
 test('the page of clusters on AWS has what they cost besides', () => {
@@ -72,7 +72,7 @@ test('the pages of cells say what they cost, and from when on three servers cost
 });
 
 test('the page of functions names what leading costs elsewhere', () => {
-  const functions = read('docs/functions.md');
+  const functions = read('docs/guides/lambda.md');
   const { microVm, durable } = elsewhere(DEFAULT);
   expect(functions).toContain(`heartbeaters leads for ${dollars(always(DEFAULT).items.leading)} a month`);
   expect(functions).toContain(`(0.25 vCPU, 0.5 GB) costs ${dollars(microVm)}`);

@@ -26,7 +26,7 @@ interface PodSpec {
 }
 
 test('the Kubernetes manifest', () => {
-  const text = readFileSync(new URL('../../../docs/howto.md', import.meta.url), 'utf8');
+  const text = readFileSync(new URL('../../../docs/guides/containers.md', import.meta.url), 'utf8');
   const [, yaml = ''] = /```yaml\n([\s\S]*?)```/.exec(text) ?? [];
   const documents = parseAllDocuments(yaml);
   for (const { errors, warnings } of documents) expect([...errors, ...warnings]).toEqual([]);

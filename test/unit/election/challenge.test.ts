@@ -1,6 +1,6 @@
 /** Challenges: which ones make a leader hand over, how one is corrected, and how a candidate that leaves withdraws its own. */
 import { describe, expect } from 'vitest';
-import { judge, OPERATOR_RANK, RELAY_RANK } from '../../../lib/election/candidate/challenge-rules.js';
+import { judge, OPERATOR_RANK, RELAY_RANK } from '../../../lib/election/campaign/challenge-rules.js';
 import { isChallenge } from '../../support/requests.js';
 import { gate, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';

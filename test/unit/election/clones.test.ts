@@ -3,7 +3,7 @@
  * played by hand: what it would write is put into the table. Two candidates of one memory are in the simulation.
  */
 import { describe, expect } from 'vitest';
-import { realChance } from '../../../lib/lease/chance.js';
+import { realChance } from '../../../lib/base/random.js';
 import { isCreate, isHeartbeat, isRaise, isResign } from '../../support/requests.js';
 import { gate, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';

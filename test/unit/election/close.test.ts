@@ -1,6 +1,6 @@
 /** A close releases the lease when the next heartbeat is due, and always ends. */
 import { describe, expect, vi } from 'vitest';
-import type { Work } from '../../../lib/election/candidate/work.js';
+import type { Work } from '../../../lib/election/term/work.js';
 import { manualClock } from '../../support/manual-clock.js';
 import { isHeartbeat } from '../../support/requests.js';
 import { gate, longer, OUTSIDE, type Scene, untilAborted } from '../../support/scene.js';

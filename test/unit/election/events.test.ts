@@ -1,7 +1,7 @@
 /** Events: emitted in order, and nothing that a listener does can stop their emitter. */
 import { describe, expect, test, vi } from 'vitest';
+import { TenureError } from '../../../lib/base/errors.js';
 import { Emitter } from '../../../lib/election/events.js';
-import { TenureError } from '../../../lib/lease/errors.js';
 
 const ELECTED = { term: 1, id: 'a' };
 

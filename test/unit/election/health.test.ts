@@ -1,11 +1,11 @@
 /** The health check: what counts as sick, how long it may take, that nobody waits for it, and that sickness is reported once. */
 import { describe, expect, test, vi } from 'vitest';
-import { Health } from '../../../lib/election/candidate/health.js';
+import type { TenureError } from '../../../lib/base/errors.js';
+import { Latch } from '../../../lib/base/latch.js';
 import type { Context } from '../../../lib/election/context.js';
 import { Emitter } from '../../../lib/election/events.js';
 import type { HealthCheck } from '../../../lib/election/options.js';
-import type { TenureError } from '../../../lib/lease/errors.js';
-import { Latch } from '../../../lib/lease/latch.js';
+import { Health } from '../../../lib/election/term/health.js';
 import { manualClock } from '../../support/manual-clock.js';
 
 function setUp(check: HealthCheck['check'] | undefined) {

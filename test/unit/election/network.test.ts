@@ -1,6 +1,6 @@
 /** What the network can do to an election: late landings, throttles, errors, partitions, outages (section 5, L4 to L6). */
 import { describe, expect } from 'vitest';
-import { type Clock, realClock } from '../../../lib/lease/clock.js';
+import { type Clock, realClock } from '../../../lib/base/clock.js';
 import type { FaultProxy, SeenRequest } from '../../support/fault-proxy.js';
 import { isAcquire, isCreate, isHeartbeat, isRaise, isResign, isWrite } from '../../support/requests.js';
 import { gate, HOLD_MS, type Scene, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';

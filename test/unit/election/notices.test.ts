@@ -1,6 +1,6 @@
 /** Post-dated notices (section 8): which writes mail one, when, and that no write ever waits for one. */
 import { describe, expect } from 'vitest';
-import { noticeDelayS, sealOf } from '../../../lib/election/notices/notice.js';
+import { noticeDelayS, sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import type { Notice, Post } from '../../../lib/index.js';
 import { isCreate, isHeartbeat } from '../../support/requests.js';
 import { gate, type Scene, untilAborted } from '../../support/scene.js';

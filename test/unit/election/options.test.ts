@@ -2,8 +2,8 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { describe, expect, test } from 'vitest';
+import { checkName } from '../../../lib/base/option-checks.js';
 import { checkId } from '../../../lib/election/candidate-id.js';
-import { checkName } from '../../../lib/election/option-checks.js';
 import type { ElectionOptions } from '../../../lib/election/options.js';
 import { resolveOptions } from '../../../lib/election/resolved-options.js';
 

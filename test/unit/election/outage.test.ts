@@ -3,13 +3,13 @@
  * loses no term, whatever its phase. In virtual time, for outages in which requests hang and such in which they fail at once.
  */
 import { describe, expect, test } from 'vitest';
-import type { Leadership } from '../../../lib/election/candidate/leadership.js';
 import { Election } from '../../../lib/election/election.js';
-import { Machine } from '../../../lib/simulation/machine.js';
-import { SeededRandom } from '../../../lib/simulation/seeded-random.js';
-import { SimulatedStore } from '../../../lib/simulation/store.js';
-import { Table } from '../../../lib/simulation/table.js';
-import { World } from '../../../lib/simulation/world.js';
+import type { Leadership } from '../../../lib/election/term/leadership.js';
+import { SimulatedStore } from '../../../lib/simulation/election/store.js';
+import { Table } from '../../../lib/simulation/election/table.js';
+import { Machine } from '../../../lib/simulation/kernel/machine.js';
+import { World } from '../../../lib/simulation/kernel/scheduler.js';
+import { SeededRandom } from '../../../lib/simulation/kernel/seeded-random.js';
 import { CALM } from '../../support/simulation/election/scenarios.js';
 
 const TIMINGS = [

@@ -3,7 +3,7 @@
 import { inspect } from 'node:util';
 import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
-import { partitionKey } from '../../../lib/lease/place.js';
+import { partitionKey } from '../../../lib/lease/key.js';
 import { isRaise, isRead } from '../../support/requests.js';
 import { gate, type Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';

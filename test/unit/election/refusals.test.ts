@@ -1,8 +1,8 @@
 /** A refusal that no retry can overcome reaches the caller, and leaves the election usable. */
 import { expect, vi } from 'vitest';
+import { TenureError } from '../../../lib/base/errors.js';
 import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
-import { TenureError } from '../../../lib/lease/errors.js';
-import { electionPlace } from '../../../lib/lease/place.js';
+import { electionPlace } from '../../../lib/lease/key.js';
 import type { Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';

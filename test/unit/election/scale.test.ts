@@ -2,7 +2,7 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect } from 'vitest';
 import { Election } from '../../../lib/index.js';
-import { partitionKey } from '../../../lib/lease/place.js';
+import { partitionKey } from '../../../lib/lease/key.js';
 import { manualClock } from '../../support/manual-clock.js';
 import { isHeartbeat, isRead, isWrite } from '../../support/requests.js';
 import { gate, untilAborted } from '../../support/scene.js';

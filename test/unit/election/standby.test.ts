@@ -1,10 +1,10 @@
 /** When a standby contends (section 6): each kind of vacancy, courtesy, hold-off, expiry, and clocks that cannot be trusted. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Claims } from '../../../lib/election/candidate/claims.js';
-import { advance, isStillDue, nextLook, periodMs, restingMs } from '../../../lib/election/heartbeat-rhythm.js';
+import type { Instant } from '../../../lib/base/clock.js';
+import { Claims } from '../../../lib/election/campaign/claims.js';
+import { advance, isStillDue, nextLook, periodMs, restingMs } from '../../../lib/election/poll-schedule.js';
 import { type Contender, isFree, namedVacancy, plan, trustedSince } from '../../../lib/election/takeover-plan.js';
-import type { Instant } from '../../../lib/lease/clock.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import { waitMs } from '../../../lib/lease/timing.js';
 

@@ -1,12 +1,12 @@
 /** What this process knows of the office (S8): only what is newer is reported, in whatever order answers come. */
 import fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
+import type { TenureError } from '../../../lib/base/errors.js';
+import { withoutSecrets } from '../../../lib/base/redaction.js';
 import { Emitter } from '../../../lib/election/events.js';
-import { type Office, officeOf, sameOffice } from '../../../lib/election/office.js';
+import { type Office, officeOf, sameOffice } from '../../../lib/election/leader-status.js';
 import { View } from '../../../lib/election/view.js';
-import type { TenureError } from '../../../lib/lease/errors.js';
 import { compareVersions, type LeaseRecord } from '../../../lib/lease/record.js';
-import { withoutSecrets } from '../../../lib/lease/redaction.js';
 
 let view: View;
 let offices: Office[];

@@ -6,7 +6,7 @@ import {
   type Verdict,
   type Woken,
   withBuild,
-} from '../../../lib/election/candidate/wake-verdict.js';
+} from '../../../lib/election/campaign/wake-verdict.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 
 const NOW = 1_800_000_000_000;

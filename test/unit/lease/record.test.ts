@@ -3,9 +3,9 @@
 import { createRequire } from 'node:module';
 import { NumberValueImpl as NumberValue } from '@aws-sdk/util-dynamodb';
 import { describe, expect, test } from 'vitest';
+import { type Item, itemBytes, plain, toItem } from '../../../lib/dynamo/item.js';
 import { parseFence, parseRecord } from '../../../lib/lease/attributes.js';
-import { type Item, itemBytes, plain, toItem } from '../../../lib/lease/item.js';
-import { electionPlace } from '../../../lib/lease/place.js';
+import { electionPlace } from '../../../lib/lease/key.js';
 import { compareVersions, type LeaseRecord, versionKey } from '../../../lib/lease/record.js';
 import { checkFits, copyValue } from '../../../lib/lease/value.js';
 

@@ -1,7 +1,7 @@
 /** The arithmetic of time: safe whatever the clocks do within `drift` (section 4), and options that are refused with the sum. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { TenureError } from '../../../lib/lease/errors.js';
+import type { TenureError } from '../../../lib/base/errors.js';
 import {
   elapsedForHolder,
   holdMs,

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { expect, test } from 'vitest';
-import { isolateFromAws } from '../../../lib/local/isolate-from-aws.js';
+import { isolateFromAws } from '../../../lib/local/engine/isolate-from-aws.js';
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 

@@ -1,8 +1,8 @@
 /** The checker finds each kind of violation in made-up reports, and says nothing about a good history, however late it comes. */
 
 import { describe, expect, it } from 'vitest';
+import type { FencedBy } from '../../../lib/demo/election/candidate-messages.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
-import type { FencedBy } from '../../../lib/local/candidate-messages.js';
 import { Checker, type Kind, type Violation } from '../../robustness/nemesis/checker.js';
 import type { Report } from '../../robustness/nemesis/messages.js';
 

@@ -1,7 +1,7 @@
 /** The failover time of candidates that are functions, in the simulator: no standby runs, so the watchdog finds the crash. */
 import { expect, test } from 'vitest';
-import { invoke } from '../../../lib/simulation/candidates.js';
-import { queueOf } from '../../../lib/simulation/notice-queue.js';
+import { invoke } from '../../../lib/simulation/election/candidates.js';
+import { queueOf } from '../../../lib/simulation/election/timer-queue.js';
 import { DirectedWorld, LEASE_MS } from '../../support/simulation/election/directed-world.js';
 
 /** The documented bound: a failover takes at most this much longer than the lease, counted from the last heartbeat. */

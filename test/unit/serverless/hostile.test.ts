@@ -7,13 +7,13 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { sealOf } from '../../../lib/election/notices/notice.js';
+import { realClock } from '../../../lib/base/clock.js';
+import { isTenureError } from '../../../lib/base/errors.js';
+import type { Item } from '../../../lib/dynamo/item.js';
+import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import { parseRecord } from '../../../lib/lease/attributes.js';
-import { realClock } from '../../../lib/lease/clock.js';
-import { isTenureError } from '../../../lib/lease/errors.js';
-import type { Item } from '../../../lib/lease/item.js';
-import { electionPlace } from '../../../lib/lease/place.js';
-import { changeOf, type OfficeEvent } from '../../../lib/serverless/office-event.js';
+import { electionPlace } from '../../../lib/lease/key.js';
+import { changeOf, type OfficeEvent } from '../../../lib/serverless/leadership-event.js';
 import { publishBatch } from '../../../lib/serverless/publishing.js';
 import { heed, parseNotice } from '../../../lib/serverless/watchdog.js';
 import { spoilt, texts } from '../../support/hostile.js';

@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest';
 import { createTable, Election } from '../../../lib/index.js';
 import { heartbeater, leaderOnly, type MetricSink, meter } from '../../../lib/serverless/index.js';
-import { changeOf } from '../../../lib/serverless/office-event.js';
+import { changeOf } from '../../../lib/serverless/leadership-event.js';
 
 const election = new Election({ name: 'billing', tableName: 'tenure' });
 const sink: MetricSink = { add: () => {}, flush: () => {} };

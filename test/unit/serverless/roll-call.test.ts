@@ -1,7 +1,7 @@
 /** The roll call: it counts the living standbys, from outside, and emits nothing where it could not look. */
 import { describe, expect } from 'vitest';
 import type { MetricName, MetricSink } from '../../../lib/serverless/index.js';
-import { callRoll, type Present } from '../../../lib/serverless/roll-call.js';
+import { callRoll, type Present } from '../../../lib/serverless/standby-counter.js';
 import { type Candidate, type CandidateOptions, OUTSIDE, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';

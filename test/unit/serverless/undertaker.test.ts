@@ -1,6 +1,6 @@
 /** Proof of death: which task's end removes which leader, and how surely. */
 import { describe, expect } from 'vitest';
-import { buryLeader, parseTaskState, type TaskState } from '../../../lib/serverless/undertaker.js';
+import { buryLeader, parseTaskState, type TaskState } from '../../../lib/serverless/task-stopped.js';
 import { test } from '../../support/virtual-scene.js';
 
 const TASK = '3eb5301983c54a0e8c2ee4f3bb6a4e4f';

@@ -27,9 +27,12 @@ test.each([...PLANTS, WORK_PLANT, GATEWAY_PLANT])(
   },
 );
 
-test('docs/verification.md counts them', () => {
+test('docs/internals/verification.md counts them', () => {
   const caughtBy = (what: string) => all.filter(({ by }) => what in by).length;
-  const text = readFileSync(new URL('../../../docs/verification.md', import.meta.url), 'utf8').replaceAll('\n', ' ');
+  const text = readFileSync(new URL('../../../docs/internals/verification.md', import.meta.url), 'utf8').replaceAll(
+    '\n',
+    ' ',
+  );
   expect(text).toContain(`with one place changed, ${all.length} times`);
   expect(text).toContain(`${caughtBy('seeds')} are caught by seeds.`);
   expect(text).toContain(

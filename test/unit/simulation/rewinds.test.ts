@@ -1,15 +1,15 @@
 /** Worlds whose table goes back, whose clocks jump, or whose outages a term must survive: what is still asked in them. */
 import { describe, expect, test } from 'vitest';
-import type { Leadership } from '../../../lib/election/candidate/leadership.js';
+import type { Leadership } from '../../../lib/election/term/leadership.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
-import { type CandidateHistory, Checker } from '../../../lib/simulation/checker.js';
-import type { Fault } from '../../../lib/simulation/faults.js';
-import { Machine } from '../../../lib/simulation/machine.js';
-import { observed } from '../../../lib/simulation/observed-leadership.js';
-import { simulate } from '../../../lib/simulation/run.js';
-import { SeededRandom } from '../../../lib/simulation/seeded-random.js';
-import { Table } from '../../../lib/simulation/table.js';
-import { World } from '../../../lib/simulation/world.js';
+import { type CandidateHistory, Checker } from '../../../lib/simulation/election/checker.js';
+import type { Fault } from '../../../lib/simulation/election/faults.js';
+import { observed } from '../../../lib/simulation/election/observed-leadership.js';
+import { simulate } from '../../../lib/simulation/election/run.js';
+import { Table } from '../../../lib/simulation/election/table.js';
+import { Machine } from '../../../lib/simulation/kernel/machine.js';
+import { World } from '../../../lib/simulation/kernel/scheduler.js';
+import { SeededRandom } from '../../../lib/simulation/kernel/seeded-random.js';
 import { CALM } from '../../support/simulation/election/scenarios.js';
 
 const LEASE_MS = CALM.leaseMs;

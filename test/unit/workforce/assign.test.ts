@@ -1,8 +1,8 @@
 /** How lanes are dealt: what holds for all plans and workers. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { assign, assignWarily, deal } from '../../../lib/workforce/assign.js';
-import type { Lane } from '../../../lib/workforce/plan.js';
+import { assign, assignWarily, deal } from '../../../lib/workforce/lanes/assign.js';
+import type { Lane } from '../../../lib/workforce/lanes/plan.js';
 
 const WORKERS = ['a', 'b', 'c', 'd', 'e'];
 const some = fc.uniqueArray(fc.constantFrom(...WORKERS), { minLength: 1 });

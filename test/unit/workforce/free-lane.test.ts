@@ -1,11 +1,11 @@
 /** When a lane may be given on, and that by then its last owner has stopped: at every timing, with clocks that err by all they may. */
 import { describe, expect, test } from 'vitest';
-import type { Instant } from '../../../lib/lease/clock.js';
+import type { Instant } from '../../../lib/base/clock.js';
+import { Waits } from '../../../lib/lease/observed-age.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
-import { Waits } from '../../../lib/lease/waits.js';
-import { judgeLane, leftOfLane } from '../../../lib/workforce/authority.js';
-import { isFree, type Owner } from '../../../lib/workforce/free-lane.js';
-import { type Lane, STOPPED } from '../../../lib/workforce/plan.js';
+import { judgeLane, leftOfLane } from '../../../lib/workforce/lanes/authority.js';
+import { isFree, type Owner } from '../../../lib/workforce/lanes/free-lane.js';
+import { type Lane, STOPPED } from '../../../lib/workforce/lanes/plan.js';
 
 const LEASE_MS = 10_000;
 const DRIFT = 0.01;

@@ -1,9 +1,9 @@
 /** What users call: submitting, waiting, cancelling, and what is said to input that cannot be used. */
 
 import { describe, expect, test, vi } from 'vitest';
-import type { Handler } from '../../../lib/workforce/claim.js';
 import { Workforce, type WorkforceOptions } from '../../../lib/workforce/index.js';
-import type { SubmitOptions } from '../../../lib/workforce/submission.js';
+import type { Handler } from '../../../lib/workforce/tasks/claim.js';
+import type { SubmitOptions } from '../../../lib/workforce/tasks/submission.js';
 import { type Hand, LANES, WorkWorld } from '../../support/simulation/workforce/world.js';
 
 /** A pool whose only worker runs one task at a time. */

@@ -1,12 +1,12 @@
 /** The other half of the golden log (`test/unit/cell/golden.test.ts`): what clients ask for is written into the log as version 1 did it. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import type { Parcel } from '../../../lib/cell/batch.js';
 import { cellInMemory } from '../../../lib/cell/options.js';
-import type { Parcel } from '../../../lib/cell/parcel.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
-import { WireClient } from '../../../lib/heads/zookeeper/client.js';
-import { OPERATION } from '../../../lib/heads/zookeeper/codes.js';
 import type { Slot } from '../../../lib/log/store.js';
+import { WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
 
 const GOLDEN = JSON.parse(readFileSync(new URL('./golden-log-1.json', import.meta.url), 'utf8')) as {

@@ -10,7 +10,7 @@ export interface Answer {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** Asks again while the outcome is unknown, as docs/http.md says that every client must. */
+/** Asks again while the outcome is unknown, as docs/guides/other-languages.md says that every client must. */
 function repeated(ask: () => Promise<Answer>): Promise<Answer> {
   return until('an answer other than RequestFailed', async () => {
     const answer = await ask();

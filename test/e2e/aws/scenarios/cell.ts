@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../../../lib/local/package-root.js';
+import { packageRoot } from '../../../../lib/base/package-root.js';
 import { until } from '../../../support/until.js';
 import { startGroup } from '../processes.js';
 import { REGION } from '../signed.js';

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
-import { packageRoot } from '../../../../lib/local/package-root.js';
-import { EVENT_SOURCE } from '../../../../lib/names/office-events.js';
+import { packageRoot } from '../../../../lib/base/package-root.js';
+import { EVENT_SOURCE } from '../../../../lib/names/leadership-events.js';
 import type { Heard } from '../bus.js';
 import type { Deployed, World } from '../world.js';
 

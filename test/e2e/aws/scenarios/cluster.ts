@@ -4,8 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { packageRoot } from '../../../../lib/base/package-root.js';
 import { Cluster } from '../../../../lib/cluster/index.js';
-import { packageRoot } from '../../../../lib/local/package-root.js';
 import type { CountedCluster } from '../../../../lib/serverless/registrar.js';
 import { Workforce } from '../../../../lib/workforce/index.js';
 import { until } from '../../../support/until.js';

@@ -1,6 +1,6 @@
 /** A CDK app of this run's own, deployed as one stack: `test/e2e/aws/FOLDER/app.ts`. */
 import { join } from 'node:path';
-import { packageRoot } from '../../../../lib/local/package-root.js';
+import { packageRoot } from '../../../../lib/base/package-root.js';
 import type { Context } from '../cloud.js';
 import { Stack } from '../stack.js';
 import type { World } from '../world.js';

@@ -1,7 +1,7 @@
 /** 7: what cannot be read ends in the dead-letter queue, whole and with its reason, and what follows is handled. */
 
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-import { partitionKey } from '../../../../lib/lease/place.js';
+import { partitionKey } from '../../../../lib/lease/key.js';
 import { until } from '../../../support/until.js';
 import type { Buried, DeployedFunction } from '../stack.js';
 import type { Deployed, World } from '../world.js';

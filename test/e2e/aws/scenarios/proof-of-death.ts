@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { TestEventPatternCommand } from '@aws-sdk/client-eventbridge';
-import { packageRoot } from '../../../../lib/local/package-root.js';
+import { packageRoot } from '../../../../lib/base/package-root.js';
 import { ENVIRONMENT } from '../../../../lib/names/environment.js';
 import { startGroup } from '../processes.js';
 import type { Deployed, World } from '../world.js';

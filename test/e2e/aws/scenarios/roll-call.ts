@@ -1,6 +1,6 @@
 /** 9: the roll call, deployed: it counts the standbys on the roster, and its log has the metric. */
 import { Election } from '../../../../lib/index.js';
-import type { Present } from '../../../../lib/serverless/roll-call.js';
+import type { Present } from '../../../../lib/serverless/standby-counter.js';
 import { until } from '../../../support/until.js';
 import { linesOf } from '../logs.js';
 import type { Stack } from '../stack.js';

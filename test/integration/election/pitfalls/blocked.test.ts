@@ -3,8 +3,8 @@
  * beside them.
  */
 import { describe, expect } from 'vitest';
+import { type Clock, realClock } from '../../../../lib/base/clock.js';
 import type { Leadership } from '../../../../lib/index.js';
-import { type Clock, realClock } from '../../../../lib/lease/clock.js';
 import { isHeartbeat } from '../../../support/requests.js';
 import { HOLD_MS, test } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { createTable } from '../../../../lib/lease/table.js';
-import { engineClient, engineEnv, startEngine } from '../../../../lib/local/engine.js';
-import { packageRoot } from '../../../../lib/local/package-root.js';
+import { packageRoot } from '../../../../lib/base/package-root.js';
+import { createTable } from '../../../../lib/dynamo/table.js';
+import { engineClient, engineEnv, startEngine } from '../../../../lib/local/engine/engine.js';
 
 /** How each test ended, by its name. */
 export type Outcomes = Readonly<Record<string, 'passed' | 'failed' | 'skipped'>>;
@@ -37,7 +37,7 @@ export async function onATable<T>(run: (ground: Ground) => Promise<T>): Promise<
 async function bundle(folder: string): Promise<string> {
   const outfile = join(folder, 'tenure.mjs');
   await build({
-    entryPoints: ['bin/tenure.ts', 'lib/gateway/snapshot-program.ts'].map((path) => join(packageRoot(), path)),
+    entryPoints: ['bin/tenure.ts', 'lib/zookeeper/snapshot-program.ts'].map((path) => join(packageRoot(), path)),
     outdir: folder,
     entryNames: '[name]',
     outExtension: { '.js': '.mjs' },

@@ -1,8 +1,8 @@
 /** Requests as plain objects: how each is written, and its answer as text that can be compared between servers. */
 
-import { readLong } from '../../../../lib/heads/zookeeper/client.js';
-import { OPERATION } from '../../../../lib/heads/zookeeper/codes.js';
-import type { JuteReader, JuteWriter } from '../../../../lib/heads/zookeeper/jute.js';
+import { readLong } from '../../../../lib/zookeeper/wire/client.js';
+import { OPERATION } from '../../../../lib/zookeeper/wire/codes.js';
+import type { JuteReader, JuteWriter } from '../../../../lib/zookeeper/wire/jute.js';
 
 export type AclEntry = readonly [perms: number, scheme: string, id: string];
 

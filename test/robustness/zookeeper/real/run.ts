@@ -1,7 +1,7 @@
 /** Runs a program on a server, and writes down what each client has seen. */
 
-import { type Packet, type Session, WireClient } from '../../../../lib/heads/zookeeper/client.js';
-import { OPERATION } from '../../../../lib/heads/zookeeper/codes.js';
+import { type Packet, type Session, WireClient } from '../../../../lib/zookeeper/wire/client.js';
+import { OPERATION } from '../../../../lib/zookeeper/wire/codes.js';
 import type { Program, Step } from './program.js';
 import { isChange, type Names, type Request, readAnswer, writeRequest } from './requests.js';
 

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { findDynamoDbLocal } from '../../../../lib/local/dynamodb-local.js';
-import { endWithParent } from '../../../../lib/local/end-with-parent.js';
-import { freePort, tailOf } from '../../../../lib/local/engine-server.js';
+import { findDynamoDbLocal } from '../../../../lib/local/engine/dynamodb-local.js';
+import { freePort, tailOf } from '../../../../lib/local/engine/server.js';
+import { endWithParent } from '../../../../lib/local/process/end-with-parent.js';
 import { ensureJars, missingJars } from '../../../support/maven.js';
 import { until } from '../../../support/until.js';
 

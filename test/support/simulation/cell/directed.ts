@@ -1,6 +1,6 @@
 /** What scenarios of a cell do by hand: gateways whose requests they decide about, and what heads ask of a cell. */
 import type { Outcome, SessionHandle, Then } from '../../../../lib/cell/types.js';
-import type { Script } from '../../../../lib/simulation/network.js';
+import type { Script } from '../../../../lib/simulation/kernel/network.js';
 import type { Gateway, LedgerCell } from './gateway.js';
 import { type CellWorld, LEASE_MS } from './world.js';
 

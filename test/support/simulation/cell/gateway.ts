@@ -1,9 +1,9 @@
 /** A gateway of a simulated cell: the code that ships, and a head that does what a client asks, and lets the truth judge it. */
 import type { Cell } from '../../../../lib/cell/cell.js';
 import type { CellListener, Outcome, SessionHandle } from '../../../../lib/cell/types.js';
-import type { Machine } from '../../../../lib/simulation/machine.js';
-import type { Link } from '../../../../lib/simulation/network.js';
-import type { World } from '../../../../lib/simulation/world.js';
+import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import type { Link } from '../../../../lib/simulation/kernel/network.js';
+import type { World } from '../../../../lib/simulation/kernel/scheduler.js';
 import type { LedgerCommand, LedgerEvent, LedgerState } from './ledger.js';
 import type { Truth } from './truth.js';
 

@@ -1,5 +1,5 @@
 /** A machine for tests: pages on which sessions write lines, and names that they hold. What must come out can be said at a glance. */
-import type { Machine } from '../../../../lib/machines/machine.js';
+import type { Machine } from '../../../../lib/cell/machine.js';
 
 export type LedgerCommand =
   /** @param filler is not kept: it makes a command long, and no state */

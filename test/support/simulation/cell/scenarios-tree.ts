@@ -1,9 +1,10 @@
 /** Scenarios of ZooKeeper's tree in a cell, slot by slot. */
-import { Fold } from '../../../../lib/cell/fold.js';
-import type { Entry } from '../../../../lib/cell/parcel.js';
-import { OPEN } from '../../../../lib/machines/zookeeper/access.js';
-import { zookeeper } from '../../../../lib/machines/zookeeper/machine.js';
-import type { AnyCommand, Create, Multi, Operation } from '../../../../lib/machines/zookeeper/types.js';
+
+import type { Entry } from '../../../../lib/cell/batch.js';
+import { Fold } from '../../../../lib/cell/replicated-state.js';
+import { OPEN } from '../../../../lib/zookeeper/machine/access.js';
+import { zookeeper } from '../../../../lib/zookeeper/machine/machine.js';
+import type { AnyCommand, Create, Multi, Operation } from '../../../../lib/zookeeper/machine/types.js';
 import { must, scenario } from '../cluster/scenarios.js';
 
 /** The log of one gateway. Each slot is also applied to a snapshot of the state before it, and must do the same there. */

@@ -1,8 +1,8 @@
 /** The table of a simulated cell: its log, and its snapshots, which are written and read part by part. */
 
+import { TenureError } from '../../../../lib/base/errors.js';
 import type { CellEffects } from '../../../../lib/cell/context.js';
 import type { Pointer } from '../../../../lib/cell/snapshot-store.js';
-import { TenureError } from '../../../../lib/lease/errors.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
 import type { Appended, Following, Slot } from '../../../../lib/log/store.js';
 

@@ -1,8 +1,8 @@
 /**
  * What a simulated log says, applied at the moment at which each slot is written; and what must never be, asked of every slot, of every
- * answer to a client, and of every event. The letters are those of docs/cell.md.
+ * answer to a client, and of every event. The letters are those of docs/internals/cell.md.
  */
-import { Fold, type Ran } from '../../../../lib/cell/fold.js';
+import { Fold, type Ran } from '../../../../lib/cell/replicated-state.js';
 import type { Outcome } from '../../../../lib/cell/types.js';
 import type { Slot } from '../../../../lib/log/store.js';
 import { type LedgerCommand, type LedgerEvent, ledger } from './ledger.js';

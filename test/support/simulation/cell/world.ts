@@ -1,11 +1,12 @@
 /** A cell in a world of its own time: the code that ships, on the simulated network of the elections, with clients that connect again. */
+
+import { TenureError } from '../../../../lib/base/errors.js';
 import { Cell } from '../../../../lib/cell/cell.js';
 import type { CellTimings, Pokes } from '../../../../lib/cell/context.js';
-import { TenureError } from '../../../../lib/lease/errors.js';
 import type { Slot } from '../../../../lib/log/store.js';
-import type { Fault } from '../../../../lib/simulation/faults.js';
-import { Machine } from '../../../../lib/simulation/machine.js';
-import { type Script, Connection as Way } from '../../../../lib/simulation/network.js';
+import type { Fault } from '../../../../lib/simulation/election/faults.js';
+import { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import { type Script, Connection as Way } from '../../../../lib/simulation/kernel/network.js';
 import { NetworkWorld } from '../network-world.js';
 import { Client } from './client.js';
 import { Gateway } from './gateway.js';

@@ -3,8 +3,8 @@
  * variants of the code must break one of them (`npm run mutants`).
  */
 import { isDeepStrictEqual } from 'node:util';
+import { TenureError } from '../../../../lib/base/errors.js';
 import type { MemberChange } from '../../../../lib/cluster/index.js';
-import { TenureError } from '../../../../lib/lease/errors.js';
 import type { Worlds } from '../../../robustness/simulation/worker.js';
 import type { Scenario } from '../election/directed-world.js';
 import { chaos } from './chaos.js';

@@ -11,12 +11,12 @@ import {
   registrationAt,
 } from '../../../../lib/cluster/member.js';
 import type { Override } from '../../../../lib/cluster/override.js';
-import { memberPlace, type Place } from '../../../../lib/lease/place.js';
+import { memberPlace, type Place } from '../../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
 import type { Appended, Slot } from '../../../../lib/log/store.js';
-import { Table } from '../../../../lib/simulation/table.js';
-import type { World } from '../../../../lib/simulation/world.js';
+import { Table } from '../../../../lib/simulation/election/table.js';
+import type { World } from '../../../../lib/simulation/kernel/scheduler.js';
 
 export const NAME = 'shop';
 export const LEASE_MS = 10_000;

@@ -1,14 +1,14 @@
 /** A cluster in a world of its own time: the code that ships, on the simulated network of the elections. */
 import { isDeepStrictEqual } from 'node:util';
+import { TenureError } from '../../../../lib/base/errors.js';
 import { type ClusterEffects, registrarOf } from '../../../../lib/cluster/context.js';
 import { Cluster, type MemberChange, type Membership } from '../../../../lib/cluster/index.js';
-import { TenureError } from '../../../../lib/lease/errors.js';
-import { electionPlace, type Place } from '../../../../lib/lease/place.js';
+import { electionPlace, type Place } from '../../../../lib/lease/key.js';
 import type { LeaseStore } from '../../../../lib/lease/store.js';
-import type { Fault } from '../../../../lib/simulation/faults.js';
-import { Machine } from '../../../../lib/simulation/machine.js';
-import { Connection, type Link, type Script } from '../../../../lib/simulation/network.js';
-import { SimulatedStore } from '../../../../lib/simulation/store.js';
+import type { Fault } from '../../../../lib/simulation/election/faults.js';
+import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
+import { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import { Connection, type Link, type Script } from '../../../../lib/simulation/kernel/network.js';
 import { NetworkWorld } from '../network-world.js';
 import { SimulatedSockets } from './peers/sockets.js';
 import { ClusterTable, LEASE_MS, NAME } from './table.js';

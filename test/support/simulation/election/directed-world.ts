@@ -2,20 +2,20 @@
  * What directed scenarios are made of: a world without chance faults, a table, and the candidates that a scenario puts
  * in it.
  */
-import type { Notice } from '../../../../lib/election/notices/notice.js';
+import type { Notice } from '../../../../lib/election/timers/expiry-timer.js';
 import { type DueNotice, heed } from '../../../../lib/serverless/watchdog.js';
-import { copyOf, makeNode, release, run } from '../../../../lib/simulation/candidates.js';
-import { Checker } from '../../../../lib/simulation/checker.js';
-import { Lockstep } from '../../../../lib/simulation/lockstep.js';
-import { Machine } from '../../../../lib/simulation/machine.js';
-import type { Node } from '../../../../lib/simulation/node.js';
-import { SeededRandom } from '../../../../lib/simulation/seeded-random.js';
-import { calm, DRIFT } from '../../../../lib/simulation/settings.js';
-import type { Simulation } from '../../../../lib/simulation/simulation.js';
-import { SimulatedStore } from '../../../../lib/simulation/store.js';
-import { Table } from '../../../../lib/simulation/table.js';
-import { Traffic } from '../../../../lib/simulation/traffic.js';
-import { World } from '../../../../lib/simulation/world.js';
+import { copyOf, makeNode, release, run } from '../../../../lib/simulation/election/candidates.js';
+import { Checker } from '../../../../lib/simulation/election/checker.js';
+import { Lockstep } from '../../../../lib/simulation/election/lockstep.js';
+import type { Node } from '../../../../lib/simulation/election/node.js';
+import { calm, DRIFT } from '../../../../lib/simulation/election/settings.js';
+import type { Simulation } from '../../../../lib/simulation/election/simulation.js';
+import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
+import { Table } from '../../../../lib/simulation/election/table.js';
+import { Traffic } from '../../../../lib/simulation/election/traffic.js';
+import { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import { World } from '../../../../lib/simulation/kernel/scheduler.js';
+import { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
 
 export interface Scenario {
   readonly title: string;

@@ -7,19 +7,19 @@ import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, GetCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
+import { show } from '../../../../lib/base/errors.js';
+import { createTable } from '../../../../lib/dynamo/table.js';
 import { Fence } from '../../../../lib/election/fence.js';
 import { DynamoLeaseStore } from '../../../../lib/lease/dynamodb.js';
-import { show } from '../../../../lib/lease/errors.js';
-import { electionPlace } from '../../../../lib/lease/place.js';
+import { electionPlace } from '../../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import type { LeaseStore } from '../../../../lib/lease/store.js';
-import { createTable } from '../../../../lib/lease/table.js';
-import { engineClient } from '../../../../lib/local/client.js';
-import { Machine } from '../../../../lib/simulation/machine.js';
-import { SeededRandom } from '../../../../lib/simulation/seeded-random.js';
-import { SimulatedStore } from '../../../../lib/simulation/store.js';
-import { Table } from '../../../../lib/simulation/table.js';
-import { World } from '../../../../lib/simulation/world.js';
+import { engineClient } from '../../../../lib/local/engine/client.js';
+import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
+import { Table } from '../../../../lib/simulation/election/table.js';
+import { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import { World } from '../../../../lib/simulation/kernel/scheduler.js';
+import { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
 import { CALM } from './scenarios.js';
 
 /** How many elections take turns: each is a history of its own, and the engine serves them side by side. */

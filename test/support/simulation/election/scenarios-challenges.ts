@@ -1,7 +1,7 @@
 /** Directed scenarios of challenges and hand-overs. */
 import { Election } from '../../../../lib/election/election.js';
-import { makeNode, run } from '../../../../lib/simulation/candidates.js';
-import type { Settings } from '../../../../lib/simulation/settings.js';
+import { makeNode, run } from '../../../../lib/simulation/election/candidates.js';
+import type { Settings } from '../../../../lib/simulation/election/settings.js';
 import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
 
 /** Work that stops as soon as it is asked to. */

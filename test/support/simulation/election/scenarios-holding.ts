@@ -1,8 +1,9 @@
 /** Directed scenarios of a holder: its heartbeats, what it proclaims, and how it gives back. */
+
+import { TenureError } from '../../../../lib/base/errors.js';
 import { RECORD } from '../../../../lib/lease/attributes.js';
-import { TenureError } from '../../../../lib/lease/errors.js';
 import { resolveTimings } from '../../../../lib/lease/timing.js';
-import { survivableMs } from '../../../../lib/simulation/incidents.js';
+import { survivableMs } from '../../../../lib/simulation/election/incidents.js';
 import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
 
 const { renewMs: RENEW_MS, requestTimeoutMs: REQUEST_TIMEOUT_MS } = resolveTimings({ leaseMs: LEASE_MS });

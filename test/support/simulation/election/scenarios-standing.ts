@@ -2,9 +2,9 @@
 
 import { resolveTimings } from '../../../../lib/lease/timing.js';
 import type { Order } from '../../../../lib/names/succession.js';
-import { makeNode, run } from '../../../../lib/simulation/candidates.js';
-import type { Node } from '../../../../lib/simulation/node.js';
-import { DRIFT, type Settings } from '../../../../lib/simulation/settings.js';
+import { makeNode, run } from '../../../../lib/simulation/election/candidates.js';
+import type { Node } from '../../../../lib/simulation/election/node.js';
+import { DRIFT, type Settings } from '../../../../lib/simulation/election/settings.js';
 import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
 
 const { renewMs: RENEW_MS } = resolveTimings({ leaseMs: LEASE_MS });

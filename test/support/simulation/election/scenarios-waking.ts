@@ -1,9 +1,9 @@
 /** Directed scenarios of the datagrams that wake standbys: what they save, and what anybody may send. */
 import type { Version } from '../../../../lib/lease/record.js';
 import type { AcquireWrite, RenewWrite } from '../../../../lib/lease/store.js';
-import { SimulatedDatagrams } from '../../../../lib/simulation/datagrams.js';
-import { Machine } from '../../../../lib/simulation/machine.js';
-import type { Node } from '../../../../lib/simulation/node.js';
+import { SimulatedDatagrams } from '../../../../lib/simulation/election/datagrams.js';
+import type { Node } from '../../../../lib/simulation/election/node.js';
+import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import { type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
 
 /** A leader and a standby that know of each other, and the way to send any datagram to both. */

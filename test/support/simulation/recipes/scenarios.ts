@@ -2,7 +2,7 @@
  * Scenarios of the recipes: worlds under faults of all kinds, and worlds in which one thing goes wrong at one moment. What they return
  * was violated. Known-bad variants of the code must break one of them (`npm run mutants`).
  */
-import { sleep } from '../../../../lib/lease/clock.js';
+import { sleep } from '../../../../lib/base/clock.js';
 import { Barrier, type Lease, type Lock, Mutex, ReadWriteLock, Semaphore } from '../../../../lib/recipes/index.js';
 import { mishapsOf } from '../cluster/mishaps.js';
 import { must, scenario } from '../cluster/scenarios.js';

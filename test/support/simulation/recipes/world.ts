@@ -3,15 +3,15 @@
  * elections. After every event it is asked which process holds what.
  */
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-import type { Sender } from '../../../../lib/lease/client.js';
-import { sleep } from '../../../../lib/lease/clock.js';
-import { toItem } from '../../../../lib/lease/item.js';
+import { sleep } from '../../../../lib/base/clock.js';
+import type { Sender } from '../../../../lib/dynamo/client.js';
+import { toItem } from '../../../../lib/dynamo/item.js';
 import type { RecipeEffects } from '../../../../lib/recipes/context.js';
 import type { FencedLease, Lease } from '../../../../lib/recipes/index.js';
-import type { Fault } from '../../../../lib/simulation/faults.js';
-import { Machine } from '../../../../lib/simulation/machine.js';
-import type { Link } from '../../../../lib/simulation/network.js';
-import { SeededRandom } from '../../../../lib/simulation/seeded-random.js';
+import type { Fault } from '../../../../lib/simulation/election/faults.js';
+import { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import type { Link } from '../../../../lib/simulation/kernel/network.js';
+import { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { NetworkWorld } from '../network-world.js';
 import { MemoryTable, requestsOf } from '../workforce/memory-table.js';

@@ -1,5 +1,5 @@
 /** The expressions that the stores send, as a table in memory judges and applies them. */
-import type { Item } from '../../../../lib/lease/item.js';
+import type { Item } from '../../../../lib/dynamo/item.js';
 
 type Value = Item[string];
 

@@ -3,10 +3,10 @@
  * worlds run the expressions that ship, and the contract of the stores is asked of this table as of the engines.
  */
 import { ConditionalCheckFailedException, TransactionCanceledException } from '@aws-sdk/client-dynamodb';
-import { TenureError } from '../../../../lib/lease/errors.js';
-import type { Item } from '../../../../lib/lease/item.js';
-import type { Machine } from '../../../../lib/simulation/machine.js';
-import { Connection, type Link, type Networked, type Script } from '../../../../lib/simulation/network.js';
+import { TenureError } from '../../../../lib/base/errors.js';
+import type { Item } from '../../../../lib/dynamo/item.js';
+import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import { Connection, type Link, type Networked, type Script } from '../../../../lib/simulation/kernel/network.js';
 import { judged, type Scope, updated } from './expressions.js';
 
 type Value = Item[string];

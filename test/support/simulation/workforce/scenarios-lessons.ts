@@ -2,7 +2,7 @@
  * What has gone wrong in other libraries that deal out work, above all in the Kinesis Client Library, as scenarios of a workforce.
  */
 
-import { dueOf } from '../../../../lib/workforce/tasks.js';
+import { dueOf } from '../../../../lib/workforce/tasks/store.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { crew, done, OWNS, owned } from './crew.js';

@@ -3,11 +3,11 @@
  * elections. What lands in the table is checked at once, and who has which lane after every event: S14 to S18, S20, S22 and S23.
  */
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-import type { Sender } from '../../../../lib/lease/client.js';
-import { sleep } from '../../../../lib/lease/clock.js';
-import { type Item, toItem } from '../../../../lib/lease/item.js';
-import type { Fault } from '../../../../lib/simulation/faults.js';
-import type { Task } from '../../../../lib/workforce/claim.js';
+import { sleep } from '../../../../lib/base/clock.js';
+import type { Sender } from '../../../../lib/dynamo/client.js';
+import { type Item, toItem } from '../../../../lib/dynamo/item.js';
+import type { Fault } from '../../../../lib/simulation/election/faults.js';
+import type { Task } from '../../../../lib/workforce/tasks/claim.js';
 import type { Worker } from '../../../../lib/workforce/worker.js';
 import { Workforce } from '../../../../lib/workforce/workforce.js';
 import { ClusterWorld, type Process } from '../cluster/world.js';

@@ -3,7 +3,7 @@
 import { describe, expect } from 'vitest';
 import { Election, type ElectionOptions } from '../../../../lib/index.js';
 import { DynamoLeaseStore } from '../../../../lib/lease/dynamodb.js';
-import { electionPlace } from '../../../../lib/lease/place.js';
+import { electionPlace } from '../../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import { isAcquire, isCreate, isHeartbeat } from '../../../support/requests.js';
 import { gate, longer, OUTSIDE, type Scene, TIMINGS, WAIT_MS } from '../../../support/scene.js';

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { isOnPath } from '../../../../../lib/local/dynamodb-local.js';
-import { packageRoot } from '../../../../../lib/local/package-root.js';
+import { packageRoot } from '../../../../../lib/base/package-root.js';
+import { isOnPath } from '../../../../../lib/local/engine/dynamodb-local.js';
 import { LeftOut } from '../../../../support/python.js';
 import { type Outcomes, onATable, verdict } from '../suites.js';
 

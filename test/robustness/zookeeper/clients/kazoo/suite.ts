@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { packageRoot } from '../../../../../lib/local/package-root.js';
+import { packageRoot } from '../../../../../lib/base/package-root.js';
 import { ensurePython } from '../../../../support/python.js';
 import { onATable, verdict } from '../suites.js';
 

@@ -2,9 +2,9 @@
 import { Detector } from '../../../../../lib/cluster/peers/detector.js';
 import type { Message, PeerKey } from '../../../../../lib/cluster/peers/message.js';
 import { SETTINGS, type Settings } from '../../../../../lib/cluster/peers/settings.js';
-import { Machine } from '../../../../../lib/simulation/machine.js';
-import { SeededRandom } from '../../../../../lib/simulation/seeded-random.js';
-import { World } from '../../../../../lib/simulation/world.js';
+import { Machine } from '../../../../../lib/simulation/kernel/machine.js';
+import { World } from '../../../../../lib/simulation/kernel/scheduler.js';
+import { SeededRandom } from '../../../../../lib/simulation/kernel/seeded-random.js';
 
 export interface SimulatedPeer {
   readonly key: PeerKey;

@@ -2,7 +2,7 @@
  * Directed scenarios of peers: what they find, and what they must never do. Known-bad variants of the code must break one of them
  * (`npm run mutants`).
  */
-import { Mail } from '../../../../../lib/cluster/peers/mail.js';
+import { Mail } from '../../../../../lib/cluster/peers/outbox.js';
 import { peerKey } from '../../../../../lib/cluster/peers/wire.js';
 import type { Scenario } from '../../election/directed-world.js';
 import { type Hand, WorkWorld } from '../../workforce/world.js';

@@ -1,7 +1,7 @@
 /** The sockets of a simulated world. Datagrams take some time, and are lost where a test says so. */
 import type { OpenSocket } from '../../../../../lib/cluster/peers/udp.js';
-import type { Machine } from '../../../../../lib/simulation/machine.js';
-import type { World } from '../../../../../lib/simulation/world.js';
+import type { Machine } from '../../../../../lib/simulation/kernel/machine.js';
+import type { World } from '../../../../../lib/simulation/kernel/scheduler.js';
 
 export class SimulatedSockets {
   /** Those that listen, by their addresses. */

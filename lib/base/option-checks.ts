@@ -1,0 +1,60 @@
+/** Checks that all options share, and the error where one fails. */
+import { show, TenureError } from './errors.js';
+import { plainText } from './plain-text.js';
+import { warnOnce } from './warnings.js';
+
+/**
+ * Refuses options that are none of these.
+ * @throws TenureError `BadOption` that names the unknown and the known ones
+ */
+export function checkKeys(what: string, given: unknown, known: readonly string[]): void {
+  const unknown = unknownKeys(what, given, known);
+  if (unknown.length > 0)
+    throw new TenureError('BadOption', unknownMessage(what, unknown, known), { details: { unknown } });
+}
+
+/**
+ * Ignores unknown options, with a warning. For the calls that accepted them in a release; new calls use {@link checkKeys}.
+ * @throws TenureError `BadOption` if the options are not an object
+ */
+export function warnOfUnknownKeys(what: string, given: unknown, known: readonly string[]): void {
+  const unknown = unknownKeys(what, given, known);
+  if (unknown.length > 0)
+    warnOnce(`${unknownMessage(what, unknown, known)} Unknown options are ignored: remove or correct them.`);
+}
+
+function unknownKeys(what: string, given: unknown, known: readonly string[]): string[] {
+  if (typeof given !== 'object' || given === null) throw bad(`The options of ${what}`, 'an object', given);
+  return Object.keys(given).filter((key) => !known.includes(key));
+}
+
+const unknownMessage = (what: string, unknown: readonly string[], known: readonly string[]): string =>
+  `Unknown option ${unknown.map((key) => `\`${plainText(key)}\``).join(', ')}. ${what} knows: ${known.join(', ')}.`;
+
+/** The options that were given to `fromEnvironment()`: undefined overrides nothing. */
+export function givenOf(overrides: object): object {
+  if (typeof overrides !== 'object' || overrides === null) throw bad('`overrides`', 'an object', overrides);
+  return Object.fromEntries(Object.entries(overrides).filter(([, value]) => value !== undefined));
+}
+
+/** An option that is true or false; false if it is left out. */
+export function checkFlag(option: string, flag: unknown): boolean {
+  if (flag === undefined || typeof flag === 'boolean') return flag ?? false;
+  throw bad(`\`${option}\``, 'true or false', flag);
+}
+
+/** The error for an option that is not what it must be. */
+export function bad(what: string, expected: string, found: unknown): TenureError {
+  return new TenureError('BadOption', `${what} must be ${expected}, but is ${show(found)}.`, {
+    details: { expected, found },
+  });
+}
+
+export const isElectionName = (name: unknown): name is string =>
+  typeof name === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(name);
+
+/** Checks an election's name. */
+export function checkName(name: unknown): string {
+  if (isElectionName(name)) return name;
+  throw bad('`name`', '1 to 64 letters, digits, `.`, `_` or `-`', name);
+}

@@ -1,0 +1,263 @@
+/**
+ * What the log says: the gateways that take part, the sessions of clients, and the machine's state. Every gateway folds the same slots
+ * into the same state. Nothing here looks at a clock: who is silent is judged elsewhere, and what the log accepts is judged here.
+ */
+import { hash } from 'node:crypto';
+import type { Slot } from '../log/store.js';
+import { type Body, bodyOf, type Entry, joined } from './batch.js';
+import type { Machine, Moment } from './machine.js';
+import { diverged, tooOld } from './state-errors.js';
+import type { Outcome } from './types.js';
+
+/** A gateway that takes part. */
+export interface Gateway {
+  readonly nonce: string;
+  /** After how long without a parcel of it the others close it, in ms. */
+  readonly leaseMs: number;
+  /** Where it hears that a slot was written. */
+  readonly pokedAt?: string | undefined;
+  /** The highest version of the rules that it knows. Default 1. */
+  readonly knows?: number | undefined;
+  /** The number of its last parcel that the log has accepted. */
+  accepted: number;
+  /** The slot of that parcel, and how long the write before it took, in ms. */
+  slot: number;
+  tookMs: number;
+  /** What has come of a command that is too long for one slot. */
+  pieces: string[];
+}
+
+/** The session of a client. */
+export interface Session {
+  ttlMs: number;
+  readonly hash: string;
+  /** The gateway that serves it; 0 for none. */
+  gateway: number;
+  /** One higher each time it moves. */
+  epoch: number;
+}
+
+/** One entry that was run. */
+export interface Ran<Command, Event> {
+  readonly gateway: number;
+  readonly seq: number;
+  /** Its place in its parcel, from 0 on. */
+  readonly place: number;
+  readonly index: number;
+  readonly entry: Entry<Command>;
+  readonly outcome: Outcome<unknown>;
+  readonly events: readonly Event[];
+}
+
+const EXPIRED = { ok: false, why: 'expired' } as const;
+const MOVED = { ok: false, why: 'moved' } as const;
+const NO_EVENTS: readonly never[] = [];
+
+export class Fold<State, Command, Result, Event> {
+  /** The last slot that was folded; 0 for none. */
+  slot = 0;
+  /** The number of the last command. */
+  index = 0;
+  /** How much text the log has held so far. */
+  bytes = 0;
+  /** Of all results and events so far: by it two gateways find out that their states differ. */
+  digest = '';
+  /** The version of the rules. It only rises. */
+  version = 1;
+  /**
+   * Whether a difference to the writer of a slot is an error. Not while the state is loaded: what the log leads to is right then, whatever a
+   * gateway has thought that wrote a part of it. One that was wrong could stop all others for ever.
+   */
+  isCompared = false;
+  readonly gateways = new Map<number, Gateway>();
+  readonly sessions = new Map<number, Session>();
+  readonly state: State;
+
+  /** @param title what messages call the cell */
+  constructor(
+    private readonly title: string,
+    private readonly machine: Machine<State, Command, Result, Event>,
+  ) {
+    this.state = machine.create();
+  }
+
+  /**
+   * Applies the next slot.
+   * @param ran called for each entry, before the next one runs: the state is then as this one has left it
+   * @throws TenureError `MalformedRecord` for what is not understood; `StateDiverged` if the writer of the slot had another state, and
+   *   {@link isCompared}; `NewerFormat` from an upgrade on that the machine does not know
+   */
+  apply(slot: Slot, ran: (ran: Ran<Command, Event>) => void): void {
+    this.#mustKnow();
+    const body = bodyOf<Command>(this.title, slot);
+    if (this.isCompared && body.digest !== this.digest) throw diverged(this.title, slot.slot);
+    const entries = this.#accepted(slot.slot, body);
+    this.slot = slot.slot;
+    this.bytes += body.bytes;
+    if (entries.length === 0) return;
+    let said = this.digest;
+    const { gateway, seq, at } = body;
+    for (const [place, entry] of entries.entries()) {
+      if (gateway !== 0 && !this.gateways.has(gateway)) break; // it has left, and nobody would look after its sessions
+      this.index += 1;
+      const { outcome, events } = this.#run(entry, gateway, at);
+      // The slot stays unfinished, so this gateway can never write the next one.
+      if (this.version > this.machine.version) this.slot -= 1;
+      this.#mustKnow();
+      said += JSON.stringify([outcome, events]);
+      ran({ gateway, seq, place, index: this.index, entry, outcome, events });
+    }
+    this.digest = hash('sha256', said, 'base64url').slice(0, 11);
+  }
+
+  /** The gateways that do not know this version. */
+  behind(version: number): Gateway[] {
+    return [...this.gateways.values()].filter(({ knows = 1 }) => knows < version);
+  }
+
+  #mustKnow(): void {
+    if (this.version > this.machine.version) throw tooOld(this.title, this.version, this.machine.version);
+  }
+
+  /** The entries of a parcel that the log accepts: each parcel once, in the order of its gateway, and none after it has left. */
+  #accepted(slot: number, { gateway: id, seq, tookMs, entries, piece }: Body<Command>): readonly Entry<Command>[] {
+    if (id === 0) return entries.filter((entry) => entry.do === 'join' || (entry.do === 'upgrade' && slot === 1));
+    const gateway = this.gateways.get(id);
+    if (gateway === undefined || seq !== gateway.accepted + 1) return [];
+    Object.assign(gateway, { accepted: seq, slot, tookMs });
+    if (piece !== undefined) {
+      gateway.pieces.push(piece);
+      return [];
+    }
+    if (gateway.pieces.length === 0) return entries;
+    const pieces = gateway.pieces;
+    gateway.pieces = [];
+    return joined(this.title, slot, pieces);
+  }
+
+  #run(entry: Entry<Command>, gateway: number, at: number): { outcome: Outcome<unknown>; events: readonly Event[] } {
+    const { index } = this;
+    const done = (value: unknown = null, events: readonly Event[] = NO_EVENTS) => ({
+      outcome: { ok: true, value, index: this.index } as const,
+      events,
+    });
+    const refused = (outcome: typeof EXPIRED | typeof MOVED) => ({ outcome, events: NO_EVENTS });
+    switch (entry.do) {
+      case 'join':
+        return done(this.#join(entry));
+      case 'leave':
+        return done(this.#leave(entry, gateway));
+      case 'upgrade':
+        if (this.behind(entry.version).length === 0) this.version = Math.max(this.version, entry.version);
+        return done(this.version);
+      case 'restore':
+        if (this.machine.skip?.(this.state, entry.skip) === false) return done(false);
+        this.index += entry.skip;
+        return done(true, this.#endAll(at));
+      case 'open': {
+        const { ttlMs, hash } = entry;
+        this.sessions.set(index, { ttlMs, hash, gateway, epoch: 1 });
+        return done({ id: index, ttlMs });
+      }
+      case 'attach': {
+        const session = this.sessions.get(entry.session);
+        if (session === undefined || session.hash !== entry.hash) return refused(EXPIRED);
+        session.ttlMs = entry.ttlMs;
+        session.gateway = gateway;
+        session.epoch += 1;
+        return done({ id: entry.session, ttlMs: entry.ttlMs });
+      }
+      case 'expire': {
+        const session = this.sessions.get(entry.session);
+        if (session === undefined) return refused(EXPIRED);
+        const isTheirs = session.gateway !== gateway && session.gateway !== 0;
+        if (isTheirs || session.epoch !== entry.epoch) return refused(MOVED);
+        return done(null, this.#end(entry.session, at));
+      }
+      case 'end': {
+        const refusal = this.#refusal(entry.session, gateway);
+        return refusal ? refused(refusal) : done(null, this.#end(entry.session, at));
+      }
+      case 'run': {
+        const refusal = entry.session === 0 ? undefined : this.#refusal(entry.session, gateway);
+        if (refusal !== undefined) return refused(refusal);
+        const { result, events } = this.machine.apply(this.state, entry.command, this.#moment(entry.session, at));
+        return done(result, events);
+      }
+    }
+  }
+
+  /** Only the gateway that serves a session speaks for it. */
+  #refusal(id: number, gateway: number): typeof EXPIRED | typeof MOVED | undefined {
+    const session = this.sessions.get(id);
+    if (session === undefined) return EXPIRED;
+    return session.gateway === gateway ? undefined : MOVED;
+  }
+
+  #join({ nonce, leaseMs, pokedAt, knows }: Extract<Entry, { do: 'join' }>): number {
+    // The answer to the first try was lost, and this is the second.
+    for (const [id, gateway] of this.gateways) if (gateway.nonce === nonce) return id;
+    this.gateways.set(this.index, { nonce, leaseMs, pokedAt, knows, accepted: 0, slot: 0, tookMs: 0, pieces: [] });
+    return this.index;
+  }
+
+  #leave({ gateway: id, accepted }: Extract<Entry, { do: 'leave' }>, by: number): boolean {
+    const gateway = this.gateways.get(id);
+    if (gateway === undefined || (id !== by && gateway.accepted !== accepted)) return false;
+    this.gateways.delete(id);
+    for (const session of this.sessions.values()) {
+      if (session.gateway !== id) continue;
+      session.gateway = 0;
+      session.epoch += 1;
+    }
+    return true;
+  }
+
+  #end(session: number, at: number): readonly Event[] {
+    this.sessions.delete(session);
+    return this.machine.endSession(this.state, this.#moment(session, at));
+  }
+
+  #endAll(at: number): readonly Event[] {
+    return [...this.sessions.keys()].flatMap((session) => this.#end(session, at));
+  }
+
+  #moment(session: number, at: number): Moment {
+    return { index: this.index, at, session, version: this.version };
+  }
+
+  /** All of it, in parts of JSON that can be made one after the other. */
+  *save(): Generator<unknown> {
+    const { slot, index, bytes, digest } = this;
+    yield { slot, index, bytes, digest, gateways: [...this.gateways] };
+    if (this.version > 1) yield { version: this.version };
+    const sessions = [...this.sessions];
+    for (let from = 0; from < sessions.length; from += 1_000) {
+      yield { sessions: sessions.slice(from, from + 1_000) };
+    }
+    for (const machine of this.machine.save(this.state)) yield { machine };
+  }
+
+  /** Puts one part back, in order, into a fold that was just made. @throws TenureError `NewerFormat` as {@link apply} */
+  restore(part: unknown): void {
+    const saved = part as Saved;
+    if ('machine' in saved) this.machine.restore(this.state, saved.machine);
+    else if ('sessions' in saved) for (const [id, session] of saved.sessions) this.sessions.set(id, session);
+    else if ('version' in saved) {
+      this.version = saved.version;
+      this.#mustKnow();
+    } else {
+      const { gateways, ...numbers } = saved;
+      Object.assign(this, numbers);
+      for (const [id, gateway] of gateways) this.gateways.set(id, gateway);
+    }
+  }
+}
+
+type Saved =
+  | (Pick<Fold<unknown, unknown, unknown, unknown>, 'slot' | 'index' | 'bytes' | 'digest'> & {
+      readonly gateways: [number, Gateway][];
+    })
+  | { readonly sessions: [number, Session][] }
+  | { readonly version: number }
+  | { readonly machine: unknown };

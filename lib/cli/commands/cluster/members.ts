@@ -1,0 +1,90 @@
+/** `tenure members <cluster>`: which processes are there, and with --watch which join and leave. */
+import type { Command } from 'commander';
+import { showMs } from '../../../base/durations.js';
+import { plainText } from '../../../base/plain-text.js';
+import type { Member, MemberChange, Override } from '../../../cluster/index.js';
+import { MAX_REASON_BYTES } from '../../../cluster/override.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT } from '../../failure.js';
+import { explainError } from '../../output/explain-error.js';
+import { asTable } from '../../output/style.js';
+import { terminationSignal } from '../../process/termination.js';
+import { shortened } from '../election/operator-command.js';
+
+interface MembersOptions {
+  readonly watch?: boolean;
+}
+
+export function registerMembers(program: Command, toAction: ToAction): void {
+  program
+    .command('members')
+    .summary('the members of a cluster, a line each')
+    .description(
+      'Lists the members of a cluster that hold their lease, and what operators have set. With --watch it prints a line for ' +
+        'each member that is there, and then for each that joins, changes or leaves, until Ctrl-C.',
+    )
+    .argument('<cluster>', 'the name of the cluster')
+    .option('--watch', 'go on, with a line for each change')
+    .addHelpText(
+      'after',
+      `\nExamples:\n  $ tenure members shop\n  $ tenure members shop --watch\n  $ tenure members shop --json | jq -r '.[] | select(.status == "up") | .address'`,
+    )
+    .action(toAction<MembersOptions>((call) => (call.options.watch ? watch(call) : list(call))));
+}
+
+/** A longer text would push the columns off the screen. */
+const MOST_CHARS = 64;
+const HEAD = ['ID', 'STATUS', 'ADDRESS', 'ZONE', 'FOR', 'METADATA'];
+
+async function list({ words, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
+  await using cluster = await connection.cluster(words[0]!);
+  const malformed: string[] = [];
+  cluster.on('error', ({ message }) => malformed.push(message));
+  const members = await cluster.members();
+  if (options.json) json(members);
+  else if (members.length === 0) {
+    note(`Cluster ${cluster.name} has no members in table ${connection.tableName} ${connection.place}.`);
+  } else {
+    for (const line of asTable(HEAD, members.map(row), style)) print(line);
+  }
+  if (!options.json) for (const override of await cluster.overrides()) note(overrideLine(override, members));
+  for (const line of shortened(malformed)) note(`tenure: ${line}`);
+  return malformed.length > 0 ? EXIT.failed : EXIT.done;
+}
+
+function overrideLine({ id, status, why, setAt }: Override, members: readonly Member[]): string {
+  const absent = members.some((member) => member.id === id) ? '' : ' (not a member at present)';
+  const ago = setAt === undefined ? '' : ` ${showMs(Math.max(0, Date.now() - setAt))} ago`;
+  const reason = why === undefined ? '.' : `: ${plainText(why, MAX_REASON_BYTES)}`;
+  return `An operator set ${plainText(id, MOST_CHARS)}${absent} to ${status}${ago}${reason}`;
+}
+
+async function watch({ words, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
+  await using cluster = await connection.cluster(words[0]!);
+  cluster.on('error', (error) => note(`tenure: ${explainError(error, connection).message}`));
+  for await (const change of cluster.watch({ signal: terminationSignal() })) {
+    if (options.json) json({ at: Date.now(), ...change });
+    else print(`${style.dim(new Date().toISOString())}  ${changeLine(change)}`);
+  }
+  return EXIT.done;
+}
+
+const changeLine = ({ what, member, why }: MemberChange): string =>
+  [
+    what.padEnd('changed'.length),
+    plainText(member.id, MOST_CHARS),
+    what === 'left' ? (why ?? '') : said(member).join('  '),
+  ]
+    .join('  ')
+    .trimEnd();
+
+const said = ({ status, address, zone, metadata }: Member): string[] =>
+  [status, address ?? '', zone ?? '', ...pairs(metadata)].filter(Boolean).map((text) => plainText(text, MOST_CHARS));
+
+const pairs = (metadata: Member['metadata']): string[] =>
+  Object.entries(metadata).map(([name, value]) => `${name}=${value}`);
+
+function row({ id, status, address, zone, joinedAt, metadata }: Member): string[] {
+  const texts = [id, status, address ?? '-', zone ?? '-'].map((text) => plainText(text, MOST_CHARS));
+  return [...texts, showMs(Math.max(0, Date.now() - joinedAt)), plainText(pairs(metadata).join(' '), MOST_CHARS)];
+}

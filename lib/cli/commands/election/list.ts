@@ -1,0 +1,59 @@
+/** `tenure ls`: all elections of the table, a line each. */
+import type { Command } from 'commander';
+import { showMs } from '../../../base/durations.js';
+import { plainText } from '../../../base/plain-text.js';
+import type { Office } from '../../../index.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT } from '../../failure.js';
+import { asTable } from '../../output/style.js';
+import { leaseLeftMs, officeJson, stateOf } from './leader-state.js';
+import { shortened } from './operator-command.js';
+import { allElections } from './table-scan.js';
+
+export function registerList(program: Command, toAction: ToAction): void {
+  program
+    .command('ls')
+    .alias('list')
+    .summary('all elections of the table, a line each')
+    .description(
+      'Lists the elections of the table, a line each, by a scan: it reads the whole table, eventually consistent, and costs ' +
+        'half a read unit for each 4 KB that is stored there.',
+    )
+    .addHelpText(
+      'after',
+      `\nExamples:\n  $ tenure ls\n  $ tenure ls --json | jq -r '.[] | select(.state != "led") | .election'`,
+    )
+    .action(toAction(list));
+}
+
+/** A longer name would push the columns off the screen. */
+const MOST_CHARS = 64;
+const HEAD = ['ELECTION', 'STATE', 'TERM', 'LEADER', 'FOR', 'LEASE LEFT', 'BEFORE'];
+
+async function list({ connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
+  const { offices, malformed } = await allElections(connection.client, connection.tableName);
+  if (options.json) json(offices.map(officeJson));
+  else if (offices.length === 0) note(`There is no election yet in table ${connection.tableName} ${connection.place}.`);
+  else {
+    for (const line of asTable(HEAD, offices.map(row), style)) print(line);
+  }
+  for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);
+  return malformed.length > 0 ? EXIT.failed : EXIT.done;
+}
+
+function row(office: Office): string[] {
+  const { election, term, holder, acquiredAt, vacatedAt, previous, reason } = office;
+  const from = holder === undefined ? vacatedAt : acquiredAt;
+  const left = leaseLeftMs(office);
+  // Nobody leads from the end of the lease on.
+  const forMs = left !== undefined && left <= 0 ? -left : from === undefined ? undefined : Date.now() - from;
+  return [
+    election,
+    stateOf(office),
+    String(term),
+    plainText(holder ?? '-', MOST_CHARS),
+    forMs === undefined ? '-' : showMs(Math.max(0, forMs)),
+    left === undefined ? '-' : left > 0 ? `about ${showMs(left)}` : 'none',
+    previous === undefined ? '-' : plainText(`${previous}: ${reason ?? '?'}`, MOST_CHARS),
+  ];
+}

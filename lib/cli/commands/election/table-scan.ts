@@ -1,0 +1,71 @@
+/** All elections of a table, by a scan. It reads the whole table, page by page: the table is the elections' own. */
+
+import { type DynamoDBClient, ScanCommand, type ScanCommandOutput } from '@aws-sdk/client-dynamodb';
+import { show, TenureError } from '../../../base/errors.js';
+import { checkName, isElectionName } from '../../../base/option-checks.js';
+import type { Item } from '../../../dynamo/item.js';
+import { otherKey } from '../../../dynamo/table.js';
+import { officeOf } from '../../../election/leader-status.js';
+import type { Office } from '../../../index.js';
+import { parseRecord } from '../../../lease/attributes.js';
+import { electionPlace, partitionKey } from '../../../lease/key.js';
+
+const PREFIX = partitionKey('');
+
+/** What the scan found; a record that cannot be read hides no other. */
+export interface Found {
+  readonly offices: readonly Office[];
+  /** Why others could not be read. */
+  readonly malformed: readonly Error[];
+}
+
+export async function allElections(client: DynamoDBClient, tableName: string): Promise<Found> {
+  const offices: Office[] = [];
+  const malformed: Error[] = [];
+  for await (const item of records(client, tableName)) {
+    const election = nameOf(item);
+    try {
+      offices.push(officeOf(checkName(election), parseRecord(electionPlace(election), item), Date.now()));
+    } catch (error) {
+      malformed.push(error as Error);
+    }
+  }
+  return { offices: offices.sort((a, b) => compare(a.election, b.election)), malformed };
+}
+
+/** The names alone, of all that can be asked for by name. */
+export async function electionNames(client: DynamoDBClient, tableName: string): Promise<string[]> {
+  const names: string[] = [];
+  for await (const item of records(client, tableName, 'pk')) {
+    const name = nameOf(item);
+    if (isElectionName(name)) names.push(name);
+  }
+  return names.sort(compare);
+}
+
+const nameOf = (item: Item): string => item.pk!.S!.slice(PREFIX.length);
+const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+
+/** @throws TenureError `WrongKey` where nothing is found because it is another kind of table */
+async function* records(client: DynamoDBClient, tableName: string, only?: string): AsyncGenerator<Item> {
+  let from: Item | undefined;
+  let isEmpty = true;
+  do {
+    const page: ScanCommandOutput = await client.send(
+      new ScanCommand({
+        TableName: tableName,
+        FilterExpression: '#sk = :leader AND begins_with(#pk, :election)',
+        ...(only !== undefined && { ProjectionExpression: '#pk' }),
+        ExpressionAttributeNames: { '#pk': 'pk', '#sk': 'sk' },
+        ExpressionAttributeValues: { ':leader': { S: 'leader' }, ':election': { S: PREFIX } },
+        ExclusiveStartKey: from,
+      }),
+    );
+    isEmpty &&= !page.Items?.length;
+    yield* page.Items ?? [];
+    from = page.LastEvaluatedKey;
+  } while (from !== undefined);
+  if (!isEmpty) return;
+  const found = await otherKey(client, tableName).catch(() => undefined); // the right to scan is enough
+  if (found !== undefined) throw new TenureError('WrongKey', `The key of table ${show(tableName)} is ${found}.`);
+}

@@ -1,0 +1,133 @@
+/** `tenure dev`: a local DynamoDB with all tables, for development without an AWS account. */
+import { type Command, Option } from 'commander';
+import { show } from '../../../base/errors.js';
+import { anySet } from '../../../base/latch.js';
+import { createTable } from '../../../dynamo/table.js';
+import type { StartableName } from '../../../local/engine/engine.js';
+import { watchNpmParent } from '../../../local/process/npm-parent.js';
+import { ENVIRONMENT } from '../../../names/environment.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT, Failure, usage } from '../../failure.js';
+import { parsePort } from '../../option-values.js';
+import { terminationSignal } from '../../process/termination.js';
+import { defaultTable, type TableKind } from '../../tables.js';
+
+const DEFAULT_PORT = 8000;
+/** The SDK would prefer a profile to the keys, and would send the token of other keys along with these. */
+const UNSET = ['AWS_PROFILE', 'AWS_SESSION_TOKEN'];
+
+type Tables = Readonly<Record<TableKind, string>>;
+
+interface DevFlags {
+  readonly port: number;
+  readonly file?: string;
+  readonly engine?: StartableName;
+  readonly env?: boolean;
+}
+
+export function registerDev(program: Command, toAction: ToAction): void {
+  program
+    .command('dev')
+    .summary('start a local DynamoDB with all tables')
+    .description(
+      'Starts a DynamoDB on 127.0.0.1, creates the tables for elections, tasks and cells, prints the environment that points ' +
+        'programs at it, and runs until Ctrl-C or SIGTERM. It needs no AWS account and never contacts AWS.',
+    )
+    .option('--port <port>', 'the port to listen on; 0 for a free port', parsePort, DEFAULT_PORT)
+    .option('--file <path>', 'keep the data in this file (default: in memory)')
+    .addOption(
+      new Option('--engine <name>', 'the engine to run (default: dynoxide if it is installed)').choices([
+        'dynoxide',
+        'dynamodb-local',
+      ]),
+    )
+    .addOption(new Option('--env', 'only print the environment, and start nothing').conflicts(['file', 'engine']))
+    .addHelpText(
+      'after',
+      '\nExamples:\n  $ tenure dev\n  $ tenure dev --file dev.db --port 8001\n  $ eval "$(tenure dev --env)"',
+    )
+    .action(toAction<DevFlags>(dev));
+}
+
+async function dev(call: CommandCall<DevFlags>): Promise<number> {
+  const { options, connection, note, json } = call;
+  const { port, file, engine, region = 'us-east-1' } = options;
+  const tables = tablesOf(connection.tableName);
+  // The Region is printed for a shell to evaluate. The table names have been validated already.
+  if (!/^[\w-]+$/.test(region)) {
+    throw usage(`--region must be a name such as us-east-1, but is ${show(region)}.`);
+  }
+  if (options.env) {
+    if (port === 0) throw usage('--env needs the port that `tenure dev` listens on, but --port is 0.');
+    const env = environment(`http://127.0.0.1:${port}`, region, tables);
+    if (options.json) json({ env, unset: UNSET });
+    else printForShell(env, call);
+    return EXIT.done;
+  }
+
+  // Loaded here to keep the start-up of other commands short.
+  const { startDatabase } = await import('../../../local/engine/database.js');
+  const { createWorkTable } = await import('../../../workforce/tasks/work-table.js');
+  const database = await startDatabase({ engine, port: port || undefined, file, note }).catch((error: Error) => {
+    throw new Failure(error.message.replace(/\s+/g, ' '));
+  });
+  const terminated = terminationSignal();
+  // npx does not pass SIGTERM on, so `kill` would otherwise leave this process holding the port and the file.
+  const orphaned = new AbortController();
+  if (process.env.npm_lifecycle_event === 'npx') watchNpmParent(() => orphaned.abort());
+  try {
+    const { client, endpoint, title, pid } = database;
+    await createTable({ client, tableName: tables.elections });
+    await createWorkTable({ client, tableName: tables.tasks });
+    await createTable({ client, tableName: tables.cells, stream: false });
+
+    const env = environment(endpoint, region, tables);
+    if (options.json) json({ endpoint, engine: database.engine, pid, file: file ?? null, tables, env, unset: UNSET });
+    else {
+      note(`DynamoDB (${title}) is listening on ${endpoint}, with its data in ${file ?? 'memory'}.`);
+      note(`Tables: ${Object.values(tables).join(', ')}. Ctrl-C stops it. In other terminals, set:`);
+      printForShell(env, call);
+    }
+    const crash = await Promise.race([anySet(terminated, orphaned.signal), database.untilExit()]);
+    if (typeof crash === 'string') throw new Failure(crash.replace(/\s+/g, ' '));
+    return EXIT.done;
+  } finally {
+    await database.stop();
+  }
+}
+
+/** The tables that the other commands use when TENURE_TABLE is `elections`. */
+function tablesOf(elections: string): Tables {
+  const env = { ...process.env, [ENVIRONMENT.table]: elections };
+  const tables = { elections, tasks: defaultTable('tasks', env), cells: defaultTable('cells', env) };
+  const arn = Object.values(tables).find((name) => name.startsWith('arn:'));
+  if (arn === undefined) return tables;
+  throw usage(`A local table needs a name, but --table, TENURE_TABLE or TENURE_WORK_TABLE is the ARN ${show(arn)}.`);
+}
+
+function environment(endpoint: string, region: string, tables: Tables): Record<string, string> {
+  return {
+    AWS_ENDPOINT_URL_DYNAMODB: endpoint,
+    AWS_ENDPOINT_URL_DYNAMODB_STREAMS: endpoint,
+    AWS_REGION: region,
+    AWS_ACCESS_KEY_ID: 'local',
+    AWS_SECRET_ACCESS_KEY: 'local',
+    // These override settings in the user's environment or ~/.aws/config that would bypass or reject the endpoint.
+    AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: 'false',
+    AWS_USE_FIPS_ENDPOINT: 'false',
+    AWS_USE_DUALSTACK_ENDPOINT: 'false',
+    AWS_EC2_METADATA_DISABLED: 'true',
+    [ENVIRONMENT.table]: tables.elections,
+    [ENVIRONMENT.workTable]: tables.tasks,
+  };
+}
+
+/** Prints commands for a POSIX shell, or for PowerShell on Windows unless SHELL names a shell such as Git Bash. */
+function printForShell(env: Record<string, string>, { print }: CommandCall<DevFlags>): void {
+  const entries = Object.entries(env);
+  const lines =
+    process.platform === 'win32' && !process.env.SHELL
+      ? [...UNSET.map((name) => `$env:${name} = $null`), ...entries.map(([name, value]) => `$env:${name} = '${value}'`)]
+      : [`unset ${UNSET.join(' ')}`, ...entries.map(([name, value]) => `export ${name}=${value}`)];
+  for (const line of lines) print(line);
+}

@@ -1,0 +1,35 @@
+/** Many simulated worlds, on all cores, with reports of the progress. */
+import type { Task } from '../../../../simulation/election/seeds.js';
+import { CORES, inThreads } from '../../../../simulation/election/threads.js';
+import { Totals } from '../../../../simulation/election/totals.js';
+import { grouped } from './report.js';
+
+const NOTE_EVERY_MS = 5_000;
+
+/**
+ * @param file the thread's program
+ * @param note prints the progress, and how long it took: what differs from run to run
+ */
+export async function runMany<T extends Task>(
+  file: string,
+  task: Omit<T, 'step'>,
+  note: (line: string) => void,
+): Promise<Totals> {
+  const seeds = task.end - task.from;
+  const totals = new Totals();
+  const began = performance.now();
+  const seconds = () => (performance.now() - began) / 1000;
+  let saidAt = began;
+  await inThreads<T>(file, task, (progress) => {
+    for (const { seed, violations } of progress.violated) note(`seed ${seed}: ${violations[0]}`);
+    totals.add(progress);
+    if (performance.now() - saidAt < NOTE_EVERY_MS) return;
+    saidAt = performance.now();
+    const { violated, sums } = totals;
+    note(`${grouped(sums.seeds)} of ${grouped(seeds)} worlds, ${violated.length} violated, ${seconds().toFixed(0)} s`);
+  });
+  const { sums } = totals;
+  if (sums.seeds !== seeds) throw new Error(`Only ${sums.seeds} of ${seeds} worlds were run: a thread ended early.`);
+  note(`took ${seconds().toFixed(1)} s on ${CORES} cores: ${(seeds / seconds()).toFixed(0)} worlds a second`);
+  return totals;
+}

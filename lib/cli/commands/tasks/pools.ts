@@ -1,0 +1,97 @@
+/** `tenure pools <cluster>` and `tenure lanes <cluster>/<pool>`: which member has which part of the work, and what waits there. */
+import type { Command } from 'commander';
+import { showMs } from '../../../base/durations.js';
+import { plainText } from '../../../base/plain-text.js';
+import type { LaneView } from '../../../workforce/index.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT } from '../../failure.js';
+import { asTable } from '../../output/style.js';
+import { POOL_HELP, withPool } from './pool.js';
+
+export function registerPools(program: Command, toAction: ToAction): void {
+  program
+    .command('pools')
+    .summary('the pools of work of a cluster, a line each')
+    .description(
+      'Lists the pools that were ever used in a cluster: how many members work there, and how many tasks are open. It reads the ' +
+        'plan and the index of each lane, and counts about 100 tasks in each: `600+` says that there are more.',
+    )
+    .argument('<cluster>', 'the name of the cluster')
+    .addHelpText('after', `\nExamples:\n  $ tenure pools shop\n  $ tenure pools shop --json | jq '.[] | .open'`)
+    .action(toAction(listAll));
+  program
+    .command('lanes')
+    .summary('which member has which lane of a pool, and what waits there')
+    .description(
+      'Lists the lanes of a pool: the member that has each, how many tasks are open there, and for how long the oldest is due. A ' +
+        'lane without a member is given one within seconds, if there is a worker.',
+    )
+    .argument('<pool>', POOL_HELP)
+    .addHelpText(
+      'after',
+      `\nExamples:\n  $ tenure lanes shop/sums\n  $ tenure lanes shop/sums --json | jq 'map(select(.owner == null)) | length'`,
+    )
+    .action(toAction(listLanes));
+}
+
+async function listAll({ words, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
+  const { Workforce, listPools } = await import('../../../workforce/index.js'); // few commands have use for it
+  await using cluster = await connection.cluster(words[0]!);
+  const pools = [];
+  for (const { name, tableName } of await listPools(cluster)) {
+    await using pool = new Workforce({ cluster, name, tableName });
+    pools.push({ name, tableName, ...summaryOf(await pool.lanes()) });
+  }
+  if (options.json) json(pools);
+  else if (pools.length === 0) note(`Cluster ${cluster.name} has no pools in table ${connection.tableName}.`);
+  else {
+    const head = ['POOL', 'LANES', 'WORKERS', 'MOVING', 'UNOWNED', 'OPEN', 'OLDEST', 'TASKS IN'];
+    const rows = pools.map((pool) => [
+      plainText(pool.name, MOST_CHARS),
+      ...[pool.lanes, pool.workers, pool.moving, pool.unowned].map(String),
+      ...backlog(pool),
+      plainText(pool.tableName),
+    ]);
+    for (const line of asTable(head, rows, style)) print(line);
+  }
+  return EXIT.done;
+}
+
+/** A pool in one line. */
+function summaryOf(lanes: readonly LaneView[]) {
+  return {
+    lanes: lanes.length,
+    workers: new Set(lanes.flatMap(({ owner }) => owner ?? [])).size,
+    moving: lanes.filter(({ isMoving }) => isMoving).length,
+    unowned: lanes.filter(({ owner }) => owner === undefined).length,
+    open: lanes.reduce((sum, { open }) => sum + open, 0),
+    isMore: lanes.some(({ isMore }) => isMore),
+    oldestMs: Math.max(0, ...lanes.map(({ oldestMs }) => oldestMs)),
+  };
+}
+
+function listLanes(call: CommandCall<object>): Promise<number> {
+  const { options, print, json, style } = call;
+  return withPool(call, async ({ pool }) => {
+    const lanes = await pool.lanes();
+    if (options.json) json(lanes);
+    else {
+      const rows = lanes.map((lane) => [
+        String(lane.number),
+        plainText(lane.owner ?? '-', MOST_CHARS),
+        lane.isMoving ? 'moving' : lane.owner === undefined ? 'unowned' : 'owned',
+        ...backlog(lane),
+      ]);
+      for (const line of asTable(['LANE', 'MEMBER', 'STATE', 'OPEN', 'OLDEST'], rows, style)) print(line);
+    }
+    return EXIT.done;
+  });
+}
+
+/** A longer id would push the columns off the screen. */
+const MOST_CHARS = 64;
+
+const backlog = ({ open, isMore, oldestMs }: Pick<LaneView, 'open' | 'isMore' | 'oldestMs'>): string[] => [
+  `${open}${isMore ? '+' : ''}`,
+  oldestMs > 0 ? showMs(oldestMs) : '-',
+];

@@ -1,0 +1,152 @@
+/** `tenure submit <cluster>/<pool> [payload]`: one task, or one for each line of a file; and their results, if they are wanted. */
+import { readFileSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
+import type { Command } from 'commander';
+import { show } from '../../../base/errors.js';
+import type { Priority, SubmitOptions, Submitted } from '../../../workforce/index.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT, usage } from '../../failure.js';
+import { parseCount, parseDurationMs } from '../../option-values.js';
+import { ProgressLine } from '../../output/progress-line.js';
+import { terminationSignal } from '../../process/termination.js';
+import { requestedTasksTable } from '../../tables.js';
+import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from './pool.js';
+import { printResults, type WaitFlags } from './task-results.js';
+
+interface SubmitFlags extends PoolFlags, WaitFlags {
+  readonly file?: string;
+  readonly key?: string;
+  readonly group?: string;
+  readonly ordered?: boolean;
+  readonly priority?: Priority;
+  readonly delay?: string;
+  readonly maxTries?: number;
+  readonly maxDeaths?: number;
+  readonly wait?: boolean;
+}
+
+type Task = { readonly payload: unknown } & SubmitOptions;
+
+/** So many are submitted at a time. */
+const AT_A_TIME = 100;
+
+export function registerSubmit(program: Command, toAction: ToAction): void {
+  program
+    .command('submit')
+    .summary('submit tasks to a pool')
+    .description(
+      'Submits a task and prints its key. The payload is JSON, from the command line or from standard input. With --file it submits a ' +
+        'task for each line; if a line is not JSON, it submits none.\n\nWith a --key it can be run again: of each key there is one ' +
+        'task, and one result. The tasks of a file then have the keys KEY-1, KEY-2 and so on.',
+    )
+    .argument('<pool>', POOL_HELP)
+    .argument('[payload]', 'JSON; a text needs its quotes: \'"hello"\'')
+    .option('--file <path>', 'a task for each line of this file; - for standard input')
+    .option('--key <text>', 'of each key there is one task (default: a new one is drawn)')
+    .option('--group <text>', 'tasks of one group are run by one worker at a time')
+    .option('--ordered', 'with --group: run one after the other, as they were submitted')
+    .option('--priority <number>', '1 to 3: the lower first (default: 2)', parseCount(1, 3))
+    .option('--delay <duration>', 'do not begin it before that')
+    .option('--max-tries <number>', 'after so many failures it has failed for good (default: 5)', parseCount(1, 100))
+    .option('--max-deaths <number>', 'it is dead when so many workers have died at it (default: 5)', parseCount(2, 100))
+    .option('--wait', 'print the results instead of the keys; Ctrl-C ends the waiting, not the tasks')
+    .option('--timeout <duration>', 'how long to wait (default: until they have ended)')
+    .option('--tasks-table <name>', TASKS_TABLE_HELP)
+    .addHelpText(
+      'after',
+      `
+Examples:
+  $ tenure submit shop/sums '[1, 2, 3]' --key order-17 --wait
+  $ tenure submit shop/sums --file orders.jsonl --key import-7
+  $ seq 1 100 | tenure submit shop/squares --file - --wait --json | jq .value`,
+    )
+    .action(toAction(submit));
+}
+
+async function submit(call: CommandCall<SubmitFlags>): Promise<number> {
+  const { options, print, json } = call;
+  // Checked now: an error after the submission would hide the keys.
+  if (options.wait && options.timeout !== undefined) parseDurationMs('--timeout', options.timeout);
+  const tasks = await tasksOf(call);
+  const stop = terminationSignal();
+  const submitAll = async (opened: OpenPool) => {
+    const keys: string[] = [];
+    for await (const submitted of submitEach(call, opened, tasks, stop)) {
+      keys.push(submitted.key);
+      if (options.wait) continue;
+      if (options.json) json(submitted);
+      else print(submitted.key);
+    }
+    if (options.wait) return printResults(call, opened, keys, stop);
+    return keys.length < tasks.length ? EXIT.timedOut : EXIT.done;
+  };
+  return withPool(call, submitAll, { tasksTable: requestedTasksTable(options.tasksTable) });
+}
+
+/** Submits them, in their order, until `stop` aborts. */
+async function* submitEach(
+  { options, note }: CommandCall<SubmitFlags>,
+  { pool }: OpenPool,
+  tasks: readonly Task[],
+  stop: AbortSignal,
+): AsyncGenerator<Pick<Submitted, 'key'>> {
+  // A batch does not say which of its tasks were there before, and --json prints that.
+  const isBatched = tasks.length > 1 && (options.wait || !options.json);
+  const progress = new ProgressLine();
+  const again = options.key === undefined ? '' : ' Run it again: what was submitted stays as it is.';
+  let done = 0;
+  try {
+    while (done < tasks.length && !stop.aborted) {
+      const some = tasks.slice(done, done + AT_A_TIME);
+      const submitted = isBatched
+        ? (await pool.scatter(some)).map((key) => ({ key }))
+        : await Promise.all(some.map(({ payload, ...task }) => pool.submit(payload, task)));
+      progress.clear();
+      yield* submitted;
+      done += some.length;
+      if (tasks.length > done) progress.show(done, tasks.length, 'tasks are submitted');
+    }
+  } catch (error) {
+    progress.clear();
+    if (tasks.length > 1)
+      note(`tenure: ${done} of ${tasks.length} tasks were submitted, and perhaps some more.${again}`);
+    throw error;
+  }
+  progress.clear();
+  if (done < tasks.length) note(`tenure: Interrupted: ${done} of ${tasks.length} tasks were submitted.${again}`);
+}
+
+/** Everything is read and checked before the first is submitted. */
+async function tasksOf({ words: [, payload], options }: CommandCall<SubmitFlags>): Promise<Task[]> {
+  const { file, key, group, ordered, priority, delay, maxTries, maxDeaths } = options;
+  const delayMs = delay === undefined ? undefined : parseDurationMs('--delay', delay);
+  const common = { group, ordered, priority, delayMs, maxTries, maxDeaths };
+  if (file === undefined) {
+    const [what, json] =
+      payload === undefined ? ['Standard input', await text(process.stdin)] : ['The payload', payload];
+    return [{ payload: await payloadOf(what, json), key, ...common }];
+  }
+  if (payload !== undefined)
+    throw usage(`With --file there is no payload on the command line, but there is ${show(payload)}.`);
+  const lines = (file === '-' ? await text(process.stdin) : readFileSync(file, 'utf8')).split('\n');
+  const tasks: Task[] = [];
+  for (const [at, line] of lines.entries()) {
+    if (line.trim() === '') continue;
+    const ofLine = key === undefined ? {} : { key: `${key}-${at + 1}` };
+    tasks.push({ payload: await payloadOf(`Line ${at + 1}`, line), ...ofLine, ...common });
+  }
+  return tasks;
+}
+
+/** @throws Failure for what is not JSON, TenureError for what is too large */
+async function payloadOf(what: string, json: string): Promise<unknown> {
+  const { jsonText } = await import('../../../workforce/tasks/json-text.js');
+  let payload: unknown;
+  try {
+    payload = JSON.parse(json);
+  } catch (error) {
+    throw usage(`${what} must be JSON, but is ${show(json)}: ${(error as Error).message}. Nothing was submitted.`);
+  }
+  jsonText(what, payload);
+  return payload;
+}

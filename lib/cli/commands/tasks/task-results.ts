@@ -1,0 +1,75 @@
+/** Waiting for the results of tasks, and printing them as they come: Ctrl-C ends the waiting, and not the tasks. */
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { realClock } from '../../../base/clock.js';
+import { anySignal } from '../../../base/latch.js';
+import type { TaskResult } from '../../../workforce/index.js';
+import type { CommandCall } from '../../command.js';
+import { EXIT } from '../../failure.js';
+import { parseDurationMs } from '../../option-values.js';
+import { ProgressLine } from '../../output/progress-line.js';
+import { terminationSignal } from '../../process/termination.js';
+import type { OpenPool } from './pool.js';
+
+export interface WaitFlags {
+  readonly timeout?: string;
+}
+
+/** More keys than that are no command line for people. */
+const MOST_NAMED = 10;
+
+/**
+ * Prints a line for each task that has ended, in the order of the keys.
+ * @param stop ends the waiting. Default: a signal to this process
+ */
+export async function printResults(
+  { options, print, note, json }: CommandCall<WaitFlags>,
+  { pool, title }: OpenPool,
+  keys: readonly string[],
+  stop = terminationSignal(),
+): Promise<number> {
+  const limitMs = options.timeout === undefined ? undefined : parseDurationMs('--timeout', options.timeout);
+  const late = new AbortController();
+  const cancel = limitMs === undefined ? () => {} : realClock.after(limitMs, () => late.abort());
+  const { signal, release } = anySignal(stop, late.signal);
+  const progress = new ProgressLine();
+  let [ended, failed] = [0, 0];
+  const showProgress = () => progress.show(ended, keys.length, 'tasks have ended');
+  try {
+    showProgress();
+    for await (const result of pool.gather(keys, { signal })) {
+      progress.clear();
+      if (options.json) json(result);
+      else print(lineOf(result));
+      ended += 1;
+      if (result.state !== 'done') failed += 1;
+      showProgress();
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    progress.clear();
+    note(`tenure: The tasks go on. To wait again: ${waitAgain(title, keys.slice(ended))}`);
+    return EXIT.timedOut;
+  } finally {
+    progress.clear();
+    release();
+    cancel();
+  }
+  return failed > 0 ? EXIT.notDone : EXIT.done;
+}
+
+/** A command to paste. Many keys are in a file, and `xargs` reads them. */
+function waitAgain(title: string, keys: readonly string[]): string {
+  const command = `tenure task wait ${title}${keys.some((key) => key.startsWith('-')) ? ' --' : ''}`;
+  if (keys.length <= MOST_NAMED) return `${command} ${keys.map(quoted).join(' ')}`;
+  const file = join(mkdtempSync(join(tmpdir(), 'tenure-')), 'keys');
+  writeFileSync(file, `${keys.map(quoted).join('\n')}\n`);
+  return `xargs ${command} < ${quoted(file)}`;
+}
+
+/** One word for a shell, and for `xargs`. */
+const quoted = (text: string): string => (/^[\w./:@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
+const lineOf = ({ key, state, value, error }: TaskResult): string =>
+  [key, state, error ?? (value === undefined ? '' : JSON.stringify(value))].join('  ').trimEnd();

@@ -1,0 +1,147 @@
+/** `tenure tasks <pool>` and `tenure task show|wait|cancel <pool> <key>`: the open tasks of a pool, and what becomes of one. */
+import type { Command } from 'commander';
+import { showMs, showTime } from '../../../base/durations.js';
+import { show } from '../../../base/errors.js';
+import { plainText } from '../../../base/plain-text.js';
+import type { TaskView } from '../../../workforce/overview.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT } from '../../failure.js';
+import { parseCount } from '../../option-values.js';
+import { asTable } from '../../output/style.js';
+import { shortened } from '../election/operator-command.js';
+import { POOL_HELP, withPool } from './pool.js';
+import { printResults, type WaitFlags } from './task-results.js';
+
+const KEY_HELP = 'the key of the task: `tenure submit` prints it';
+
+export function registerTasks(program: Command, toAction: ToAction): void {
+  program
+    .command('tasks')
+    .summary('the open tasks of a pool, a line each')
+    .description(
+      'Lists tasks of a pool that have not ended, in the order in which they are begun. It reads the index of each lane, and each ' +
+        'task that it shows. `tenure pools` counts them.',
+    )
+    .argument('<pool>', POOL_HELP)
+    .option('--most <number>', 'how many: 1 to 1000', parseCount(1, 1000), 50)
+    .option('--dead', 'instead those that were given up within a week, because too many workers had died at them')
+    .addHelpText(
+      'after',
+      `\nExamples:\n  $ tenure tasks shop/sums\n  $ tenure tasks shop/sums --dead\n  $ tenure tasks shop/sums --most 1000 --json | jq -r '.[] | select(.tries > 2) | .key'`,
+    )
+    .action(toAction(list));
+  const task = program
+    .command('task')
+    .summary('see, await or cancel one task')
+    .description('What becomes of one task of a pool. A task that has ended is kept for a week.');
+  task
+    .command('show')
+    .summary('how a task stands')
+    .description('Shows a task: its state, its tries, its worker, its payload, and its result or its last error.')
+    .argument('<pool>', POOL_HELP)
+    .argument('<key>', KEY_HELP)
+    .addHelpText('after', '\nExamples:\n  $ tenure task show shop/sums order-17')
+    .action(toAction(showOne));
+  task
+    .command('wait')
+    .summary('wait for the results of tasks')
+    .description(
+      'Waits until the tasks have ended, and prints a line for each: its key, how it ended, and its result or its error. Ends with 5 ' +
+        'if one of them is not done.',
+    )
+    .argument('<pool>', POOL_HELP)
+    .argument('<key...>', KEY_HELP)
+    .option('--timeout <duration>', 'how long to wait (default: until they have ended)')
+    .addHelpText('after', '\nExamples:\n  $ tenure task wait shop/sums order-17 order-18 --timeout 10m')
+    .action(toAction<WaitFlags>((call) => withPool(call, (opened) => printResults(call, opened, call.words.slice(1)))));
+  task
+    .command('cancel')
+    .summary('cancel a task')
+    .description('Cancels a task. A worker that runs it is not interrupted, but its result is refused.')
+    .argument('<pool>', POOL_HELP)
+    .argument('<key>', KEY_HELP)
+    .addHelpText('after', '\nExamples:\n  $ tenure task cancel shop/sums order-17')
+    .action(toAction(cancel));
+}
+
+/** A longer text would push the columns off the screen. */
+const MOST_CHARS = 64;
+const HEAD = ['KEY', 'STATE', 'FOR', 'PRIORITY', 'FAILED', 'DEATHS', 'WORKER', 'ERROR'];
+
+function list(call: CommandCall<{ readonly most: number; readonly dead?: boolean }>): Promise<number> {
+  const { options, print, note, json, style } = call;
+  return withPool(call, async ({ pool, title }) => {
+    const { deadTasks, openTasks } = await import('../../../workforce/overview.js');
+    const { tasks, isMore, malformed } = await (options.dead ? deadTasks : openTasks)(pool.context, options.most);
+    if (options.json) json(tasks);
+    else if (tasks.length === 0) note(`No task is ${options.dead ? 'dead' : 'open'} in ${title}.`);
+    else for (const line of asTable(HEAD, tasks.map(row), style)) print(line);
+    if (isMore)
+      note(`tenure: there are more than ${options.most}: --most shows up to 1000, \`tenure lanes\` counts open ones.`);
+    for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);
+    return malformed.length > 0 ? EXIT.failed : EXIT.done;
+  });
+}
+
+/** How an open task stands, and since when; until when, if it is put off. */
+function progressOf({ state, worker, dueAt = 0 }: TaskView): [string, string] {
+  if (state !== 'open') return [state, '-'];
+  const lateMs = Date.now() - dueAt;
+  if (worker !== undefined) return ['running', showMs(Math.max(0, lateMs))];
+  return lateMs < 0 ? ['delayed', `${showMs(-lateMs)} more`] : ['waiting', showMs(lateMs)];
+}
+
+function row(task: TaskView): string[] {
+  const { key, priority, tries, deaths, worker, error } = task;
+  const texts = [worker ?? '-', error ?? '-'].map((text) => plainText(text, MOST_CHARS));
+  return [
+    plainText(key, MOST_CHARS),
+    ...progressOf(task),
+    ...[priority ?? '-', tries || '-', deaths || '-'].map(String),
+    ...texts,
+  ];
+}
+
+function showOne(call: CommandCall<object>): Promise<number> {
+  const { words, options, print, note, json } = call;
+  return withPool(call, async ({ pool, title }) => {
+    const { taskNow } = await import('../../../workforce/overview.js');
+    const { checkTaskKey } = await import('../../../workforce/tasks/submission.js');
+    const task = await taskNow(pool.context, checkTaskKey('key', words[1]));
+    if (options.json) json(task ?? null);
+    else if (task === undefined) note(`${title} has no task ${show(words[1])}. One that has ended is kept for a week.`);
+    else for (const line of linesOf(task)) print(line);
+    return task === undefined ? EXIT.nobody : EXIT.done;
+  });
+}
+
+function linesOf(task: TaskView): string[] {
+  const { key, state, dueAt, worker, tries, deaths, payload, value, error } = task;
+  const [how, forMs] = progressOf(task);
+  const facts: [string, string | undefined][] = [
+    ['state', state === 'open' ? `${how}, ${forMs}` : state],
+    ['due', dueAt === undefined ? undefined : showTime(dueAt)],
+    ['worker', worker],
+    ['failed', tries > 0 ? `${tries} times` : undefined],
+    ['deaths', deaths > 0 ? `${deaths} workers have died at it, or lost it` : undefined],
+    ['payload', JSON.stringify(payload)],
+    ['result', value === undefined ? undefined : JSON.stringify(value)],
+    ['error', error],
+  ];
+  return [
+    plainText(key),
+    ...facts.flatMap(([name, text]) => (text === undefined ? [] : [`  ${name.padEnd(9)}${plainText(text, 1000)}`])),
+  ];
+}
+
+function cancel(call: CommandCall<object>): Promise<number> {
+  const { words, options, print, note, json } = call;
+  const key = words[1]!;
+  return withPool(call, async ({ pool, title }) => {
+    const cancelled = await pool.cancel(key);
+    if (options.json) json({ key, cancelled });
+    else if (cancelled) print(`${key} in ${title} is cancelled.`);
+    else note(`${key} in ${title} had ended before, or does not exist: nothing was cancelled.`);
+    return cancelled ? EXIT.done : EXIT.nobody;
+  });
+}

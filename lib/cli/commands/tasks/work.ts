@@ -1,0 +1,149 @@
+/** `tenure work <cluster>/<pool> -- command...`: joins the cluster, and runs the command for each task that falls to this worker. */
+import { constants } from 'node:os';
+import type { Command } from 'commander';
+import { anySet, Latch } from '../../../base/latch.js';
+import type { Handler } from '../../../workforce/index.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT, Failure } from '../../failure.js';
+import { parseCount, parseDurationMs } from '../../option-values.js';
+import { explainError } from '../../output/explain-error.js';
+import { newsOnly } from '../../output/terminal.js';
+import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.js';
+import { checkCommand, refuseSwallowedFlags } from '../../process/find-command.js';
+import { onEnding } from '../../process/termination.js';
+import { requestedTasksTable } from '../../tables.js';
+import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from './pool.js';
+import type { TaskCommands } from './task-command.js';
+
+interface WorkFlags extends PoolFlags {
+  readonly concurrency: number;
+  readonly timeout?: string;
+  readonly lease: string;
+  readonly id?: string;
+  readonly zone?: string;
+  readonly quiet?: boolean;
+}
+
+export function registerWork(program: Command, toAction: ToAction): void {
+  program
+    .command('work')
+    .summary('run a command for each task of a pool')
+    .description(
+      'Joins the cluster as a member, and runs the command for each task that falls to it, in a process group of its own. The ' +
+        'payload comes in on standard input, as JSON. What the command prints on standard output is the result: JSON, or a text. ' +
+        'With another exit code than 0 the task has failed, and is tried again later; the end of standard error is the reason.\n\n' +
+        'If this worker loses a task, the whole group is killed before another worker begins it. SIGTERM, SIGINT, SIGHUP and ' +
+        'SIGQUIT end it when what is running has ended. A second one kills the commands, and gives their tasks back.\n\n' +
+        'The command finds TENURE_CLUSTER, TENURE_POOL, TENURE_TASK_KEY, TENURE_TASK_TRIES and TENURE_TASK_TOKEN (the fencing ' +
+        'token) in its environment.',
+    )
+    .usage('[options] <pool> -- <command> [arguments...]')
+    .argument('<pool>', POOL_HELP)
+    .argument('<command...>', 'the command and its arguments, after --')
+    .option('--concurrency <number>', 'how many tasks at a time', parseCount(1, 1000), 1)
+    .option('--timeout <duration>', 'the limit of one try: the command is ended then, and the try has failed')
+    .option('--lease <duration>', 'how long a member may be silent: the same for all members of the cluster', '30s')
+    .option('--id <text>', "this member's name (default: host, process and a random part)")
+    .option('--zone <text>', "this member's zone")
+    .option('--tasks-table <name>', TASKS_TABLE_HELP)
+    .option('--quiet', 'say nothing but errors')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  $ tenure work shop/sums -- jq add
+  $ tenure work shop/images --concurrency 4 --timeout 10m -- ./resize.sh --width 800`,
+    )
+    .action(toAction(work));
+}
+
+function work(call: CommandCall<WorkFlags>): Promise<number> {
+  const { words, options } = call;
+  const command = words.slice(1);
+  if (process.platform === 'win32') throw new Failure('`tenure work` needs process groups, which Windows has not.');
+  const timeoutMs = options.timeout === undefined ? undefined : parseDurationMs('--timeout', options.timeout);
+  const leaseMs = parseDurationMs('--lease', options.lease);
+  refuseSwallowedFlags(command);
+  checkCommand(command[0]!);
+  const tasksTable = requestedTasksTable(options.tasksTable);
+  return withPool(call, (opened) => workIn(call, opened, { command, timeoutMs }), { tasksTable, leaseMs });
+}
+
+async function workIn(
+  call: CommandCall<WorkFlags>,
+  { title, cluster, pool }: OpenPool,
+  ofCommand: { readonly command: readonly string[]; readonly timeoutMs: number | undefined },
+): Promise<number> {
+  const { words, options, connection } = call;
+  const tell = reporter(call, title);
+  const isNews = newsOnly();
+  cluster.on('error', (error) => {
+    const { message } = explainError(error, connection);
+    if (isNews(message)) tell('error', message);
+  });
+  await pool.context.tasks.read('-'); // what can never work ends the command now
+  const [clusterName, poolName] = words[0]!.split('/');
+  const work = await import('./task-command.js'); // it loads what no other command needs
+  const enforcer = new DeadlineEnforcerClient();
+  enforcer.start();
+  const commands = new work.TaskCommands(enforcer, {
+    ...ofCommand,
+    environment: { TENURE_CLUSTER: clusterName, TENURE_POOL: poolName },
+    note: (key, line) => tell('stderr', `${key}: ${line}`, { key }),
+  });
+  const [stop, stopNow] = [new Latch(), new Latch()];
+  let exitCode: number = EXIT.done;
+  const release = onEnding((signal, again) => {
+    tell('asked to end', `${signal}: ${again ? 'the commands are killed' : 'ends when what is running has ended'}`);
+    if (again) exitCode = EXIT.bySignal + constants.signals[signal];
+    (again ? stopNow : stop).set();
+  });
+  try {
+    const joining = new AbortController();
+    stop.onceSet(() => joining.abort());
+    const { id, zone } = options;
+    const me = await cluster.join({ id, zone, signal: joining.signal }).catch((error) => {
+      if (stop.isSet) return undefined;
+      throw error;
+    });
+    if (me === undefined) return exitCode;
+    tell('works', `works as ${me.id}`, { member: me.id });
+    const worker = pool.work(me, reported(commands, tell), { concurrency: options.concurrency });
+    stopNow.onceSet(() => commands.kill());
+    await anySet(stop, me.signal);
+    await worker.close();
+    if (!stop.isSet) throw me.signal.reason; // another process has joined under its id
+    await me.leave();
+    return exitCode;
+  } finally {
+    release();
+    enforcer.close();
+  }
+}
+
+type Tell = (event: string, sentence: string, facts?: object) => void;
+
+/** What is done for each task, with a word at its beginning and at its end. */
+function reported(commands: TaskCommands, tell: Tell): Handler {
+  return async (task) => {
+    const { key } = task;
+    tell('begins', `begins ${key}`, { key });
+    try {
+      const result = await commands.run(task);
+      tell('done', `${key} is done`, { key });
+      return result;
+    } catch (error) {
+      tell('failed', `${key}: ${(error as Error).message}`, { key });
+      throw error;
+    }
+  };
+}
+
+/** Says what happens on standard error, as `tenure run` does. */
+function reporter({ options, note }: CommandCall<WorkFlags>, pool: string): Tell {
+  return (event, sentence, facts = {}) => {
+    if (options.quiet && !['error', 'failed', 'stderr'].includes(event)) return;
+    if (options.json) note(JSON.stringify({ at: Date.now(), event, pool, ...facts, message: sentence }));
+    else note(`tenure: ${pool}: ${sentence}`);
+  };
+}

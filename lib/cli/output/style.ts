@@ -1,0 +1,61 @@
+/** How lines look on a terminal: colours, or none (by NO_COLOR, by `--no-color`, and where no terminal shows them), and columns. */
+import { randomUUID } from 'node:crypto';
+import { visible } from '../../base/plain-text.js';
+
+const CODES = { bold: [1, 22], dim: [2, 22], red: [31, 39], green: [32, 39], yellow: [33, 39] } as const;
+
+/** Marks a colour as one of ours: what others have written cannot hold it, and so colours nothing. */
+const KEY = randomUUID();
+const OURS = new RegExp(`\u001b${KEY}(\\[\\d+m)`);
+
+export type Style = Record<keyof typeof CODES, (text: string) => string>;
+
+/**
+ * @param isTerminal whether the stream is a terminal
+ * @param color false for `--no-color`
+ */
+export function styleOf(env: Readonly<Record<string, string | undefined>>, isTerminal: boolean, color: boolean): Style {
+  const shown = color && isTerminal && !env.NO_COLOR && env.TERM !== 'dumb';
+  const painter = ([on, off]: readonly [number, number]) =>
+    shown ? (text: string) => `\u001b${KEY}[${on}m${text}\u001b${KEY}[${off}m` : (text: string) => text;
+  return {
+    bold: painter(CODES.bold),
+    dim: painter(CODES.dim),
+    red: painter(CODES.red),
+    green: painter(CODES.green),
+    yellow: painter(CODES.yellow),
+  };
+}
+
+/** A line as a terminal may have it: it obeys our colours, and shows everything else. */
+export function painted(line: string): string {
+  return line
+    .split(OURS)
+    .map((part, at) => (at % 2 === 0 ? visible(part) : `\u001b${part}`))
+    .join('');
+}
+
+/**
+ * Aligns the cells of rows in columns.
+ * @param paint is given each cell after it was padded, so that colours take no room
+ */
+export function inColumns(
+  rows: readonly (readonly string[])[],
+  paint = (cell: string, _row: number) => cell,
+): string[] {
+  const widths: number[] = [];
+  for (const row of rows) for (const [n, cell] of row.entries()) widths[n] = Math.max(widths[n] ?? 0, cell.length);
+  return rows.map((row, r) =>
+    row
+      .map((cell, n) => paint(n === row.length - 1 ? cell : cell.padEnd(widths[n]!), r))
+      .join('  ')
+      .trimEnd(),
+  );
+}
+
+/** The same, under a head. */
+export const asTable = (
+  head: readonly string[],
+  rows: readonly (readonly string[])[],
+  { dim }: Pick<Style, 'dim'>,
+): string[] => inColumns([head, ...rows], (cell, row) => (row === 0 ? dim(cell) : cell));

@@ -1,0 +1,183 @@
+/** The watch over an election: metrics, alarms and a dashboard, all from the one table of metrics in lib/names. */
+
+import { type Alarm, Dashboard, type IAlarmAction, PeriodOverride } from 'aws-cdk-lib/aws-cloudwatch';
+import type { IFunction } from 'aws-cdk-lib/aws-lambda';
+import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
+import type { ITopic } from 'aws-cdk-lib/aws-sns';
+import type { IQueue } from 'aws-cdk-lib/aws-sqs';
+import { Duration } from 'aws-cdk-lib/core';
+import type { Construct, IConstruct } from 'constructs';
+import { processWide } from '../../base/process-wide.js';
+import { type AlarmsSettings, checkAlarms, makeAlarm, settingsOfAlarm } from '../monitoring/alarms.js';
+import { Board } from '../monitoring/board.js';
+import { checkName, checkWhole, refusal, show } from '../shared/errors.js';
+import type { ILeaseTable } from '../shared/lease-table-grants.js';
+import { resolveTimings, type Timings } from '../shared/timings.js';
+import type { Mode } from './heartbeater.js';
+import { ALARMS, type AlarmName, type AlarmPlan } from './monitoring/alarm-table.js';
+import { rowsOf } from './monitoring/dashboard.js';
+import { ElectionMetrics } from './monitoring/metrics.js';
+import type { MonitoredElection, MonitoredFunctions, MonitoredQueues } from './monitoring/monitored-parts.js';
+
+/** What can be chosen for the dashboard. */
+export interface DashboardSettings {
+  /** Letters, digits, `-` and `_`. Default: CloudFormation makes one. */
+  readonly name?: string;
+  /** How far back it looks when it is opened. Default: a day. */
+  readonly interval?: Duration;
+}
+
+/** What can be chosen of the watch over an election; every property is optional. */
+export interface MonitoringOptions {
+  /**
+   * Where alarms are sent, when they begin and when they end. Default: nowhere; they show only on the dashboard.
+   * Topics of this app are made to let CloudWatch publish; for imported ones, a warning has what their owner must allow.
+   */
+  readonly topic?: ITopic | readonly ITopic[];
+  /** What else alarms do when they begin and when they end: any action of CloudWatch. Default: nothing. */
+  readonly actions?: IAlarmAction | readonly IAlarmAction[];
+  /** A link to your own instructions. The name of the alarm is added to it, e.g. `https://wiki/tenure#` + `noLeader`. */
+  readonly runbook?: string;
+  /** Tunes single alarms, leaves them out, or sends them elsewhere. `false`: no alarms. Default: all that apply here. */
+  readonly alarms?: false | AlarmsSettings;
+  /** `false`: no dashboard. */
+  readonly dashboard?: false | DashboardSettings;
+  /**
+   * How many candidates stand, functions and others. With only one, no standby is expected, and there is no alarm
+   * noStandby unless you set it. Default: the number of heartbeaters; with a roll call, more than one.
+   */
+  readonly candidatesExpected?: number;
+}
+
+/** Which monitoring has the alarm of a queue of dead letters. */
+const WATCHED = processWide('watched-queues', () => new WeakMap<IQueue, IConstruct>());
+
+/** The timings are those of the candidates: thresholds and windows are computed from them. */
+export interface MonitoringProps extends MonitoringOptions, Timings {
+  /** The election to watch. Its name is the one dimension of the metrics. */
+  readonly election: string;
+  /** Default `always`. In `duty`, an election a minute is normal: no alarm flapping unless you set it. */
+  readonly mode?: Mode;
+  /** The functions whose health is shown. Default: none; they can be added later. */
+  readonly functions?: MonitoredFunctions;
+  /** The queues whose health is shown; the alarm `deadLetters` needs the second. */
+  readonly queues?: MonitoredQueues;
+  /** The table of the elections. */
+  readonly table?: ILeaseTable;
+  /** The log group of the publisher: the leader, since when it leads and why it changed are read from it. */
+  readonly changes?: ILogGroup;
+}
+
+/**
+ * Metrics, alarms and a dashboard for one election. For the alarms noLeader, noStandby and noTick silence is bad:
+ * they ring after a first deployment until the first tick has come, which takes a minute or two. CloudWatch looks a few
+ * periods further back before it takes missing values for silence.
+ *
+ * A candidate that is a server reports by `meter()`. Without it, switch off noLeader and noStandby if no function stands.
+ * If candidates are on a roster, a `RollCall` counts the standbys, and noStandby depends on its count.
+ *
+ * @example
+ * const monitoring = new Monitoring(this, 'Monitoring', {
+ *   election: 'billing',
+ *   topic: pager,
+ *   functions: { heartbeaters: [a.function, b.function], watchdog: watchdog.function, publisher: events.function },
+ *   queues: { notices: watchdog.queue, deadLetters },
+ *   alarms: { flapping: { threshold: 2 }, noStandby: { topic: mail }, marginTooSmall: false },
+ * });
+ * monitoring.metricFailoverTime({ period: Duration.hours(1) });
+ */
+export class Monitoring extends ElectionMetrics {
+  /** The election that is watched. */
+  readonly election: string;
+  /** The dashboard, if there is one. More widgets can be added below. */
+  readonly dashboard: Dashboard | undefined;
+  readonly #alarms: Partial<Record<AlarmName, Alarm>> = {};
+  readonly #heartbeaters: IFunction[] = [];
+  readonly #monitored: MonitoredElection & {
+    functions: MonitoredFunctions & { readonly heartbeaters: readonly IFunction[] };
+  };
+  readonly #props: MonitoringProps;
+
+  constructor(scope: Construct, id: string, props: MonitoringProps) {
+    super(scope, id);
+    const { mode = 'always', alarms, candidatesExpected, queues = {}, table, changes } = props;
+    this.#props = props;
+    this.election = checkName(this, 'an election', props.election);
+    if (mode !== 'always' && mode !== 'duty')
+      throw refusal(this, `\`mode\` must be 'always' or 'duty', but is ${show(mode)}.`);
+    if (candidatesExpected !== undefined) checkWhole(this, 'candidatesExpected', candidatesExpected, 0, 1_000_000);
+    if (alarms) checkAlarms(this, alarms, Object.keys(ALARMS));
+    this.#monitored = {
+      election: this.election,
+      mode,
+      timings: resolveTimings(this, props),
+      metrics: this,
+      functions: { heartbeaters: this.#heartbeaters },
+      queues,
+      table,
+      changes,
+    };
+    this.addFunctions(props.functions ?? {});
+    if (props.dashboard !== false) this.dashboard = this.#makeDashboard(props.dashboard ?? {});
+  }
+
+  /** The existing alarms, by their names. */
+  get alarms(): Readonly<Partial<Record<AlarmName, Alarm>>> {
+    return this.#alarms;
+  }
+
+  /** Watches more functions: heartbeaters are added to the present ones, any other replaces the present one of its kind. */
+  addFunctions({ heartbeaters = [], ...others }: MonitoredFunctions): void {
+    if (others.rollCall && this.#alarms.noStandby && !this.#monitored.functions.rollCall) {
+      throw refusal(
+        this,
+        'the alarm noStandby exists already, and counts signs of life: pass `rollCall` with the first `functions`.',
+      );
+    }
+    this.#heartbeaters.push(...heartbeaters);
+    this.#monitored.functions = { ...this.#monitored.functions, ...others, heartbeaters: this.#heartbeaters };
+    for (const name of Object.keys(ALARMS) as AlarmName[]) this.#alarm(name);
+  }
+
+  /** Makes an alarm, unless it exists or is not wanted. */
+  #alarm(name: AlarmName): void {
+    const settings = settingsOfAlarm(this.#props, name);
+    const { alarms = {} } = this.#props;
+    const isAskedFor = alarms !== false && alarms[name] !== undefined;
+    if (this.#alarms[name] || settings === false || !(isAskedFor || this.#isExpected(name))) return;
+    const plan: AlarmPlan | undefined = ALARMS[name](this.#monitored);
+    if (plan === undefined) return; // there is nothing to watch: no ticks without heartbeaters, no dead letters without their queue
+    this.#alarms[name] = makeAlarm(this, name, `Election ${this.election}`, plan, settings);
+    const { deadLetters } = this.#monitored.queues;
+    if (name === 'deadLetters' && deadLetters) WATCHED.set(deadLetters, this);
+  }
+
+  /** Whether an alarm makes sense here by default. */
+  #isExpected(name: AlarmName): boolean {
+    // Elections share the queue of dead letters: one alarm for it is enough.
+    const { deadLetters } = this.#monitored.queues;
+    if (name === 'deadLetters' && deadLetters) return (WATCHED.get(deadLetters) ?? this) === this;
+    if (name === 'flapping') return this.#monitored.mode !== 'duty';
+    const { candidatesExpected } = this.#props;
+    const candidates = candidatesExpected ?? this.#heartbeaters.length;
+    // Servers report only if they use a meter: without heartbeaters, there may be nothing but silence.
+    if (name === 'noLeader') return candidates > 0 || this.#heartbeaters.length > 0;
+    // With a line of succession, a standby is expected.
+    if (name === 'noStandby') return this.#monitored.functions.rollCall ? candidatesExpected !== 1 : candidates > 1;
+    return true;
+  }
+
+  #makeDashboard({ name, interval = Duration.days(1) }: DashboardSettings): Dashboard {
+    if (name !== undefined && !/^[A-Za-z0-9_-]{1,255}$/.test(name)) {
+      throw refusal(this, `\`dashboard.name\` must be letters, digits, \`-\` and \`_\`, but is ${show(name)}.`);
+    }
+    const dashboard = new Dashboard(this, 'Dashboard', {
+      dashboardName: name,
+      defaultInterval: interval,
+      // Sums are of a minute: stretched periods would show more candidates than there are.
+      periodOverride: PeriodOverride.INHERIT,
+    });
+    dashboard.addWidgets(new Board(() => rowsOf(this.#monitored, this.#alarms)));
+    return dashboard;
+  }
+}

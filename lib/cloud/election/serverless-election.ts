@@ -1,0 +1,268 @@
+/** One election with all of its parts, with defaults that can be left alone. */
+
+import { TableEncryptionV2 } from 'aws-cdk-lib/aws-dynamodb';
+import { BaseService, TaskDefinition } from 'aws-cdk-lib/aws-ecs';
+import type { IEventBus } from 'aws-cdk-lib/aws-events';
+import type { IQueue } from 'aws-cdk-lib/aws-sqs';
+import type { StringParameter } from 'aws-cdk-lib/aws-ssm';
+import { Stack } from 'aws-cdk-lib/core';
+import type { Construct } from 'constructs';
+import type { Connectable, ConnectOptions } from '../shared/connect.js';
+import { candidateEnvironment } from '../shared/environment.js';
+import { checkName, checkWhole, refusal, show } from '../shared/errors.js';
+import { settingsOf } from '../shared/function-settings.js';
+import { LeaseTable } from '../shared/lease-table.js';
+import type { ILeaseTable } from '../shared/lease-table-grants.js';
+import { acknowledgePacks } from '../shared/nag-packs.js';
+import { deadLetters } from '../shared/queues.js';
+import { resolveNotices, resolveTimings, type Timings } from '../shared/timings.js';
+import { ProofOfDeath } from './crash-release.js';
+import { ElectionBase, type IElection } from './election-base.js';
+import type { CandidateSettings, ServerlessElectionProps } from './election-props.js';
+import { Heartbeater } from './heartbeater.js';
+import { type ElectionAttributes, type ElectionParameter, JoinedElection, writeParameter } from './joined-election.js';
+import type { OfficeEvents } from './leadership-events.js';
+import { Monitoring, type MonitoringOptions } from './monitoring.js';
+import { ReElection } from './re-election.js';
+import { SharedParts } from './shared-parts.js';
+import { RollCall } from './standby-counter.js';
+import type { Watchdog } from './watchdog.js';
+
+/** Ids end in one letter, a to z. This is far more than any election needs. */
+const MAX_CANDIDATES = 26;
+
+/**
+ * An election that needs no server: a table, candidates that are functions, events of every change, and monitoring.
+ * What runs elsewhere can stand for the same office by {@link ServerlessElection.connect}.
+ *
+ * @throws Error at synthesis, for what could not work; it names the construct, what was expected, what came, what to do
+ * @example
+ * const billing = new ServerlessElection(this, 'Billing', { election: 'billing', work: { entry: 'billing.ts' } });
+ * billing.connect(service.taskDefinition); // a server may stand as well
+ */
+export class ServerlessElection extends ElectionBase {
+  readonly election: string;
+  readonly table: ILeaseTable;
+  /** The queue of what could not be handled. */
+  readonly deadLetterQueue: IQueue;
+  /** The bus and the publisher, which all elections of the table share. */
+  readonly officeEvents: OfficeEvents;
+  /** The queue of notices and its consumer, which all elections of the table share; `undefined` with notices off. */
+  readonly watchdog: Watchdog | undefined;
+  /** The rules and the schedules that wake the heartbeaters. */
+  readonly reElection: ReElection;
+  /** Metrics, alarms and the dashboard; `undefined` if switched off. */
+  readonly monitoring: Monitoring | undefined;
+  /** Counts the standbys; `undefined` without `succession`, or with monitoring switched off. */
+  readonly rollCall: RollCall | undefined;
+  readonly #props: ServerlessElectionProps;
+  readonly #timings: Required<Timings>;
+  readonly #heartbeaters: Heartbeater[] = [];
+  #proofOfDeath: ProofOfDeath | undefined;
+
+  /**
+   * An election that another app has deployed, for candidates of this app.
+   *
+   * @example
+   * const billing = ServerlessElection.fromAttributes(this, 'Billing', { election: 'billing', table, noticeQueue });
+   * billing.connect(service.taskDefinition);
+   */
+  static fromAttributes(scope: Construct, id: string, attributes: ElectionAttributes): IElection {
+    return new JoinedElection(scope, id, attributes);
+  }
+
+  /**
+   * The same by the parameter that the other app writes with {@link ServerlessElection.shareAt}. Its value is read at each
+   * deployment, so new timings reach this app's candidates with its next deployment.
+   *
+   * @example
+   * const given = { election: 'billing', parameterName: '/tenure/billing' };
+   * ServerlessElection.fromParameter(this, 'Billing', given).connect(service.taskDefinition);
+   */
+  static fromParameter(scope: Construct, id: string, parameter: ElectionParameter): IElection {
+    return new JoinedElection(scope, id, parameter);
+  }
+
+  constructor(scope: Construct, id: string, props: ServerlessElectionProps) {
+    super(scope, id);
+    this.#props = { ...props, logRemovalPolicy: props.logRemovalPolicy ?? props.removalPolicy };
+    this.#timings = resolveTimings(this, props);
+    this.election = checkName(this, 'an election', props.election);
+    this.table = props.table ?? this.#makeTable();
+    if (props.table && props.multiRegion) {
+      throw refusal(this, '`multiRegion` is for its own table: with `table`, set it where that table is made.');
+    }
+    const shared = SharedParts.of(this.table, this.#props, this);
+    // The queue's policy names the rules that send to it, so a queue of another stack would make a cycle.
+    const isNear = Stack.of(this) === Stack.of(shared);
+    this.deadLetterQueue =
+      isNear && !props.deadLetterQueue ? shared.deadLetterQueue : deadLetters(this, props, props.deadLetterQueue);
+    this.officeEvents = shared.officeEvents;
+    if (resolveNotices(this, props.notices, this.#timings.leaseMs)) this.watchdog = shared.watchdog;
+    this.reElection = new ReElection(this, 'ReElection', { ...this.#common(), bus: this.bus });
+    for (const candidate of this.#candidates()) this.addHeartbeater(candidate);
+    if (props.monitoring !== false) {
+      if (props.succession !== undefined) {
+        this.rollCall = new RollCall(this, 'RollCall', { ...this.#common(), tick: this.reElection.tick });
+      }
+      this.monitoring = this.#monitor(props.monitoring);
+    }
+    if (props.proofOfDeath) this.#bury();
+    for (const part of [this, shared]) acknowledgePacks(part, props.nagPacks ?? []);
+  }
+
+  /** The candidates that are functions, in the order in which they were added. */
+  get heartbeaters(): readonly Heartbeater[] {
+    return this.#heartbeaters;
+  }
+
+  /** The bus on which changes of office are published. */
+  get bus(): IEventBus {
+    return this.officeEvents.bus;
+  }
+
+  /** Revokes leaders whose ECS task has stopped, if this is on. */
+  get proofOfDeath(): ProofOfDeath | undefined {
+    return this.#proofOfDeath;
+  }
+
+  /** Adds a candidate that is a function, and lets ticks and vacancies wake it. */
+  addHeartbeater(candidate: CandidateSettings = {}): Heartbeater {
+    const number = this.#heartbeaters.length;
+    const { mode, work, priority, timeout, memorySize } = this.#props;
+    // A user's own function has its own settings for these: the shared ones are not for it.
+    const shared = candidate.function ? { mode, priority } : { mode, work, priority, timeout, memorySize };
+    const letter = String.fromCharCode('a'.charCodeAt(0) + number);
+    if (number >= MAX_CANDIDATES) throw refusal(this, `an election has at most ${MAX_CANDIDATES} heartbeaters.`);
+    const { id = `${this.election}-${letter}`, ...own } = candidate;
+    if (this.#heartbeaters.some((other) => other.candidate === id)) {
+      throw refusal(
+        this,
+        `two candidates have the id ${show(id)}: a relay between functions of one id would never end.`,
+      );
+    }
+    const heartbeater = new Heartbeater(this, placeOf(this.election, id), {
+      ...this.#props,
+      ...shared,
+      ...own,
+      election: this.election,
+      candidate: id,
+      table: this.table,
+      watchdog: this.watchdog,
+      deadLetterQueue: this.deadLetterQueue,
+    });
+    this.#heartbeaters.push(heartbeater);
+    this.reElection.addHeartbeater(heartbeater);
+    this.monitoring?.addFunctions({ heartbeaters: [heartbeater.function] });
+    return heartbeater;
+  }
+
+  /**
+   * Makes a function or a task definition a candidate: sets its environment and grants what it needs. For any other principal
+   * it makes only the grants. The first task definition switches proof of death on, unless `proofOfDeath` says otherwise.
+   *
+   * @param options.candidate its id. Default: the process makes one of its own; tasks of ECS should keep that
+   * @returns the environment, for targets on which it is not set
+   */
+  override connect(target: Connectable, options: ConnectOptions = {}): Record<string, string> {
+    const environment = super.connect(target, options);
+    const isTask = target instanceof TaskDefinition || target instanceof BaseService;
+    if (isTask && this.#props.proofOfDeath === undefined) this.#bury();
+    return environment;
+  }
+
+  /**
+   * Writes what candidates of other apps need to a parameter of Systems Manager. They join by
+   * {@link ServerlessElection.fromParameter}. If they are ECS tasks, set `proofOfDeath` to true here.
+   */
+  shareAt(parameterName: string): StringParameter {
+    const { election, table, noticeQueue, variables } = this;
+    return writeParameter(this, parameterName, { election, table, noticeQueue, variables });
+  }
+
+  protected get variables(): Record<string, string> {
+    const { table, election, noticeQueue } = this;
+    const { succession } = this.#props;
+    return candidateEnvironment({
+      election,
+      table,
+      noticeQueue,
+      succession,
+      timings: this.#timings,
+      given: this.#props,
+    });
+  }
+
+  protected get noticeQueue(): IQueue | undefined {
+    return this.watchdog?.queue;
+  }
+
+  protected get hasRoster(): boolean {
+    return this.#props.succession !== undefined;
+  }
+
+  #common() {
+    const { election, table, deadLetterQueue } = this;
+    return { ...settingsOf(this.#props), drift: this.#timings.drift, election, table, deadLetterQueue };
+  }
+
+  #makeTable(): LeaseTable {
+    const { encryptionKey, multiRegion, removalPolicy } = this.#props;
+    if (encryptionKey && multiRegion) {
+      throw refusal(
+        this,
+        'a multi-Region table needs a key in each of its Regions, but `encryptionKey` is of one: make the table yourself, with ' +
+          '`encryption: TableEncryptionV2.customerManagedKey(key, { <Region>: <ARN> })`, and pass it as `table`.',
+      );
+    }
+    return new LeaseTable(this, 'Leases', {
+      multiRegion,
+      removalPolicy,
+      encryption: encryptionKey && TableEncryptionV2.customerManagedKey(encryptionKey),
+    });
+  }
+
+  #candidates(): readonly CandidateSettings[] {
+    const { candidates = 3 } = this.#props;
+    if (Array.isArray(candidates)) return candidates;
+    const count = checkWhole(this, 'candidates', candidates, 0, MAX_CANDIDATES);
+    return Array.from({ length: count }, () => ({}));
+  }
+
+  #monitor(options: MonitoringOptions | undefined): Monitoring {
+    return new Monitoring(this, 'Monitoring', {
+      ...options,
+      ...this.#timings,
+      election: this.election,
+      mode: this.#props.mode,
+      functions: {
+        heartbeaters: this.#heartbeaters.map((heartbeater) => heartbeater.function),
+        publisher: this.officeEvents.function,
+        ...(this.watchdog && { watchdog: this.watchdog.function }),
+        ...(this.rollCall && { rollCall: this.rollCall.function }),
+      },
+      queues: { notices: this.watchdog?.queue, deadLetters: this.deadLetterQueue },
+      table: this.table,
+      changes: this.officeEvents.logGroup,
+    });
+  }
+
+  #bury(): void {
+    if (this.#proofOfDeath) return;
+    const { proofOfDeath } = this.#props;
+    this.#proofOfDeath = new ProofOfDeath(this, 'ProofOfDeath', {
+      ...this.#common(),
+      cluster: typeof proofOfDeath === 'object' ? proofOfDeath.cluster : undefined,
+    });
+    this.monitoring?.addFunctions({ undertaker: this.#proofOfDeath.function });
+  }
+}
+
+/**
+ * Where a candidate is in the tree, by its own id: if another one is removed, it stays as it is. The ids that are made by
+ * default keep their short place.
+ */
+function placeOf(election: string, id: string): string {
+  const letter = /^-([a-z])$/.exec(id.startsWith(election) ? id.slice(election.length) : '')?.[1];
+  return letter ? `Heartbeater${letter.toUpperCase()}` : `Heartbeater-${encodeURIComponent(id)}`;
+}

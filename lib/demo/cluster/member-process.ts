@@ -1,0 +1,75 @@
+/** One member of the cluster on this machine, seen from its parent: its process, and what it has reported of itself. */
+import { join } from 'node:path';
+import { packageRoot } from '../../base/package-root.js';
+import { SupervisedProcess } from '../../local/process/supervised-process.js';
+import type { MemberReport, MemberSettings } from './member-messages.js';
+
+const PROGRAM = join(packageRoot(), 'lib', 'demo', 'cluster', 'member-program.ts');
+
+export class MemberProcess {
+  readonly id: string;
+  readonly zone: string;
+  readonly process: SupervisedProcess<MemberReport, never>;
+  /** How often it has joined: again, if its lease had run out. */
+  joins = 0;
+  /** The lanes that it has, by its own last report. */
+  lanes: readonly number[] = [];
+  /** How many tasks it has begun. */
+  begun = 0;
+  /** The tasks that it is at. */
+  readonly running = new Set<string>();
+  paid = 0;
+  /** Payments that the table has refused, because another process has the task. */
+  refused = 0;
+
+  constructor(
+    settings: MemberSettings,
+    endpoint: string,
+    on: { report: (report: MemberReport) => void; exit: () => void; error: (error: Error) => void },
+  ) {
+    this.id = settings.id;
+    this.zone = settings.zone;
+    this.process = new SupervisedProcess({
+      program: PROGRAM,
+      task: settings,
+      endpoint,
+      onReport: (report) => {
+        this.#see(report);
+        on.report(report);
+      },
+      onExit: on.exit,
+      onError: on.error,
+    });
+  }
+
+  get isAtWork(): boolean {
+    return this.process.isAlive && !this.process.isPaused && this.joins > 0;
+  }
+
+  get status(): string {
+    const { exit, isPaused } = this.process;
+    if (exit !== undefined) return exit.code === 0 ? 'left' : 'dead';
+    if (isPaused) return 'paused';
+    return this.joins > 0 ? 'up' : 'starting';
+  }
+
+  #see(report: MemberReport): void {
+    switch (report.is) {
+      case 'member':
+        this.joins += 1;
+        break;
+      case 'lanes':
+        this.lanes = report.lanes;
+        break;
+      case 'begun':
+        this.begun += 1;
+        this.running.add(report.key);
+        break;
+      case 'ended':
+        this.running.delete(report.key);
+        if (report.how === 'paid') this.paid += 1;
+        if (report.how === 'refused') this.refused += 1;
+        break;
+    }
+  }
+}

@@ -1,0 +1,58 @@
+/**
+ * One member of the cluster on this machine, in a process of its own: it uses the library as a user would, and reports to its
+ * parent. Started by `member-process.ts` with its settings. It is killed, or ends with its parent.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { DynamoDBClient, TransactionCanceledException } from '@aws-sdk/client-dynamodb';
+import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
+import { Cluster } from '../../cluster/index.js';
+import { givenTask, SupervisorChannel } from '../../local/process/supervisor-channel.js';
+import { type Task, Workforce } from '../../workforce/index.js';
+import { ledgerKey, type MemberReport, type MemberSettings } from './member-messages.js';
+
+/** How often it looks at what it has. */
+const LOOK_MS = 100;
+
+const settings = givenTask<MemberSettings>();
+const { id, zone, cluster: name, tableName, workTable, leaseMs, renewMs, pollMs, concurrency, workMs } = settings;
+const channel = new SupervisorChannel<MemberReport, never>();
+const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
+const cluster = new Cluster({ name, tableName, leaseMs, renewMs, pollMs });
+const pool = new Workforce({ cluster, name: settings.pool, tableName: workTable, lanes: settings.lanes });
+cluster.on('error', ({ message }) => channel.report({ is: 'error', message }));
+
+/** Books a payment in the transaction that ends the task. It does not look whether it still has the task: the table does. */
+async function pay({ key, fence }: Task): Promise<void> {
+  channel.report({ is: 'begun', key });
+  await sleep(workMs);
+  const payment = {
+    TableName: workTable,
+    Key: { pk: ledgerKey(name), sk: key },
+    UpdateExpression: 'ADD times :one',
+    ExpressionAttributeValues: { ':one': 1 },
+  };
+  try {
+    await documents.send(new TransactWriteCommand({ TransactItems: [fence.complete(id), { Update: payment }] }));
+    channel.report({ is: 'ended', key, how: 'paid' });
+  } catch (error) {
+    const [reason] = (error instanceof TransactionCanceledException && error.CancellationReasons) || [];
+    channel.report({ is: 'ended', key, how: reason?.Code === 'ConditionalCheckFailed' ? 'refused' : 'failed' });
+    throw error;
+  }
+}
+
+const me = await cluster.join({ id, zone, address: `process ${process.pid}` });
+const worker = pool.work(me, pay, { concurrency });
+
+let incarnation = '';
+let lanes = '';
+setInterval(() => {
+  if (me.incarnation !== incarnation && me.remainingMs() > 0) {
+    incarnation = me.incarnation;
+    channel.report({ is: 'member', incarnation });
+  }
+  const now = worker.lanes;
+  if (now.join() === lanes) return;
+  lanes = now.join();
+  channel.report({ is: 'lanes', lanes: now });
+}, LOOK_MS);

@@ -1,0 +1,23 @@
+/** The console of one cluster on this machine. */
+import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { registrarOf } from '../../cluster/context.js';
+import { type Console, startConsole } from '../../console/console.js';
+import { tableSource } from '../../console/table-source.js';
+import { dealerOf } from '../../workforce/worker.js';
+
+/** Starts it on a free port. Its `url` is that of the cluster's page, which has no buttons, and so needs no token. */
+export async function openClusterConsole(options: {
+  readonly cluster: string;
+  readonly pool: string;
+  readonly tableName: string;
+  readonly client: DynamoDBClient;
+  readonly title: string;
+}): Promise<Pick<Console, 'url' | 'close'>> {
+  const { cluster, pool, ...table } = options;
+  const elections = [registrarOf(cluster), dealerOf(cluster, pool)];
+  const { viewUrl, close } = await startConsole({
+    source: tableSource({ ...table, elections, oneClock: true }),
+    port: 0,
+  });
+  return { url: `${viewUrl}cluster.html`, close };
+}

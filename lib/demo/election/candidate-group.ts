@@ -1,0 +1,128 @@
+/**
+ * Candidates on this machine: real processes, what may be done to them, and what they report. Everything reported goes through
+ * the invariants.
+ */
+import type { Timings } from '../../lease/timing.js';
+import { ProcessGroup, type ProcessGroupOptions } from '../../local/process/process-group.js';
+import { canProxy } from '../../local/process/tcp-proxy.js';
+import type { CandidateReport } from './candidate-messages.js';
+import { CandidateProcess } from './candidate-process.js';
+import { Invariants } from './invariants.js';
+
+interface CandidateGroupOptions extends ProcessGroupOptions {
+  readonly endpoint: string;
+  readonly tableName: string;
+  readonly election: string;
+  readonly timings: Timings;
+  /** Candidates have guardians, and are woken by each other. Default: only the lease tells that one is gone. */
+  readonly guarded?: boolean;
+}
+
+export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateReport, CandidateGroupOptions> {
+  readonly invariants: Invariants;
+
+  constructor(options: CandidateGroupOptions) {
+    super(options);
+    this.invariants = new Invariants(options.timings);
+  }
+
+  override get failure(): string | undefined {
+    return this.invariants.violations[0] ?? super.failure;
+  }
+
+  get leader(): CandidateProcess | undefined {
+    // Of two that say so, one has not reported its end yet: the later term is right.
+    return this.all.filter((candidate) => candidate.isLeading).sort((a, b) => b.term - a.term)[0];
+  }
+
+  /** Whether its candidates reach the engine through proxies of their own, which can be cut. */
+  get canCutOff(): boolean {
+    return canProxy(this.options.endpoint);
+  }
+
+  /** Starts another candidate. */
+  add({ priority = 0 }: { priority?: number } = {}): CandidateProcess {
+    const { endpoint, tableName, election, timings, guarded = false } = this.options;
+    const id = this.nextId();
+    const settings = { id, priority, election, tableName, ...timings, ...(guarded && { guardian: true, wake: {} }) };
+    const candidate: CandidateProcess = new CandidateProcess(settings, endpoint, {
+      onReport: (report) => {
+        this.invariants.see(id, report);
+        this.reported(candidate, report);
+      },
+      onExit: () => this.ended(candidate),
+      onError: (error) => this.crashed(`${id} could not be started: ${error.message}`),
+    });
+    this.joined(candidate);
+    return candidate;
+  }
+
+  /** As when its machine is lost: its guardian dies first, so that nobody gives anything back. */
+  async loseMachine(candidate: CandidateProcess): Promise<void> {
+    if (candidate.guardian !== undefined) killIfThere(candidate.guardian);
+    await this.kill(candidate);
+  }
+
+  /** A leader first prepares two writes. */
+  override async pause(candidate: CandidateProcess): Promise<void> {
+    if (!candidate.isAlive || candidate.isPaused) return;
+    await this.#prepare(candidate);
+    await super.pause(candidate);
+  }
+
+  /** It sends the writes that it had prepared. */
+  override resume(candidate: CandidateProcess): void {
+    if (!candidate.isPaused) return;
+    super.resume(candidate);
+    this.#sendPrepared(candidate);
+  }
+
+  /** A network partition of this process alone: it runs, and reaches nothing. A leader first prepares two writes. */
+  async cutOff(candidate: CandidateProcess): Promise<void> {
+    if (!candidate.isAlive || candidate.isCutOff) return;
+    await this.#prepare(candidate);
+    candidate.cutOff();
+    this.emit('change');
+  }
+
+  /** Ends the partition: what was sent meanwhile and not given up arrives, and then what it had prepared. */
+  rejoin(candidate: CandidateProcess): void {
+    if (!candidate.isCutOff) return;
+    candidate.rejoin();
+    this.#sendPrepared(candidate);
+    this.emit('change');
+  }
+
+  resign(candidate: CandidateProcess): void {
+    candidate.process.send('resign');
+  }
+
+  /** Ends all candidates, without hand-over. */
+  override async close(): Promise<void> {
+    await Promise.all(this.alive.map((candidate) => this.loseMachine(candidate)));
+    await super.close();
+    for (const candidate of this.all) candidate.close();
+  }
+
+  async #prepare(candidate: CandidateProcess): Promise<void> {
+    if (!candidate.isLeading || candidate.prepared > 0) return;
+    candidate.process.send('prepare');
+    const isDone = () => candidate.prepared > 0 || !candidate.isLeading;
+    await this.when(`${candidate.id} to prepare its writes`, isDone);
+  }
+
+  /** Not before it runs and reaches the engine. */
+  #sendPrepared(candidate: CandidateProcess): void {
+    if (candidate.prepared === 0 || candidate.isPaused || candidate.isCutOff) return;
+    candidate.prepared = 0;
+    candidate.process.send('send what is prepared');
+  }
+}
+
+function killIfThere(pid: number): void {
+  try {
+    process.kill(pid, 'SIGKILL');
+  } catch {
+    // It has ended by itself.
+  }
+}

@@ -1,0 +1,120 @@
+/** `npm start`: starts a DynamoDB and processes on this machine, shows them, and leaves nothing behind. */
+import { constants } from 'node:os';
+import { exactMs } from '../base/durations.js';
+import { createTable } from '../index.js';
+import { ENDPOINT_VARIABLE } from '../local/engine/client.js';
+import { type Engine, engineClient, startEngine } from '../local/engine/engine.js';
+import { isolateFromAws } from '../local/engine/isolate-from-aws.js';
+import { BadArguments } from '../local/process/arguments.js';
+import { watchNpmParent } from '../local/process/npm-parent.js';
+import { showCell } from './cell/show.js';
+import { showCluster } from './cluster/show.js';
+import { showElection } from './election/show.js';
+import type { OpenPages } from './stage.js';
+import { HELP, parseOptions, type StartOptions } from './start-options.js';
+
+const TABLE = 'tenure-start';
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+/**
+ * @param openPages is called where there is a terminal to show the page's address on
+ * @returns the exit code: 0, 1 if anything went wrong, 2 for arguments that cannot be used, 128 + n for signal n
+ */
+export async function main(argv: readonly string[], openPages: OpenPages): Promise<number> {
+  let options: StartOptions;
+  try {
+    options = parseOptions(argv);
+  } catch (error) {
+    if (!(error instanceof BadArguments)) throw error;
+    console.error(error.message);
+    return 2;
+  }
+  if (options.help) {
+    console.log(HELP);
+    return 0;
+  }
+  // Only an explicit `--engine endpoint` may reach a DynamoDB beyond this machine.
+  if (options.engine !== 'endpoint') {
+    const endpoint = process.env[ENDPOINT_VARIABLE];
+    isolateFromAws();
+    if (endpoint && process.env[ENDPOINT_VARIABLE] === undefined) {
+      console.error(
+        `${ENDPOINT_VARIABLE} is ignored, because it is not a loopback URL. To use it, add --engine endpoint.`,
+      );
+    }
+  }
+  const stop = new AbortController();
+  const release = catchSignals(stop);
+  try {
+    return await start(options, openPages, stop.signal);
+  } finally {
+    release();
+  }
+}
+
+async function start(options: StartOptions, openPages: OpenPages, signal: AbortSignal): Promise<number> {
+  const say = stamped();
+  const isLive = !options.tour && isTerminal();
+  let engine: Engine | undefined;
+  try {
+    engine = await startEngine({ engine: options.engine, prefer: 'dynoxide', say });
+    say(engine.line);
+    say(timingsLine(options));
+    const client = engineClient(engine.endpoint);
+    await createTable({ client, tableName: TABLE });
+    // A table that was there before has a history of its own: an election of that name may have terms already.
+    const name = engine.name === 'endpoint' ? `demo-${Date.now().toString(36)}` : 'demo';
+    const show = options.cell ? showCell : options.cluster ? showCluster : showElection;
+    const title = engine.line.replace(/ \(.*/, '');
+    const stage = { options, engine, title, client, tableName: TABLE, name, isLive, say, openPages, signal };
+    const isGood = await show(stage);
+    client.destroy();
+    return isGood ? 0 : 1;
+  } catch (error) {
+    if (signal.aborted) return 128 + (constants.signals[signal.reason as NodeJS.Signals] ?? 0);
+    console.error(`\n${error instanceof Error ? error.message : error}`);
+    console.error(`To see it again: ${options.again}`);
+    return 1;
+  } finally {
+    await engine?.stop();
+  }
+}
+
+function timingsLine({ timings: { leaseMs, renewMs } }: StartOptions): string {
+  const shorter =
+    leaseMs < 10_000 ? " (shorter than the library's own 10,000 ms, to be brisk; --lease changes it)" : '';
+  return `lease ${exactMs(leaseMs)}, heartbeat every ${exactMs(renewMs)}${shorter}`;
+}
+
+function isTerminal(): boolean {
+  return Boolean(process.stdin.isTTY && process.stdout.isTTY) && process.env.TERM !== 'dumb';
+}
+
+/** Prints lines with the time since the start. */
+function stamped(): (line: string) => void {
+  const begin = performance.now();
+  return (line) => {
+    const seconds = ((performance.now() - begin) / 1000).toFixed(1);
+    console.log(`[${seconds.padStart(5)} s] ${line}`);
+  };
+}
+
+/**
+ * The first signal asks for an end in order, and the next one ends at once: child processes end with this one. A reader of
+ * the output that goes away (`npm start | head`) counts as a signal, and so does an npm that has ended.
+ */
+function catchSignals(stop: AbortController): () => void {
+  const caught = (signal: NodeJS.Signals) => {
+    if (stop.signal.aborted) process.exit(128 + constants.signals[signal]);
+    stop.abort(signal);
+  };
+  const gone = () => stop.abort('SIGPIPE');
+  for (const signal of SIGNALS) process.on(signal, caught);
+  process.stdout.on('error', gone);
+  const unwatch = watchNpmParent(() => stop.abort('SIGTERM'));
+  return () => {
+    unwatch();
+    for (const signal of SIGNALS) process.off(signal, caught);
+    process.stdout.off('error', gone);
+  };
+}

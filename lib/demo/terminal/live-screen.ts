@@ -1,0 +1,56 @@
+/** What all live views have in common: a screen that is drawn again and again, what happened last, and keys. */
+import { anySet } from '../../base/latch.js';
+import type { TerminalTraits, TimedText } from './layout.js';
+import { TerminalScreen } from './screen.js';
+
+/** Often enough for a bar to shrink smoothly. */
+const REDRAW_EVERY_MS = 100;
+const MOST_EVENTS = 200;
+
+export class LiveScreen {
+  /** The latest last. */
+  readonly events: TimedText[] = [];
+  readonly #quit = new AbortController();
+  readonly #screen: TerminalScreen;
+
+  /** @param keys what each key does; `q`, Ctrl-C and Ctrl-D end the view */
+  constructor(
+    private readonly layOut: (terminal: TerminalTraits) => readonly string[],
+    keys: Readonly<Record<string, () => void>> = {},
+  ) {
+    const quit = () => this.#quit.abort();
+    // In raw mode Ctrl-C and Ctrl-D are keys like any other.
+    const all: typeof keys = { ...keys, q: quit, '\x03': quit, '\x04': quit };
+    const draw = () => this.#draw();
+    this.#screen = new TerminalScreen(process.stdin, process.stdout, (key) => all[key]?.(), draw);
+  }
+
+  /** Adds to what happened. */
+  note(text: string): void {
+    const time = new Date().toTimeString().slice(0, 8);
+    this.events.push({ time, text });
+    this.events.splice(0, this.events.length - MOST_EVENTS);
+  }
+
+  /**
+   * Shows the view until the user quits, or the signal aborts.
+   * @param begin called when the screen is open; if it rejects, so does this
+   * @throws the reason of `signal`
+   */
+  async run(signal: AbortSignal, begin: () => Promise<void> | void): Promise<void> {
+    this.#screen.open();
+    const redraw = setInterval(() => this.#draw(), REDRAW_EVERY_MS);
+    try {
+      const failed = new Promise<never>((_, reject) => void Promise.resolve(begin()).catch(reject));
+      await Promise.race([anySet(this.#quit.signal, signal), failed]);
+    } finally {
+      clearInterval(redraw);
+      this.#screen.close();
+    }
+    signal.throwIfAborted();
+  }
+
+  #draw(): void {
+    this.#screen.show(this.layOut(this.#screen.traits));
+  }
+}

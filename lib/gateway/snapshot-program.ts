@@ -1,5 +1,0 @@
-/** The program of the thread that makes a snapshot of ZooKeeper's tree. */
-import { runSnapshotThread } from '../cell/snapshot-thread.js';
-import { zookeeper } from '../machines/zookeeper/machine.js';
-
-await runSnapshotThread(zookeeper);

@@ -1,0 +1,90 @@
+/** Following the members of a cluster over HTTP: by requests that wait for the next changes, or by a stream of events. */
+import type { SSEStreamingApi } from 'hono/streaming';
+import { type Clock, realClock } from '../../base/clock.js';
+import { TenureError } from '../../base/errors.js';
+import { firstOf, Latch, type Once } from '../../base/latch.js';
+import type { MemberChange } from '../../cluster/index.js';
+import type { Answer, Asked } from '../api/routes.js';
+import { pulse } from '../server/keep-alive.js';
+import type { ServedCluster } from './served-clusters.js';
+
+type Change = Answer<'Changes'>['changes'][number];
+
+/** An answer ends at the first change after so many. */
+const MOST_CHANGES = 1_000;
+/** How long the table may take for what a request needs, in ms, beside what it waits. */
+const PATIENCE_MS = 6_000;
+
+/** The changes after `after`: as soon as there are some, or none when the time is up. */
+export async function nextChanges(
+  served: ServedCluster,
+  { after, waitMs = 0 }: Asked<'ChangesQuery'>,
+  ...until: readonly (Once | AbortSignal)[]
+): Promise<Answer<'Changes'>> {
+  const { cluster, reads } = served;
+  const changes: Change[] = [];
+  let cursor = after;
+  let [isAtEnd, isLate] = [false, waitMs === 0];
+  const enough = new Latch();
+  const check = () => isAtEnd && (isLate || changes.length > 0) && enough.set();
+  const atItsEnd = () => {
+    isAtEnd = true;
+    check();
+  };
+  const timers = [
+    realClock.after(waitMs, () => {
+      isLate = true;
+      check();
+    }),
+    realClock.after(waitMs + PATIENCE_MS, () => enough.set()),
+  ];
+  const stop = firstOf(enough, ...until);
+  try {
+    for await (const change of reads.watch(after, stop, atItsEnd)) {
+      changes.push(changeAnswer(change));
+      cursor = change.cursor ?? cursor;
+      if (changes.length >= MOST_CHANGES && change.cursor !== undefined) break;
+    }
+  } finally {
+    for (const cancel of timers) cancel();
+    stop.release();
+  }
+  if (!isAtEnd && changes.length === 0) {
+    throw new TenureError(
+      'RequestFailed',
+      `The log of cluster "${cluster.name}" could not be read in time: ask again.`,
+    );
+  }
+  return { cluster: cluster.name, changes, ...(cursor !== undefined && { after: cursor }) };
+}
+
+const changeAnswer = ({ what, member, why, gap }: MemberChange): Change => ({
+  what,
+  member: { ...member, metadata: { ...member.metadata } },
+  ...(why !== undefined && { why }),
+  gap,
+});
+
+/** Writes an event for each change after `after`; without it, for each member that is there first. */
+export async function streamChanges(
+  stream: SSEStreamingApi,
+  clock: Clock,
+  served: ServedCluster,
+  after: number | undefined,
+  closing: Once,
+): Promise<void> {
+  const over = new Latch();
+  stream.onAbort(() => over.set());
+  const stop = firstOf(over, closing);
+  const beating = pulse(clock, stream, stop);
+  try {
+    for await (const change of served.reads.watch(after, stop)) {
+      const id = change.cursor === undefined ? undefined : String(change.cursor);
+      await stream.writeSSE({ event: change.what, id, data: JSON.stringify(changeAnswer(change)) });
+    }
+  } finally {
+    over.set();
+    stop.release();
+    await beating;
+  }
+}

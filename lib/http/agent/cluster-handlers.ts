@@ -1,0 +1,154 @@
+/** What an agent answers about clusters, and about their pools of work. */
+import type { Context } from 'hono';
+import { streamSSE } from 'hono/streaming';
+import { show } from '../../base/errors.js';
+import { anySignal, type Once } from '../../base/latch.js';
+import type { SubmitOptions, Workforce } from '../../workforce/index.js';
+import { parsed } from '../../workforce/overview.js';
+import type { TaskRecord } from '../../workforce/tasks/store.js';
+import { Problem, unfit } from '../api/problem.js';
+import { bodyOf, fitting, queryOf } from '../api/request-parsing.js';
+import type { Answer, Asked } from '../api/routes.js';
+import type { ApiTable } from '../api/table.js';
+import { nextChanges, streamChanges } from './cluster-changes.js';
+import { CLUSTER_ROUTES as ROUTES } from './cluster-routes.js';
+import { CLUSTER_PATH } from './cluster-schemas.js';
+import { AgentMembers } from './members.js';
+import { type ClusterSettings, ServedClusters } from './served-clusters.js';
+
+type Handlers = Record<keyof typeof ROUTES, (c: Context) => Promise<Response>>;
+
+/** The clusters of an agent. */
+export interface AgentClusters {
+  readonly handlers: Handlers;
+  /** Leaves for all programs. */
+  close(): Promise<void>;
+}
+
+const clusterOf = (c: Context) => fitting(CLUSTER_PATH.cluster, c.req.param('cluster'), "The cluster's name");
+const poolOf = (c: Context) => fitting(CLUSTER_PATH.pool, c.req.param('pool'), "The pool's name");
+const keyOf = (c: Context) => fitting(CLUSTER_PATH.key, c.req.param('key'), "The task's key");
+
+/** @param closing ends all that waits */
+export function agentClusters(table: ApiTable, settings: ClusterSettings, closing: Once): AgentClusters {
+  const clusters = new ServedClusters(table, settings);
+  const members = new AgentMembers(table, clusters, settings.report);
+  const inPool = <T>(c: Context, run: (pool: Workforce) => Promise<T>) =>
+    clusters.use(clusterOf(c), async (served) => run(await served.pool(poolOf(c))));
+  const working = (c: Context, program: string) => members.of(clusterOf(c), program).working(poolOf(c));
+  return {
+    handlers: {
+      members: async (c) => {
+        const filter: Asked<'MembersQuery'> = queryOf(c, ROUTES.members.query);
+        const cluster = clusterOf(c);
+        const found = await clusters.use(cluster, (served) => served.cluster.members(filter));
+        return c.json({ cluster, members: found });
+      },
+      changes: async (c) => {
+        const asked: Asked<'ChangesQuery'> = queryOf(c, ROUTES.changes.query);
+        const cluster = clusterOf(c);
+        if (!c.req.header('accept')?.includes('text/event-stream')) {
+          return c.json(await clusters.use(cluster, (served) => nextChanges(served, asked, c.req.raw.signal, closing)));
+        }
+        if (asked.waitMs !== undefined) throw unfit('`waitMs`', 'left out of a stream of events', asked.waitMs);
+        const last = c.req.header('last-event-id');
+        const after = last === undefined ? asked.after : queryAfter(last);
+        await clusters.use(cluster, (served) => served.reads.check());
+        return streamSSE(
+          c,
+          (stream) => clusters.use(cluster, (served) => streamChanges(stream, table.clock, served, after, closing)),
+          async (error) => settings.report(error),
+        );
+      },
+      discover: async (c) => {
+        const { zone, failed }: Asked<'DiscoverQuery'> = queryOf(c, ROUTES.discover.query);
+        const cluster = clusterOf(c);
+        const target = await clusters.use(cluster, (served) => served.discover(zone, failed));
+        return c.json({ cluster, member: target?.member });
+      },
+      join: async (c) => c.json(await members.join(clusterOf(c), await bodyOf(c, ROUTES.join.body))),
+      membership: async (c) => {
+        const { program } = queryOf(c, ROUTES.membership.query);
+        return c.json(await members.of(clusterOf(c), program).state());
+      },
+      membershipSet: async (c) => {
+        const asked: Asked<'MemberSet'> = await bodyOf(c, ROUTES.membershipSet.body);
+        return c.json(await members.of(clusterOf(c), asked.program).set(asked));
+      },
+      membershipLeave: async (c) => {
+        const { program } = await bodyOf(c, ROUTES.membershipLeave.body);
+        return c.json(await members.of(clusterOf(c), program).leave());
+      },
+      submit: async (c) => {
+        const { payload, ...options }: Asked<'Submit'> = await bodyOf(c, ROUTES.submit.body);
+        return c.json(await inPool(c, (pool) => pool.submit(payload, options as SubmitOptions)));
+      },
+      task: async (c) => {
+        const { waitMs = 0 }: Asked<'TaskQuery'> = queryOf(c, ROUTES.task.query);
+        const late = new AbortController();
+        const cancel = table.clock.after(waitMs, () => late.abort());
+        const { signal, release } = anySignal(late.signal, c.req.raw.signal, closing);
+        try {
+          return c.json(await inPool(c, (pool) => taskOf(pool, keyOf(c), waitMs > 0 ? signal : undefined)));
+        } finally {
+          cancel();
+          release();
+        }
+      },
+      cancel: async (c) => {
+        const key = keyOf(c);
+        await bodyOf(c, ROUTES.cancel.body);
+        return c.json({ key, cancelled: await inPool(c, (pool) => pool.cancel(key)) });
+      },
+      claim: async (c) => {
+        const { program, waitMs = 0 }: Asked<'Claim'> = await bodyOf(c, ROUTES.claim.body);
+        const claims = await members.of(clusterOf(c), program).claims(poolOf(c));
+        return c.json(await claims.claim(waitMs, c.req.raw.signal, closing));
+      },
+      claimed: async (c) => {
+        const asked: Asked<'ClaimQuery'> = queryOf(c, ROUTES.claimed.query);
+        return c.json((await working(c, asked.program)).state(keyOf(c), asked));
+      },
+      complete: async (c) => {
+        const asked: Asked<'Complete'> = await bodyOf(c, ROUTES.complete.body);
+        return c.json(await (await working(c, asked.program)).complete(keyOf(c), asked));
+      },
+      fail: async (c) => {
+        const asked: Asked<'Fail'> = await bodyOf(c, ROUTES.fail.body);
+        return c.json((await working(c, asked.program)).fail(keyOf(c), asked));
+      },
+    },
+    async close() {
+      await members.close();
+      await clusters.close();
+    },
+  };
+}
+
+const queryAfter = (last: string): number | undefined =>
+  fitting(ROUTES.changes.query.shape.after, last, 'The header Last-Event-ID');
+
+/** A task as it stands; or, with `until`, when it has ended. */
+async function taskOf(pool: Workforce, key: string, until: AbortSignal | undefined): Promise<Answer<'TaskState'>> {
+  const look = async () => {
+    const task = await pool.context.tasks.read(key);
+    if (task !== undefined) return taskAnswer(task);
+    throw new Problem(404, 'NoTask', `There is no task ${show(key)}. One that has ended is kept for a week.`);
+  };
+  const task = await look();
+  if (task.state !== 'open' || until === undefined) return task;
+  try {
+    return { ...(await pool.result(key, { signal: until })) };
+  } catch (error) {
+    if (!until.aborted) throw error;
+    return look();
+  }
+}
+
+const taskAnswer = ({ key, state, result, error, tries }: TaskRecord): Answer<'TaskState'> => ({
+  key,
+  state,
+  ...(result !== undefined && { value: parsed(result) }),
+  ...(error !== undefined && { error }),
+  tries,
+});

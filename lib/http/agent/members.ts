@@ -1,0 +1,179 @@
+/**
+ * The agent's own memberships: it is a member for the program beside it, and sends the heartbeats. A program that does not ask any
+ * more is taken for dead, and the agent leaves for it.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { realClock, sleep } from '../../base/clock.js';
+import { show, TenureError } from '../../base/errors.js';
+import { Latch, onceSet } from '../../base/latch.js';
+import { Cluster, type Membership } from '../../cluster/index.js';
+import { MAX_REQUEST_WAIT_MS } from '../../names/limits.js';
+import { Problem } from '../api/problem.js';
+import type { Answer, Asked } from '../api/routes.js';
+import type { ApiTable } from '../api/table.js';
+import { Contact } from './client-liveness.js';
+import type { ServedClusters } from './served-clusters.js';
+import { AgentClaims, type WhyOver } from './tasks.js';
+
+type Wishes = Asked<'Join'>;
+type State = Answer<'MembershipState'>;
+
+const MOST_MEMBERS = 512;
+/** As a cluster has it. */
+const DEFAULT_LEASE_MS = 30_000;
+
+/** One membership for each run of a program in a cluster. */
+export class AgentMembers {
+  readonly #members = new Map<string, AgentMember>();
+
+  constructor(
+    private readonly table: ApiTable,
+    private readonly clusters: ServedClusters,
+    private readonly report: (error: unknown) => void,
+  ) {}
+
+  /** Joins; or goes on, if the same run of the program wishes the same. */
+  async join(cluster: string, wishes: Wishes): Promise<State> {
+    this.clusters.check(cluster);
+    const place = placeOf(cluster, wishes.program);
+    const present = this.#members.get(place);
+    if (present !== undefined && !present.isOver) {
+      if (isDeepStrictEqual(present.wishes, wishes)) return present.state();
+      const detail = `The program is a member of cluster "${cluster}" already, with ${show(present.wishes)}. Leave first, or ask for the same.`;
+      throw new Problem(409, 'Busy', detail);
+    }
+    this.#makeRoom();
+    const member = new AgentMember(this.table, cluster, wishes, this.report);
+    this.#members.set(place, member);
+    return member.state();
+  }
+
+  /** @throws Problem `NoMember` if the program has not joined */
+  of(cluster: string, program: string): AgentMember {
+    const member = this.#members.get(placeOf(cluster, program));
+    if (member !== undefined && (member.hasJoined || !member.isOver)) return member;
+    const detail = `The agent has no membership in cluster ${show(cluster)} for this program: POST /clusters/${cluster}/join first.`;
+    throw new Problem(404, 'NoMember', detail);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#members.values()].map((member) => member.leave('closing')));
+  }
+
+  /** What has ended is kept to say why, until its place is needed. */
+  #makeRoom(): void {
+    if (this.#members.size < MOST_MEMBERS) return;
+    const [ended] = [...this.#members].find(([, { isOver }]) => isOver) ?? [];
+    const detail = `The agent has ${MOST_MEMBERS} memberships already: leave one, or start another agent.`;
+    if (ended === undefined) throw new Problem(503, 'Overloaded', detail);
+    this.#members.delete(ended);
+  }
+}
+
+const placeOf = (cluster: string, program: string): string => `${cluster} ${program}`;
+
+export class AgentMember {
+  hasJoined = false;
+  /** It has left, or could not join. */
+  isOver = false;
+  readonly #over: Promise<void>;
+  readonly #cluster: Cluster;
+  readonly #contact: Contact;
+  readonly #joining: Promise<Membership>;
+  /** It has joined, or cannot. */
+  readonly #decided = new Latch();
+  readonly #stop = new Latch();
+  /** By pool, the tasks that it does for the program. */
+  readonly #claims = new Map<string, Promise<AgentClaims>>();
+  #why: WhyOver = 'left';
+
+  constructor(
+    { tableName, client, drift, clock }: ApiTable,
+    cluster: string,
+    readonly wishes: Wishes,
+    report: (error: unknown) => void,
+  ) {
+    const { program: _, contactMs, leaseMs = DEFAULT_LEASE_MS, renewMs, ...joining } = wishes;
+    this.#cluster = new Cluster({ name: cluster, tableName, client, drift, leaseMs, renewMs });
+    this.#cluster.on('error', report);
+    this.#contact = new Contact(clock, contactMs ?? leaseMs);
+    this.#joining = this.#cluster.join(joining);
+    this.#over = this.#untilOver();
+  }
+
+  /**
+   * A sign of life of the program, answered with how its membership stands.
+   * @throws TenureError `MembershipLost` or `IdTaken` if it has ended
+   */
+  async state(): Promise<State> {
+    const membership = await this.#joined();
+    membership.signal.throwIfAborted();
+    const { id, incarnation } = membership;
+    const remainingMs = Math.floor(membership.remainingMs());
+    return { cluster: this.#cluster.name, id, incarnation, remainingMs, contactMs: this.#contact.ms };
+  }
+
+  async set({ program: _, ...details }: Asked<'MemberSet'>): Promise<State> {
+    await (await this.#joined()).set(details);
+    return this.state();
+  }
+
+  /** Works in a pool for the program, from its first claim on. */
+  async claims(pool: string): Promise<AgentClaims> {
+    const membership = await this.#joined();
+    membership.signal.throwIfAborted();
+    const present = this.#claims.get(pool);
+    if (present !== undefined) return present;
+    const opened = AgentClaims.open(this.#cluster, pool, membership, this.#contact);
+    this.#claims.set(pool, opened);
+    opened.catch(() => this.#claims.delete(pool));
+    return opened;
+  }
+
+  /** Where it works for the program already, and goes on until that has ended its task. */
+  async working(pool: string): Promise<AgentClaims> {
+    this.#contact.touch();
+    const present = await this.#claims.get(pool);
+    if (present !== undefined) return present;
+    throw new Problem(404, 'NoTask', `The program has claimed no task of pool ${show(pool)}.`);
+  }
+
+  async leave(why: WhyOver = 'left'): Promise<Answer<'Left'>> {
+    this.#why = why;
+    this.#stop.set();
+    await this.#over;
+    return { cluster: this.#cluster.name, left: true };
+  }
+
+  /** An outage of the table may take longer than a request: the joining goes on. */
+  async #joined(): Promise<Membership> {
+    const { mono } = realClock.now();
+    this.#contact.touch();
+    while (!this.#decided.isSet && realClock.now().mono - mono < MAX_REQUEST_WAIT_MS) {
+      await sleep(realClock, Math.min(this.#contact.ms / 2, 1_000), this.#decided);
+      this.#contact.touch(); // while it waits for the answer it lives
+    }
+    if (this.#decided.isSet) return this.#joining;
+    throw new TenureError(
+      'RequestFailed',
+      'The agent has not joined yet, because the table does not answer: ask again.',
+    );
+  }
+
+  async #untilOver(): Promise<void> {
+    const joining = this.#joining.then(
+      ({ signal }) => {
+        this.hasJoined = true;
+        onceSet(signal, () => this.#stop.set());
+      },
+      () => this.#stop.set(),
+    );
+    void joining.then(() => this.#decided.set());
+    if (await this.#contact.silence(this.#stop)) this.#why = 'silent';
+    const working = await Promise.allSettled(this.#claims.values());
+    await Promise.all(working.map((claims) => claims.status === 'fulfilled' && claims.value.close(this.#why)));
+    await this.#cluster.close(); // ends the joining, too
+    await joining;
+    this.isOver = true;
+  }
+}

@@ -1,0 +1,119 @@
+/** The clusters that an agent serves. Each is opened when it is asked for, and shared by all requests, so that the table is read for one. */
+
+import { show } from '../../base/errors.js';
+import { checkName } from '../../base/option-checks.js';
+import { Cluster, type Target } from '../../cluster/index.js';
+import { listPools, Workforce } from '../../workforce/index.js';
+import { Problem } from '../api/problem.js';
+import type { ApiTable } from '../api/table.js';
+import { SharedReads } from './shared-reads.js';
+
+/** So many are kept open; unused ones make room for others. */
+const MOST_OPEN = 64;
+/** So many members that were chosen last can be said to have failed. */
+const MOST_TARGETS = 1_024;
+
+/** Which clusters, and what is done with errors in the background. */
+export interface ClusterSettings {
+  /** Default: all of the table. */
+  readonly clusters: readonly string[] | undefined;
+  readonly report: (error: unknown) => void;
+}
+
+export class ServedCluster {
+  readonly cluster: Cluster;
+  readonly reads: SharedReads;
+  /** Kept by those that use it. */
+  users = 0;
+  readonly #pools = new Map<string, Workforce>();
+  readonly #targets = new Map<string, Target>();
+
+  constructor({ tableName, client, drift }: ApiTable, name: string, report: (error: unknown) => void) {
+    this.cluster = new Cluster({ name, tableName, client, drift });
+    this.cluster.on('error', report);
+    this.reads = new SharedReads(this.cluster.context);
+  }
+
+  /** Each member in turn, as `Cluster.discover` chooses. @param failed the incarnation of one that did not answer */
+  async discover(zone: string | undefined, failed: string | undefined): Promise<Target | undefined> {
+    if (failed !== undefined) this.#targets.get(failed)?.failed();
+    const target = await this.cluster.discover({ zone });
+    if (target === undefined) return undefined;
+    this.#targets.delete(target.member.incarnation);
+    this.#targets.set(target.member.incarnation, target);
+    const [oldest] = this.#targets.keys();
+    if (this.#targets.size > MOST_TARGETS) this.#targets.delete(oldest!);
+    return target;
+  }
+
+  /** @throws Problem `NoTask` for one that was never used */
+  async pool(name: string): Promise<Workforce> {
+    const known = this.#pools.get(name);
+    if (known !== undefined) return known;
+    const opened = await openPool(this.cluster, name);
+    const pool = this.#pools.get(name) ?? opened; // another request may have been quicker
+    if (pool !== opened) void opened.close();
+    this.#pools.set(name, pool);
+    return pool;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#pools.values()].map((pool) => pool.close()));
+    await this.cluster.close();
+  }
+}
+
+/** @throws Problem `NoTask` for a pool that was never used: a slip of the pen makes no new one */
+export async function openPool(cluster: Cluster, name: string): Promise<Workforce> {
+  const known = (await listPools(cluster)).find((pool) => pool.name === name);
+  if (known !== undefined) return new Workforce({ cluster, ...known });
+  const detail = `Pool ${show(name)} was never used in cluster ${show(cluster.name)}: start one of its workers first.`;
+  throw new Problem(404, 'NoTask', detail);
+}
+
+export class ServedClusters {
+  readonly #served: ReadonlySet<string> | undefined;
+  /** The one that was used last comes last. */
+  readonly #open = new Map<string, ServedCluster>();
+
+  /** @throws TenureError `BadOption` */
+  constructor(
+    private readonly table: ApiTable,
+    private readonly settings: ClusterSettings,
+  ) {
+    this.#served = settings.clusters && new Set(settings.clusters.map(checkName));
+  }
+
+  /** @throws Problem `NotFound` for a cluster that is not served */
+  check(name: string): void {
+    if (this.#served === undefined || this.#served.has(name)) return;
+    const served = [...this.#served].map((one) => show(one)).join(', ') || 'none';
+    throw new Problem(404, 'NotFound', `Cluster ${show(name)} is not served here. Served are: ${served}.`);
+  }
+
+  async use<T>(name: string, run: (served: ServedCluster) => Promise<T>): Promise<T> {
+    this.check(name);
+    const served = this.#open.get(name) ?? new ServedCluster(this.table, name, this.settings.report);
+    this.#open.delete(name);
+    this.#open.set(name, served);
+    served.users += 1;
+    try {
+      return await run(served);
+    } finally {
+      served.users -= 1;
+      this.#makeRoom();
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#open.values()].map((served) => served.close()));
+  }
+
+  #makeRoom(): void {
+    if (this.#open.size <= MOST_OPEN) return;
+    const [name, idle] = [...this.#open].find(([, { users }]) => users === 0) ?? [];
+    if (name === undefined) return;
+    this.#open.delete(name);
+    void idle!.close();
+  }
+}

@@ -1,0 +1,218 @@
+/**
+ * Changes of office as events (section 8): made from the images of the table's stream, described by one schema each. The
+ * bus promises no order and may deliver twice, so each carries (election, term, beat), by which consumers put events in
+ * order and drop duplicates. Pure.
+ */
+
+import type { AttributeValue } from '@aws-sdk/client-dynamodb';
+import * as z from 'zod/mini';
+import { isTenureError, show } from '../base/errors.js';
+import type { Item } from '../dynamo/item.js';
+import { parseRecord } from '../lease/attributes.js';
+import { electionPlace } from '../lease/key.js';
+import { compareVersions, type LeaseRecord } from '../lease/record.js';
+import { MAX_LEASE_MS } from '../lease/timing.js';
+import { OFFICE_EVENTS, type OfficeEventType, type Transition } from '../names/leadership-events.js';
+import type { MetricName } from '../names/metrics.js';
+import { endingOf } from '../names/reasons.js';
+import { described } from './described.js';
+
+const ELECTION = z.string().check(z.regex(/^[A-Za-z0-9._-]{1,64}$/));
+
+const COMMON = {
+  format: described(z.literal(1), 'The format of this detail. A change that breaks readers raises it.'),
+  election: described(ELECTION, 'The election.'),
+  term: described(z.int().check(z.minimum(1)), 'The term that began or ended: the fencing token. It only rises.'),
+  beat: described(
+    z.int().check(z.minimum(0)),
+    'The number of the write within its term. Order events by (term, beat); an equal pair is the same event again.',
+  ),
+  at: described(
+    z.int().check(z.minimum(0)),
+    'When it was written, epoch ms by the clock of the process that wrote it.',
+  ),
+};
+
+/** The details by detail-type. Readers must accept fields that they do not know: fields may be added. */
+export const OFFICE_EVENT_SCHEMAS = {
+  'Leader Elected': z.object({
+    ...COMMON,
+    holder: described(z.string(), 'The candidate that leads now.'),
+    previous: described(z.optional(z.string()), 'The leader before; absent in a first term.'),
+    reason: described(
+      z.optional(z.string()),
+      'How the last term ended: resigned, yielded (handed over in this write), expired, revoked. Absent in a first term.',
+    ),
+    relay: described(
+      z.optional(z.literal(true)),
+      'Handed over from one invocation to the next of the same candidate: no change of leader.',
+    ),
+    withoutLeaderMs: described(
+      z.optional(z.number().check(z.minimum(0))),
+      'How long nobody led before, in ms. It compares two wall clocks, so it is a hint. Absent in a first term.',
+    ),
+    failoverMs: described(
+      z.optional(z.number().check(z.minimum(0))),
+      'From the last heartbeat of a leader that was lost (expired, revoked) to this election, in ms. A hint.',
+    ),
+  }),
+  'Leader Resigned': z.object({
+    ...COMMON,
+    previous: described(z.string(), 'The leader that resigned.'),
+    successor: described(z.optional(z.string()), 'The candidate for which the vacancy is reserved.'),
+  }),
+  'Leader Expired': z.object({ ...COMMON, previous: described(z.string(), 'The leader whose lease ran out.') }),
+  'Leader Revoked': z.object({
+    ...COMMON,
+    previous: described(z.string(), 'The leader that was revoked.'),
+    dead: described(
+      z.optional(z.literal(true)),
+      'It is proved dead, and the office is free at once; else its lease must run out first.',
+    ),
+  }),
+} as const satisfies Record<OfficeEventType, z.ZodMiniType>;
+
+/** One change of office, as it goes on the bus. [Events](../../docs/events.md) explains each type. */
+export interface OfficeEvent {
+  /** The detail-type: `Leader Elected`, `Leader Resigned`, `Leader Expired` or `Leader Revoked`. */
+  readonly type: OfficeEventType;
+  /** `format`, `election`, `term`, `beat`, `at` (epoch ms), and the fields of the type. */
+  readonly detail: z.infer<(typeof OFFICE_EVENT_SCHEMAS)[OfficeEventType]> & { readonly election: string };
+}
+
+/** The part of a stream record that is read. Images are raw attribute values. */
+interface StreamRecord {
+  readonly dynamodb?: {
+    readonly Keys?: Record<string, unknown>;
+    readonly OldImage?: Record<string, unknown>;
+    readonly NewImage?: Record<string, unknown>;
+  };
+}
+
+/** The content of a stream record: events in their order, and the metrics of the change. */
+export interface Change {
+  readonly election: string;
+  readonly events: readonly OfficeEvent[];
+  readonly metrics: readonly (readonly [MetricName, number])[];
+}
+
+/** The bus takes 256 KB for an event; a detail is a few hundred bytes. */
+const MAX_DETAIL_BYTES = 16_384;
+
+/** Reads a stream record, or says what was expected and what came. Every event that it returns is one that the bus takes. */
+export function changeOf(record: unknown): Change | { readonly malformed: string } {
+  const { Keys, OldImage, NewImage } = (record as StreamRecord | null)?.dynamodb ?? {};
+  const key = (Keys?.pk as AttributeValue | undefined)?.S;
+  const election = key?.startsWith('election#') ? key.slice('election#'.length) : undefined;
+  if (!ELECTION.safeParse(election).success || election === undefined || NewImage === undefined) {
+    const expected = 'expected a stream record of `pk` "election#<name>" with its new image';
+    return { malformed: `${expected}, but got ${NewImage === undefined ? 'none' : 'one'} of ${show(key)}` };
+  }
+  try {
+    const change = compared(
+      election,
+      readable(election, OldImage),
+      parseRecord(electionPlace(election), NewImage as Item),
+    );
+    const malformed = change.events.map(faultOf).find((fault) => fault !== undefined);
+    return malformed === undefined ? change : { malformed };
+  } catch (error) {
+    if (isTenureError(error)) return { malformed: error.message };
+    return {
+      malformed: `the record of ${show(key)} cannot be read: ${show(error instanceof Error ? error.message : error)}`,
+    };
+  }
+}
+
+/** What is wrong with an event that a faulty record has made; undefined if nothing is. */
+function faultOf({ type, detail }: OfficeEvent): string | undefined {
+  const { error } = OFFICE_EVENT_SCHEMAS[type].safeParse(detail);
+  const [issue] = error?.issues ?? [];
+  if (issue !== undefined) return `expected an event "${type}", but ${issue.path.join('.')} is wrong: ${issue.message}`;
+  const bytes = Buffer.byteLength(JSON.stringify(detail));
+  if (bytes <= MAX_DETAIL_BYTES) return undefined;
+  return `expected an event of at most ${MAX_DETAIL_BYTES} bytes, but "${type}" has ${bytes}`;
+}
+
+/** The record before; `undefined` if it could not be read, because an operator has just repaired it. */
+function readable(election: string, image: Record<string, unknown> | undefined): LeaseRecord | undefined {
+  try {
+    return image === undefined ? undefined : parseRecord(electionPlace(election), image as Item);
+  } catch {
+    return undefined;
+  }
+}
+
+/** What has changed between two images of the record. */
+function compared(election: string, was: LeaseRecord | undefined, now: LeaseRecord): Change {
+  // A challenge leaves the version and the transition as they are: that change of office was published before.
+  if (was !== undefined && compareVersions(was, now) === 0) return { election, events: [], metrics: [] };
+  const fell: (readonly [MetricName, number])[] = was !== undefined && now.term < was.term ? [['TermFell', 1]] : [];
+  const { transition } = now;
+  if (transition === undefined || !Object.hasOwn(OFFICE_EVENTS, transition))
+    return { election, events: [], metrics: fell };
+  const change =
+    transition === 'elected' ? elected(election, was, now) : vacated(election, transition as Transition, now);
+  return { election, events: change.events, metrics: [...fell, ...change.metrics] };
+}
+
+function vacated(election: string, transition: Transition, now: LeaseRecord): Omit<Change, 'election'> {
+  const { term, beat, previous = 'unknown', vacatedAt = now.renewedAt, successor, dead } = now;
+  const common = { format: 1 as const, election, term, beat, at: dateOf(vacatedAt), previous };
+  const type = OFFICE_EVENTS[transition];
+  const detail = {
+    ...common,
+    ...(transition === 'resigned' && successor !== undefined && { successor }),
+    ...(transition === 'revoked' && dead && { dead: true as const }),
+  };
+  const isLoss = transition === 'expired' || (transition === 'revoked' && dead);
+  return { events: [{ type, detail }], metrics: isLoss ? [['Expirations', 1]] : [] };
+}
+
+function elected(election: string, was: LeaseRecord | undefined, now: LeaseRecord): Omit<Change, 'election'> {
+  const { term, beat, holder = 'unknown', previous, reason, acquiredAt } = now;
+  // A standby that takes over at an expiry writes no `expire` first. The event is published all the same.
+  const takenOver = was?.holder !== undefined && reason === 'expired' ? was : undefined;
+  const expired =
+    takenOver &&
+    vacated(election, 'expired', { ...takenOver, beat: takenOver.beat + 1, vacatedAt: acquiredAt, previous });
+  const relay = reason === 'yielded' && previous === holder;
+  const since = (at: number | undefined) => (at === undefined ? undefined : Math.max(0, acquiredAt - at));
+  const lost = was !== undefined && endingOf(now).isLoss;
+  const failoverMs = lost ? since(was.renewedAt) : undefined;
+  const withoutLeaderMs = was && (reason === 'yielded' ? 0 : since(ledUntil(was, reason)));
+  const detail = {
+    format: 1 as const,
+    election,
+    term,
+    beat,
+    at: dateOf(acquiredAt),
+    holder,
+    ...(previous !== undefined && { previous }),
+    ...(reason !== undefined && { reason }),
+    ...(relay && { relay: true as const }),
+    ...(withoutLeaderMs !== undefined && { withoutLeaderMs }),
+    ...(failoverMs !== undefined && { failoverMs }),
+  };
+  const metrics: (readonly [MetricName, number])[] = [
+    ['Term', term],
+    [relay ? 'Relays' : 'Elections', 1],
+    ...(withoutLeaderMs === undefined || relay ? [] : ([['TimeWithoutLeader', withoutLeaderMs]] as const)),
+    ...(failoverMs === undefined ? [] : ([['FailoverTime', failoverMs]] as const)),
+  ];
+  return {
+    events: [...(expired?.events ?? []), { type: 'Leader Elected', detail }],
+    metrics: [...(expired?.metrics ?? []), ...metrics],
+  };
+}
+
+/** The end of the year 9999: later times are no date to the bus. */
+const LATEST_AT = Date.UTC(9999, 11, 31);
+
+const dateOf = (at: number): number => Math.min(at, LATEST_AT);
+
+/** Until when there was a leader, as far as the vacancy shows: a lease had run out before this was noticed. */
+function ledUntil(was: LeaseRecord, reason: string | undefined): number | undefined {
+  const endAt = was.renewedAt + Math.min(was.leaseMs, MAX_LEASE_MS);
+  return reason === 'expired' ? Math.min(endAt, was.vacatedAt ?? endAt) : was.vacatedAt;
+}

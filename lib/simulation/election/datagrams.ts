@@ -1,0 +1,66 @@
+/** Datagrams between the candidates of a simulated world: lost, doubled, late, and forged. */
+import type { Datagrams } from '../../election/wake/datagrams.js';
+import type { Hint } from '../../election/wake/hint.js';
+import type { Machine } from '../kernel/machine.js';
+import type { Link, Networked } from '../kernel/network.js';
+import { count, type DatagramFault } from './faults.js';
+
+/** Those that listen, by their addresses, in each world. */
+const listening = new WeakMap<object, Map<string, (hint: Hint) => void>>();
+
+export class SimulatedDatagrams implements Datagrams {
+  readonly #all: Map<string, (hint: Hint) => void>;
+  address: string | undefined;
+
+  constructor(
+    private readonly network: Networked,
+    private readonly machine: Machine,
+    private readonly link: Link,
+  ) {
+    this.#all = listening.get(network.world) ?? new Map();
+    listening.set(network.world, this.#all);
+  }
+
+  listen(heard: (hint: Hint) => void, isListening: () => void): void {
+    this.address = `node-${this.#all.size}:1`;
+    this.#all.set(this.address, (hint) => {
+      if (this.link.hears) this.machine.run(() => heard(hint));
+    });
+    isListening();
+  }
+
+  send(vacated: Omit<Hint, 'turn'>, to: readonly string[]): void {
+    const { world, settings } = this.network;
+    if (!this.link.sends) return;
+    for (const [turn, address] of to.entries()) {
+      const hint = { ...vacated, turn };
+      const come = (what: Hint, late = 0) =>
+        world.after(late + world.random.between(0.1, settings.maxDelayMs), () => this.#all.get(address)?.(what));
+      if (!this.#happens('datagram lost')) {
+        come(hint, this.#happens('datagram late') ? world.random.between(0, 5) * settings.leaseMs : 0);
+      }
+      if (this.#happens('datagram doubled')) come(hint, world.random.between(0, settings.leaseMs));
+      // Anyone who can reach the port can say anything, and often.
+      if (this.#happens('datagram forged')) {
+        for (let n = 1; n <= 100; n += 1) {
+          come({ ...hint, term: hint.term + n }, world.random.between(0, settings.leaseMs));
+          come({ ...hint, turn: 0, beat: hint.beat + (n % 10) }, world.random.between(0, settings.leaseMs));
+        }
+      }
+    }
+  }
+
+  close(): void {
+    // The address is not given to another: what comes late finds nobody.
+    if (this.address !== undefined) this.#all.set(this.address, () => {});
+    this.address = undefined;
+  }
+
+  #happens(fault: DatagramFault): boolean {
+    const { settings, ceased, injected, world } = this.network;
+    const rate = settings.faults[fault];
+    if (rate === 0 || ceased.faults || !world.random.chance(rate)) return false;
+    count(injected, fault);
+    return true;
+  }
+}

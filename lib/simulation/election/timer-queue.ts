@@ -1,0 +1,62 @@
+/** The queue of post-dated notices and its watchdog, in a simulated world: notices are lost, doubled, late, early, and forged. */
+import type { Post } from '../../election/timers/expiry-timer.js';
+import { type DueNotice, heed } from '../../serverless/watchdog.js';
+import { Machine } from '../kernel/machine.js';
+import { count, type QueueFault } from './faults.js';
+import type { Simulation } from './simulation.js';
+import { SimulatedStore } from './store.js';
+
+/** A notice in the queue, and when it was sent by the queue's clock. */
+interface Sent {
+  readonly notice: DueNotice['notice'];
+  readonly at: number;
+}
+
+/** Makes the queue of a simulation, and returns how a machine mails to it. */
+export function queueOf(simulation: Simulation): (machine: Machine) => Post {
+  const { world, ceased, injected, settings } = simulation;
+  const { random } = world;
+  const watchdog = new Machine(
+    world,
+    1 + random.between(-settings.drift, settings.drift) * 0.99,
+    random.between(-3_600_000, 3_600_000),
+  );
+  const store = new SimulatedStore(simulation, watchdog, { sends: true, hears: true });
+  const happens = (fault: QueueFault) => {
+    const isOn = !ceased.faults && random.chance(settings.faults[fault]);
+    if (isOn) count(injected, fault);
+    return isOn;
+  };
+  const deliver = ({ notice, at }: Sent) => {
+    const { term } = simulation.table.record ?? {};
+    heed({ notice, waitedMs: world.now - at }, { store, clock: watchdog.clock, drift: settings.drift }).then(
+      (outcome) => {
+        if (outcome === 'expired') simulation.log('record', () => `the watchdog has expired term ${term}`);
+      },
+      () => {}, // the queue would deliver it again; another notice, or the tick, comes too
+    );
+  };
+  /** Made up of what can be read, and whatever time passed in the queue. */
+  const forge = (notice: DueNotice['notice']) => {
+    const { mark, attempt, challenger } = simulation.table.record ?? {};
+    const key = random.pick([undefined, mark, attempt, challenger?.attempt]);
+    deliver({ notice: { ...notice, key }, at: world.now - 10 * settings.leaseMs });
+  };
+  const come = (sent: Sent, delayMs: number) => {
+    const late = happens('notice late') ? random.between(0, 5) * settings.leaseMs : random.between(5, 600);
+    world.after(delayMs + late, () => deliver(sent));
+    if (happens('notice doubled'))
+      world.after(delayMs + late + random.between(0, settings.leaseMs), () => deliver(sent));
+    // Without its delay: the queue's own two times show it.
+    if (happens('notice early')) world.after(random.between(0, 50), () => deliver({ ...sent, at: world.now }));
+    if (happens('notice forged')) world.after(random.between(0, settings.leaseMs), () => forge(sent.notice));
+  };
+  return (machine) => (notice, delayS) =>
+    new Promise((resolve, reject) => {
+      const lost = happens('notice lost');
+      world.after(random.between(1, settings.maxDelayMs + 20), () => {
+        if (!lost) come({ notice, at: world.now }, delayS * 1000);
+        world.after(random.between(1, 20), () => machine.run(() => (lost ? reject(new Error('lost')) : resolve())));
+      });
+    });
+}

@@ -1,0 +1,176 @@
+/**
+ * The `PlanStore` on DynamoDB: one item for the plan, replaced as a whole, and one for each worker. They are next to each other,
+ * so that the leader reads them at once.
+ */
+import { DeleteItemCommand, GetItemCommand } from '#dynamodb';
+import { isTenureError, show, type TenureError } from '../../base/errors.js';
+import { fromJsonText } from '../../base/json-text.js';
+import type { Sender } from '../../dynamo/client.js';
+import { sendUpdate } from '../../dynamo/conditional-update.js';
+import { absent, atMost, below, either, is, shapeOf, type Update } from '../../dynamo/expression.js';
+import { explained } from '../../dynamo/failure.js';
+import type { Item } from '../../dynamo/item.js';
+import { itemsWithPrefix } from '../../dynamo/prefix-query.js';
+import { type Attributes, flag, malformed, may, must, parse, text, whole } from '../../lease/attributes.js';
+import { clusterKey, keyOf } from '../../lease/key.js';
+import type { Lane, Looked, Plan, PlanStore, Word } from './plan.js';
+
+/** The format of a plan that this version reads and writes. */
+const FORMAT = 1;
+
+/** What the sort keys of all pools begin with. */
+const POOL_PREFIX = 'pool#';
+
+const PLAN: Attributes = {
+  format: must(whole(1, FORMAT)),
+  rev: must(whole(1)),
+  term: must(whole(0)),
+  leaseMs: must(whole(1)),
+  table: must(text(3, 255)),
+  lanes: must(text(2, 200_000)),
+  expiring: may(flag),
+};
+const WORKER: Attributes = { nth: must(whole(1)), followed: must(whole(0)), atWork: must(text(2, 10_000)) };
+
+const isNumbers = (value: unknown): value is number[] => Array.isArray(value) && value.every(Number.isSafeInteger);
+
+/** Short, because every worker reads it every second: of each lane the place of its owner among the owners, token, drain. */
+function isLanes(value: unknown): value is { owners: string[]; lanes: [number, number, number?][] } {
+  const { owners, lanes } = Object(value) as Record<string, unknown>;
+  const isLane = (lane: unknown) => isNumbers(lane) && (lane.length === 2 || lane.length === 3);
+  return (
+    Array.isArray(owners) &&
+    owners.every((owner) => typeof owner === 'string') &&
+    Array.isArray(lanes) &&
+    lanes.every(isLane)
+  );
+}
+
+/** One pool of one cluster, in the table of its leases. */
+export interface PoolPlace {
+  readonly tableName: string;
+  readonly cluster: string;
+  readonly pool: string;
+}
+
+export class DynamoPlanStore implements PlanStore {
+  readonly #title: string;
+
+  constructor(
+    private readonly client: Sender,
+    private readonly place: PoolPlace,
+  ) {
+    this.#title = `plan of pool ${show(place.pool)} in cluster ${show(place.cluster)}`;
+  }
+
+  async read(): Promise<Plan | undefined> {
+    const { tableName } = this.place;
+    const command = new GetItemCommand({ TableName: tableName, Key: this.#key('plan'), ConsistentRead: true });
+    const { Item } = await this.#sent(() => this.client.send(command));
+    return Item && planOf(this.#title, Item);
+  }
+
+  async look(): Promise<Looked> {
+    let plan: Plan | undefined;
+    const words = new Map<string, Word>();
+    const faults: TenureError[] = [];
+    const prefix = this.#sk('worker#');
+    for (const item of await this.#sent(() => itemsOf(this.client, this.place, this.#sk('')))) {
+      const sk = item.sk!.S!;
+      if (!sk.startsWith(prefix)) {
+        plan = planOf(this.#title, item);
+        continue;
+      }
+      const worker = sk.slice(prefix.length);
+      try {
+        words.set(worker, wordOf(`word of worker ${show(worker)}`, item));
+      } catch (error) {
+        if (!isTenureError(error)) throw error;
+        faults.push(error);
+      }
+    }
+    return { plan, words, malformed: faults };
+  }
+
+  async create({ leaseMs, table, lanes }: Parameters<PlanStore['create']>[0]): Promise<Plan> {
+    const unowned = Array.from({ length: lanes }, () => ({ token: 0 }));
+    const set = { format: FORMAT, rev: 1, term: 0, leaseMs, table, lanes: textOf(unowned) };
+    const { item } = await this.#update('plan', { when: [absent('pk')], set, remove: [] });
+    return planOf(this.#title, item!);
+  }
+
+  async replace(seen: Plan, { term, lanes, expiring }: Parameters<PlanStore['replace']>[1]): Promise<void> {
+    const when = [is('rev', seen.rev), atMost('term', term), ...shapeOf(PLAN)];
+    await this.#update('plan', { when, set: { rev: seen.rev + 1, term, lanes: textOf(lanes), expiring }, remove: [] });
+  }
+
+  async say(worker: string, { followed, atWork }: Word, nth: number): Promise<void> {
+    const set = { nth, followed, atWork: JSON.stringify(atWork) };
+    await this.#update(`worker#${worker}`, { when: [either(absent('pk'), below('nth', nth))], set, remove: [] });
+  }
+
+  async forget(worker: string): Promise<void> {
+    const command = new DeleteItemCommand({ TableName: this.place.tableName, Key: this.#key(`worker#${worker}`) });
+    await this.#sent(() => this.client.send(command));
+  }
+
+  #sk(what: string): string {
+    return `${POOL_PREFIX}${this.place.pool}#${what}`;
+  }
+
+  #key(what: string): Item {
+    return keyOf({ pk: clusterKey(this.place.cluster) }, this.#sk(what));
+  }
+
+  #update(what: string, update: Update) {
+    return this.#sent(() => sendUpdate(this.client, this.place.tableName, this.#key(what), update));
+  }
+
+  #sent<T>(send: () => Promise<T>): Promise<T> {
+    return explained(() => `The request to table ${show(this.place.tableName)} for the ${this.#title}`, send);
+  }
+}
+
+/** The pools of a cluster, each with the table of its tasks. */
+export async function poolsOf(
+  client: Sender,
+  place: Omit<PoolPlace, 'pool'>,
+): Promise<{ name: string; tableName: string }[]> {
+  const what = () => `The request to table ${show(place.tableName)} for the pools of cluster ${show(place.cluster)}`;
+  const items = await explained(what, () => itemsOf(client, place, POOL_PREFIX));
+  return items.flatMap(({ sk, table }) => {
+    const [, name, item] = sk!.S!.split('#');
+    return item === 'plan' && table?.S !== undefined ? [{ name: name!, tableName: table.S }] : [];
+  });
+}
+
+const itemsOf = (client: Sender, { tableName, cluster }: Omit<PoolPlace, 'pool'>, prefix: string): Promise<Item[]> =>
+  itemsWithPrefix(client, tableName, { pk: clusterKey(cluster), prefix });
+
+function textOf(lanes: readonly Lane[]): string {
+  const owners = [...new Set(lanes.flatMap(({ owner }) => owner ?? []))];
+  const place = new Map(owners.map((owner, n) => [owner, n]));
+  const short = lanes.map(({ owner, token, drain }) => [place.get(owner!) ?? -1, token, ...(drain ? [drain] : [])]);
+  return JSON.stringify({ owners, lanes: short });
+}
+
+function planOf(title: string, item: Item): Plan {
+  const read = parse(title, PLAN, item) as Omit<Plan, 'lanes' | 'expiring'> & { lanes: string; expiring?: boolean };
+  const { rev, term, leaseMs, table, lanes: text, expiring = false } = read;
+  const data = fromJsonText(text);
+  if (!isLanes(data)) {
+    throw malformed(title, PLAN, item, 'lanes', 'JSON: { owners, lanes: [[owner, token, drain]] }');
+  }
+  const lanes = data.lanes.map(([place, token, drain]): Lane => {
+    const owner = data.owners[place];
+    return { ...(owner !== undefined && { owner }), token, ...(drain !== undefined && { drain }) };
+  });
+  return { rev, term, leaseMs, table, lanes, expiring };
+}
+
+function wordOf(title: string, item: Item): Word {
+  const { followed, atWork } = parse(title, WORKER, item) as { followed: number; atWork: string };
+  const data = fromJsonText(atWork);
+  if (!isNumbers(data)) throw malformed(title, WORKER, item, 'atWork', 'JSON: the numbers of lanes');
+  return { followed, atWork: data };
+}

@@ -1,0 +1,25 @@
+/** Many things, so many at a time. */
+import { bad } from '../../base/option-checks.js';
+
+/** @throws TenureError `BadOption` */
+export function checkList<T>(what: string, all: Iterable<T>): Iterable<T> {
+  if (typeof all !== 'object' || !all?.[Symbol.iterator]) throw bad(what, 'a list', all);
+  return all;
+}
+
+export function* batchesOf<T>(all: Iterable<T>, most: number): Generator<T[], void, undefined> {
+  let batch: T[] = [];
+  for (const one of all) {
+    batch.push(one);
+    if (batch.length < most) continue;
+    yield batch;
+    batch = [];
+  }
+  if (batch.length > 0) yield batch;
+}
+
+/** As `Promise.all`, but a failure waits until the others have ended. */
+export async function allEnded(all: readonly Promise<unknown>[]): Promise<void> {
+  await Promise.allSettled(all);
+  await Promise.all(all);
+}

@@ -1,0 +1,299 @@
+/**
+ * The `TaskStore` on DynamoDB. This is the only file that names the conditions of tasks:
+ *
+ *   submit ── claim ── retry ── claim ── … ── end       compares: nothing there · open, due, token · open, attempt
+ *               └──── release ────┘
+ *
+ * A task that ends leaves its lane, and nothing that lands later changes it. The dead have a place of their own in the index: so they
+ * are found without reading the whole table.
+ */
+import { BatchExecuteStatementCommand, BatchGetItemCommand, GetItemCommand, QueryCommand } from '#dynamodb';
+import { isTenureError, show, type TenureError } from '../../base/errors.js';
+import type { Sender } from '../../dynamo/client.js';
+import { sendUpdate } from '../../dynamo/conditional-update.js';
+import { absent, all, atMost, below, either, is, RAISED, shapeOf, type Update } from '../../dynamo/expression.js';
+import { explained } from '../../dynamo/failure.js';
+import { type Item, toItem } from '../../dynamo/item.js';
+import { type Attributes, malformed, may, must, parse, text, time, whole } from '../../lease/attributes.js';
+import { keyOf } from '../../lease/key.js';
+import { allEnded } from './batches.js';
+import { errorOf, insertion, UNANSWERED } from './statements.js';
+import {
+  type Backlog,
+  type ClaimWrite,
+  dueOf,
+  type Ending,
+  flawOf,
+  type Indexed,
+  isDue,
+  readDue,
+  type Submission,
+  type TaskRecord,
+  type TaskReply,
+  type TaskStore,
+} from './store.js';
+
+/** The format of a task that this version reads and writes. */
+const FORMAT = 1;
+/** How large a payload, or a result, may be: bytes of JSON. */
+export const MAX_JSON_BYTES = 8192;
+/** Of the message of an error, so much is kept: in bytes. */
+export const MAX_ERROR_BYTES = 400;
+export const MAX_KEY_BYTES = 256;
+/** The index of open tasks: by lane, then by when they are due. */
+export const OPEN_INDEX = 'open';
+const SK = 'task';
+/** Of an ordered group, see `groups.ts`. */
+export const GROUP_SK = 'group';
+/** A request for many tasks may take longer than one on which a lease depends. */
+const PATIENT = { requestTimeout: 10_000 };
+
+const drawn = text(1, 128);
+
+const TASK: Attributes = {
+  format: must(whole(1, FORMAT)),
+  state: must(text(1, 16)),
+  by: must(drawn),
+  token: must(whole(0)),
+  attempt: may(drawn),
+  worker: may(text(1, 256)),
+  claims: must(whole(0)),
+  tries: must(whole(0)),
+  payload: must(text(1, MAX_JSON_BYTES)),
+  result: may(text(1, MAX_JSON_BYTES)),
+  error: may(text(0, 4 * MAX_ERROR_BYTES)),
+  maxTries: must(whole(1)),
+  maxDeaths: must(whole(1)),
+  submittedAt: must(time),
+  due: may(text(18, 1024)),
+};
+
+/** A task that cannot be read is never overwritten. */
+const READABLE = shapeOf(TASK);
+const isOpen = is('state', 'open');
+const ended = ['lane', 'due'];
+
+/** Which tasks: those of one pool in one table. */
+export interface TaskScope {
+  readonly tableName: string;
+  readonly cluster: string;
+  readonly pool: string;
+}
+
+export const taskKey = ({ cluster, pool }: TaskScope, key: string): { pk: string; sk: string } => ({
+  pk: `task#${cluster}#${pool}#${key}`,
+  sk: SK,
+});
+
+const laneOf = ({ cluster, pool }: TaskScope, lane: number | 'dead'): string => `lane#${cluster}#${pool}#${lane}`;
+
+/** That a claim stands: nobody has claimed, ended or put off the task since. */
+export const claimed = (attempt: string) => [isOpen, is('attempt', attempt), ...READABLE];
+
+export const submit = (scope: TaskScope, { lane, at, ...said }: Submission): Update => ({
+  when: [absent('pk')],
+  set: {
+    format: FORMAT,
+    state: 'open',
+    token: 0,
+    claims: 0,
+    tries: 0,
+    submittedAt: at,
+    ...said,
+    lane: laneOf(scope, lane),
+  },
+  remove: [],
+});
+
+const claim = ({ due, token, attempt, worker, mostClaims }: ClaimWrite): Update => ({
+  // Under the same token once more only after a retry or a release.
+  when: [
+    isOpen,
+    is('due', due),
+    atMost('claims', mostClaims),
+    either(below('token', token), all(is('token', token), absent('attempt'))),
+    ...READABLE,
+  ],
+  set: { token, attempt, worker, claims: RAISED },
+  remove: [],
+});
+
+export const end = (attempt: string, { state, ...rest }: Ending): Update => ({
+  when: claimed(attempt),
+  set: { state, ...rest },
+  remove: rest.error === undefined ? [...ended, 'error'] : ended,
+});
+
+const bury = (scope: TaskScope, attempt: string, ending: Ending): Update => ({
+  when: claimed(attempt),
+  set: { ...ending, lane: laneOf(scope, 'dead') },
+  remove: [],
+});
+
+const giveBack = (attempt: string, set: Update['set']): Update => ({
+  when: claimed(attempt),
+  set,
+  remove: ['attempt', 'worker'],
+});
+
+const cancel = (set: Pick<Ending, 'expiresAt'>): Update => ({
+  when: [isOpen, ...READABLE],
+  set: { state: 'cancelled', ...set },
+  remove: ended,
+});
+
+export class DynamoTaskStore implements TaskStore {
+  constructor(
+    private readonly client: Sender,
+    private readonly scope: TaskScope,
+  ) {}
+
+  async read(key: string) {
+    const { tableName } = this.scope;
+    const command = new GetItemCommand({ TableName: tableName, Key: this.#key(key), ConsistentRead: true });
+    const { Item } = await this.#sent(() => this.client.send(command));
+    return Item && this.#parse(key, Item);
+  }
+
+  async readAll(keys: readonly string[], { eventual = false } = {}) {
+    const byPk = new Map(keys.map((key) => [taskKey(this.scope, key).pk, key]));
+    const Keys = [...byPk.values()].map((key) => this.#key(key));
+    const RequestItems = { [this.scope.tableName]: { Keys, ConsistentRead: !eventual } };
+    const command = new BatchGetItemCommand({ RequestItems });
+    const { Responses = {}, UnprocessedKeys = {} } = await this.#sent(() => this.client.send(command, PATIENT));
+    const found = new Map<string, TaskRecord | TenureError | undefined>(keys.map((key) => [key, undefined]));
+    for (const { pk } of Object.values(UnprocessedKeys).flatMap(({ Keys = [] }) => Keys))
+      found.delete(byPk.get(pk!.S!)!);
+    for (const item of Object.values(Responses).flat()) {
+      const key = byPk.get(item.pk!.S!)!;
+      found.set(key, this.#parseOrError(key, item));
+    }
+    return found;
+  }
+
+  submit(key: string, submission: Submission) {
+    return this.#update(key, submit(this.scope, submission));
+  }
+
+  async submitAll(all: Map<string, Submission>) {
+    const { tableName } = this.scope;
+    if (tableName.startsWith('arn:')) {
+      // Of a table of another account, DynamoDB takes no statements.
+      return allEnded([...all].map(([key, submission]) => this.submit(key, submission).then(() => all.delete(key))));
+    }
+    // INSERT compares what `submit` compares: that nothing is there.
+    const items = [...all].map(([key, one]) => ({ ...this.#key(key), ...toItem(submit(this.scope, one).set) }));
+    const Statements = items.map((item) => insertion(tableName, item));
+    await this.#sent(async () => {
+      const { Responses = [] } = await this.client.send(new BatchExecuteStatementCommand({ Statements }), PATIENT);
+      const errors = [...all.keys()].flatMap((key, at) => {
+        const { Error: error } = Responses[at] ?? { Error: UNANSWERED };
+        if (error !== undefined && error.Code !== 'DuplicateItem') return [error];
+        all.delete(key);
+        return [];
+      });
+      if (errors.length > 0) throw errorOf(errors[0]!);
+    });
+  }
+
+  claim(key: string, write: ClaimWrite) {
+    return this.#update(key, claim(write));
+  }
+
+  end(key: string, attempt: string, ending: Ending) {
+    return this.#update(key, ending.state === 'dead' ? bury(this.scope, attempt, ending) : end(attempt, ending));
+  }
+
+  retry(key: string, attempt: string, next: Parameters<TaskStore['retry']>[2]) {
+    return this.#update(key, giveBack(attempt, next));
+  }
+
+  release(key: string, attempt: string, next: Pick<TaskRecord, 'claims'>) {
+    return this.#update(key, giveBack(attempt, next));
+  }
+
+  cancel(key: string, ending: Pick<Ending, 'expiresAt'>) {
+    return this.#update(key, cancel(ending));
+  }
+
+  async due(lane: number, now: number, least: number) {
+    const found: Indexed[] = [];
+    for (let priority = 1; priority <= 3; ) {
+      const { page, isCut } = await this.#page(lane, `${priority}#`, least);
+      found.push(...page.filter(({ due }) => isDue(due, now)));
+      if (!isCut || found.length >= least) break;
+      // The page is full of tasks that are not due yet: of the next priority, some may be.
+      priority = readDue(page.at(-1)!.due).priority + 1;
+    }
+    return found;
+  }
+
+  async backlog(lane: number, most: number): Promise<Backlog> {
+    const at: number[] = [];
+    let [isMore, hasGroups] = [false, false];
+    for (let priority = 1; priority <= 3; ) {
+      const { page, isCut } = await this.#page(lane, `${priority}#`, isMore ? 1 : most);
+      at.push(...page.map(({ due }) => readDue(due).at));
+      hasGroups ||= page.some(({ group }) => group !== undefined); // only their first tasks are counted
+      if (!isCut) break;
+      isMore = true;
+      priority = readDue(page.at(-1)!.due).priority + 1; // its first may have waited longer
+    }
+    return { open: at.length, isMore: isMore || hasGroups, oldestAt: at.length > 0 ? Math.min(...at) : undefined };
+  }
+
+  async dead(since: number, most: number) {
+    const { page } = await this.#page('dead', dueOf(1, since, ''), most, { lastFirst: true });
+    return page.map(({ due }) => due);
+  }
+
+  async #page(lane: number | 'dead', from: string, most: number, { lastFirst = false } = {}) {
+    const command = new QueryCommand({
+      TableName: this.scope.tableName,
+      IndexName: OPEN_INDEX,
+      KeyConditionExpression: '#lane = :lane AND #due >= :due',
+      ExpressionAttributeNames: { '#lane': 'lane', '#due': 'due' },
+      ExpressionAttributeValues: toItem({ ':lane': laneOf(this.scope, lane), ':due': from }),
+      ScanIndexForward: !lastFirst,
+      Limit: most,
+    });
+    const { Items = [], LastEvaluatedKey } = await this.#sent(() => this.client.send(command));
+    const groupOf = ({ pk, sk }: Item) =>
+      sk!.S === GROUP_SK ? pk!.S!.slice(taskKey(this.scope, '').pk.length) : undefined;
+    const page = Items.map((item): Indexed => ({ due: item.due!.S!, group: groupOf(item) }));
+    return { page, isCut: LastEvaluatedKey !== undefined };
+  }
+
+  async #update(key: string, update: Update): Promise<TaskReply> {
+    const { applied, item } = await this.#sent(() =>
+      sendUpdate(this.client, this.scope.tableName, this.#key(key), update),
+    );
+    return { applied, task: item && this.#parse(key, item) };
+  }
+
+  #key(key: string): Item {
+    return keyOf(taskKey(this.scope, key), SK);
+  }
+
+  #parse(key: string, item: Item): TaskRecord {
+    const title = `task ${show(key)} of pool ${show(this.scope.pool)}`;
+    const task = { key, ...parse(title, TASK, item) } as TaskRecord;
+    const flaw = flawOf(task);
+    if (flaw === undefined) return task;
+    throw malformed(title, TASK, item, ...flaw);
+  }
+
+  #parseOrError(key: string, item: Item): TaskRecord | TenureError {
+    try {
+      return this.#parse(key, item);
+    } catch (error) {
+      if (isTenureError(error)) return error;
+      throw error;
+    }
+  }
+
+  #sent<T>(send: () => Promise<T>): Promise<T> {
+    const { tableName, pool } = this.scope;
+    return explained(() => `The request to table ${show(tableName)} for pool ${show(pool)}`, send);
+  }
+}

@@ -1,0 +1,88 @@
+/** Waiting for what becomes of tasks. */
+import { sleep } from '../../base/clock.js';
+import { isTenureError, show, TenureError } from '../../base/errors.js';
+import { anySet, firstOf, type Once } from '../../base/latch.js';
+import { backoffMs } from '../../lease/timing.js';
+import type { PoolContext } from '../context.js';
+import { batchesOf, checkList } from './batches.js';
+import { MOST_READ, type TaskRecord, type TaskState } from './store.js';
+import { checkTaskKey } from './submission.js';
+
+/** How a task has ended. */
+export interface TaskResult {
+  readonly key: string;
+  readonly state: Exclude<TaskState, 'open'>;
+  /** What its handler returned, or gave to `task.fence.complete()`: of one that is `done`. */
+  readonly value?: unknown;
+  /** Why it is `failed` or `dead`. */
+  readonly error?: string | undefined;
+  /** How often its handler has thrown. */
+  readonly tries: number;
+}
+
+/** By key, what was last read of a task: undefined if there is none, or why it cannot be read. */
+type Found = Map<string, TaskRecord | TenureError | undefined>;
+
+/** In the order of the keys. */
+export async function* resultsOf(context: PoolContext, keys: Iterable<string>, stop: Once): AsyncGenerator<TaskResult> {
+  for (const batch of batchesOf(checkList('`keys`', keys), MOST_READ)) {
+    for (const key of batch) checkTaskKey('key', key);
+    const found: Found = new Map();
+    for (const [at, key] of batch.entries()) {
+      if (isOpen(found, key)) {
+        const over = firstOf(stop); // a read that is under way is not waited for
+        await Promise.race([untilEnded(context, found, batch.slice(at), stop), anySet(over)]).finally(over.release);
+      }
+      if (stop.isSet) return;
+      yield ended(context.pool, key, found.get(key));
+    }
+  }
+}
+
+const isOpen = (found: Found, key: string): boolean => {
+  const task = found.get(key);
+  return !found.has(key) || (task !== undefined && 'state' in task && task.state === 'open');
+};
+
+/** Reads them all, and then the first again and again until it has ended: its result is the next one, whatever the others do. */
+async function untilEnded(
+  { cluster, tasks }: PoolContext,
+  found: Found,
+  keys: readonly string[],
+  stop: Once,
+): Promise<void> {
+  const { clock, chance, pollMs } = cluster;
+  const first = keys[0]!;
+  let wanted = keys.filter((key) => isOpen(found, key));
+  for (let failures = 0; !stop.isSet; ) {
+    try {
+      const eventual = wanted.every((key) => found.has(key));
+      for (const [key, task] of await tasks.readAll(wanted, { eventual })) {
+        if (task !== undefined || !eventual) found.set(key, task); // a replica may not know it yet
+      }
+      failures = 0;
+    } catch (error) {
+      if (!isTenureError(error, 'RequestFailed')) throw error;
+      failures += 1;
+    }
+    if (!isOpen(found, first)) return;
+    wanted = [first];
+    await sleep(clock, failures === 0 ? pollMs : backoffMs(failures, 10 * pollMs, chance.unit()), stop);
+  }
+}
+
+function ended(pool: string, key: string, task: TaskRecord | TenureError | undefined): TaskResult {
+  if (task === undefined) {
+    const message = `Pool ${show(pool)} has no task ${show(key)}. One that has ended is kept for a week.`;
+    throw new TenureError('BadOption', message, { details: { key } });
+  }
+  if (task instanceof TenureError) throw task;
+  const { state, result, error, tries } = task;
+  return {
+    key,
+    state: state as TaskResult['state'],
+    ...(result !== undefined && { value: JSON.parse(result) }),
+    ...(error !== undefined && { error }),
+    tries,
+  };
+}

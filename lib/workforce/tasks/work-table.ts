@@ -1,0 +1,75 @@
+/** The table of tasks for development and tests. It is not the table of leases: a flood of tasks must never slow a heartbeat. */
+import {
+  CreateTableCommand,
+  DescribeTableCommand,
+  type DynamoDBClient,
+  UpdateTimeToLiveCommand,
+  waitUntilTableExists,
+} from '@aws-sdk/client-dynamodb';
+import { show, TenureError } from '../../base/errors.js';
+import { bad, checkKeys } from '../../base/option-checks.js';
+import type { AnyDynamoDBClient } from '../../dynamo/client.js';
+import { isTableName } from '../../dynamo/table-name.js';
+import { OPEN_INDEX } from './dynamodb.js';
+
+/**
+ * Creates the table of the tasks, with its index, and resolves when it can be used. One that exists is left as it is. For
+ * development and tests; docs/guides/tasks.md says what the table of a real account looks like.
+ *
+ * @param options.client its endpoint and Region are used
+ * @param options.tableName the table's name: another than that of the leases
+ * @throws TenureError `BadOption` for an option that cannot be used, or a table of that name without the index; what the SDK throws
+ * @example
+ * await createWorkTable({ client: new DynamoDBClient({ endpoint: 'http://127.0.0.1:8000' }), tableName: 'tenure-work' });
+ */
+export async function createWorkTable(options: { client: AnyDynamoDBClient; tableName: string }): Promise<void> {
+  checkKeys('createWorkTable()', options, ['client', 'tableName']);
+  const { tableName } = options;
+  const client = options.client as DynamoDBClient;
+  if (typeof client?.send !== 'function') throw bad('`client`', 'a DynamoDBClient', client);
+  if (typeof tableName !== 'string' || !isTableName(tableName))
+    throw bad('`tableName`', 'the name of a table', tableName);
+  const isNew = await create(client, tableName);
+  await waitUntilTableExists({ client, maxWaitTime: 60, minDelay: 1, maxDelay: 2 }, { TableName: tableName });
+  const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
+  if (!Table?.GlobalSecondaryIndexes?.some(({ IndexName }) => IndexName === OPEN_INDEX)) {
+    throw new TenureError(
+      'BadOption',
+      `Table ${show(tableName)} exists without an index ${show(OPEN_INDEX)}: it is not a table of tasks. ` +
+        'Choose another `tableName`; this one was left untouched.',
+    );
+  }
+  if (!isNew) return;
+  const TimeToLiveSpecification = { Enabled: true, AttributeName: 'expiresAt' };
+  await client.send(new UpdateTimeToLiveCommand({ TableName: tableName, TimeToLiveSpecification }));
+}
+
+/** False if there is one of that name. */
+async function create(client: DynamoDBClient, tableName: string): Promise<boolean> {
+  const command = new CreateTableCommand({
+    TableName: tableName,
+    KeySchema: [
+      { AttributeName: 'pk', KeyType: 'HASH' },
+      { AttributeName: 'sk', KeyType: 'RANGE' },
+    ],
+    AttributeDefinitions: ['pk', 'sk', 'lane', 'due'].map((AttributeName) => ({ AttributeName, AttributeType: 'S' })),
+    GlobalSecondaryIndexes: [
+      {
+        IndexName: OPEN_INDEX,
+        KeySchema: [
+          { AttributeName: 'lane', KeyType: 'HASH' },
+          { AttributeName: 'due', KeyType: 'RANGE' },
+        ],
+        Projection: { ProjectionType: 'KEYS_ONLY' },
+      },
+    ],
+    BillingMode: 'PAY_PER_REQUEST',
+  });
+  try {
+    await client.send(command);
+    return true;
+  } catch (error) {
+    if (error instanceof Error && error.name === 'ResourceInUseException') return false;
+    throw error;
+  }
+}

@@ -1,0 +1,220 @@
+/**
+ * Moves a tree from a running ZooKeeper into a cell, while its clients go on: a copy, what changes after it, and a last copy of nodes
+ * that nobody can write to any more.
+ */
+import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { every, realClock } from '../../base/clock.js';
+import { TenureError } from '../../base/errors.js';
+import type { SessionHandle, Then } from '../../cell/types.js';
+import type { GatewayOptions } from '../../gateway/options.js';
+import { openTree, type TreeCell } from '../cell.js';
+import { CONFIG, ROOT } from '../machine/paths.js';
+import { read } from '../machine/reads.js';
+import type { Tree } from '../machine/tree.js';
+import type { Access, CopiedNode, Copy, Identity } from '../machine/types.js';
+import { isStopped, Source, type SourceAddress, type SourceNode } from './source.js';
+
+/** So many nodes are read at a time, and written by one command. */
+const AT_ONCE = 200;
+const EVERYTHING: readonly Identity[] = [{ scheme: 'super', id: '' }];
+
+/** What was done. */
+export interface Imported {
+  /** Nodes of the source that were looked at. */
+  readonly nodes: number;
+  /** Those that were not yet alike in the cell. */
+  readonly copied: number;
+  readonly removed: number;
+}
+
+export class Import {
+  #nodes = 0;
+  #copied = 0;
+  #removed = 0;
+  /** It owns the ephemeral nodes that are copied. 0: none are. */
+  #session = 0;
+  #stopLiving = () => {};
+  /** Rejects when the cell cannot be written to any more. */
+  readonly #lost: Promise<never>;
+
+  /**
+   * Connects to both ends. Until the cut-over, nobody else may write to the cell: what the source does not have is removed.
+   *
+   * @throws TenureError `BadOption` if the source does not answer; what {@link startGateway} throws for a cell
+   * @example
+   * const moving = await Import.open({ host: 'zk1', port: 2181 }, { name: 'shop', table: { tableName: 'cells' } });
+   * await moving.copy();
+   * console.log(await moving.cutOver());
+   * await moving.close();
+   */
+  static async open(from: SourceAddress, to: Omit<GatewayOptions, 'zookeeper' | 'admin'>): Promise<Import> {
+    const source = await Source.connect(from);
+    let hangUp = () => {};
+    const lost = new Promise<never>((_, reject) => {
+      const message = 'The import was cut off from the cell. Run it again: it goes on from what is there.';
+      hangUp = () => reject(new TenureError('RequestFailed', message));
+    });
+    lost.catch(() => {}); // It is reported where a write is awaited.
+    try {
+      const cell = await openTree(to, { events: () => {}, sessionLost: () => hangUp(), hangUp: () => hangUp() });
+      return new Import(source, cell, lost);
+    } catch (error) {
+      source.close();
+      throw error;
+    }
+  }
+
+  private constructor(
+    private readonly source: Source,
+    private readonly opened: TreeCell,
+    lost: Promise<never>,
+  ) {
+    this.#lost = lost;
+  }
+
+  /** Makes the cell as the source is now. Ephemeral nodes are left out. */
+  async copy(): Promise<Imported> {
+    return this.#walk((paths) => this.#bring(paths));
+  }
+
+  /** Copies all, and then what changes, until `stop`. `said` is called after the first copy, and after each change. */
+  async follow(stop: AbortSignal, said: (imported: Imported) => void): Promise<void> {
+    await this.source.watch();
+    said(await this.copy());
+    while (!stop.aborted) {
+      const paths = await this.source.changes(stop);
+      if (paths.length === 0) continue;
+      for (let at = 0; at < paths.length; at += AT_ONCE) await this.#bring(paths.slice(at, at + AT_ONCE));
+      said(this.#imported());
+    }
+  }
+
+  /**
+   * Stops all writes at the source, node by node from the root, and copies each node after that: so none is lost. Its clients can
+   * still read there, and are refused when they write. Ephemeral nodes are copied, too. They end after the longest time-out of a session
+   * there, unless their clients were quicker to make new ones.
+   */
+  async cutOver(): Promise<Imported> {
+    const { cell } = this.opened;
+    const { timeoutMs } = this.source;
+    const { id } = await this.#done<SessionHandle>((then) => cell.openSession(timeoutMs, randomBytes(16), then));
+    this.#session = id;
+    this.#stopLiving = every(realClock, timeoutMs / 3, () => void cell.heard(id));
+    return this.#walk((paths) => this.#bringLast(paths));
+  }
+
+  /** Lets the clients of the source write there again, after a cut-over. What was written to the cell since stays there. */
+  async undo(): Promise<number> {
+    let restored = 0;
+    await this.#walk(async (paths) => {
+      const nodes = await this.#read(paths);
+      for (const { path } of nodes.filter(({ acl }) => isStopped(acl))) {
+        await this.source.setAcl(path, this.#accessHere(path), -1);
+        restored += 1;
+      }
+      return nodes;
+    });
+    return restored;
+  }
+
+  async close(): Promise<void> {
+    this.#stopLiving();
+    this.source.close();
+    await this.opened.close();
+  }
+
+  /** Level by level, so that parents are there before their children. */
+  async #walk(visit: (paths: readonly string[]) => Promise<readonly SourceNode[]>): Promise<Imported> {
+    this.#nodes = 0;
+    for (let level = [ROOT]; level.length > 0; ) {
+      const next: string[] = [];
+      for (let at = 0; at < level.length; at += AT_ONCE) {
+        const nodes = await visit(level.slice(at, at + AT_ONCE));
+        this.#nodes += nodes.length;
+        for (const { children } of nodes) next.push(...children);
+      }
+      level = next;
+    }
+    return this.#imported();
+  }
+
+  #imported(): Imported {
+    return { nodes: this.#nodes, copied: this.#copied, removed: this.#removed };
+  }
+
+  async #read(paths: readonly string[]): Promise<SourceNode[]> {
+    const found = await Promise.all(paths.map((path) => this.source.node(path)));
+    return found.filter((node) => node !== undefined);
+  }
+
+  /** Makes these nodes of the cell as they are at the source, and removes children that are not there. */
+  async #bring(paths: readonly string[]): Promise<SourceNode[]> {
+    const found = await this.#read(paths);
+    const all = this.#session === 0 ? found.filter(({ isEphemeral }) => !isEphemeral) : found;
+    const nodes = all.map((node) => this.#asBefore(node)).filter((node) => this.#differs(node));
+    const gone = all.flatMap((node) => this.#goneFrom(node));
+    this.#copied += nodes.length;
+    this.#removed += gone.length;
+    const copy: Copy = { do: 'copy', nodes: nodes.map(({ children: _, ...node }) => node), gone };
+    if (nodes.length + gone.length > 0) await this.#done((then) => this.opened.cell.write(this.#session, copy, then));
+    return all;
+  }
+
+  async #bringLast(paths: readonly string[]): Promise<SourceNode[]> {
+    // Their access lists are in the cell before they change at the source.
+    for (let left = paths; left.length > 0; ) {
+      const nodes = await this.#bring(left);
+      const stopped = await Promise.all(nodes.map((node) => this.source.stopWrites(node)));
+      left = nodes.filter((_, at) => !stopped[at]).map(({ path }) => path);
+    }
+    return this.#bring(paths);
+  }
+
+  /** With the access list that it had before writes were stopped. */
+  #asBefore(node: SourceNode): SourceNode {
+    if (!isStopped(node.acl)) return node;
+    const { stat } = read(this.#tree, { get: 'acl', path: node.path }, EVERYTHING) as { stat?: CopiedNode };
+    return { ...node, acl: this.#accessHere(node.path), aversion: stat!.aversion };
+  }
+
+  #accessHere(path: string): readonly Access[] {
+    const found = read(this.#tree, { get: 'acl', path }, EVERYTHING);
+    if (found.error === undefined) return found.acl!;
+    const message = `Writes to ${path} were stopped by a move to another cell. Undo that one first: \`tenure cell import --undo\`.`;
+    throw new TenureError('BadOption', message);
+  }
+
+  #differs(node: SourceNode): boolean {
+    const here = this.#tree.at(node.path);
+    if (here === undefined) return true;
+    const keys = ['data', 'ctime', 'mtime', 'version', 'aversion', 'created'] as const;
+    return keys.some((key) => here[key] !== node[key]) || !isDeepStrictEqual(here.acl, node.acl);
+  }
+
+  /** What is below this node in the cell, and not at the source: children before their parents. */
+  #goneFrom({ path, children }: SourceNode): string[] {
+    const there = new Set([...children, CONFIG]);
+    const here = [...(this.#tree.at(path)?.children ?? [])].map((name) => `${path === ROOT ? '' : path}/${name}`);
+    return here.filter((child) => !there.has(child)).flatMap((child) => this.#below(child));
+  }
+
+  #below(path: string): string[] {
+    const children = [...(this.#tree.at(path)?.children ?? [])];
+    return [...children.flatMap((name) => this.#below(`${path}/${name}`)), path];
+  }
+
+  get #tree(): Tree {
+    return this.opened.cell.state;
+  }
+
+  #done<T>(begin: (then: Then<T>) => void): Promise<T> {
+    const done = new Promise<T>((resolve, reject) => {
+      begin((outcome) => {
+        if (outcome.ok) resolve(outcome.value);
+        else reject(new TenureError('RequestFailed', `The session of the import has ${outcome.why}. Run it again.`));
+      });
+    });
+    return Promise.race([done, this.#lost]);
+  }
+}

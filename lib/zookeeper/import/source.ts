@@ -1,0 +1,163 @@
+/** A running ensemble, as any client sees it: its nodes, and news of those that change. */
+
+import { every, realClock } from '../../base/clock.js';
+import { TenureError } from '../../base/errors.js';
+import { CONFIG, parentOf, ROOT, ZOOKEEPER } from '../machine/paths.js';
+import type { Access, CopiedNode } from '../machine/types.js';
+import { WireClient } from '../wire/client.js';
+import { ERROR, OPERATION } from '../wire/codes.js';
+import type { JuteReader, JuteWriter } from '../wire/jute.js';
+import { dataOf, readAcl, readStat, writeAcl } from '../wire/records.js';
+
+export interface SourceAddress {
+  readonly host: string;
+  readonly port: number;
+  /** A user that may read all, and change access lists: `super:password`. Default: none. */
+  readonly user?: string | undefined;
+}
+
+export interface SourceNode extends CopiedNode {
+  /** Paths of its children. */
+  readonly children: readonly string[];
+}
+
+/** What it asks for: it gets the longest time-out that the server grants. */
+const LONGEST_MS = 2 ** 31 - 1;
+const RECURSIVE = 1;
+
+/** An entry that allows nothing, and says that writes are stopped. */
+const MARK: Access = { scheme: 'digest', id: 'moved:by-tenure', perms: 0 };
+const READ_AND_ADMIN = 1 + 16;
+
+/** Whether writes to the node were stopped, by {@link Source.stopWrites}. */
+export const isStopped = (acl: readonly Access[]): boolean => acl.some(({ id }) => id === MARK.id);
+
+export class Source {
+  readonly #client: WireClient;
+  readonly #stopPinging: () => void;
+  #changed = new Set<string>();
+  #news: () => void = () => {};
+
+  /** @throws TenureError `BadOption` if nobody answers there */
+  static async connect({ host, port, user }: SourceAddress): Promise<Source> {
+    const title = `The ZooKeeper at ${host}:${port}`;
+    try {
+      const client = await WireClient.connect(port, { host, timeoutMs: LONGEST_MS });
+      const source = new Source(client, title);
+      if (user === undefined) return source;
+      await source.#ask(OPERATION.auth, '', (body) => body.int(0).text('digest').bytes(Buffer.from(user)));
+      return source;
+    } catch (cause) {
+      throw new TenureError('BadOption', `${title} did not answer. Is that its client port?`, { cause });
+    }
+  }
+
+  private constructor(
+    client: WireClient,
+    private readonly title: string,
+  ) {
+    this.#client = client;
+    const ping = () => void client.request(OPERATION.ping).catch(() => {});
+    this.#stopPinging = every(realClock, client.timeoutMs / 3, ping);
+    void client.closed.then(() => this.#news());
+    client.heard = ({ body }) => {
+      body.int();
+      body.int();
+      const path = body.text();
+      // Its parent counts its children.
+      this.#changed.add(path).add(parentOf(path) || ROOT);
+      this.#news();
+    };
+  }
+
+  /** The longest that a session without a client lives there. */
+  get timeoutMs(): number {
+    return this.#client.timeoutMs;
+  }
+
+  /** From now on, {@link changes} says what changes. */
+  async watch(): Promise<void> {
+    await this.#ask(OPERATION.addWatch, ROOT, (body) => body.text(ROOT).int(RECURSIVE));
+  }
+
+  /** Waits for changes, and returns their paths, parents first. Empty once `stop` says so. */
+  async changes(stop: AbortSignal): Promise<string[]> {
+    if (this.#changed.size === 0 && !stop.aborted) {
+      await new Promise<void>((resolve) => {
+        this.#news = resolve;
+        stop.addEventListener('abort', () => resolve(), { once: true });
+      });
+    }
+    if (this.#changed.size === 0 && !stop.aborted) await this.#ask(OPERATION.ping, ''); // It has hung up: this says so.
+    const paths = [...this.#changed].sort();
+    this.#changed = new Set();
+    this.#client.packets.length = 0;
+    return paths;
+  }
+
+  /** Undefined if it is not there. */
+  async node(path: string): Promise<SourceNode | undefined> {
+    const [data, children, acl] = await Promise.all([
+      this.#ask(OPERATION.getData, path, (body) => body.text(path).boolean(false)),
+      this.#ask(OPERATION.getChildren2, path, (body) => body.text(path).boolean(false)),
+      this.#ask(OPERATION.getAcl, path, (body) => body.text(path)),
+    ]);
+    if (!data || !children || !acl) return undefined;
+    const content = dataOf(data.bytes());
+    const { ctime, mtime, version, isEphemeral } = readStat(data);
+    const names = children.list(() => children.text());
+    const { cversion, numChildren } = readStat(children);
+    const access = readAcl(acl);
+    const { aversion } = readStat(acl);
+    return {
+      ...{ path, data: content, acl: access, ctime, mtime, version, aversion, isEphemeral },
+      // `cversion` counts creations and deletions: of each child that is there, one; of each other, two.
+      created: ((cversion + numChildren) / 2) | 0,
+      children: names.map((name) => `${path === ROOT ? '' : path}/${name}`).filter((child) => child !== CONFIG),
+    };
+  }
+
+  /**
+   * Nobody but the super user can write to the node any more, nor create or delete children.
+   * @returns whether it has: not if the access list has changed since the node was read
+   */
+  async stopWrites({ path, acl, aversion, isEphemeral }: SourceNode): Promise<boolean> {
+    const isOwn = path === ZOOKEEPER || path.startsWith(`${ZOOKEEPER}/`);
+    if (isOwn || isEphemeral || isStopped(acl)) return true;
+    return this.setAcl(path, [...acl.map((one) => ({ ...one, perms: one.perms & READ_AND_ADMIN })), MARK], aversion);
+  }
+
+  /** False if the list has another version by now. */
+  async setAcl(path: string, acl: readonly Access[], version: number): Promise<boolean> {
+    const write = (body: JuteWriter) => {
+      writeAcl(body.text(path), acl);
+      body.int(version);
+    };
+    const { error } = await this.#client.request(OPERATION.setAcl, write);
+    if (error !== ERROR.BADVERSION) this.#check(error, path);
+    return error !== ERROR.BADVERSION;
+  }
+
+  close(): void {
+    this.#stopPinging();
+    void this.#client.hangUp();
+  }
+
+  async #ask(operation: number, path: string, write?: (body: JuteWriter) => void): Promise<JuteReader | undefined> {
+    const { error, body } = await this.#client.request(operation, write);
+    return this.#check(error, path) ? body : undefined;
+  }
+
+  /** Whether the node is there. */
+  #check(error: number, path: string): boolean {
+    if (error === ERROR.NONODE) return false;
+    if (error === 0) return true;
+    const hint = 'Log in as one who may read everything and change access lists: its super user, as a rule.';
+    if (error === ERROR.NOAUTH)
+      throw new TenureError('BadOption', `${this.title} does not let this client at ${path}. ${hint}`);
+    throw new TenureError(
+      'RequestFailed',
+      `${this.title} refused a request for ${path || 'a session'}: error ${error}.`,
+    );
+  }
+}

@@ -1,0 +1,90 @@
+/** ZooKeeper's tree as a state machine: what version 3.9 does, command by command. */
+import type { Applied, Moment } from '../../cell/machine.js';
+import { allows, OPEN } from './access.js';
+import { copy } from './copying.js';
+import { drop, newNode, type Run, run } from './operations.js';
+import { CONFIG, OWN } from './paths.js';
+import { read, reapable } from './reads.js';
+import { restore, save } from './saved.js';
+import { Tree } from './tree.js';
+import {
+  type AnyCommand,
+  type Done,
+  type Multi,
+  type MultiResult,
+  PERMISSION,
+  type Reap,
+  type Refused,
+  type Result,
+  type TreeEvent,
+  type ZooKeeperMachine,
+} from './types.js';
+
+export const zookeeper: ZooKeeperMachine<Tree> = {
+  name: 'zookeeper/1',
+  version: 2,
+  create,
+  apply,
+  endSession: (tree, { session, index }) => tree.ephemeralsOf(session).flatMap((path) => drop(tree, path, index)),
+  skip,
+  save,
+  restore,
+  read,
+  reapable,
+  maySee: ({ acl }, as) => !acl || allows(acl, PERMISSION.read, as),
+  size: (tree) => ({ nodes: tree.size, ephemerals: tree.ephemerals, bytes: tree.bytes }),
+};
+
+/** What a fresh server has. */
+function create(): Tree {
+  const tree = new Tree();
+  for (const path of [...OWN].sort()) tree.add(path, newNode('', OPEN, { index: 0, at: 0 }));
+  // Changed by a reconfiguration alone, which is not offered.
+  tree.change(tree.at(CONFIG)!, { acl: [{ scheme: 'world', id: 'anyone', perms: PERMISSION.read }], aversion: -1 });
+  return tree;
+}
+
+function apply(tree: Tree, command: AnyCommand, moment: Moment): Applied<Result, TreeEvent> {
+  if (command.do === 'reap') return reap(tree, command, moment);
+  if (command.do === 'copy') return { result: {}, events: copy(tree, command, moment) };
+  if (command.do === 'quota') {
+    tree.quota = command.bytes;
+    return { result: {}, events: [] };
+  }
+  const context: Run = { tree, moment, as: command.as, events: [] };
+  const result = command.do === 'multi' ? multi(context, command) : run(context, command);
+  return { result, events: context.events };
+}
+
+/** Any node may have had sequential children since the backup. Their numbers have 32 bits, and a negative one would sort first. */
+function skip(tree: Tree, count: number): boolean {
+  for (const [, { created }] of tree.entries()) if (created + count >= 2 ** 31) return false;
+  for (const [, node] of tree.entries()) tree.change(node, { created: node.created + count });
+  return true;
+}
+
+function reap(tree: Tree, { path, mzxid, pzxid }: Reap, { index }: Moment): Applied<Result, TreeEvent> {
+  const node = tree.mortal.has(path) ? tree.at(path)! : undefined;
+  const isSame = node?.mzxid === mzxid && node.pzxid === pzxid && !node.children?.size;
+  return isSame ? { result: {}, events: drop(tree, path, index) } : { result: { error: 'BADVERSION' }, events: [] };
+}
+
+function multi(context: Run, { operations }: Multi): MultiResult {
+  const results: (Done | Refused)[] = [];
+  context.tree.attempt(() => {
+    for (const operation of operations) {
+      const result = run(context, operation);
+      results.push(result);
+      if (result.error) return false;
+    }
+    return true;
+  });
+  const failed = results.at(-1);
+  if (!failed?.error) return { results };
+  context.events.length = 0;
+  return {
+    results: operations.map((_, at) =>
+      at < results.length - 1 ? {} : at === results.length - 1 ? failed : { error: 'RUNTIMEINCONSISTENCY' },
+    ),
+  };
+}

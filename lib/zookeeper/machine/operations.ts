@@ -1,0 +1,185 @@
+/**
+ * The writes. Each first looks whether it may run, in ZooKeeper's order, since that decides which error a client sees, and then changes
+ * the tree.
+ */
+import type { Moment } from '../../cell/machine.js';
+import { accessFor, allows, OPEN } from './access.js';
+import { isValid, OWN, parentOf, sequenceSuffix } from './paths.js';
+import { charge, exceedsQuota, measure } from './quotas.js';
+import { byteLength, type Node, statOf, type Tree } from './tree.js';
+import {
+  type Access,
+  type Check,
+  type Create,
+  type Delete,
+  type Done,
+  type Identity,
+  type NodeKind,
+  type Operation,
+  PERMISSION,
+  type Refusal,
+  type Refused,
+  type SetAcl,
+  type SetData,
+  type TreeEvent,
+} from './types.js';
+import { aclWeight, dataWeight, nodeWeight } from './weight.js';
+
+/** ZooKeeper keeps a node's time in 40 bits. */
+const MAX_TTL_MS = 2 ** 40 - 1;
+
+/** What all of one command run in. */
+export interface Run {
+  readonly tree: Tree;
+  readonly moment: Moment;
+  readonly as: readonly Identity[];
+  /** What has happened so far. */
+  readonly events: TreeEvent[];
+}
+
+const refused = (error: Refusal): Refused => ({ error });
+
+/** A version goes up by one, in 32 bits. */
+const next = (version: number): number => (version + 1) | 0;
+
+const isAt = (version: number, expected: number): boolean => expected === -1 || expected === version;
+
+/** What adds no weight always passes, so that clients can make room. */
+const isFull = (tree: Tree, { version }: Moment, more: number): boolean =>
+  version >= 2 && more > 0 && tree.weight + more > tree.quota;
+
+export const event = (type: TreeEvent['type'], path: string, { acl }: Node): TreeEvent =>
+  acl === OPEN ? { type, path } : { type, path, acl };
+
+export function run(context: Run, operation: Operation): Done | Refused {
+  switch (operation.do) {
+    case 'create':
+      return create(context, operation);
+    case 'delete':
+      return remove(context, operation);
+    case 'set':
+      return setData(context, operation);
+    case 'setAcl':
+      return setAcl(context, operation);
+    case 'check':
+      return check(context, operation);
+  }
+}
+
+function create({ tree, moment, as, events }: Run, asked: Create): Done | Refused {
+  const { kind, ttlMs, data } = asked;
+  const isTimed = kind === 'ttl';
+  if (isTimed !== (ttlMs !== undefined) || (isTimed && !(ttlMs! > 0 && ttlMs! <= MAX_TTL_MS)))
+    return refused('BADARGUMENTS');
+  if (kind === 'ephemeral' && moment.session === 0) return refused('EPHEMERALONLOCALSESSION');
+  const parentPath = parentOf(asked.path);
+  if (parentPath === undefined) return refused('BADARGUMENTS');
+  const acl = accessFor(asked.acl, as);
+  if (!acl) return refused('INVALIDACL');
+  const parent = tree.at(parentPath);
+  if (!parent) return refused('NONODE');
+  if (!allows(parent.acl, PERMISSION.create, as)) return refused('NOAUTH');
+  const path = asked.sequential ? asked.path + sequenceSuffix(parent.created) : asked.path;
+  if (!isValid(path)) return refused('BADARGUMENTS');
+  if (tree.at(path)) return refused('NODEEXISTS');
+  if (parent.kind === 'ephemeral') return refused('NOCHILDRENFOREPHEMERALS');
+  const bytes = byteLength(data);
+  if (exceedsQuota(tree, path, bytes, 1)) return refused('QUOTAEXCEEDED');
+  if (isFull(tree, moment, nodeWeight(path, { data, acl }))) return refused('QUOTAEXCEEDED');
+
+  const session = kind === 'ephemeral' ? moment.session : 0;
+  const node = newNode(data, acl, moment, kind, session, ttlMs);
+  tree.add(path, node);
+  tree.change(parent, { created: next(parent.created), pzxid: moment.index });
+  measure(tree, path);
+  charge(tree, path, bytes, 1);
+  events.push(event('created', path, node), event('children', parentPath || '/', parent));
+  return { path, stat: statOf(node) };
+}
+
+export function newNode(
+  data: string | null,
+  acl: readonly Access[],
+  { index, at }: Pick<Moment, 'index' | 'at'>,
+  kind: NodeKind = 'persistent',
+  session = 0,
+  ttlMs?: number,
+): Node {
+  return {
+    data,
+    acl,
+    czxid: index,
+    mzxid: index,
+    pzxid: index,
+    ctime: at,
+    mtime: at,
+    version: 0,
+    aversion: 0,
+    created: 0,
+    kind,
+    session,
+    ttlMs,
+    children: undefined,
+  };
+}
+
+function remove({ tree, moment, as, events }: Run, { path, version }: Delete): Done | Refused {
+  const parentPath = parentOf(path);
+  if (parentPath === undefined || OWN.has(path)) return refused('BADARGUMENTS');
+  const parent = tree.at(parentPath);
+  if (!parent) return refused('NONODE');
+  if (!allows(parent.acl, PERMISSION.delete, as)) return refused('NOAUTH');
+  const node = tree.at(path);
+  if (!node) return refused('NONODE');
+  if (!isAt(node.version, version)) return refused('BADVERSION');
+  if (node.children?.size) return refused('NOTEMPTY');
+  events.push(...drop(tree, path, moment.index));
+  return {};
+}
+
+/** Takes a node without children out of the tree, and says what that means to watchers. */
+export function drop(tree: Tree, path: string, index: number): TreeEvent[] {
+  const node = tree.at(path)!;
+  const parentPath = parentOf(path)!;
+  const parent = tree.at(parentPath)!;
+  tree.remove(path, node);
+  tree.change(parent, { pzxid: index });
+  charge(tree, path, -byteLength(node.data), -1);
+  return [event('deleted', path, node), event('children', parentPath || '/', parent)];
+}
+
+function setData({ tree, moment, as, events }: Run, { path, data, version }: SetData): Done | Refused {
+  if (!isValid(path)) return refused('BADARGUMENTS');
+  const node = tree.at(path);
+  if (!node) return refused('NONODE');
+  if (!allows(node.acl, PERMISSION.write, as)) return refused('NOAUTH');
+  const bytes = byteLength(data) - byteLength(node.data);
+  if (exceedsQuota(tree, path, bytes, 0)) return refused('QUOTAEXCEEDED');
+  if (!isAt(node.version, version)) return refused('BADVERSION');
+  if (isFull(tree, moment, dataWeight(data) - dataWeight(node.data))) return refused('QUOTAEXCEEDED');
+  tree.change(node, { data, version: next(node.version), mzxid: moment.index, mtime: moment.at });
+  charge(tree, path, bytes, 0);
+  events.push(event('changed', path, node));
+  return { stat: statOf(node) };
+}
+
+function setAcl({ tree, moment, as }: Run, { path, acl: asked, version }: SetAcl): Done | Refused {
+  if (!isValid(path)) return refused('BADARGUMENTS');
+  const acl = accessFor(asked, as);
+  if (!acl) return refused('INVALIDACL');
+  const node = tree.at(path);
+  if (!node) return refused('NONODE');
+  if (!allows(node.acl, PERMISSION.admin, as)) return refused('NOAUTH');
+  if (!isAt(node.aversion, version)) return refused('BADVERSION');
+  if (isFull(tree, moment, aclWeight(acl) - aclWeight(node.acl))) return refused('QUOTAEXCEEDED');
+  tree.change(node, { acl, aversion: next(node.aversion) });
+  return { stat: statOf(node) };
+}
+
+function check({ tree, as }: Run, { path, version }: Check): Done | Refused {
+  if (!isValid(path)) return refused('BADARGUMENTS');
+  const node = tree.at(path);
+  if (!node) return refused('NONODE');
+  if (!allows(node.acl, PERMISSION.read, as)) return refused('NOAUTH');
+  return isAt(node.version, version) ? {} : refused('BADVERSION');
+}

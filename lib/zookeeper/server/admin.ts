@@ -1,0 +1,90 @@
+/** What ZooKeeper's `AdminServer` answers as JSON below `/commands/`, as far as it means something here. */
+
+import type { Context, Peer } from './context.js';
+import { conf, metrics, NOT_SERVING, VERSION } from './statistics.js';
+
+interface AdminCommand {
+  /** The longer name first, as ZooKeeper lists them. */
+  readonly names: readonly string[];
+  /** It is answered while no client is, too. */
+  readonly always?: boolean;
+  readonly answer: (context: Context) => object;
+}
+
+const COMMANDS: readonly AdminCommand[] = [
+  { names: ['configuration', 'conf', 'config'], answer: ({ settings }) => snakeCased(conf(settings)) },
+  { names: ['connections', 'cons'], answer: ({ peers }) => ({ connections: [...peers].map(connection) }) },
+  { names: ['environment', 'env', 'envi'], always: true, answer: () => ({ 'zookeeper.version': VERSION }) },
+  { names: ['is_read_only', 'isro'], answer: () => ({ read_only: false }) },
+  { names: ['monitor', 'mntr'], answer: metrics },
+  { names: ['ruok'], always: true, answer: () => ({}) },
+  { names: ['server_stats', 'srvr'], answer: serverStats },
+  {
+    names: ['stats', 'stat'],
+    answer: (context) => ({ ...serverStats(context), connections: [...context.peers].map(connection) }),
+  },
+  {
+    names: ['watch_summary', 'wchs'],
+    answer({ watches }) {
+      const { watchers, paths, watches: total } = watches.summary();
+      return { num_connections: watchers, num_paths: paths, num_total_watches: total };
+    },
+  },
+];
+
+/** The names of all commands: the first of each is the one to show. */
+export const ADMIN_COMMANDS: readonly (readonly string[])[] = COMMANDS.map(({ names }) => names);
+
+/** An answer, as ZooKeeper gives it: `error` is null if there is none. */
+export interface AdminAnswer {
+  readonly isServing: boolean;
+  readonly body: { readonly command: string; readonly error: string | null };
+}
+
+/** Undefined for a name that is no command. */
+export function answerCommand(name: string, context: Context): AdminAnswer | undefined {
+  const command = COMMANDS.find(({ names }) => names.includes(name));
+  if (command === undefined) return undefined;
+  const title = command.names[0]!;
+  const isServing = command.always === true || context.cell.isServing;
+  if (!isServing) return { isServing, body: { command: title, error: NOT_SERVING } };
+  return { isServing, body: { ...command.answer(context), command: title, error: null } };
+}
+
+function serverStats(context: Context): object {
+  const { packets_sent, packets_received, min_latency, avg_latency, max_latency, ...others } = metrics(context);
+  return {
+    version: VERSION,
+    read_only: false,
+    server_stats: {
+      ...{ packets_sent, packets_received, min_latency, avg_latency, max_latency },
+      server_state: others.server_state,
+      outstanding_requests: others.outstanding_requests,
+      num_alive_client_connections: others.num_alive_connections,
+      last_processed_zxid: context.cell.index,
+    },
+    node_count: others.znode_count,
+  };
+}
+
+function connection({ address, session, timeoutMs, openedAt, outstanding, traffic }: Peer): object {
+  return {
+    remote_socket_address: address,
+    session_id: session,
+    session_timeout: timeoutMs,
+    established: new Date(openedAt).toISOString(),
+    outstanding_requests: outstanding,
+    packets_received: traffic.received,
+    packets_sent: traffic.sent,
+    min_latency: traffic.latency.least,
+    avg_latency: traffic.latency.mean,
+    max_latency: traffic.latency.most,
+  };
+}
+
+/** `minSessionTimeout` is `min_session_timeout` here. */
+function snakeCased(values: object): object {
+  const inSnakeCase = (name: string) =>
+    name.replace('.', '_').replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [inSnakeCase(name), value]));
+}

@@ -1,0 +1,267 @@
+/** One client: its session, and its answers in their order. */
+import { randomBytes } from 'node:crypto';
+import type { Socket } from 'node:net';
+import type { Outcome, SessionHandle } from '../../cell/types.js';
+import type { Found, Identity, Query, Stat, TreeEvent } from '../machine/types.js';
+import { ERROR, type ErrorName, OPERATION, RequestError } from '../wire/codes.js';
+import { JuteReader, JuteWriter, MalformedPacket } from '../wire/jute.js';
+import { PacketSocket } from '../wire/packet-socket.js';
+import { authenticated, plainAddress } from './authentication.js';
+import type { Context, Peer } from './context.js';
+import { answerWord } from './four-letter-words.js';
+import { type Connect, connected, readConnect } from './handshake.js';
+import { type Asker, READS } from './reads.js';
+import { RequestOrder } from './request-order.js';
+import { Traffic } from './traffic.js';
+import { isWrite, readWrite } from './writes.js';
+
+/** So many requests of a client may wait for their answers. */
+const MOST_OUTSTANDING = 100;
+/** And so large may they be together before it has to wait: all of them are in memory. */
+const MOST_OUTSTANDING_BYTES = 1 << 20;
+
+/** Asks without a look at permissions. */
+const EVERYTHING: readonly Identity[] = [{ scheme: 'super', id: '' }];
+
+interface Header {
+  readonly xid: number;
+  readonly operation: number;
+  readonly bytes: number;
+  /** On the monotonic clock. */
+  readonly cameMs: number;
+}
+
+export class Connection implements Asker, Peer {
+  readonly traffic = new Traffic();
+  readonly address: string;
+  readonly openedAt: number;
+  session = 0;
+  timeoutMs = 0;
+  identities: readonly Identity[];
+
+  readonly #context: Context;
+  readonly #socket: PacketSocket;
+  readonly #order = new RequestOrder();
+  #outstandingBytes = 0;
+  #phase: 'new' | 'opening' | 'open' | 'closed' = 'new';
+
+  constructor(socket: Socket, context: Context) {
+    this.#context = context;
+    this.openedAt = context.clock.now().wall;
+    const ip = plainAddress(socket.remoteAddress);
+    this.address = `${ip}:${socket.remotePort}`;
+    this.identities = [{ scheme: 'ip', id: ip }];
+    this.#socket = new PacketSocket(socket, context, this);
+  }
+
+  get watches() {
+    return this.#context.watches;
+  }
+
+  get outstanding(): number {
+    return this.#order.length;
+  }
+
+  get isReady(): boolean {
+    const hasRoom = this.#order.length < MOST_OUTSTANDING && this.#outstandingBytes < MOST_OUTSTANDING_BYTES;
+    return this.#phase === 'new' || (this.#phase === 'open' && hasRoom);
+  }
+
+  ask(query: Query): Found {
+    const { machine, cell } = this.#context;
+    const found = machine.read(cell.state, query, this.identities);
+    if (found.error !== undefined) throw new RequestError(found.error);
+    return found;
+  }
+
+  statOf(path: string): Stat | undefined {
+    const { machine, cell } = this.#context;
+    const found = machine.read(cell.state, { get: 'stat', path }, EVERYTHING);
+    return found.error === undefined ? found.stat : undefined;
+  }
+
+  notify(event: TreeEvent, packet: Buffer): void {
+    if (this.#context.machine.maySee(event, this.identities)) this.#send(packet);
+  }
+
+  /** The session goes on, here or elsewhere, if the client connects again in time. */
+  hangUp(): void {
+    this.#socket.destroy();
+    this.closed();
+  }
+
+  closed(): void {
+    if (this.#phase === 'closed') return;
+    this.#phase = 'closed';
+    this.#order.clear();
+    this.watches.removeAll(this);
+    this.#context.leave(this);
+  }
+
+  /** The first four bytes may be a word instead, which asks for the state of the server. */
+  takeBadLength(length: number): void {
+    const answer = this.#phase === 'new' ? answerWord(length, this.#context) : undefined;
+    if (answer === undefined) return void this.hangUp();
+    this.#socket.end(answer);
+    this.closed();
+  }
+
+  take(bytes: Buffer): void {
+    this.traffic.received++;
+    this.#context.traffic.received++;
+    const packet = new JuteReader(bytes);
+    try {
+      if (this.#phase === 'new') return void this.#open(readConnect(packet));
+      const cameMs = this.#context.clock.now().mono;
+      const header = { xid: packet.int(), operation: packet.int(), bytes: bytes.length, cameMs };
+      // Reads that wait are answered in one go, and this one can be any amount of work: it takes all the room.
+      if (header.operation === OPERATION.multiRead) header.bytes += MOST_OUTSTANDING_BYTES;
+      this.#outstandingBytes += header.bytes;
+      // A session that is about to expire is not answered: its client learns what became of it by connecting again.
+      if (this.#context.cell.heard(this.session)) this.#begin(header, packet);
+      else this.hangUp();
+    } catch (error) {
+      if (!(error instanceof MalformedPacket)) throw error;
+      this.hangUp();
+    }
+  }
+
+  #open(request: Connect): void {
+    const { cell, settings } = this.#context;
+    // What clients ask for again and again in an outage would all be done after it.
+    if (!cell.isServing) return void this.hangUp();
+    const isNew = request.session === 0;
+    const password = isNew ? randomBytes(16) : request.password;
+    const ttlMs = Math.min(Math.max(request.timeoutMs, settings.minSessionTimeoutMs), settings.maxSessionTimeoutMs);
+    const then = (outcome: Outcome<SessionHandle>) => this.#opened(request, password, outcome);
+    this.#phase = 'opening';
+    if (isNew) cell.openSession(ttlMs, password, then);
+    else cell.attachSession(request.session, ttlMs, password, then);
+  }
+
+  #opened(request: Connect, password: Uint8Array, outcome: Outcome<SessionHandle>): void {
+    if (this.#phase !== 'opening') return;
+    if (!outcome.ok) {
+      this.#socket.end(connected(request));
+      return void this.closed();
+    }
+    // All that was ever answered is applied here by now, so this client knows another history.
+    if (request.lastZxid > outcome.index) return void this.hangUp();
+    const { id, ttlMs } = outcome.value;
+    this.session = id;
+    this.timeoutMs = ttlMs;
+    this.#phase = 'open';
+    this.#socket.keep();
+    this.#context.enter(this);
+    this.#send(connected(request, { id, ttlMs, password }));
+    this.#socket.work();
+  }
+
+  #begin(header: Header, packet: JuteReader): void {
+    const { operation } = header;
+    try {
+      const read = READS[operation];
+      if (read !== undefined) this.#read(header, (reply) => read(packet, this, reply));
+      else if (isWrite(operation)) this.#write(header, packet);
+      else if (operation === OPERATION.sync) this.#sync(header, packet.text());
+      else if (operation === OPERATION.closeSession) this.#close(header);
+      else if (operation === OPERATION.auth) this.#authenticate(header, packet);
+      else this.#order.read(() => this.#refuse(header, operation === OPERATION.sasl ? 'AUTHFAILED' : 'UNIMPLEMENTED'));
+    } catch (error) {
+      this.#read(header, () => {
+        throw error;
+      });
+    }
+  }
+
+  #read(header: Header, write: (reply: JuteWriter) => void): void {
+    this.#order.read(() => this.#answerRead(header, write));
+  }
+
+  #answerRead(header: Header, write: (reply: JuteWriter) => void): void {
+    const { cell } = this.#context;
+    if (cell.isServing && this.#socket.isOpen) this.#answer(header, cell.index, write);
+    else this.hangUp();
+  }
+
+  #write(header: Header, packet: JuteReader): void {
+    const { command, answer } = readWrite(header.operation, packet);
+    this.#order.write((done) =>
+      this.#context.cell.write(this.session, { ...command, as: this.identities }, (outcome) => {
+        if (outcome.ok) done(() => this.#answer(header, outcome.index, (reply) => answer(reply, outcome.value)));
+        else this.hangUp();
+      }),
+    );
+  }
+
+  #sync(header: Header, path: string): void {
+    this.#order.sync((done) =>
+      this.#context.cell.sync(() => done(() => this.#answerRead(header, (reply) => reply.text(path)))),
+    );
+  }
+
+  #close(header: Header): void {
+    this.#order.write((done) =>
+      this.#context.cell.endSession(this.session, (outcome) => {
+        if (!outcome.ok) return void this.hangUp();
+        done(() => {
+          this.#answer(header, outcome.index, () => {});
+          this.#end();
+        });
+      }),
+    );
+  }
+
+  /** Answered at once, before requests that came earlier, as ZooKeeper does it. */
+  #authenticate(header: Header, packet: JuteReader): void {
+    packet.int(); // A type that has no meaning.
+    const scheme = packet.text();
+    const proof = packet.bytes() ?? new Uint8Array();
+    const identities = authenticated(this.identities, scheme, proof, this.#context.settings.superDigest);
+    if (identities === undefined) return void this.#refuse(header, 'AUTHFAILED');
+    this.identities = identities;
+    this.#answer(header, 0, () => {});
+  }
+
+  /** Says why, and hangs up. */
+  #refuse(header: Header, code: ErrorName): void {
+    this.#answer(header, 0, () => {
+      throw new RequestError(code);
+    });
+    this.#end();
+  }
+
+  #answer({ xid, bytes, cameMs }: Header, zxid: number, write: (reply: JuteWriter) => void): void {
+    const begin = (error: number) => new JuteWriter().int(xid).long(zxid).int(error);
+    let reply = begin(0);
+    try {
+      write(reply);
+    } catch (error) {
+      reply = begin(ERROR[this.#codeOf(error)]);
+    }
+    this.#outstandingBytes -= bytes;
+    const tookMs = this.#context.clock.now().mono - cameMs;
+    this.traffic.answered(tookMs);
+    this.#context.traffic.answered(tookMs);
+    this.#send(reply.packet());
+  }
+
+  #codeOf(error: unknown): ErrorName {
+    if (error instanceof RequestError) return error.code;
+    if (error instanceof MalformedPacket) return 'MARSHALLINGERROR';
+    this.#context.report(error);
+    return 'SYSTEMERROR';
+  }
+
+  #send(packet: Buffer): void {
+    if (this.#phase !== 'open') return;
+    this.traffic.sent++;
+    this.#context.traffic.sent++;
+    this.#socket.send(packet);
+  }
+
+  #end(): void {
+    this.#socket.end();
+    this.closed();
+  }
+}

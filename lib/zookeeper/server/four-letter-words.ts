@@ -1,0 +1,70 @@
+/** What operators and monitors ask a ZooKeeper server, by a word instead of a first packet: `echo srvr | nc 127.0.0.1 2181`. */
+import type { Context, Peer } from './context.js';
+import { conf, latencies, metrics, NOT_SERVING, outstandingOf, VERSION } from './statistics.js';
+
+const WORDS: Readonly<Record<string, (context: Context) => string>> = {
+  ruok: () => 'imok',
+  envi: () => `Environment:\nzookeeper.version=${VERSION}\n`,
+  isro: ({ cell }) => (cell.isServing ? 'rw' : 'null'),
+  srvr: whenServing((context) => `Zookeeper version: ${VERSION}\n${summary(context)}`),
+  stat: whenServing(
+    (context) => `Zookeeper version: ${VERSION}\nClients:\n${lines([...context.peers], briefly)}\n${summary(context)}`,
+  ),
+  cons: whenServing(({ peers }) => `${lines([...peers], inFull)}\n`),
+  mntr: whenServing((context) => lines(Object.entries(metrics(context)), ([name, value]) => `zk_${name}\t${value}`)),
+  conf: whenServing(({ settings }) => lines(Object.entries(conf(settings)), ([name, value]) => `${name}=${value}`)),
+  wchs: whenServing(({ watches }) => {
+    const { watchers, paths, watches: total } = watches.summary();
+    return `${watchers} connections watching ${paths} paths\nTotal watches:${total}\n`;
+  }),
+};
+
+/** Words that ZooKeeper knows, and that are not answered: they list every path or change the figures. */
+const REFUSED = ['crst', 'dirs', 'dump', 'gtmk', 'hash', 'srst', 'stmk', 'wchc', 'wchp'];
+
+/** @param length the first four bytes of a connection, read as a length. Undefined if they are no word either. */
+export function answerWord(length: number, context: Context): string | undefined {
+  const bytes = Buffer.alloc(4);
+  bytes.writeInt32BE(length);
+  const word = bytes.toString('latin1');
+  if (REFUSED.includes(word)) return `${word} is not executed because it is not in the whitelist.\n`;
+  return Object.hasOwn(WORDS, word) ? WORDS[word]!(context) : undefined;
+}
+
+function whenServing(answer: (context: Context) => string): (context: Context) => string {
+  return (context) => (context.cell.isServing ? answer(context) : `${NOT_SERVING}\n`);
+}
+
+function lines<T>(all: readonly T[], line: (one: T) => string): string {
+  return all.map((one) => `${line(one)}\n`).join('');
+}
+
+const briefly = (peer: Peer): string => ` /${peer.address}[1](${packets(peer)})`;
+
+function inFull(peer: Peer): string {
+  if (peer.session === 0) return briefly(peer);
+  const { least, mean, most } = latencies(peer);
+  const session = `sid=0x${peer.session.toString(16)},est=${peer.openedAt},to=${peer.timeoutMs}`;
+  return ` /${peer.address}[1](${packets(peer)},${session},minlat=${least},avglat=${mean},maxlat=${most})`;
+}
+
+const packets = ({ outstanding, traffic }: Peer): string =>
+  `queued=${outstanding},recved=${traffic.received},sent=${traffic.sent}`;
+
+function summary(context: Context): string {
+  const { cell, machine, peers, traffic } = context;
+  const { least, mean, most } = latencies(context);
+  return lines(
+    [
+      `Latency min/avg/max: ${least}/${mean}/${most}`,
+      `Received: ${traffic.received}`,
+      `Sent: ${traffic.sent}`,
+      `Connections: ${peers.size}`,
+      `Outstanding: ${outstandingOf(context)}`,
+      `Zxid: 0x${cell.index.toString(16)}`,
+      'Mode: standalone',
+      `Node count: ${machine.size(cell.state).nodes}`,
+    ],
+    (line) => line,
+  );
+}

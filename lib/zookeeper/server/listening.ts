@@ -1,0 +1,57 @@
+/** Where clients connect: a port for plain connections, and one for TLS. */
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
+import { TenureError } from '../../base/errors.js';
+import type { TlsOptions } from '../../gateway/options.js';
+
+/** So many clients may connect at the same moment: all of a gateway that has just gone. */
+const BACKLOG = 4_096;
+
+export interface Listening {
+  /** `127.0.0.1:2181` */
+  readonly address: string;
+  readonly port: number;
+  /** Takes no more clients. Those that are connected stay. */
+  close(): void;
+}
+
+/** @throws TenureError `BadOption` if it cannot listen there */
+export const listenPlain = (host: string, port: number, accept: (socket: Socket) => void): Promise<Listening> =>
+  listen(createServer({ noDelay: true }, accept), host, port);
+
+/**
+ * @param handshakeMs how long a client may take to agree on a key
+ * @throws TenureError `BadOption` if it cannot listen there, or the certificate cannot be used
+ */
+export function listenTls(
+  host: string,
+  options: TlsOptions,
+  handshakeMs: number,
+  accept: (socket: Socket) => void,
+): Promise<Listening> {
+  const { port, key, cert, ca } = options;
+  const asksClients = ca !== undefined;
+  try {
+    const settings = { key, cert, ca, requestCert: asksClients, rejectUnauthorized: asksClients };
+    const server = createTlsServer({ ...settings, noDelay: true, handshakeTimeout: handshakeMs }, accept);
+    server.on('tlsClientError', (_, socket) => socket.destroy()); // Node leaves it open when its time is over
+    return listen(server, host, port);
+  } catch (cause) {
+    const message = `The key and the certificate for TLS cannot be used: ${(cause as Error).message}. Both must be PEM texts, and belong together.`;
+    throw new TenureError('BadOption', message, { cause });
+  }
+}
+
+function listen(server: Server, host: string, port: number): Promise<Listening> {
+  return new Promise((resolve, reject) => {
+    server.once('error', (cause: NodeJS.ErrnoException) => {
+      const why = cause.code === 'EADDRINUSE' ? 'it is taken: choose another, or 0 for a free one' : cause.message;
+      reject(new TenureError('BadOption', `The gateway cannot listen on ${host}, port ${port}: ${why}.`, { cause }));
+    });
+    server.listen({ host, port, backlog: BACKLOG }, () => {
+      const bound = (server.address() as AddressInfo).port;
+      const address = `${host.includes(':') ? `[${host}]` : host}:${bound}`;
+      resolve({ address, port: bound, close: () => server.close() });
+    });
+  });
+}

@@ -1,0 +1,77 @@
+/** The numbers of ZooKeeper's protocol. */
+import type { Refusal } from '../machine/types.js';
+
+/** What a request asks for (`ZooDefs.OpCode`). */
+export const OPERATION = {
+  create: 1,
+  delete: 2,
+  exists: 3,
+  getData: 4,
+  setData: 5,
+  getAcl: 6,
+  setAcl: 7,
+  getChildren: 8,
+  sync: 9,
+  ping: 11,
+  getChildren2: 12,
+  check: 13,
+  multi: 14,
+  create2: 15,
+  reconfig: 16,
+  checkWatches: 17,
+  removeWatches: 18,
+  createContainer: 19,
+  createTtl: 21,
+  multiRead: 22,
+  auth: 100,
+  setWatches: 101,
+  sasl: 102,
+  getEphemerals: 103,
+  getAllChildrenNumber: 104,
+  setWatches2: 105,
+  addWatch: 106,
+  whoAmI: 107,
+  closeSession: -11,
+} as const;
+
+/** Refusals of the machine, and those that the head adds (`KeeperException.Code`). */
+export type ErrorName =
+  | Refusal
+  | 'MARSHALLINGERROR'
+  | 'AUTHFAILED'
+  | 'NOWATCHER'
+  | 'RECONFIGDISABLED'
+  | 'THROTTLEDOP'
+  | 'SYSTEMERROR';
+
+export const ERROR: Readonly<Record<ErrorName, number>> = {
+  SYSTEMERROR: -1,
+  RUNTIMEINCONSISTENCY: -2,
+  MARSHALLINGERROR: -5,
+  UNIMPLEMENTED: -6,
+  BADARGUMENTS: -8,
+  NONODE: -101,
+  NOAUTH: -102,
+  BADVERSION: -103,
+  NOCHILDRENFOREPHEMERALS: -108,
+  NODEEXISTS: -110,
+  NOTEMPTY: -111,
+  INVALIDACL: -114,
+  AUTHFAILED: -115,
+  EPHEMERALONLOCALSESSION: -120,
+  NOWATCHER: -121,
+  RECONFIGDISABLED: -123,
+  QUOTAEXCEEDED: -125,
+  THROTTLEDOP: -127,
+};
+
+/** A request that is answered by an error, and nothing else happens. */
+export class RequestError extends Error {
+  override readonly name = 'RequestError';
+  readonly code: ErrorName;
+
+  constructor(code: ErrorName) {
+    super(code);
+    this.code = code;
+  }
+}

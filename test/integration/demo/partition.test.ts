@@ -1,0 +1,76 @@
+/** A partition of one candidate, on a real engine: what it believes, who leads, and how it comes back. */
+import { expect, type TestContext, test } from 'vitest';
+import type { CandidateGroup } from '../../../lib/demo/election/candidate-group.js';
+import type { CandidateProcess } from '../../../lib/demo/election/candidate-process.js';
+import { until } from '../../support/until.js';
+import { startTestGroup } from '../console/test-group.js';
+
+/** A group and an engine of its own for each test: they wait for leases side by side. */
+async function start({ onTestFinished }: TestContext, candidates: number): Promise<CandidateGroup> {
+  const local = await startTestGroup({ candidates, leaseMs: 8_000 });
+  onTestFinished(() => local.close());
+  return local.group;
+}
+
+/** A leader at work, with everybody else in the line. */
+const settled = (group: CandidateGroup) =>
+  until('a leader with standbys', () => {
+    const { leader, alive } = group;
+    const others = alive.filter((candidate) => candidate !== leader);
+    const isAtWork = leader?.wroteIn === leader?.term && others.every(({ status }) => status === 'standby');
+    return isAtWork ? leader : undefined;
+  });
+
+const successorOf = (group: CandidateGroup, { term }: CandidateProcess) =>
+  until('another leader', () => ((group.leader?.term ?? 0) > term ? group.leader : undefined));
+
+test.concurrent('a leader that is cut off loses its term by its own clock, another leads, and it comes back as a follower', async (context) => {
+  const group = await start(context, 3);
+  const leader = await settled(group);
+  const { term, pid } = leader;
+  await group.cutOff(leader);
+  expect(leader).toMatchObject({ status: 'cut off', activity: 'leading', isCutOff: true });
+  const next = await successorOf(group, leader);
+  // It received nothing: its own clock ended the term.
+  await until('the end of its term', () => leader.lost?.term === term);
+  expect(leader.lost?.reason).toBe('expired');
+  expect(next).not.toBe(leader);
+  await until('a write of the next term', () => next.wroteIn > term);
+  expect(leader.wroteIn).toBe(term);
+  expect(leader).toMatchObject({ isAlive: true, isCutOff: true, pid });
+  group.rejoin(leader);
+  await until('a follower', () => leader.status === 'standby');
+  // One of its ordinary writes may have been under way as well.
+  const refused = (by: string) => leader.refusals.some((refusal) => refusal.by === by);
+  await until('the refusal of both late writes', () => refused('stamp') && refused('check'));
+  for (const refusal of leader.refusals) expect(refusal).toMatchObject({ term, found: next.term });
+  expect(leader.lateAccepted).toEqual([]);
+  expect(group.failure).toBeUndefined();
+  expect(group.leader).toBe(next);
+});
+
+test.concurrent('a standby that is cut off costs the leader nothing, and may be cut off while it is paused', async (context) => {
+  const group = await start(context, 2);
+  const leader = await settled(group);
+  const standby = group.alive.find((candidate) => candidate !== leader)!;
+  await group.pause(standby);
+  await group.cutOff(standby);
+  expect(standby).toMatchObject({ status: 'paused', isCutOff: true });
+  group.resume(standby);
+  expect(standby.status).toBe('cut off');
+  const { heartbeats } = leader;
+  await until('heartbeats', () => leader.heartbeats > heartbeats + 2 || !leader.isLeading);
+  expect(leader.isLeading).toBe(true);
+  group.rejoin(standby);
+  await until('a standby again', () => standby.status === 'standby');
+});
+
+test.concurrent('a candidate that is cut off and killed leaves nothing behind, and is cut off no more', async (context) => {
+  const group = await start(context, 2);
+  const leader = await settled(group);
+  await group.cutOff(leader);
+  await group.kill(leader);
+  expect(leader).toMatchObject({ status: 'dead', isCutOff: false });
+  await successorOf(group, leader);
+  expect(group.failure).toBeUndefined();
+});

@@ -1,0 +1,76 @@
+/** Turns among the requests of many elections: leaders first, a limit for all, room kept for leaders, none forgotten. */
+import { expect, test } from 'vitest';
+import { realClock } from '../../../lib/base/clock.js';
+import { Gate } from '../../../lib/base/limiter.js';
+import type { Context } from '../../../lib/election/context.js';
+import { Emitter } from '../../../lib/election/events.js';
+import { call } from '../../../lib/election/request.js';
+
+/** Requests that the test ends. */
+function requests(gate: Gate) {
+  const sent: string[] = [];
+  const end = new Map<string, () => void>();
+  const send = (name: string, whose: 'leader' | 'other') =>
+    gate.enter(whose, () => {
+      sent.push(name);
+      end.set(name, () => gate.leave(whose));
+    });
+  const settle = (name: string) => end.get(name)!();
+  return { sent, send, settle };
+}
+
+test('looks and bids wait for a turn, in order', () => {
+  const { sent, send, settle } = requests(new Gate(3, 2));
+  for (const name of ['a', 'b', 'c', 'd']) send(name, 'other');
+  expect(sent).toEqual(['a', 'b']);
+  settle('a');
+  expect(sent).toEqual(['a', 'b', 'c']);
+  settle('c');
+  expect(sent).toEqual(['a', 'b', 'c', 'd']);
+});
+
+test('a leader has room that looks cannot take, and goes before those that wait', () => {
+  const { sent, send, settle } = requests(new Gate(3, 2));
+  for (const name of ['a', 'b', 'c']) send(name, 'other');
+  send('beat 1', 'leader');
+  send('beat 2', 'leader');
+  expect(sent).toEqual(['a', 'b', 'beat 1']);
+  settle('a');
+  expect(sent).toEqual(['a', 'b', 'beat 1', 'beat 2']);
+  settle('beat 1');
+  settle('beat 2');
+  expect(sent).toEqual(['a', 'b', 'beat 1', 'beat 2', 'c']);
+});
+
+test('without a limit nobody waits', () => {
+  const { sent, send } = requests(new Gate());
+  for (let n = 0; n < 200; n += 1) send(`${n}`, n % 2 === 0 ? 'leader' : 'other');
+  expect(sent).toHaveLength(200);
+});
+
+test('looks go on beside any number of heartbeats that leave them a place', () => {
+  const { sent, send, settle } = requests(new Gate(4, 1));
+  for (const name of ['beat 1', 'beat 2', 'beat 3']) send(name, 'leader');
+  send('look 1', 'other');
+  send('look 2', 'other');
+  expect(sent).toEqual(['beat 1', 'beat 2', 'beat 3', 'look 1']);
+  settle('beat 1'); // the place that is free now is no look's
+  expect(sent).toHaveLength(4);
+  settle('look 1');
+  expect(sent.at(-1)).toBe('look 2');
+});
+
+test('a request that fails, throws or is never answered frees its turn', async () => {
+  const world = { gate: new Gate(1), clock: realClock, emitter: new Emitter(), timings: { requestTimeoutMs: 10 } };
+  const context = world as unknown as Context;
+  const lost = [
+    () => Promise.reject(new Error('lost')),
+    () => {
+      throw new Error('thrown');
+    },
+    () => new Promise(() => {}),
+  ];
+  for (const send of lost)
+    await expect(call(context, 'acquire', send)).rejects.toMatchObject({ code: 'RequestFailed' });
+  expect(await call(context, 'acquire', async () => 'answered')).toBe('answered');
+});

@@ -1,0 +1,20 @@
+/** Clones share all of their memory, Node's generator included: what tells them apart has to come from the kernel. */
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { expect, test, vi } from 'vitest';
+import { realChance } from '../../../lib/base/random.js';
+import { ownId } from '../../../lib/election/candidate-id.js';
+
+test.skipIf(process.platform === 'win32')('ids and attempts are read from the kernel at the moment of use', () => {
+  let reads = 0;
+  const read = vi.spyOn(fs, 'readSync').mockImplementation((_, bytes) => (bytes as Buffer).fill(++reads).length);
+  syncBuiltinESMExports();
+  try {
+    expect(realChance.attempt()).toBe(Buffer.alloc(12, 1).toString('base64url'));
+    expect(realChance.attempt()).toBe(Buffer.alloc(12, 2).toString('base64url'));
+    expect(ownId()).toMatch(/-03030303$/);
+  } finally {
+    read.mockRestore();
+    syncBuiltinESMExports();
+  }
+});
