@@ -19,7 +19,7 @@ say what the words mean.`;
 
 const here = fileURLToPath(new URL('./', import.meta.url));
 const root = resolve(here, '../..');
-const out = resolve(process.argv[2] ?? here);
+const out = resolve(process.argv[2] ?? join(here, 'api'));
 
 const app = await Application.bootstrap({
   // A name is documented in the first entry that exports it. `tenure` has deprecated aliases, so it goes last.

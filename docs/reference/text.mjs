@@ -25,7 +25,7 @@ export function prose(parts = [], link = () => undefined) {
     .map((part) => {
       if (part.kind === 'text' || part.kind === 'code') return part.text;
       // From any depth below lib/, the way to the root; the pages are two folders below it.
-      if (part.kind === 'relative-link') return part.text.replace(/^(\.\.\/)+/, '../../');
+      if (part.kind === 'relative-link') return part.text.replace(/^(\.\.\/)+/, '../../../');
       const label = `\`${part.text}\``;
       const to = typeof part.target === 'object' ? link(part.target) : undefined;
       return to === undefined ? label : `[${label}](${to})`;

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const reference = join(root, 'docs/reference');
+const reference = join(root, 'docs/reference/api');
 const pages = readdirSync(reference).filter((file) => file.endsWith('.md'));
 const read = (folder: string, file: string) => readFileSync(join(folder, file), 'utf8');
 
@@ -21,9 +21,9 @@ afterAll(() => rmSync(scratch, { recursive: true }));
 
 test('is what the docstrings give (else: npm run reference)', async () => {
   const made = join(scratch, 'made');
-  await run(process.execPath, [join(reference, 'make.mjs'), made]);
+  await run(process.execPath, [join(reference, '../make.mjs'), made]);
   expect(readdirSync(made).sort()).toEqual([...pages].sort());
-  for (const page of pages) expect(read(made, page), `docs/reference/${page}`).toBe(read(reference, page));
+  for (const page of pages) expect(read(made, page), `docs/reference/api/${page}`).toBe(read(reference, page));
 });
 
 /** What the examples take for granted: their reader knows what these are, and of what type. */
