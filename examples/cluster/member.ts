@@ -3,7 +3,7 @@
 import { Cluster } from 'tenure/cluster';
 
 const tableName = process.env.TENURE_TABLE ?? 'tenure';
-const cluster = new Cluster({ name: 'shop', tableName, leaseMs: 10_000 }); // a death is noticed after 10 s
+const cluster = new Cluster({ name: 'shop', tableName, leaseMs: 10_000 }); // a crash is detected after 10 s
 cluster.on('error', (error) => console.error(error.message));
 process.once('SIGTERM', () => cluster.close()); // leaves at once, and ends the loop below
 

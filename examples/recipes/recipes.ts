@@ -1,8 +1,8 @@
-/** What the pages of the recipes show: each function is one recipe in use. */
+/** The snippets of docs/guides/recipes.md: each function uses one recipe. */
 import { type DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb';
 import { Agreement, Barrier, Configuration, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';
 
-/** One process at a time; what it writes late is refused. */
+/** One process at a time; its late writes are refused. */
 export async function oneAtATime(tableName: string, documents: DynamoDBDocumentClient, invoices: string) {
   // #region recipes-mutex
   const mutex = new Mutex({ name: 'invoices', tableName });
@@ -12,7 +12,7 @@ export async function oneAtATime(tableName: string, documents: DynamoDBDocumentC
   // #endregion
 }
 
-/** A function that is invoked twice does its work once at a time. */
+/** Concurrent invocations of a function never overlap their work. */
 export function onceAtATime(tableName: string, importOrders: (signal: AbortSignal) => Promise<void>) {
   // #region recipes-lambda
   const mutex = new Mutex({ name: 'import', tableName });
@@ -27,7 +27,7 @@ export function onceAtATime(tableName: string, importOrders: (signal: AbortSigna
   return handler;
 }
 
-/** At most five ask the old database at the same time. */
+/** At most five concurrent queries reach the old database. */
 export async function fiveAtATime(tableName: string, query: (signal: AbortSignal) => Promise<string>) {
   // #region recipes-semaphore
   const semaphore = new Semaphore({ name: 'old-database', permits: 5, tableName });
@@ -36,7 +36,7 @@ export async function fiveAtATime(tableName: string, query: (signal: AbortSignal
   return answer;
 }
 
-/** Prices are read as a whole, or written. */
+/** Readers never see a partly written price list. */
 export async function pricesAsAWhole(
   tableName: string,
   prices: { read: () => Promise<number[]>; write: (token: number) => Promise<void> },
@@ -54,7 +54,7 @@ export async function pricesAsAWhole(
   return list;
 }
 
-/** No shard begins the second phase before all have ended the first. */
+/** No shard starts the second phase before all have finished the first. */
 export async function together(tableName: string, shard: number) {
   // #region recipes-barrier
   const barrier = new Barrier({ name: 'loaded-2026-12-22', parties: 3, tableName });
@@ -63,7 +63,7 @@ export async function together(tableName: string, shard: number) {
   // #endregion
 }
 
-/** All get the same value, whichever process was first. */
+/** All processes get the first value proposed. */
 export async function agreed(tableName: string, mine: string) {
   // #region recipes-agreement
   const agreement = new Agreement<string>({ name: 'encryption-key-id', tableName });
@@ -84,13 +84,13 @@ export function limited(tableName: string, setLimit: (perSecond: number) => void
   const double = async () => {
     const { value, version } = (await limits.read())!;
     const { applied } = await limits.set({ perSecond: 2 * value.perSecond }, { ifVersion: version });
-    return applied; // false if another process was quicker: read it again
+    return applied; // false if another process wrote first: read and retry
   };
   // #endregion
   return { limits, follow, double };
 }
 
-/** What a leader sets is not undone by the one before it. */
+/** A deposed leader cannot overwrite its successor's value. */
 export async function setByLeader(limits: Configuration<{ perSecond: number }>, leadership: { term: number }) {
   // #region recipes-configuration-term
   await limits.set({ perSecond: 50 }, { term: leadership.term });

@@ -1,14 +1,14 @@
-/** What the page of the workforce shows besides a worker. */
+/** The snippets of docs/guides/tasks.md, except the worker. */
 import { type DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import type { Membership } from 'tenure/cluster';
 import type { Workforce } from 'tenure/workforce';
 
-/** One task, by a key of its own, and many. */
+/** Submits one task with an idempotency key, then a batch. */
 export async function submitting(pool: Workforce, print: (line: string) => void): Promise<void> {
   // #region workforce-submit
   const { created } = await pool.submit([1, 2, 3], { key: 'order-17' });
   const { state, value } = await pool.result('order-17', { signal: AbortSignal.timeout(60_000) });
-  print(`order-17 is ${state}: ${value}${created ? '' : ' (it was there before)'}`);
+  print(`order-17 is ${state}: ${value}${created ? '' : ' (already submitted)'}`);
 
   const pairs = [1, 2, 3].map((n) => ({ payload: [n, n] }));
   const keys = await pool.scatter(pairs);
@@ -16,7 +16,7 @@ export async function submitting(pool: Workforce, print: (line: string) => void)
   // #endregion
 }
 
-/** A payment that is booked once, however often its task is begun. */
+/** A payment that is booked exactly once, however often its task starts. */
 export function paying(pool: Workforce, me: Membership, documents: DynamoDBDocumentClient, TableName: string) {
   // #region workforce-once
   return pool.work(me, async ({ payload, fence }) => {
@@ -32,7 +32,7 @@ export function paying(pool: Workforce, me: Membership, documents: DynamoDBDocum
   // #endregion
 }
 
-/** Each of so many parts has one owner at a time. */
+/** Each shard has one owner at a time. */
 export function owning(pool: Workforce, me: Membership, poll: (part: number, signal: AbortSignal) => Promise<void>) {
   // #region workforce-own
   return pool.own(me, async ({ number, signal }) => {

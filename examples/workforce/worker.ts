@@ -14,7 +14,7 @@ pool.work(me, ({ key, payload }) => {
 });
 
 process.once('SIGTERM', async () => {
-  await pool.close(); // what is running ends first
+  await pool.close(); // waits for running tasks
   await cluster.close();
 });
 // #endregion
