@@ -12,7 +12,10 @@ const Shape = z.strictObject({
   /** How many Lambda candidates stand, or the id of each: `["a","b"]`. */
   candidates: z.union([z.int().min(0).max(26), z.array(z.string().min(1)).max(26)]).default(3),
   /** `always`: somebody leads at all times. `duty`: once a minute somebody leads, works, and is done. */
-  mode: z.enum(['always', 'duty']).default('always'),
+  mode: z.preprocess(
+    (mode) => (mode === 'duty' ? 'scheduled' : mode),
+    z.enum(['always', 'scheduled']).default('always'),
+  ),
   leaseMs: ms,
   renewMs: ms,
   stepDownMs: z.int().nonnegative().optional(),
@@ -24,7 +27,7 @@ const Shape = z.strictObject({
   memorySize: z.int().min(128).max(10_240).optional(),
   notices: z.enum(['on', 'off']).optional(),
   /** Revokes leaders whose ECS task has stopped. */
-  proofOfDeath: z.boolean().default(true),
+  crashRelease: z.boolean().default(true),
   /** Where to deploy. Default: the Region of the credentials. */
   region: region.optional(),
   /** The other Regions of a strongly consistent table: `{ "replicas": [...], "witness": "..." }`. */
@@ -68,10 +71,8 @@ export function readConfig(context: Record<string, unknown>, warn: (message: str
   }
   // CDK's own context has a colon or a slash in its names: a plain name that is not known is a slip of the pen.
   const given = Object.entries(context).filter(([name]) => name !== 'tenure' && /^[A-Za-z]+$/.test(name));
-  const result = Settings.safeParse({
-    ...file,
-    ...Object.fromEntries(given.map(([name, value]) => [name, fromCommandLine(name, value)])),
-  });
+  const overrides = Object.fromEntries(given.map(([name, value]) => [name, fromCommandLine(name, value)]));
+  const result = Settings.safeParse({ ...withCurrentNames(file), ...withCurrentNames(overrides) });
   if (result.success) {
     for (const message of ignoredSettings(context, result.data)) warn(message);
     return result.data;
@@ -84,6 +85,18 @@ export function readConfig(context: Record<string, unknown>, warn: (message: str
   throw new Error(
     `Settings of Tenure (\`tenure\` in cdk.json, or -c name=value) that will not do:\n${problems.map((line) => `- ${line}`).join('\n')}`,
   );
+}
+
+/** Translates `proofOfDeath`, the deprecated name of `crashRelease`. */
+function withCurrentNames(settings: object): object {
+  const { proofOfDeath, ...others } = settings as Record<string, unknown>;
+  if (proofOfDeath === undefined) return others;
+  if (others.crashRelease !== undefined && others.crashRelease !== proofOfDeath) {
+    throw new Error(
+      '`proofOfDeath` is the deprecated name of `crashRelease`, but they have different values. Remove `proofOfDeath`.',
+    );
+  }
+  return { ...others, crashRelease: proofOfDeath };
 }
 
 /** Settings that change nothing in some configurations. Each reason completes "has no effect ...". */
@@ -100,8 +113,8 @@ const IGNORED: readonly { names: readonly (keyof Config)[]; when: (config: Confi
   },
   {
     names: ['drift'],
-    when: (config) => hasNoCandidates(config) && !config.monitoring && !config.proofOfDeath && config.notices === 'off',
-    reason: 'without Lambda candidates, monitoring, notices and proofOfDeath: set it on your own candidates',
+    when: (config) => hasNoCandidates(config) && !config.monitoring && !config.crashRelease && config.notices === 'off',
+    reason: 'without Lambda candidates, monitoring, notices and crashRelease: set it on your own candidates',
   },
 ];
 
@@ -127,7 +140,7 @@ function ignoredSettings(context: Record<string, unknown>, config: Config): stri
   }
   for (const name of Object.keys(context)) {
     const isMeantForUs = /^tenure\W/i.test(name) || !(/[:/]/.test(name) || CDK_CONTEXT.has(name));
-    if (!isMeantForUs || name === 'tenure' || KNOWN.includes(name)) continue;
+    if (!isMeantForUs || name === 'tenure' || name === 'proofOfDeath' || KNOWN.includes(name)) continue;
     messages.push(`${name} has no effect: it is not a setting. Use -c name=value with one of: ${KNOWN.join(', ')}.`);
   }
   return messages;

@@ -51,7 +51,7 @@ export class TenureStack extends Stack {
 
   /** What an operator, and the end-to-end run, wants to find. */
   #addOutputs(): void {
-    const { table, bus, watchdog, deadLetterQueue, officeEvents, proofOfDeath, reElection, heartbeaters } =
+    const { table, bus, watchdog, deadLetterQueue, leadershipEvents, crashRelease, reElection, heartbeaters } =
       this.election;
     this.#output('TableName', table.tableName, 'The table of the elections');
     this.#output('WorkTableName', this.workTable.tableName, 'Where the demonstration counts');
@@ -69,13 +69,13 @@ export class TenureStack extends Stack {
       this.#output(`Heartbeater${letter}`, functionName, `The function that is candidate ${candidate}`);
     }
     this.#output('Watchdog', watchdog?.function.functionName, 'The function that hears death notices');
-    this.#output('Publisher', officeEvents.function.functionName, 'The function that publishes changes of office');
+    this.#output('Publisher', leadershipEvents.function.functionName, 'The function that publishes changes of office');
     this.#output(
       'Undertaker',
-      proofOfDeath?.function.functionName,
+      crashRelease?.function.functionName,
       'The function that revokes leaders whose task stopped',
     );
-    this.#output('TaskStoppedRule', proofOfDeath?.rule.ruleName, 'The rule that invokes it for stopped tasks');
+    this.#output('TaskStoppedRule', crashRelease?.rule.ruleName, 'The rule that invokes it for stopped tasks');
     this.#output('Dashboard', this.election.monitoring?.dashboard?.dashboardName, 'Shows who leads, and why');
     for (const [index, rule] of reElection.vacancyRules.entries()) {
       this.#output(`VacancyRule${index + 1}`, rule.ruleName, 'Wakes the heartbeaters when the office becomes vacant');

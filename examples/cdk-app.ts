@@ -125,7 +125,7 @@ export function several(scope: Construct, existing: TableV2): [ServerlessElectio
   const mailing = new ServerlessElection(scope, 'Mailing', {
     election: 'mailing',
     table,
-    mode: 'duty',
+    mode: 'scheduled',
     leaseMs: 30_000,
   });
   // #endregion

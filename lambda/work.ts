@@ -16,8 +16,8 @@ const EVERY_MS = 5_000;
 let client: DynamoDBClient | undefined;
 
 export async function lead(leadership: Leadership): Promise<void> {
-  const onDuty = process.env.TENURE_MODE === 'duty';
-  if (!process.env.WORK_TABLE) return onDuty ? undefined : aborted(leadership);
+  const isScheduled = ['scheduled', 'duty'].includes(process.env.TENURE_MODE ?? 'always');
+  if (!process.env.WORK_TABLE) return isScheduled ? undefined : aborted(leadership);
   client ??= new DynamoDBClient({}); // not at the start: a standby never needs it
   while (!leadership.signal.aborted) {
     const { Key, ExpressionAttributeValues, ...step } = leadership.fence.stamp({
@@ -31,7 +31,7 @@ export async function lead(leadership: Leadership): Promise<void> {
     const raw = { ...step, Key: toItem(Key), ExpressionAttributeValues: toItem(ExpressionAttributeValues) };
     try {
       await client.send(new UpdateItemCommand(raw), { abortSignal: leadership.signal });
-      if (onDuty) return;
+      if (isScheduled) return;
       await wait(EVERY_MS, undefined, { signal: leadership.signal });
     } catch (error) {
       if (leadership.signal.aborted || leadership.fence.refused(error)) return;

@@ -54,8 +54,8 @@ export {
   leaderOnly,
 } from './serverless/leader-only.js';
 export type {
-  /** @deprecated Import it from `tenure/lambda`. */
-  OfficeEvent,
+  /** @deprecated Import `LeadershipEvent` from `tenure/lambda`. */
+  LeadershipEvent as OfficeEvent,
 } from './serverless/leadership-event.js';
 export {
   /** @deprecated Import it from `tenure/lambda`. */

@@ -15,7 +15,7 @@ import { beforeTheEnd, failIfUnled, type LambdaContext } from './lambda.js';
 import { checkSink, type MetricSink, meter } from './meter.js';
 
 /** `always`: leads for as long as the invocation lasts. `duty`: leads during its work, then reserves the office for itself. */
-export type HeartbeaterMode = 'always' | 'duty';
+export type HeartbeaterMode = 'always' | 'scheduled' | 'duty';
 
 /** What woke it: the tick, a lost leader (`vacancy`), a leader that resigned (`resignation`), or a call by hand. */
 export type Wake = 'tick' | 'vacancy' | 'resignation' | 'call';
@@ -101,7 +101,7 @@ export function heartbeater(
       return { led: false, why: wake.malformed };
     }
     // Each duty ends with a resignation. If that woke candidates, they would begin the next duty at once, and so on for ever.
-    if (mode === 'duty' && wake === 'resignation') return { led: false, why: 'a duty begins with the tick' };
+    if (mode === 'scheduled' && wake === 'resignation') return { led: false, why: 'a duty begins with the tick' };
     const atTheEnd = options.onWake?.(election, wake);
     try {
       return await beat(election, work, { mode, wake, sink: options.sink ?? NOWHERE }, context);
@@ -133,7 +133,7 @@ async function beat(
   }
   try {
     const how =
-      mode === 'duty'
+      mode === 'scheduled'
         ? { successor: election.id, reservedMs: DUTY_RESERVED_MS }
         : { relayAfterMs: relayAfterMs(context.getRemainingTimeInMillis()) };
     const tried = await election.tryRun(work, { signal: end.signal, ...how });
@@ -170,6 +170,7 @@ function checkOptions(work: unknown, options: HeartbeaterOptions): void {
 }
 
 function checkMode(mode: string): HeartbeaterMode {
-  if (mode === 'always' || mode === 'duty') return mode;
-  throw bad('The mode of a heartbeater', '`always` or `duty`', mode);
+  if (mode === 'always' || mode === 'scheduled') return mode;
+  if (mode === 'duty') return 'scheduled';
+  throw bad('The mode of a heartbeater', '`always` or `scheduled`', mode);
 }

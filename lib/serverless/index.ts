@@ -13,6 +13,10 @@ export {
 } from './heartbeater.js';
 export type { LambdaContext } from './lambda.js';
 export { type LeaderHandler, leaderOnly } from './leader-only.js';
-export type { OfficeEvent } from './leadership-event.js';
+export type {
+  LeadershipEvent,
+  /** @deprecated Use `LeadershipEvent`. */
+  LeadershipEvent as OfficeEvent,
+} from './leadership-event.js';
 export { type MetricSink, meter } from './meter.js';
 export { type TaskWorkerOptions, taskWorker } from './task-worker.js';

@@ -73,7 +73,7 @@ export const OFFICE_EVENT_SCHEMAS = {
 } as const satisfies Record<OfficeEventType, z.ZodMiniType>;
 
 /** One change of office, as it goes on the bus. [Events](../../docs/events.md) explains each type. */
-export interface OfficeEvent {
+export interface LeadershipEvent {
   /** The detail-type: `Leader Elected`, `Leader Resigned`, `Leader Expired` or `Leader Revoked`. */
   readonly type: OfficeEventType;
   /** `format`, `election`, `term`, `beat`, `at` (epoch ms), and the fields of the type. */
@@ -92,7 +92,7 @@ interface StreamRecord {
 /** The content of a stream record: events in their order, and the metrics of the change. */
 export interface Change {
   readonly election: string;
-  readonly events: readonly OfficeEvent[];
+  readonly events: readonly LeadershipEvent[];
   readonly metrics: readonly (readonly [MetricName, number])[];
 }
 
@@ -125,7 +125,7 @@ export function changeOf(record: unknown): Change | { readonly malformed: string
 }
 
 /** What is wrong with an event that a faulty record has made; undefined if nothing is. */
-function faultOf({ type, detail }: OfficeEvent): string | undefined {
+function faultOf({ type, detail }: LeadershipEvent): string | undefined {
   const { error } = OFFICE_EVENT_SCHEMAS[type].safeParse(detail);
   const [issue] = error?.issues ?? [];
   if (issue !== undefined) return `expected an event "${type}", but ${issue.path.join('.')} is wrong: ${issue.message}`;

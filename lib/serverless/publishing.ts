@@ -3,13 +3,13 @@
  * election, or of a cluster, must keep the order of the stream. What can never be published goes to the dead letters, and holds up nobody.
  */
 import { show } from '../base/errors.js';
-import { type Change, changeOf, type OfficeEvent } from './leadership-event.js';
+import { type Change, changeOf, type LeadershipEvent } from './leadership-event.js';
 import { clusterOf, type MemberEvent, memberEventsOf } from './member-event.js';
 
 /** The effects of the publisher. */
 export interface Publishing {
   /** Puts an event on the bus. Rejects with an error whose name is the bus's own code. */
-  put(event: OfficeEvent | MemberEvent): Promise<void>;
+  put(event: LeadershipEvent | MemberEvent): Promise<void>;
   /** Emits the metrics of a change whose events are on the bus. */
   count(change: Change): void;
   /** Takes a record to the dead letters. */

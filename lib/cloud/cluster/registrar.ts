@@ -68,7 +68,7 @@ export class Registrar extends Construct {
   }
 
   /** Calls it when an ECS task has stopped: a member that ran there need not wait for the end of its lease. */
-  hearOfTasks(): void {
+  enableCrashRelease(): void {
     if (this.#rule !== undefined) return;
     const { deadLetterQueue, cluster } = this.#props;
     letEventsUseKey(deadLetterQueue);
@@ -83,5 +83,10 @@ export class Registrar extends Construct {
         new LambdaFunction(this.function, { deadLetterQueue, retryAttempts: 2, maxEventAge: Duration.minutes(1) }),
       ],
     });
+  }
+
+  /** @deprecated Use {@link enableCrashRelease}. */
+  hearOfTasks(): void {
+    this.enableCrashRelease();
   }
 }

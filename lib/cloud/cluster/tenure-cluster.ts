@@ -102,7 +102,7 @@ export class TenureCluster extends Construct {
     const isNear = Stack.of(this) === Stack.of(shared);
     this.deadLetterQueue =
       isNear && !props.deadLetterQueue ? shared.deadLetterQueue : deadLetters(this, props, props.deadLetterQueue);
-    this.bus = this.table.tableStreamArn === undefined ? undefined : shared.officeEvents.bus;
+    this.bus = this.table.tableStreamArn === undefined ? undefined : shared.leadershipEvents.bus;
     const { deadLetterQueue, bus } = this;
     const variables = this.#variables;
     const settings = settingsOf(this.#props);
@@ -193,7 +193,7 @@ export class TenureCluster extends Construct {
   /** There are members all the time now; those that are tasks of ECS can be seen to stop. */
   #expect(target: Connectable): void {
     this.monitoring?.expectMembers();
-    if (target instanceof BaseService || target instanceof TaskDefinition) this.registrar.hearOfTasks();
+    if (target instanceof BaseService || target instanceof TaskDefinition) this.registrar.enableCrashRelease();
   }
 
   #makeTable(): LeaseTable {

@@ -17,8 +17,8 @@ import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { deadLetters } from '../shared/queues.js';
 import { checkDrift } from '../shared/timings.js';
 
-/** How a {@link ProofOfDeath} is made. */
-export interface ProofOfDeathProps extends FunctionSettings {
+/** How a {@link CrashRelease} is made. */
+export interface CrashReleaseProps extends FunctionSettings {
   /** The election whose leaders it removes from office. */
   readonly election: string;
   /** Where the elections are. */
@@ -36,9 +36,9 @@ export interface ProofOfDeathProps extends FunctionSettings {
  * names their task, which `Election.fromEnvironment()` makes if no id is set.
  *
  * @example
- * new ProofOfDeath(this, 'ProofOfDeath', { election: 'billing', table, cluster });
+ * new CrashRelease(this, 'ProofOfDeath', { election: 'billing', table, cluster });
  */
-export class ProofOfDeath extends Construct {
+export class CrashRelease extends Construct {
   /** Where events go that are malformed or cannot be delivered. */
   readonly deadLetterQueue: IQueue;
   /** The undertaker: the function that revokes. */
@@ -46,7 +46,7 @@ export class ProofOfDeath extends Construct {
   /** The rule that calls the undertaker when a task has stopped. */
   readonly rule: Rule;
 
-  constructor(scope: Construct, id: string, props: ProofOfDeathProps) {
+  constructor(scope: Construct, id: string, props: CrashReleaseProps) {
     super(scope, id);
     const { table, cluster } = props;
     const election = checkName(this, 'an election', props.election);

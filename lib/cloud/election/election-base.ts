@@ -40,6 +40,8 @@ export interface IElection extends IConstruct {
   /** Lets `grantee` remove the leader from office. */
   grantRevoke(grantee: IGrantable): Grant;
   /** Lets `grantee` send notices: part of `grantCandidate`. Refused with notices off: there is no queue. */
+  grantSendTimers(grantee: IGrantable): Grant;
+  /** @deprecated Use {@link grantSendTimers}. */
   grantMail(grantee: IGrantable): Grant;
 }
 
@@ -100,8 +102,13 @@ export abstract class ElectionBase extends Construct implements IElection {
     return this.table.grantRevoke(grantee, this.election);
   }
 
-  grantMail(grantee: IGrantable): Grant {
+  grantSendTimers(grantee: IGrantable): Grant {
     if (this.noticeQueue) return grantSend(this.noticeQueue, grantee);
     throw refusal(this, 'there is no queue of notices to grant: `notices` are off.');
+  }
+
+  /** @deprecated Use {@link grantSendTimers}. */
+  grantMail(grantee: IGrantable): Grant {
+    return this.grantSendTimers(grantee);
   }
 }

@@ -47,6 +47,8 @@ export interface ServerlessElectionProps extends Omit<HeartbeaterOptions, 'funct
   /**
    * Revokes a leader whose ECS task has stopped, in any cluster or in one. Default: on as soon as a task definition is connected.
    */
+  readonly crashRelease?: boolean | { readonly cluster?: ICluster };
+  /** @deprecated Use `crashRelease`. */
   readonly proofOfDeath?: boolean | { readonly cluster?: ICluster };
   /** Tunes the dashboard and the alarms. `false`: neither. Default: both, with alarms that are sent nowhere. */
   readonly monitoring?: MonitoringOptions | false;

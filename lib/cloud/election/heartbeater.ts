@@ -8,16 +8,14 @@ import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { NO_DESTINATION } from '../rules/metadata.js';
 import { candidateEnvironment } from '../shared/environment.js';
-import { checkCandidateId, checkName, checkWhole, refusal, show } from '../shared/errors.js';
+import { checkCandidateId, checkName, checkWhole, refusal } from '../shared/errors.js';
 import { lambdaEntry, makeFunction, ONCE, workEntry } from '../shared/function.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 import { grantSend } from '../shared/grants.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { checkTimeout, resolveTimings, type Timings } from '../shared/timings.js';
+import { MODE_VARIABLE, type Mode, resolveMode } from './mode.js';
 import type { Watchdog } from './watchdog.js';
-
-/** `always`: one candidate leads at all times, from invocation to invocation. `duty`: each minute one leads, works, and ends. */
-export type Mode = 'always' | 'duty';
 
 /** What a leader does: your own module. */
 export interface Work {
@@ -86,9 +84,8 @@ export class Heartbeater extends Construct implements IGrantable {
     super(scope, id);
     const { priority, table, watchdog, deadLetterQueue } = props;
     // `leaderOnly()` is a duty: in mode `always` its own resignations would wake it.
-    const { mode = props.function ? 'duty' : 'always' } = props;
-    if (mode !== 'always' && mode !== 'duty')
-      throw refusal(this, `\`mode\` must be 'always' or 'duty', but is ${show(mode)}.`);
+    const { mode = MODE_VARIABLE[props.function ? 'scheduled' : 'always'] } = props;
+    const resolvedMode = resolveMode(this, mode);
     if (priority !== undefined) checkWhole(this, 'priority', priority, 0, 1_000_000);
     this.election = checkName(this, 'an election', props.election);
     this.candidate = checkCandidateId(this, props.candidate);
@@ -96,7 +93,7 @@ export class Heartbeater extends Construct implements IGrantable {
     const timings = resolveTimings(this, props);
     const environment = {
       ...candidateEnvironment({ ...props, timings, given: props, noticeQueue: watchdog?.queue }),
-      [ENVIRONMENT.mode]: mode,
+      [ENVIRONMENT.mode]: MODE_VARIABLE[resolvedMode],
       [ENVIRONMENT.deadLetterQueue]: deadLetterQueue.queueUrl,
     };
     this.function = props.function
@@ -104,13 +101,13 @@ export class Heartbeater extends Construct implements IGrantable {
       : this.#make(props, timings, environment);
     this.grantPrincipal = this.function.grantPrincipal;
     table.grantCandidate(this, this.election);
-    watchdog?.grantMail(this);
+    watchdog?.grantSendTimers(this);
     grantSend(deadLetterQueue, this);
   }
 
   #make(props: HeartbeaterProps, timings: Required<Timings>, environment: Record<string, string>): IFunction {
-    const { mode, work, timeout = Duration.seconds(900), memorySize = 128 } = props;
-    checkTimeout(this, timeout, mode ?? 'always', timings);
+    const { work, timeout = Duration.seconds(900), memorySize = 128 } = props;
+    checkTimeout(this, timeout, this.mode, timings);
     return makeFunction(this, 'Heartbeater', {
       ...settingsOf(props),
       file: 'heartbeater',

@@ -22,8 +22,8 @@ import { permit } from '../shared/permit.js';
 import { deadLetters } from '../shared/queues.js';
 import { streamProblemsOf } from '../shared/table-rules.js';
 
-/** How {@link OfficeEvents} are made. */
-export interface OfficeEventsProps extends FunctionSettings {
+/** How {@link LeadershipEvents} are made. */
+export interface LeadershipEventsProps extends FunctionSettings {
   /** Where the elections are. It must have a stream of new and old images. */
   readonly table: ILeaseTable;
   /** The one election whose changes are published. Default: all elections of the table. */
@@ -40,10 +40,10 @@ export interface OfficeEventsProps extends FunctionSettings {
  * duplicates.
  *
  * @example
- * const events = new OfficeEvents(this, 'OfficeEvents', { table });
+ * const events = new LeadershipEvents(this, 'OfficeEvents', { table });
  * new Rule(this, 'NewLeader', { eventBus: events.bus, eventPattern: { detailType: ['Leader Elected'] }, targets });
  */
-export class OfficeEvents extends Construct {
+export class LeadershipEvents extends Construct {
   /** The bus on which changes are published. */
   readonly bus: IEventBus;
   /** Where records go that could not be published. */
@@ -53,7 +53,7 @@ export class OfficeEvents extends Construct {
   /** Its log group, with one line for each change of office. */
   readonly logGroup: ILogGroup;
 
-  constructor(scope: Construct, id: string, props: OfficeEventsProps) {
+  constructor(scope: Construct, id: string, props: LeadershipEventsProps) {
     super(scope, id);
     const { table, election, encryptionKey, namePrefix } = props;
     if (election !== undefined) checkName(this, 'an election', election);

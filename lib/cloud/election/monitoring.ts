@@ -10,10 +10,11 @@ import type { Construct, IConstruct } from 'constructs';
 import { processWide } from '../../base/process-wide.js';
 import { type AlarmsSettings, checkAlarms, makeAlarm, settingsOfAlarm } from '../monitoring/alarms.js';
 import { Board } from '../monitoring/board.js';
+import { aliased } from '../shared/aliases.js';
 import { checkName, checkWhole, refusal, show } from '../shared/errors.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { resolveTimings, type Timings } from '../shared/timings.js';
-import type { Mode } from './heartbeater.js';
+import { type Mode, resolveMode } from './mode.js';
 import { ALARMS, type AlarmName, type AlarmPlan } from './monitoring/alarm-table.js';
 import { rowsOf } from './monitoring/dashboard.js';
 import { ElectionMetrics } from './monitoring/metrics.js';
@@ -74,7 +75,7 @@ export interface MonitoringProps extends MonitoringOptions, Timings {
  * periods further back before it takes missing values for silence.
  *
  * A candidate that is a server reports by `meter()`. Without it, switch off noLeader and noStandby if no function stands.
- * If candidates are on a roster, a `RollCall` counts the standbys, and noStandby depends on its count.
+ * If candidates are on a roster, a `StandbyCounter` counts the standbys, and noStandby depends on its count.
  *
  * @example
  * const monitoring = new Monitoring(this, 'Monitoring', {
@@ -100,11 +101,10 @@ export class Monitoring extends ElectionMetrics {
 
   constructor(scope: Construct, id: string, props: MonitoringProps) {
     super(scope, id);
-    const { mode = 'always', alarms, candidatesExpected, queues = {}, table, changes } = props;
+    const { alarms, candidatesExpected, queues = {}, table, changes } = props;
     this.#props = props;
     this.election = checkName(this, 'an election', props.election);
-    if (mode !== 'always' && mode !== 'duty')
-      throw refusal(this, `\`mode\` must be 'always' or 'duty', but is ${show(mode)}.`);
+    const mode = resolveMode(this, props.mode ?? 'always');
     if (candidatesExpected !== undefined) checkWhole(this, 'candidatesExpected', candidatesExpected, 0, 1_000_000);
     if (alarms) checkAlarms(this, alarms, Object.keys(ALARMS));
     this.#monitored = {
@@ -127,11 +127,14 @@ export class Monitoring extends ElectionMetrics {
   }
 
   /** Watches more functions: heartbeaters are added to the present ones, any other replaces the present one of its kind. */
-  addFunctions({ heartbeaters = [], ...others }: MonitoredFunctions): void {
-    if (others.rollCall && this.#alarms.noStandby && !this.#monitored.functions.rollCall) {
+  addFunctions(functions: MonitoredFunctions): void {
+    const { heartbeaters = [], undertaker, rollCall, ...others } = functions;
+    if (undertaker) others.crashRelease = aliased(this, functions, 'crashRelease', 'undertaker');
+    if (rollCall) others.standbyCounter = aliased(this, functions, 'standbyCounter', 'rollCall');
+    if (others.standbyCounter && this.#alarms.noStandby && !this.#monitored.functions.standbyCounter) {
       throw refusal(
         this,
-        'the alarm noStandby exists already, and counts signs of life: pass `rollCall` with the first `functions`.',
+        'the alarm noStandby exists already, and counts signs of life: pass `standbyCounter` with the first `functions`.',
       );
     }
     this.#heartbeaters.push(...heartbeaters);
@@ -157,13 +160,14 @@ export class Monitoring extends ElectionMetrics {
     // Elections share the queue of dead letters: one alarm for it is enough.
     const { deadLetters } = this.#monitored.queues;
     if (name === 'deadLetters' && deadLetters) return (WATCHED.get(deadLetters) ?? this) === this;
-    if (name === 'flapping') return this.#monitored.mode !== 'duty';
+    if (name === 'flapping') return this.#monitored.mode !== 'scheduled';
     const { candidatesExpected } = this.#props;
     const candidates = candidatesExpected ?? this.#heartbeaters.length;
     // Servers report only if they use a meter: without heartbeaters, there may be nothing but silence.
     if (name === 'noLeader') return candidates > 0 || this.#heartbeaters.length > 0;
     // With a line of succession, a standby is expected.
-    if (name === 'noStandby') return this.#monitored.functions.rollCall ? candidatesExpected !== 1 : candidates > 1;
+    if (name === 'noStandby')
+      return this.#monitored.functions.standbyCounter ? candidatesExpected !== 1 : candidates > 1;
     return true;
   }
 

@@ -9,7 +9,8 @@ import { MAX_EVENT_AGE } from '../shared/function.js';
 import { letEventsUseKey } from '../shared/grants.js';
 import { MinuteTick, type MinuteTickProps } from '../shared/minute-tick.js';
 import { moveTick, tickRule } from '../shared/tick-rule.js';
-import type { Heartbeater, Mode } from './heartbeater.js';
+import type { Heartbeater } from './heartbeater.js';
+import { type ResolvedMode, resolveMode } from './mode.js';
 
 /** How a {@link ReElection} is made. */
 export interface ReElectionProps extends MinuteTickProps {
@@ -47,7 +48,7 @@ class Rules {
  */
 export class ReElection extends Construct {
   readonly #props: ReElectionProps;
-  readonly #vacancies: Readonly<Record<Mode, Rules>>;
+  readonly #vacancies: Readonly<Record<ResolvedMode, Rules>>;
   readonly #schedules = new Map<Heartbeater, Schedule>();
   #tick: MinuteTick | undefined;
   #tickRules: Rules | undefined;
@@ -60,7 +61,7 @@ export class ReElection extends Construct {
       always: new Rules((number) =>
         this.#onTheBus(`Vacancy${number}`, VACANCY_EVENTS, 'when the office becomes vacant'),
       ),
-      duty: new Rules((number) =>
+      scheduled: new Rules((number) =>
         this.#onTheBus(`Loss${number}`, LOSS_EVENTS, 'in mode duty when their leader is lost'),
       ),
     };
@@ -70,7 +71,7 @@ export class ReElection extends Construct {
 
   /** The rules on the bus: one for every five heartbeaters in mode `always`, and for every five in mode `duty`. */
   get vacancyRules(): readonly Rule[] {
-    return [...this.#vacancies.always.rules, ...this.#vacancies.duty.rules];
+    return [...this.#vacancies.always.rules, ...this.#vacancies.scheduled.rules];
   }
 
   /** Wakes them once a minute. It is made when it is first used: servers need none. */
@@ -105,7 +106,7 @@ export class ReElection extends Construct {
     const schedule = this.tick.wake(heartbeater);
     this.#schedules.set(heartbeater, schedule);
     this.#useTickRules(heartbeater, schedule);
-    this.#vacancies[heartbeater.mode].next().addTarget(
+    this.#vacancies[resolveMode(this, heartbeater.mode)].next().addTarget(
       new LambdaFunction(heartbeater.function, {
         retryAttempts: 0,
         maxEventAge: MAX_EVENT_AGE,

@@ -7,6 +7,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import type { StringParameter } from 'aws-cdk-lib/aws-ssm';
 import { Stack } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
+import { aliased } from '../shared/aliases.js';
 import type { Connectable, ConnectOptions } from '../shared/connect.js';
 import { candidateEnvironment } from '../shared/environment.js';
 import { checkName, checkWhole, refusal, show } from '../shared/errors.js';
@@ -16,16 +17,16 @@ import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { acknowledgePacks } from '../shared/nag-packs.js';
 import { deadLetters } from '../shared/queues.js';
 import { resolveNotices, resolveTimings, type Timings } from '../shared/timings.js';
-import { ProofOfDeath } from './crash-release.js';
+import { CrashRelease } from './crash-release.js';
 import { ElectionBase, type IElection } from './election-base.js';
 import type { CandidateSettings, ServerlessElectionProps } from './election-props.js';
 import { Heartbeater } from './heartbeater.js';
 import { type ElectionAttributes, type ElectionParameter, JoinedElection, writeParameter } from './joined-election.js';
-import type { OfficeEvents } from './leadership-events.js';
+import type { LeadershipEvents } from './leadership-events.js';
 import { Monitoring, type MonitoringOptions } from './monitoring.js';
 import { ReElection } from './re-election.js';
 import { SharedParts } from './shared-parts.js';
-import { RollCall } from './standby-counter.js';
+import { StandbyCounter } from './standby-counter.js';
 import type { Watchdog } from './watchdog.js';
 
 /** Ids end in one letter, a to z. This is far more than any election needs. */
@@ -46,7 +47,7 @@ export class ServerlessElection extends ElectionBase {
   /** The queue of what could not be handled. */
   readonly deadLetterQueue: IQueue;
   /** The bus and the publisher, which all elections of the table share. */
-  readonly officeEvents: OfficeEvents;
+  readonly leadershipEvents: LeadershipEvents;
   /** The queue of notices and its consumer, which all elections of the table share; `undefined` with notices off. */
   readonly watchdog: Watchdog | undefined;
   /** The rules and the schedules that wake the heartbeaters. */
@@ -54,11 +55,11 @@ export class ServerlessElection extends ElectionBase {
   /** Metrics, alarms and the dashboard; `undefined` if switched off. */
   readonly monitoring: Monitoring | undefined;
   /** Counts the standbys; `undefined` without `succession`, or with monitoring switched off. */
-  readonly rollCall: RollCall | undefined;
+  readonly standbyCounter: StandbyCounter | undefined;
   readonly #props: ServerlessElectionProps;
   readonly #timings: Required<Timings>;
   readonly #heartbeaters: Heartbeater[] = [];
-  #proofOfDeath: ProofOfDeath | undefined;
+  #crashRelease: CrashRelease | undefined;
 
   /**
    * An election that another app has deployed, for candidates of this app.
@@ -85,7 +86,8 @@ export class ServerlessElection extends ElectionBase {
 
   constructor(scope: Construct, id: string, props: ServerlessElectionProps) {
     super(scope, id);
-    this.#props = { ...props, logRemovalPolicy: props.logRemovalPolicy ?? props.removalPolicy };
+    const crashRelease = aliased(this, props, 'crashRelease', 'proofOfDeath');
+    this.#props = { ...props, crashRelease, logRemovalPolicy: props.logRemovalPolicy ?? props.removalPolicy };
     this.#timings = resolveTimings(this, props);
     this.election = checkName(this, 'an election', props.election);
     this.table = props.table ?? this.#makeTable();
@@ -97,17 +99,17 @@ export class ServerlessElection extends ElectionBase {
     const isNear = Stack.of(this) === Stack.of(shared);
     this.deadLetterQueue =
       isNear && !props.deadLetterQueue ? shared.deadLetterQueue : deadLetters(this, props, props.deadLetterQueue);
-    this.officeEvents = shared.officeEvents;
+    this.leadershipEvents = shared.leadershipEvents;
     if (resolveNotices(this, props.notices, this.#timings.leaseMs)) this.watchdog = shared.watchdog;
     this.reElection = new ReElection(this, 'ReElection', { ...this.#common(), bus: this.bus });
     for (const candidate of this.#candidates()) this.addHeartbeater(candidate);
     if (props.monitoring !== false) {
       if (props.succession !== undefined) {
-        this.rollCall = new RollCall(this, 'RollCall', { ...this.#common(), tick: this.reElection.tick });
+        this.standbyCounter = new StandbyCounter(this, 'RollCall', { ...this.#common(), tick: this.reElection.tick });
       }
       this.monitoring = this.#monitor(props.monitoring);
     }
-    if (props.proofOfDeath) this.#bury();
+    if (crashRelease) this.#addCrashRelease();
     for (const part of [this, shared]) acknowledgePacks(part, props.nagPacks ?? []);
   }
 
@@ -118,12 +120,27 @@ export class ServerlessElection extends ElectionBase {
 
   /** The bus on which changes of office are published. */
   get bus(): IEventBus {
-    return this.officeEvents.bus;
+    return this.leadershipEvents.bus;
   }
 
   /** Revokes leaders whose ECS task has stopped, if this is on. */
-  get proofOfDeath(): ProofOfDeath | undefined {
-    return this.#proofOfDeath;
+  get crashRelease(): CrashRelease | undefined {
+    return this.#crashRelease;
+  }
+
+  /** @deprecated Use {@link crashRelease}. */
+  get proofOfDeath(): CrashRelease | undefined {
+    return this.crashRelease;
+  }
+
+  /** @deprecated Use {@link leadershipEvents}. */
+  get officeEvents(): LeadershipEvents {
+    return this.leadershipEvents;
+  }
+
+  /** @deprecated Use {@link standbyCounter}. */
+  get rollCall(): StandbyCounter | undefined {
+    return this.standbyCounter;
   }
 
   /** Adds a candidate that is a function, and lets ticks and vacancies wake it. */
@@ -159,7 +176,7 @@ export class ServerlessElection extends ElectionBase {
 
   /**
    * Makes a function or a task definition a candidate: sets its environment and grants what it needs. For any other principal
-   * it makes only the grants. The first task definition switches proof of death on, unless `proofOfDeath` says otherwise.
+   * it makes only the grants. The first task definition switches proof of death on, unless `crashRelease` says otherwise.
    *
    * @param options.candidate its id. Default: the process makes one of its own; tasks of ECS should keep that
    * @returns the environment, for targets on which it is not set
@@ -167,13 +184,13 @@ export class ServerlessElection extends ElectionBase {
   override connect(target: Connectable, options: ConnectOptions = {}): Record<string, string> {
     const environment = super.connect(target, options);
     const isTask = target instanceof TaskDefinition || target instanceof BaseService;
-    if (isTask && this.#props.proofOfDeath === undefined) this.#bury();
+    if (isTask && this.#props.crashRelease === undefined) this.#addCrashRelease();
     return environment;
   }
 
   /**
    * Writes what candidates of other apps need to a parameter of Systems Manager. They join by
-   * {@link ServerlessElection.fromParameter}. If they are ECS tasks, set `proofOfDeath` to true here.
+   * {@link ServerlessElection.fromParameter}. If they are ECS tasks, set `crashRelease` to true here.
    */
   shareAt(parameterName: string): StringParameter {
     const { election, table, noticeQueue, variables } = this;
@@ -237,24 +254,24 @@ export class ServerlessElection extends ElectionBase {
       mode: this.#props.mode,
       functions: {
         heartbeaters: this.#heartbeaters.map((heartbeater) => heartbeater.function),
-        publisher: this.officeEvents.function,
+        publisher: this.leadershipEvents.function,
         ...(this.watchdog && { watchdog: this.watchdog.function }),
-        ...(this.rollCall && { rollCall: this.rollCall.function }),
+        ...(this.standbyCounter && { standbyCounter: this.standbyCounter.function }),
       },
       queues: { notices: this.watchdog?.queue, deadLetters: this.deadLetterQueue },
       table: this.table,
-      changes: this.officeEvents.logGroup,
+      changes: this.leadershipEvents.logGroup,
     });
   }
 
-  #bury(): void {
-    if (this.#proofOfDeath) return;
-    const { proofOfDeath } = this.#props;
-    this.#proofOfDeath = new ProofOfDeath(this, 'ProofOfDeath', {
+  #addCrashRelease(): void {
+    if (this.#crashRelease) return;
+    const { crashRelease } = this.#props;
+    this.#crashRelease = new CrashRelease(this, 'ProofOfDeath', {
       ...this.#common(),
-      cluster: typeof proofOfDeath === 'object' ? proofOfDeath.cluster : undefined,
+      cluster: typeof crashRelease === 'object' ? crashRelease.cluster : undefined,
     });
-    this.monitoring?.addFunctions({ undertaker: this.#proofOfDeath.function });
+    this.monitoring?.addFunctions({ crashRelease: this.#crashRelease.function });
   }
 }
 

@@ -14,7 +14,7 @@ import { isOwn } from '../shared/grants.js';
 import type { ILeaseTable, SharedSettings } from '../shared/lease-table-grants.js';
 import { deadLetters } from '../shared/queues.js';
 import { checkDrift } from '../shared/timings.js';
-import { OfficeEvents } from './leadership-events.js';
+import { LeadershipEvents } from './leadership-events.js';
 import { Watchdog } from './watchdog.js';
 
 /** The parts by table, for each stage: what is deployed apart cannot be shared. */
@@ -24,14 +24,14 @@ const KNOWN = processWide('shared-parts', () => new WeakMap<IConstruct, Map<stri
  * The publisher, the watchdog and the dead-letter queue of a table. Each is made when it is first used.
  *
  * @example
- * SharedParts.of(leases).officeEvents.bus; // all changes of office, of every election on the table
+ * SharedParts.of(leases).leadershipEvents.bus; // all changes of office, of every election on the table
  */
 export class SharedParts extends Construct {
   /** Where messages and events go that could not be handled. */
   readonly deadLetterQueue: IQueue;
   readonly #table: ILeaseTable;
   readonly #settings: SharedSettings;
-  #officeEvents: OfficeEvents | undefined;
+  #leadershipEvents: LeadershipEvents | undefined;
   #watchdog: Watchdog | undefined;
 
   /**
@@ -63,14 +63,19 @@ export class SharedParts extends Construct {
   }
 
   /** The publisher of changes of office, and its bus. */
-  get officeEvents(): OfficeEvents {
-    this.#officeEvents ??= new OfficeEvents(this, 'OfficeEvents', {
+  get leadershipEvents(): LeadershipEvents {
+    this.#leadershipEvents ??= new LeadershipEvents(this, 'OfficeEvents', {
       ...settingsOf(this.#settings),
       table: this.#table,
       bus: this.#settings.bus,
       deadLetterQueue: this.deadLetterQueue,
     });
-    return this.#officeEvents;
+    return this.#leadershipEvents;
+  }
+
+  /** @deprecated Use {@link leadershipEvents}. */
+  get officeEvents(): LeadershipEvents {
+    return this.leadershipEvents;
   }
 
   /** The consumer of death notices, and their queue. */

@@ -17,8 +17,8 @@ import { deadLetters } from '../shared/queues.js';
 import { moveTick, tickRule } from '../shared/tick-rule.js';
 import { checkDrift } from '../shared/timings.js';
 
-/** How a {@link RollCall} is made. */
-export interface RollCallProps extends FunctionSettings {
+/** How a {@link StandbyCounter} is made. */
+export interface StandbyCounterProps extends FunctionSettings {
   /** The election whose candidates stand on a roster (`succession`). */
   readonly election: string;
   /** Where the elections are. */
@@ -36,10 +36,10 @@ export interface RollCallProps extends FunctionSettings {
  * reads. `ServerlessElection` with `succession` has one.
  *
  * @example
- * const rollCall = new RollCall(this, 'RollCall', { election: 'billing', table });
- * new Monitoring(this, 'Monitoring', { election: 'billing', functions: { rollCall: rollCall.function } });
+ * const standbyCounter = new StandbyCounter(this, 'RollCall', { election: 'billing', table });
+ * new Monitoring(this, 'Monitoring', { election: 'billing', functions: { standbyCounter: standbyCounter.function } });
  */
-export class RollCall extends Construct {
+export class StandbyCounter extends Construct {
   /** Where events go that are malformed or cannot be delivered. */
   readonly deadLetterQueue: IQueue;
   /** The function that reads the roster. */
@@ -49,7 +49,7 @@ export class RollCall extends Construct {
   readonly #election: string;
   #rule: Rule | undefined;
 
-  constructor(scope: Construct, id: string, props: RollCallProps) {
+  constructor(scope: Construct, id: string, props: StandbyCounterProps) {
     super(scope, id);
     const { table } = props;
     const election = checkName(this, 'an election', props.election);

@@ -35,7 +35,7 @@ const TIMEOUT = Duration.seconds(10);
  *
  * @example
  * const watchdog = new Watchdog(this, 'Watchdog', { table });
- * watchdog.grantMail(candidate); // and its environment: TENURE_NOTICE_QUEUE_URL = watchdog.queue.queueUrl
+ * watchdog.grantSendTimers(candidate); // and its environment: TENURE_NOTICE_QUEUE_URL = watchdog.queue.queueUrl
  */
 export class Watchdog extends Construct {
   /** The queue of notices. */
@@ -82,7 +82,12 @@ export class Watchdog extends Construct {
   }
 
   /** Lets `grantee` send notices. Grant it only to candidates: a notice can only cause a check, but each check costs a read. */
-  grantMail(grantee: IGrantable): Grant {
+  grantSendTimers(grantee: IGrantable): Grant {
     return grantSend(this.queue, grantee);
+  }
+
+  /** @deprecated Use {@link grantSendTimers}. */
+  grantMail(grantee: IGrantable): Grant {
+    return this.grantSendTimers(grantee);
   }
 }

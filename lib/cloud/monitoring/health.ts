@@ -33,8 +33,8 @@ export function functionRows({ functions }: MonitoredElection): readonly Row[] {
   const others = [
     ...named('Watchdog', functions.watchdog),
     ...named('Publisher', publisher),
-    ...named('Undertaker', functions.undertaker),
-    ...named('Roll call', functions.rollCall),
+    ...named('Undertaker', functions.crashRelease),
+    ...named('Roll call', functions.standbyCounter),
   ];
   const all = [...heartbeaters, ...others];
   if (all.length === 0) return [];

@@ -55,7 +55,7 @@ export const RULES = {
       }),
   },
   StreamHasRoomForItsReaders: {
-    fix: 'Let one function read the stream and publish on an event bus: `SharedParts.of(table).officeEvents`.',
+    fix: 'Let one function read the stream and publish on an event bus: `SharedParts.of(table).leadershipEvents`.',
     find: (estate) => {
       const mappings = estate.of('AWS::Lambda::EventSourceMapping');
       return mappings.flatMap((resource) => {

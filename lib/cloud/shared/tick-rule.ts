@@ -1,4 +1,4 @@
-/** The minute tick as a scheduled rule, behind the deprecated `ReElection.tickRules` and `RollCall.rule`. */
+/** The minute tick as a scheduled rule, behind the deprecated `ReElection.tickRules` and `StandbyCounter.rule`. */
 
 import { Rule, Schedule as RuleSchedule } from 'aws-cdk-lib/aws-events';
 import { LambdaFunction } from 'aws-cdk-lib/aws-events-targets';

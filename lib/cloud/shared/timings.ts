@@ -75,7 +75,7 @@ export function resolveNotices(scope: IConstruct, notices: 'on' | 'off' | undefi
 export function checkTimeout(
   scope: IConstruct,
   timeout: Duration,
-  mode: 'always' | 'duty',
+  mode: 'always' | 'scheduled' | 'duty',
   { leaseMs, drift }: { readonly leaseMs: number; readonly drift: number },
 ): number {
   const seconds = timeout.isUnresolved() ? Number.NaN : timeout.toSeconds({ integral: false });
@@ -100,7 +100,7 @@ export function checkTimeout(
     throw refusal(
       scope,
       `a heartbeater of mode 'always' needs a time-out of ${MIN_RELAY_TIMEOUT_S} s or more, so that two minute ticks ` +
-        `fall into the time in which it hands its office on, but it is ${seconds} s. Raise it, or choose mode 'duty'.`,
+        `fall into the time in which it hands its office on, but it is ${seconds} s. Raise it, or choose mode 'scheduled'.`,
     );
   }
   return seconds;

@@ -57,7 +57,7 @@ export async function runScenarios(world: World, only: ReadonlySet<number>): Pro
     chosen(12) ? deployCell(world) : undefined,
   ]);
   // The last one: its duties are counted from the first, and watched from then on.
-  const dutiful = chosen(5) ? await world.deploy('duty', { mode: 'duty' }) : undefined;
+  const dutiful = chosen(5) ? await world.deploy('duty', { mode: 'scheduled' }) : undefined;
   dutiful?.watch.relax(); // its times are read from the events
   const inTurn = async () => {
     if (shared) await run('elections that share a table', 10, () => sharedTable(world, shared));

@@ -12,7 +12,7 @@ import { PutItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
 import { type App, Stack } from 'aws-cdk-lib';
 import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { LeaseApi, RollCall, ServerlessElection, TenureCluster } from '../../../lib/cloud/index.js';
+import { LeaseApi, ServerlessElection, StandbyCounter, TenureCluster } from '../../../lib/cloud/index.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { engineEnv } from '../../../lib/local/engine/client.js';
 import { freshTable } from '../../support/table.js';
@@ -63,7 +63,7 @@ beforeAll(() => {
   const stack = makeDemo({}, { bundling: true });
   const { table } = stack.election;
   new LeaseApi(stack, 'LeaseApi', { table, elections: ['demo'] });
-  new RollCall(stack, 'RollCall', { table, election: 'demo' });
+  new StandbyCounter(stack, 'RollCall', { table, election: 'demo' });
   new TenureCluster(stack, 'Shop', { cluster: 'shop', table }).addPool('sums').addLambdaWorker();
   template = new Synthesised(stack);
   folder = (stack.node.root as App).synth().directory;

@@ -38,13 +38,13 @@ const ENVIRONMENT = {
 test('candidates one by one take what they leave out from the election', () => {
   const { stack, election } = make({
     candidates: [{}, { id: 'second', priority: 9, memorySize: 512 }, { mode: 'always', timeout: Duration.minutes(10) }],
-    mode: 'duty',
+    mode: 'scheduled',
     priority: 1,
     timeout: Duration.minutes(2),
   });
   expect(election.heartbeaters.map(({ candidate, mode }) => [candidate, mode])).toEqual([
-    ['billing-a', 'duty'],
-    ['second', 'duty'],
+    ['billing-a', 'scheduled'],
+    ['second', 'scheduled'],
     ['billing-c', 'always'],
   ]);
   const template = new Synthesised(stack);
@@ -96,7 +96,7 @@ test('without notices there is no watchdog, no queue of notices, and nothing to 
     const grantee = person(stack);
     expect(election.connect(grantee)).not.toHaveProperty('TENURE_NOTICE_QUEUE_URL');
     expect(election.watchdog).toBeUndefined();
-    expect(() => election.grantMail(grantee)).toThrow('`notices` are off');
+    expect(() => election.grantSendTimers(grantee)).toThrow('`notices` are off');
     const template = new Synthesised(stack);
     expect(Object.keys(template.of('AWS::SQS::Queue'))).toEqual(['Election/Leases/Shared/DeadLetters']);
     expect(template.permissions().Person).toEqual([CANDIDATE]);
@@ -122,10 +122,10 @@ test('connect(taskDefinition) reaches all containers, those added later too, and
   const task = new FargateTaskDefinition(stack, 'Task');
   const image = ContainerImage.fromRegistry('app');
   task.addContainer('first', { image, environment: { MINE: '1' } });
-  expect(election.proofOfDeath).toBeUndefined();
+  expect(election.crashRelease).toBeUndefined();
   election.connect(task);
   task.addContainer('second', { image });
-  expect(election.proofOfDeath).toBeDefined();
+  expect(election.crashRelease).toBeDefined();
   const template = new Synthesised(stack);
   const containers = template.only('AWS::ECS::TaskDefinition').ContainerDefinitions as {
     Environment: { Name: string; Value: unknown }[];
@@ -145,7 +145,7 @@ test('the tasks of a connected service may wake each other, and no other may', (
   const cluster = new Cluster(stack, 'Cluster', { vpc: new Vpc(stack, 'Vpc', { natGateways: 0 }) });
   const service = new FargateService(stack, 'Service', { cluster, taskDefinition });
   expect(election.connect(service, { wakePort: 7655 }).TENURE_WAKE_PORT).toBe('7655');
-  expect(election.proofOfDeath).toBeDefined();
+  expect(election.crashRelease).toBeDefined();
   const template = new Synthesised(stack);
   const { GroupId, SourceSecurityGroupId, ...rule } = template.only('AWS::EC2::SecurityGroupIngress');
   expect(rule).toMatchObject({ IpProtocol: 'udp', FromPort: 7655, ToPort: 7655 });
@@ -159,12 +159,12 @@ test('the tasks of a connected service may wake each other, and no other may', (
 test('proof of death can be of one cluster, or never', () => {
   const stack = makeStack();
   const cluster = Cluster.fromClusterAttributes(stack, 'Cluster', { clusterName: 'mine', vpc: undefined as never });
-  new ServerlessElection(stack, 'Election', { election: 'billing', candidates: 0, proofOfDeath: { cluster } });
+  new ServerlessElection(stack, 'Election', { election: 'billing', candidates: 0, crashRelease: { cluster } });
   const rule = new Synthesised(stack).resources['Election/ProofOfDeath/TaskStopped']!;
   expect(JSON.stringify(rule.Properties.EventPattern)).toContain('cluster/mine');
-  const never = make({ proofOfDeath: false });
+  const never = make({ crashRelease: false });
   never.election.connect(new FargateTaskDefinition(never.stack, 'Task'));
-  expect(never.election.proofOfDeath).toBeUndefined();
+  expect(never.election.crashRelease).toBeUndefined();
 });
 
 test('connect(grantee) grants, and gives back the environment', () => {
@@ -202,8 +202,8 @@ test('with an order of succession the roll is called, by a function that may rea
   expect(template.text(GroupName)).toBe('Election/ReElection/Tick/Group'); // that of its election
   expect(election.monitoring!.alarms.noStandby).toBeDefined();
   expect(template.resources['Election/Monitoring/NoStandby']!.Properties.MetricName).toBe('Standbys');
-  expect(make({ succession: 'ring', monitoring: false }).election.rollCall).toBeUndefined();
-  expect(make().election.rollCall).toBeUndefined();
+  expect(make({ succession: 'ring', monitoring: false }).election.standbyCounter).toBeUndefined();
+  expect(make().election.standbyCounter).toBeUndefined();
 });
 
 test('every candidate is configured for a multi-Region table', () => {

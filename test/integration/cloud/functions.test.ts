@@ -6,7 +6,7 @@ import { Alias, CapacityProvider, Code, Function as LambdaFunction, Runtime } fr
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
 import { describe, expect, test } from 'vitest';
-import { Heartbeater, LeaseTable, OfficeEvents, ReElection, ServerlessElection } from '../../../lib/cloud/index.js';
+import { Heartbeater, LeadershipEvents, LeaseTable, ReElection, ServerlessElection } from '../../../lib/cloud/index.js';
 import { parseWake } from '../../../lib/serverless/heartbeater.js';
 import { makeDemo, makeStack, type Properties, Synthesised } from './template.js';
 
@@ -246,7 +246,7 @@ test('those on duty are woken by a lost leader and by the tick, and by no resign
   const stack = makeStack();
   const { reElection } = new ServerlessElection(stack, 'Election', {
     election: 'e',
-    candidates: [{ mode: 'duty' }, {}, { mode: 'duty' }],
+    candidates: [{ mode: 'scheduled' }, {}, { mode: 'scheduled' }],
   });
   const rules = Object.entries(new Synthesised(stack).of('AWS::Events::Rule'));
   const woken = rules.map(([path, { Properties }]) => [
@@ -349,7 +349,9 @@ test('what cannot work is refused, with what to do', () => {
   const { stack, table, deadLetterQueue, bus } = parts();
   const props = { election: 'e', candidate: 'a', table, deadLetterQueue };
   expect(() => new Heartbeater(stack, 'A', { ...props, timeout: Duration.seconds(149) })).toThrow('150 s or more');
-  expect(() => new Heartbeater(stack, 'B', { ...props, mode: 'often' as 'duty' })).toThrow("'always' or 'duty'");
+  expect(() => new Heartbeater(stack, 'B', { ...props, mode: 'often' as 'scheduled' })).toThrow(
+    "'always' or 'scheduled'",
+  );
   expect(() => new Heartbeater(stack, 'C', { ...props, candidate: '' })).toThrow('text of 1 to 128 bytes');
   expect(() => new Heartbeater(stack, 'D', { ...props, priority: -1 })).toThrow('from 0 to 1000000, but is -1');
   expect(() => new Heartbeater(stack, 'E', { ...props, work: { entry: 'no/such.ts' } })).toThrow('there is none at /');
@@ -359,5 +361,5 @@ test('what cannot work is refused, with what to do', () => {
   );
   const silent = LeaseTable.fromTable(stack, 'Silent', table.table);
   Object.defineProperty(silent, 'tableStreamArn', { value: undefined });
-  expect(() => new OfficeEvents(stack, 'H', { table: silent })).toThrow('switch it on with new and old images');
+  expect(() => new LeadershipEvents(stack, 'H', { table: silent })).toThrow('switch it on with new and old images');
 });

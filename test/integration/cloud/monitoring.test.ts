@@ -42,7 +42,7 @@ function watch(props: Partial<MonitoringProps> = {}) {
       heartbeaters: ['A', 'B', 'C'].map((id) => functionOf(stack, id)),
       watchdog: functionOf(stack, 'Watchdog'),
       publisher: functionOf(stack, 'Publisher'),
-      undertaker: functionOf(stack, 'Undertaker'),
+      crashRelease: functionOf(stack, 'Undertaker'),
     },
     queues: {
       notices: Queue.fromQueueArn(stack, 'Notices', `arn:aws:sqs:us-east-1:123456789012:notices-${LONG}`),
@@ -156,7 +156,7 @@ describe('one table of metrics', () => {
     expect(emitters.map(({ file }) => file)).toEqual(['lib/serverless/metric-line.ts']);
   });
 
-  test.each(['always', 'duty'] as const)('the dashboard of mode %s shows each of them, and no other', (mode) => {
+  test.each(['always', 'scheduled'] as const)('the dashboard of mode %s shows each of them, and no other', (mode) => {
     expect(metricsShown(boardOf(watch({ mode }).stack).widgets, 'Tenure')).toEqual(TABLE);
   });
 
@@ -221,8 +221,8 @@ describe('alarms', () => {
   test('in duty, the office may be vacant for longer, and elections are part of the day', () => {
     const { Flapping, ...rest } = DEFAULT;
     const NoLeader = rest.NoLeader.replace('3 of 3', '5 of 5');
-    expect(limits(watch({ mode: 'duty' }).stack)).toEqual({ ...rest, NoLeader });
-    expect(limits(watch({ mode: 'duty', alarms: { flapping: { threshold: 70 } } }).stack)).toMatchObject({
+    expect(limits(watch({ mode: 'scheduled' }).stack)).toEqual({ ...rest, NoLeader });
+    expect(limits(watch({ mode: 'scheduled', alarms: { flapping: { threshold: 70 } } }).stack)).toMatchObject({
       Flapping: Flapping.replace('5,', '70,'),
     });
   });
@@ -307,7 +307,7 @@ describe('alarms', () => {
 
   test('where candidates stand on a roster, whose roll is called, nobody may be missing in the line', () => {
     const stack = makeStack();
-    const called = watch({ functions: { rollCall: functionOf(stack, 'RollCall') } });
+    const called = watch({ functions: { standbyCounter: functionOf(stack, 'RollCall') } });
     expect(limits(called.stack).NoStandby).toBe(
       'Maximum of Standbys LessThanThreshold 1, 5 of 5 periods of 60 s, breaching',
     );
@@ -319,23 +319,23 @@ describe('alarms', () => {
     expect(titles).toContain('Standbys on the roster');
     expect(titles).not.toContain('Candidates seen each minute');
     const both = watch({
-      functions: { rollCall: functionOf(stack, 'Other'), heartbeaters: [functionOf(stack, 'A')] },
+      functions: { standbyCounter: functionOf(stack, 'Other'), heartbeaters: [functionOf(stack, 'A')] },
     });
     expect(limits(both.stack).NoStandby).toContain('Standbys');
     const mixed = new Synthesised(both.stack).text(alarmsOf(both.stack).NoStandby!.AlarmDescription);
     expect(mixed).toContain('only functions, which are woken');
     expect(mixed.length).toBeLessThanOrEqual(1_024);
-    const alone = { functions: { rollCall: functionOf(stack, 'Alone') }, candidatesExpected: 1 };
+    const alone = { functions: { standbyCounter: functionOf(stack, 'Alone') }, candidatesExpected: 1 };
     expect(watch(alone).monitoring.alarms.noStandby).toBeUndefined();
   });
 
   test('a roll call that comes when standbys are counted otherwise is refused', () => {
     const { stack, monitoring } = watch();
-    expect(() => monitoring.addFunctions({ rollCall: functionOf(stack, 'Late') })).toThrow(
-      'the alarm noStandby exists already, and counts signs of life: pass `rollCall` with the first `functions`',
+    expect(() => monitoring.addFunctions({ standbyCounter: functionOf(stack, 'Late') })).toThrow(
+      'the alarm noStandby exists already, and counts signs of life: pass `standbyCounter` with the first `functions`',
     );
     const without = watch({ alarms: { noStandby: false } });
-    expect(() => without.monitoring.addFunctions({ rollCall: functionOf(without.stack, 'Late') })).not.toThrow();
+    expect(() => without.monitoring.addFunctions({ standbyCounter: functionOf(without.stack, 'Late') })).not.toThrow();
   });
 
   test('a function that is added later is watched, and has the alarms made that were missing', () => {
@@ -362,8 +362,8 @@ describe('alarms', () => {
   });
 
   test('say what they mean and what to do first, in the room that CloudWatch has for it', () => {
-    const all = { heartbeaters: [functionOf(makeStack(), 'A')], rollCall: functionOf(makeStack(), 'RollCall') };
-    const variants: Partial<MonitoringProps>[] = [{ mode: 'always' }, { mode: 'duty' }, { functions: all }];
+    const all = { heartbeaters: [functionOf(makeStack(), 'A')], standbyCounter: functionOf(makeStack(), 'RollCall') };
+    const variants: Partial<MonitoringProps>[] = [{ mode: 'always' }, { mode: 'scheduled' }, { functions: all }];
     for (const variant of variants) {
       const { stack } = watch({ ...variant, election: 'e'.repeat(64), alarms: { flapping: {} } });
       const template = new Synthesised(stack);
@@ -449,28 +449,31 @@ describe('the dashboard', () => {
     expect(widgets[1]!.properties.alarms).toHaveLength(7);
   });
 
-  test.each(['always', 'duty'] as const)('reads the changes of mode %s from fields that the publisher logs', (mode) => {
-    const { widgets } = boardOf(watch({ mode }).stack);
-    const queries = widgets.filter(({ type }) => type === 'log').map(({ properties }) => properties.query!);
-    expect(queries).toHaveLength(2);
-    const [now, changes] = queries;
-    expect(changes).toContain("SOURCE '/publisher' | fields @timestamp, message, term, holder, previous, reason\n");
-    expect(changes).toMatch(/sort @timestamp desc, term desc, beat desc\n\| limit 20$/);
-    expect(now).toMatch(/limit 1$/);
-    const logged = new Set(Object.values(OFFICE_EVENT_SCHEMAS).flatMap((schema) => Object.keys(schema.shape)));
-    const grammar = ['fields', 'filter', 'sort', 'limit', 'desc', 'and', 'or', 'not', 'in', 'ispresent', 'timestamp'];
-    for (const query of queries) {
-      expect(query).toContain('election = "billing"');
-      for (const [, text] of query.matchAll(/"(Leader \w+)"/g)) expect(Object.values(OFFICE_EVENTS)).toContain(text);
-      const [, ...lines] = query.split(' | fields ');
-      const words = lines
-        .join('')
-        .replace(/"[^"]*"/g, '')
-        .match(/[a-z]\w*/gi)!;
-      const fields = words.filter((word) => !grammar.includes(word) && word !== 'message');
-      expect([...logged]).toEqual(expect.arrayContaining(fields));
-    }
-  });
+  test.each(['always', 'scheduled'] as const)(
+    'reads the changes of mode %s from fields that the publisher logs',
+    (mode) => {
+      const { widgets } = boardOf(watch({ mode }).stack);
+      const queries = widgets.filter(({ type }) => type === 'log').map(({ properties }) => properties.query!);
+      expect(queries).toHaveLength(2);
+      const [now, changes] = queries;
+      expect(changes).toContain("SOURCE '/publisher' | fields @timestamp, message, term, holder, previous, reason\n");
+      expect(changes).toMatch(/sort @timestamp desc, term desc, beat desc\n\| limit 20$/);
+      expect(now).toMatch(/limit 1$/);
+      const logged = new Set(Object.values(OFFICE_EVENT_SCHEMAS).flatMap((schema) => Object.keys(schema.shape)));
+      const grammar = ['fields', 'filter', 'sort', 'limit', 'desc', 'and', 'or', 'not', 'in', 'ispresent', 'timestamp'];
+      for (const query of queries) {
+        expect(query).toContain('election = "billing"');
+        for (const [, text] of query.matchAll(/"(Leader \w+)"/g)) expect(Object.values(OFFICE_EVENTS)).toContain(text);
+        const [, ...lines] = query.split(' | fields ');
+        const words = lines
+          .join('')
+          .replace(/"[^"]*"/g, '')
+          .match(/[a-z]\w*/gi)!;
+        const fields = words.filter((word) => !grammar.includes(word) && word !== 'message');
+        expect([...logged]).toEqual(expect.arrayContaining(fields));
+      }
+    },
+  );
 
   test('shows where the leader steps down, and where the alarms ring', () => {
     const { widgets } = boardOf(watch({ alarms: { marginTooSmall: { threshold: 1_700 }, noStandby: false } }).stack);
@@ -521,12 +524,12 @@ describe('the dashboard', () => {
 
 test('cdk-nag finds nothing', () => {
   expect(() => new Synthesised(withNag(watch().stack))).not.toThrow();
-  expect(() => new Synthesised(withNag(watch({ mode: 'duty', topic: undefined }).stack))).not.toThrow();
+  expect(() => new Synthesised(withNag(watch({ mode: 'scheduled', topic: undefined }).stack))).not.toThrow();
 });
 
 test.each<[Record<string, unknown>, string]>([
   [{ election: 'a b' }, 'the name of an election must be'],
-  [{ mode: 'sometimes' }, "`mode` must be 'always' or 'duty', but is \"sometimes\"."],
+  [{ mode: 'sometimes' }, "`mode` must be 'always' or 'scheduled', but is \"sometimes\"."],
   [{ renewMs: 5_000 }, 'these timings cannot survive one lost heartbeat'],
   [{ candidatesExpected: -1 }, '`candidatesExpected` must be a whole number'],
   [{ alarms: { noLeaders: {} } }, 'there is no alarm "noLeaders". There are: noLeader, flapping, marginTooSmall,'],

@@ -33,7 +33,7 @@ function everything(app?: App) {
     candidates: 7,
     vpc,
     encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
-    proofOfDeath: { cluster },
+    crashRelease: { cluster },
     succession: 'seniority',
     removalPolicy: RemovalPolicy.DESTROY,
   });
@@ -49,7 +49,7 @@ function everything(app?: App) {
 /** The app with these settings, by the name of its stack. */
 const SETTINGS = {
   AsItStands: {},
-  DutyWithoutNotices: { mode: 'duty', notices: 'off', removal: 'destroy', proofOfDeath: false },
+  DutyWithoutNotices: { mode: 'scheduled', notices: 'off', removal: 'destroy', crashRelease: false },
   ThreeRegions: { region: 'us-east-1', multiRegion: { replicas: ['us-east-2'], witness: 'us-west-2' } },
   MailedAlarms: { alarmEmail: 'somebody@example.com' },
 };
@@ -83,7 +83,7 @@ test.each([
         privateSubnetIds: ['subnet-12345678'],
       }),
       encryptionKey,
-      proofOfDeath: true,
+      crashRelease: true,
       monitoring: { topic: new Topic(stack, 'Pager', { enforceSSL: true, masterKey: encryptionKey }) },
       nagPacks,
     });

@@ -77,7 +77,7 @@ function fortified() {
     vpc: new Vpc(stack, 'Vpc', { maxAzs: 2, restrictDefaultSecurityGroup: false }),
     encryptionKey: new Key(stack, 'Key'),
     permissionsBoundary: ManagedPolicy.fromAwsManagedPolicyName('PowerUserAccess'),
-    proofOfDeath: true,
+    crashRelease: true,
     removalPolicy: RemovalPolicy.DESTROY,
   });
   return { stack, election };

@@ -8,7 +8,7 @@ import { Tracing } from 'aws-cdk-lib/aws-lambda';
 import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { expect, test } from 'vitest';
-import { LeaseTable, OfficeEvents, ServerlessElection, SharedParts } from '../../../lib/cloud/index.js';
+import { LeadershipEvents, LeaseTable, ServerlessElection, SharedParts } from '../../../lib/cloud/index.js';
 import { Estate, type Template } from '../../../lib/cloud/rules/deployment.js';
 import { isAllowed } from '../../../lib/cloud/rules/policies.js';
 import { makeApp, makeStack, Synthesised } from './template.js';
@@ -85,7 +85,7 @@ test.each([StreamViewType.KEYS_ONLY, StreamViewType.NEW_IMAGE, StreamViewType.OL
       'Leases',
       new Table(stack, 'Old', { ...(KEY as object), stream } as never),
     );
-    new OfficeEvents(stack, 'Events', { table });
+    new LeadershipEvents(stack, 'Events', { table });
     expect(() => new Synthesised(stack)).toThrow(`one of ${stream}`);
   },
 );
@@ -229,9 +229,9 @@ test('by the policies as they are deployed: who reads the stream, who publishes,
   expect(whoMay('dynamodb:GetRecords', leases.replace('!Arn', '!StreamArn'))).toEqual([
     'Leases/Shared/OfficeEvents/Publisher',
   ]);
-  const bus = `{S.${idOf(SharedParts.of(table).officeEvents.bus)}!Arn}`;
+  const bus = `{S.${idOf(SharedParts.of(table).leadershipEvents.bus)}!Arn}`;
   expect(whoMay('events:PutEvents', bus)).toEqual(['Leases/Shared/OfficeEvents/Publisher']);
-  expect(billing?.bus).toBe(SharedParts.of(table).officeEvents.bus);
+  expect(billing?.bus).toBe(SharedParts.of(table).leadershipEvents.bus);
   // Even with all rights, nobody deletes a record or lets it run out; DynamoDB's own replication may.
   const admin = { by: 'service:any', on: leases };
   const replication =

@@ -56,8 +56,8 @@ test.each([
   ['always', 900, lease(10_000)],
   ['always', 150, lease(10_000)],
   ['always', 900, lease(881_188)],
-  ['duty', 20, lease(14_851)],
-  ['duty', 2, lease(1_485)],
+  ['scheduled', 20, lease(14_851)],
+  ['scheduled', 2, lease(1_485)],
 ] as const)('mode %s with a time-out of %i s can watch out a lease of %j', (mode, seconds, timings) => {
   expect(checkTimeout(stack, Duration.seconds(seconds), mode, timings)).toBe(seconds);
 });
@@ -65,9 +65,9 @@ test.each([
 test.each([
   ['always', 149, lease(10_000), 'needs a time-out of 150 s or more, so that two minute ticks fall into the time'],
   ['always', 900, lease(881_189), '881189 * (1 + 0.01) + 10000 = 900001 ms is more than 900000 ms'],
-  ['duty', 20, lease(14_852), '14852 * (1 + 0.01) + 5000 = 20001 ms is more than 20000 ms'],
-  ['duty', 901, lease(10_000), 'must be 1 to 900 s'],
-  ['duty', 0, lease(10_000), 'must be 1 to 900 s'],
+  ['scheduled', 20, lease(14_852), '14852 * (1 + 0.01) + 5000 = 20001 ms is more than 20000 ms'],
+  ['scheduled', 901, lease(10_000), 'must be 1 to 900 s'],
+  ['scheduled', 0, lease(10_000), 'must be 1 to 900 s'],
 ] as const)('mode %s with a time-out of %i s and a lease of %j is refused', (mode, seconds, timings, message) => {
   expect(() => checkTimeout(stack, Duration.seconds(seconds), mode, timings)).toThrow(message);
 });
@@ -104,6 +104,7 @@ test('the constructs import the CDK alone, and of the runtime only what needs no
   expect(others.sort()).toEqual([
     'lib/base/errors.ts',
     'lib/base/plain-text.ts',
+    'lib/base/process-wide.ts',
     'lib/base/redaction.ts',
     'lib/lease/timing.ts',
   ]);

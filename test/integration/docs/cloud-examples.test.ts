@@ -209,7 +209,7 @@ describe('stacks', () => {
     const both = app();
     withRules(both);
     const [platform, team] = ['Platform', 'Team'].map((id) => new Stack(both, id, { env }));
-    const billing = new ServerlessElection(platform!, 'Billing', { election: 'billing', proofOfDeath: true });
+    const billing = new ServerlessElection(platform!, 'Billing', { election: 'billing', crashRelease: true });
     const task = new FargateTaskDefinition(team!, 'Task');
     task.addContainer('billing', { image: ContainerImage.fromRegistry('billing') });
     join(team!, billing, task);

@@ -9,8 +9,8 @@ import { METRICS } from '../../../lib/names/metrics.js';
 import {
   type Change,
   changeOf,
+  type LeadershipEvent,
   OFFICE_EVENT_SCHEMAS,
-  type OfficeEvent,
 } from '../../../lib/serverless/leadership-event.js';
 import { AT, by, challengerOf, DECLARED, officeOf, Stage } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
@@ -25,7 +25,7 @@ const ajv = new Ajv({ strict: true, allErrors: true });
 const validators = new Map(Object.values(OFFICE_EVENTS).map((type) => [type, ajv.compile(schemaOf(type))]));
 
 /** Every event that a test makes is held against its schema. */
-function valid(event: OfficeEvent): OfficeEvent {
+function valid(event: LeadershipEvent): LeadershipEvent {
   const validate = validators.get(event.type)!;
   expect(validate(event.detail), JSON.stringify(validate.errors)).toBe(true);
   return event;

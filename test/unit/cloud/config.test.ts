@@ -15,7 +15,7 @@ test('cdk.json as it stands is good, and says the defaults', () => {
     candidates: 3,
     mode: 'always',
     timeoutSeconds: 900,
-    proofOfDeath: true,
+    crashRelease: true,
     monitoring: true,
     removal: 'retain',
   });
@@ -28,14 +28,14 @@ test('the command line replaces what the file says; numbers, booleans and object
     '@aws-cdk/core:newStyleStackSynthesis': true,
     leaseMs: '8000',
     election: '42',
-    proofOfDeath: 'false',
+    crashRelease: 'false',
     drift: '0.02',
     multiRegion: '{"replicas":["eu-west-2"],"witness":"eu-west-3"}',
   };
   expect(readConfig(context)).toMatchObject({
     leaseMs: 8_000,
     election: '42',
-    proofOfDeath: false,
+    crashRelease: false,
     drift: 0.02,
     region: 'eu-west-1',
     multiRegion: { replicas: ['eu-west-2'], witness: 'eu-west-3' },
@@ -58,7 +58,7 @@ test('every setting that will not do is named, unknown ones with those that are 
   expect(message).toContain('Settings of Tenure (`tenure` in cdk.json, or -c name=value) that will not do:');
   for (const line of [
     '- candidates: Too big',
-    '- mode: Invalid option: expected one of "always"|"duty"',
+    '- mode: Invalid option: expected one of "always"|"scheduled"',
     '- timeoutSeconds: Invalid input: expected number, received string',
     '- removal: Invalid option: expected one of "retain"|"destroy"',
     '- multiRegion.replicas.0: must be a Region, e.g. "us-east-1"',
@@ -67,6 +67,16 @@ test('every setting that will not do is named, unknown ones with those that are 
   ]) {
     expect(message).toContain(line);
   }
+});
+
+test('the deprecated names `proofOfDeath` and `duty` work, in the file and on the command line', () => {
+  const current = readConfig({ crashRelease: 'false', mode: 'scheduled' });
+  const warnings: string[] = [];
+  expect(readConfig({ proofOfDeath: 'false', mode: 'duty' }, (message) => warnings.push(message))).toEqual(current);
+  expect(warnings).toEqual([]);
+  expect(readConfig({ tenure: { proofOfDeath: false, mode: 'duty' } })).toEqual(current);
+  expect(readConfig({ tenure: { crashRelease: true }, proofOfDeath: 'false' }).crashRelease).toBe(false);
+  expect(() => readConfig({ crashRelease: 'true', proofOfDeath: 'false' })).toThrow('they have different values');
 });
 
 test('a typing error on the command line is not ignored', () => {
@@ -83,7 +93,7 @@ test('settings that are not an object are refused', () => {
   expect(() => readConfig({ tenure: 'demo' })).toThrow('must be an object, but are "demo"');
 });
 
-const NO_FUNCTIONS = { candidates: '0', monitoring: 'false', proofOfDeath: 'false', notices: 'off' };
+const NO_FUNCTIONS = { candidates: '0', monitoring: 'false', crashRelease: 'false', notices: 'off' };
 test.each<[Record<string, unknown>, string[]]>([
   [{}, []],
   [{ 'acknowledged-issue-numbers': [1], 'cli-telemetry': false, 'availability-zones:region=eu-west-1': [] }, []],
@@ -91,7 +101,7 @@ test.each<[Record<string, unknown>, string[]]>([
   [NO_FUNCTIONS, []],
   [{ candidates: '0', memorySize: '256', timeoutSeconds: '900', leaseMs: '8000' }, ['timeoutSeconds', 'memorySize']],
   [{ tenure: { candidates: [], timeoutSeconds: 600 } }, ['timeoutSeconds']],
-  [{ candidates: '0', monitoring: 'false', mode: 'duty', renewMs: '2000', drift: '0.02' }, ['mode', 'renewMs']],
+  [{ candidates: '0', monitoring: 'false', mode: 'scheduled', renewMs: '2000', drift: '0.02' }, ['mode', 'renewMs']],
   [{ ...NO_FUNCTIONS, drift: '0.02' }, ['drift']],
   [{ multiRegion: '{"replicas":["eu-west-2"],"allowOtherRegions":true}' }, ['multiRegion.allowOtherRegions']],
   [{ 'lease-ms': '8000', alarm_email: 'a@example.com' }, ['lease-ms', 'alarm_email']],

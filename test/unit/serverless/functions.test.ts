@@ -147,7 +147,7 @@ describe('a heartbeater', () => {
   // Caught: a duty whose own resignation wakes it again, more than once a second, for ever.
   test('on duty: a resignation begins no duty, a lost leader does', async ({ scene }) => {
     const a = scene.candidate(PATIENT);
-    const handler = handlerOf(a, () => {}, { mode: 'duty' });
+    const handler = handlerOf(a, () => {}, { mode: 'scheduled' });
     const resigned = await handler(vacancy(scene.name, 'Leader Resigned'), invocation());
     expect(resigned).toEqual({ led: false, why: 'a duty begins with the tick' });
     expect(a.requests).toEqual([]);
@@ -157,7 +157,8 @@ describe('a heartbeater', () => {
   test('on duty: works, and keeps the office for its next invocation', async ({ scene }) => {
     const [a, b] = [scene.candidate(PATIENT), scene.candidate(PATIENT)];
     const done: string[] = [];
-    const on = (one: Candidate) => handlerOf(one, ({ id, term }) => void done.push(`${id} ${term}`), { mode: 'duty' });
+    const on = (one: Candidate) =>
+      handlerOf(one, ({ id, term }) => void done.push(`${id} ${term}`), { mode: 'scheduled' });
     for (const term of [1, 2]) {
       expect(await on(a)(TICK, invocation())).toEqual({ led: true, term, reason: 'resigned' });
       expect(await on(b)(TICK, invocation())).toEqual({ led: false, why: 'the office is reserved for a' });

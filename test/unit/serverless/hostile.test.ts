@@ -13,7 +13,7 @@ import type { Item } from '../../../lib/dynamo/item.js';
 import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import { parseRecord } from '../../../lib/lease/attributes.js';
 import { electionPlace } from '../../../lib/lease/key.js';
-import { changeOf, type OfficeEvent } from '../../../lib/serverless/leadership-event.js';
+import { changeOf, type LeadershipEvent } from '../../../lib/serverless/leadership-event.js';
 import { publishBatch } from '../../../lib/serverless/publishing.js';
 import { heed, parseNotice } from '../../../lib/serverless/watchdog.js';
 import { spoilt, texts } from '../../support/hostile.js';
@@ -55,8 +55,8 @@ function isFitToSay(text: string): void {
 
 /** As the event bus does: one event at a time, which must be JSON of bounded size with a date. */
 function bus() {
-  const taken: OfficeEvent[] = [];
-  const put = async (event: OfficeEvent) => {
+  const taken: LeadershipEvent[] = [];
+  const put = async (event: LeadershipEvent) => {
     const isFine = JSON.stringify(event.detail).length < 262_144 && !Number.isNaN(new Date(event.detail.at).getTime());
     if (!isFine || event.type === undefined) throw Object.assign(new Error('invalid'), { name: 'ThrottlingException' });
     taken.push(event);
@@ -136,7 +136,7 @@ describe('a poisoned record goes to the dead letters, and holds up nobody', () =
   test('so does what the bus refuses for good, even where the dead letters refuse it, too', async () => {
     const { taken, to } = bus();
     const failures: unknown[] = [];
-    const put = async (event: OfficeEvent) => {
+    const put = async (event: LeadershipEvent) => {
       if (event.detail.election === 'billing') throw Object.assign(new Error(), { name: 'MalformedDetail' });
       await to.put(event);
     };
@@ -149,7 +149,7 @@ describe('a poisoned record goes to the dead letters, and holds up nobody', () =
 
   test('what the bus may take later is tried again, and all that follows it, in order', async () => {
     const { taken, to } = bus();
-    const put = async (event: OfficeEvent) => {
+    const put = async (event: LeadershipEvent) => {
       if (event.detail.election === 'second') throw Object.assign(new Error(), { name: 'ThrottlingException' });
       await to.put(event);
     };

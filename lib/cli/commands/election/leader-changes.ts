@@ -1,6 +1,6 @@
 /** The changes of office that a table's stream still holds, for `history` and `status`. */
 import { showMs, showTime } from '../../../base/durations.js';
-import type { OfficeEvent } from '../../../serverless/leadership-event.js';
+import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { Connection } from '../../connection.js';
 import { type Reading, recordsOf } from './stream-reader.js';
 
@@ -10,7 +10,7 @@ const LAST_LIMIT_MS = 1_500;
 
 export interface Changes {
   /** In the order of term and beat, once each. */
-  readonly events: readonly OfficeEvent[];
+  readonly events: readonly LeadershipEvent[];
   /** Entries that could not be read. */
   readonly malformed: number;
 }
@@ -27,7 +27,7 @@ export async function lastChanges(
   connection: Connection,
   election: string,
   most: number,
-): Promise<readonly OfficeEvent[] | undefined> {
+): Promise<readonly LeadershipEvent[] | undefined> {
   const collected = await collector();
   const signal = AbortSignal.timeout(LAST_LIMIT_MS);
   try {
@@ -46,7 +46,7 @@ type Collector = { add(record: unknown): void; readonly size: number; changes():
 async function collector(): Promise<Collector> {
   // Loaded here: no other command has use for the schemas of events.
   const { changeOf } = await import('../../../serverless/leadership-event.js');
-  const events = new Map<string, OfficeEvent>();
+  const events = new Map<string, LeadershipEvent>();
   let malformed = 0;
   return {
     add(record) {
@@ -67,14 +67,14 @@ async function collector(): Promise<Collector> {
 }
 
 /** A change as JSON. */
-export const changeJson = ({ type, detail }: OfficeEvent) => ({ type, ...detail });
+export const changeJson = ({ type, detail }: LeadershipEvent) => ({ type, ...detail });
 
 /** A change as the cells of a line: when, which term, what. */
-export function changeRow({ type, detail }: OfficeEvent): string[] {
+export function changeRow({ type, detail }: LeadershipEvent): string[] {
   return [showTime(detail.at), `term ${detail.term}`, sentence({ type, detail })];
 }
 
-function sentence({ type, detail }: OfficeEvent): string {
+function sentence({ type, detail }: LeadershipEvent): string {
   // One wide shape for all: what an event does not have is undefined.
   const d: { holder?: string; previous?: string; reason?: string; relay?: true; successor?: string; dead?: true } & {
     withoutLeaderMs?: number;

@@ -4,7 +4,7 @@ import { showMs, showTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
 import { OPERATOR_RANK, RELAY_RANK } from '../../../election/campaign/challenge-rules.js';
 import type { Office, RosterMember } from '../../../index.js';
-import type { OfficeEvent } from '../../../serverless/leadership-event.js';
+import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import type { Style } from '../../output/style.js';
@@ -116,7 +116,7 @@ function describeRoster(roster: readonly RosterMember[] | undefined, style: Styl
 }
 
 /** The newest first, as the block that stands above it. */
-function describeChanges(changes: readonly OfficeEvent[] | undefined, style: Style): string[] {
+function describeChanges(changes: readonly LeadershipEvent[] | undefined, style: Style): string[] {
   const rows = inColumns((changes ?? []).toReversed().map(changeRow));
   return rows.map((row, at) => `  ${style.dim((at === 0 ? 'changes' : '').padEnd(10))} ${row}`);
 }

@@ -45,7 +45,7 @@ export const ALARMS = {
     // Silence is the worst case: no process runs that could report a leader.
     treatMissingData: TreatMissingData.BREACHING,
     describe: (_, when) =>
-      `${monitored.mode === 'duty' ? 'Nobody has done the duty' : 'Nobody has been seen to lead'} ${when}: longer than a death ` +
+      `${monitored.mode === 'scheduled' ? 'Nobody has done the duty' : 'Nobody has been seen to lead'} ${when}: longer than a death ` +
       'notice, a vacancy event or the minute tick take to bring in a new leader, so all of them failed, or no candidate runs. ' +
       'If noTick rings too, start there. ' +
       `FIRST: ${wake(monitored)} ` +
@@ -94,7 +94,7 @@ export const ALARMS = {
   }),
 
   noStandby: (monitored: MonitoredElection): AlarmPlan =>
-    monitored.functions.rollCall ? nobodyInLine(monitored) : tooFewSigns(monitored),
+    monitored.functions.standbyCounter ? nobodyInLine(monitored) : tooFewSigns(monitored),
 
   noTick: (monitored: MonitoredElection): AlarmPlan | undefined =>
     monitored.functions.heartbeaters.length === 0
@@ -177,7 +177,7 @@ const nobodyInLine = (monitored: MonitoredElection): AlarmPlan => ({
     `that leader dies no candidate in the line of succession can take over${
       monitored.functions.heartbeaters.length > 0 ? ': only functions, which are woken' : ''
     }. ` +
-    `FIRST run the roll call by hand: aws lambda invoke --function-name ${monitored.functions.rollCall?.functionName} out.json; its ` +
+    `FIRST run the roll call by hand: aws lambda invoke --function-name ${monitored.functions.standbyCounter?.functionName} out.json; its ` +
     'answer names the holder and the standbys. It fails, or the graph has no values: see the errors of that function and its log, ' +
     'and whether its schedule is on. It names too few: do enough processes (tasks, instances) run? Those that run ' +
     'and are not listed: their logs name the error (no `succession`, no grantRoster, table out of reach).',
@@ -207,7 +207,7 @@ const tooFewSigns = (monitored: MonitoredElection): AlarmPlan => ({
  */
 function minutesToRecover({ mode, timings: { leaseMs, drift } }: MonitoredElection): number {
   const watchedMs = waitMs(leaseMs, drift);
-  const waitedMs = mode === 'duty' ? Math.max(DUTY_RESERVED_MS, watchedMs) : watchedMs;
+  const waitedMs = mode === 'scheduled' ? Math.max(DUTY_RESERVED_MS, watchedMs) : watchedMs;
   return Math.floor((2 * TICK_MS + waitedMs) / 60_000) + 1;
 }
 

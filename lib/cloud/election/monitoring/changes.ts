@@ -39,7 +39,7 @@ export function leadsNow({ election }: MonitoredElection, changes: ILogGroup): D
 export function changesOfLeader({ election, mode }: MonitoredElection, changes: ILogGroup): Draw {
   const another = `message = "${OFFICE_EVENTS.elected}" and (not ispresent(previous) or previous != holder)`;
   const [meant, leftOut] =
-    mode === 'duty'
+    mode === 'scheduled'
       ? [`message in [${LOSSES}] or (${another})`, 'returns of the same']
       : [`message in [${ALL}] and not ispresent(relay)`, 'relays'];
   return table(`Leaders: since when, and why (newest first; ${leftOut} left out)`, changes, [

@@ -53,7 +53,7 @@ export function rowsOf(
 }
 
 function header({ election, mode, timings: { leaseMs, renewMs, stepDownMs }, table }: MonitoredElection): Draw {
-  const leads = mode === 'duty' ? 'one candidate works each minute' : 'one candidate leads at all times';
+  const leads = mode === 'scheduled' ? 'one candidate works each minute' : 'one candidate leads at all times';
   const text =
     `# Tenure: election ${election}\n` +
     `Mode ${mode}: ${leads}. Lease ${leaseMs} ms, a heartbeat every ${renewMs} ms, step-down ${stepDownMs} ms before the end.` +
@@ -62,11 +62,11 @@ function header({ election, mode, timings: { leaseMs, renewMs, stepDownMs }, tab
 }
 
 /** Four numbers. Each has its own time range, so that an old value is not taken for the present. */
-function now({ metrics, mode, functions: { rollCall } }: MonitoredElection): readonly Draw[] {
+function now({ metrics, mode, functions: { standbyCounter } }: MonitoredElection): readonly Draw[] {
   const recent = { start: '-PT15M' };
   // Between two duties nobody leads, by design. What counts there is how long it took after a missed duty.
   const gap =
-    mode === 'duty'
+    mode === 'scheduled'
       ? number('Longest failover in 24 hours', {
           metrics: [metrics.metricFailoverTime()],
           setPeriodToTimeRange: true,
@@ -84,7 +84,7 @@ function now({ metrics, mode, functions: { rollCall } }: MonitoredElection): rea
       start: '-P7D', // it may have changed long ago
       fullPrecision: true,
     }),
-    rollCall
+    standbyCounter
       ? number('Standbys on the roster', { metrics: [metrics.metricStandbys()], ...recent })
       : number('Candidates seen each minute', { metrics: [metrics.metricCandidates()], ...recent }),
     gap,

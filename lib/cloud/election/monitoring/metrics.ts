@@ -48,7 +48,7 @@ export abstract class ElectionMetrics extends Construct implements MetricMethods
     return this.metric('Candidates', options);
   }
 
-  /** How many candidates stand by on the roster. There are values only with a `RollCall`. */
+  /** How many candidates stand by on the roster. There are values only with a `StandbyCounter`. */
   metricStandbys(options?: MetricOptions): Metric {
     return this.metric('Standbys', options);
   }

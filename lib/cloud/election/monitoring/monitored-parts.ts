@@ -4,7 +4,7 @@ import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import type { ILeaseTable } from '../../shared/lease-table-grants.js';
 import type { Timings } from '../../shared/timings.js';
-import type { Mode } from '../heartbeater.js';
+import type { ResolvedMode } from '../mode.js';
 import type { ElectionMetrics } from './metrics.js';
 
 /** The functions of an election. */
@@ -16,8 +16,12 @@ export interface MonitoredFunctions {
   /** Publishes changes of office. */
   readonly publisher?: IFunction;
   /** Revokes leaders whose task has stopped. */
-  readonly undertaker?: IFunction;
+  readonly crashRelease?: IFunction;
   /** Counts the standbys on the roster. With it, the alarm noStandby depends on the roster. */
+  readonly standbyCounter?: IFunction;
+  /** @deprecated Use `crashRelease`. */
+  readonly undertaker?: IFunction;
+  /** @deprecated Use `standbyCounter`. */
   readonly rollCall?: IFunction;
 }
 
@@ -32,7 +36,7 @@ export interface MonitoredQueues {
 /** The source of alarms and dashboard. They read it at synthesis, so that nothing added later is left out. */
 export interface MonitoredElection {
   readonly election: string;
-  readonly mode: Mode;
+  readonly mode: ResolvedMode;
   readonly timings: Required<Timings>;
   readonly metrics: ElectionMetrics;
   readonly functions: MonitoredFunctions & { readonly heartbeaters: readonly IFunction[] };

@@ -5,7 +5,7 @@ import { ServerlessElection, TenureRules } from 'tenure/cloud';
 
 const app = new App({ context: { 'aws:cdk:bundling-stacks': [] } });
 const stack = new Stack(app, 'Stack', { env: { account: '123456789012', region: 'us-east-1' } });
-const election = new ServerlessElection(stack, 'Election', { election: 'smoke', proofOfDeath: true });
+const election = new ServerlessElection(stack, 'Election', { election: 'smoke', crashRelease: true });
 election.grantObserve(new ArnPrincipal('arn:aws:iam::123456789012:role/somebody'));
 Validations.of(app).addPlugins(new TenureRules());
 const { Resources } = app.synth().getStackByName('Stack').template;

@@ -1,0 +1,22 @@
+/** The two ways in which a Lambda candidate leads. */
+import type { IConstruct } from 'constructs';
+import { refusal, show } from '../shared/errors.js';
+
+/**
+ * `always`: there is a leader at all times, and each invocation hands over to the next. `scheduled`: once a minute, one
+ * candidate becomes the leader, runs its work and resigns. `duty` is the deprecated name of `scheduled`.
+ */
+export type Mode = 'always' | 'scheduled' | 'duty';
+
+/** A mode under its current name. */
+export type ResolvedMode = Exclude<Mode, 'duty'>;
+
+/** Validates a mode and translates the deprecated name. */
+export function resolveMode(scope: IConstruct, mode: Mode): ResolvedMode {
+  if (mode === 'always' || mode === 'scheduled') return mode;
+  if (mode === 'duty') return 'scheduled';
+  throw refusal(scope, `\`mode\` must be 'always' or 'scheduled', but is ${show(mode)}.`);
+}
+
+/** The values of `TENURE_MODE`. Users' work modules read it, and so do functions that bundle an earlier release. */
+export const MODE_VARIABLE = { always: 'always', scheduled: 'duty' } as const satisfies Record<ResolvedMode, Mode>;
