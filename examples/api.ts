@@ -5,7 +5,7 @@ import {
   UpdateCommand,
   type UpdateCommandInput,
 } from '@aws-sdk/lib-dynamodb';
-import { Election, type Leadership, type Office } from 'tenure';
+import { Election, type LeaderStatus, type Leadership } from 'tenure';
 
 /** Leading by hand. */
 export async function byHand(election: Election, charge: (leadership: Leadership) => Promise<void>) {
@@ -55,7 +55,7 @@ export async function charged(leadership: Leadership, documents: DynamoDBDocumen
 /** Knowing the leader. */
 export async function following(election: Election, signal: AbortSignal, tell: (line: string) => void) {
   // #region observe
-  const now: Office = await election.leader(); // one strongly consistent read
+  const now: LeaderStatus = await election.leader(); // one strongly consistent read
   tell(now.holder === undefined ? `vacant: ${now.reason ?? 'never held'}` : `${now.holder} leads term ${now.term}`);
 
   for await (const office of election.observe({ signal })) {

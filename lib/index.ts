@@ -13,7 +13,7 @@ export { Election } from './election/election.js';
 export type { CampaignOptions, Challenged, UntilOptions } from './election/election-calls.js';
 export type { CandidateState, ElectionEvents, EventName, Listener, Operation } from './election/events.js';
 export type { Fence, FenceCheck, StampableInput, Stamped, StampOptions } from './election/fence.js';
-export type { Challenger, Office } from './election/leader-status.js';
+export type { Challenger, LeaderStatus, Office } from './election/leader-status.js';
 export type { ChallengeOptions, Revocation } from './election/operator.js';
 export type { ElectionOptions, HealthCheck, WakeOptions, YieldTo } from './election/options.js';
 export type { Member, RosterStore } from './election/roster/roster-store.js';
@@ -21,7 +21,7 @@ export type { RosterMember } from './election/roster/succession.js';
 export type { Leadership } from './election/term/leadership.js';
 export type { Released } from './election/term/release.js';
 export type { Work } from './election/term/work.js';
-export type { Notice, Post } from './election/timers/expiry-timer.js';
+export type { ExpiryTimer, ExpiryTimerSender, Notice, Post } from './election/timers/expiry-timer.js';
 export type { LostReason } from './lease/outcome.js';
 export { MAX_LEASE_MS } from './lease/timing.js';
 export {

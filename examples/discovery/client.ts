@@ -1,7 +1,7 @@
 /** A caller that finds the leader, stays with it, and finds the next one. Copy the class; it needs nothing else. */
 // #region discovery-client
 import { setTimeout as wait } from 'node:timers/promises';
-import type { Election, Office } from 'tenure';
+import type { Election, LeaderStatus } from 'tenure';
 
 interface Leader {
   readonly term: number;
@@ -66,7 +66,7 @@ export class LeaderClient {
   }
 }
 
-function leaderOf({ term, holder, value }: Office): Leader {
+function leaderOf({ term, holder, value }: LeaderStatus): Leader {
   return { term, address: holder === undefined ? undefined : (value as { address?: string })?.address };
 }
 // #endregion

@@ -6,7 +6,7 @@
 
 import { show } from '../base/errors.js';
 import { plainText } from '../base/plain-text.js';
-import type { Office } from '../index.js';
+import type { LeaderStatus } from '../index.js';
 import { endingOf } from '../names/reasons.js';
 import type { EmitEvent, Passing } from './console-events.js';
 import { whyTermBegan, whyVacant } from './event-sentences.js';
@@ -147,7 +147,7 @@ export class ElectionTracker {
   }
 
   /** Also after its term: news of the next leader may overtake the answer to the challenge that caused the change. */
-  challenged({ term, holder, challenger }: Pick<Office, 'term' | 'holder' | 'challenger'>, at: number): void {
+  challenged({ term, holder, challenger }: Pick<LeaderStatus, 'term' | 'holder' | 'challenger'>, at: number): void {
     if (challenger === undefined) return;
     const { id: by, why: reason } = challenger;
     const key = `${term} ${by} ${reason}`;

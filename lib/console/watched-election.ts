@@ -7,7 +7,7 @@ import { type Clock, realClock, sleep } from '../base/clock.js';
 import { isTenureError } from '../base/errors.js';
 import { failureOf } from '../dynamo/failure.js';
 import { failureInWords, TABLE_SILENT } from '../http/api/table-errors.js';
-import type { Election, Office, TenureError } from '../index.js';
+import type { Election, LeaderStatus, TenureError } from '../index.js';
 import type { EmitEvent, RosterEntry } from './console-events.js';
 import { ImpossibleAction } from './console-source.js';
 import { ElectionTracker } from './election-tracker.js';
@@ -27,7 +27,7 @@ export class WatchedElection {
   readonly #stop = new AbortController();
   readonly #clock: Clock = realClock;
   #emit: EmitEvent = () => {};
-  #latest: Office | undefined;
+  #latest: LeaderStatus | undefined;
   #line: readonly RosterEntry[] = [];
   /** When the record was last read. */
   #heardAt: number | undefined;
@@ -155,7 +155,7 @@ export class WatchedElection {
     }
   }
 
-  #see(office: Office): void {
+  #see(office: LeaderStatus): void {
     const { term, beat, holder, previous, reason, leaseMs = 0, value } = office;
     const isFirst = this.#latest === undefined;
     const last = this.#latest;

@@ -13,7 +13,7 @@ import { type Guardian, ProcessGuardian } from './guardian/guardian.js';
 import type { ElectionOptions } from './options.js';
 import { type ResolvedOptions, resolveOptions } from './resolved-options.js';
 import { DynamoRosterStore, type RosterStore } from './roster/roster-store.js';
-import { Notices, type Post } from './timers/expiry-timer.js';
+import { type ExpiryTimerSender, Notices } from './timers/expiry-timer.js';
 import { sqsPost } from './timers/sqs-queue.js';
 import { View } from './view.js';
 import { type Datagrams, type Listener, UdpDatagrams } from './wake/datagrams.js';
@@ -27,7 +27,7 @@ export interface Effects {
   /** Randomness: jitter, and the ids of attempts and writes. Default: the kernel's. */
   readonly chance: Chance;
   /** Takes the death notices to their queue. Default: made from `noticeQueueUrl`. */
-  readonly post: Post;
+  readonly post: ExpiryTimerSender;
   /** Vacates the office when this process has died. Default: a process beside it, with the option `guardian`. */
   readonly guardian: Guardian;
   /** Hints between candidates. Default: UDP. */

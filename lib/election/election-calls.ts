@@ -1,7 +1,7 @@
 /** What the methods of an election take and return. */
 
 import { bad, warnOfUnknownKeys } from '../base/option-checks.js';
-import type { Challenger, Office } from './leader-status.js';
+import type { Challenger, LeaderStatus } from './leader-status.js';
 
 /** When to end; see each method. */
 export interface UntilOptions {
@@ -23,7 +23,7 @@ export interface Challenged {
   /** The challenge stands in the record. */
   readonly challenged: boolean;
   /** The office as the answer showed it. */
-  readonly office: Office;
+  readonly office: LeaderStatus;
   /** Where it was refused: the challenge that stands in the record that refused it, if any. */
   readonly standing: Challenger | undefined;
 }

@@ -8,7 +8,7 @@ import { type AcceptedEffects, type Context, contextOf, type GivenEffects } from
 import { type CampaignOptions, type Challenged, checkSignal, type UntilOptions } from './election-calls.js';
 import { optionsFromEnvironment } from './environment.js';
 import type { CandidateState, EventName, Listener } from './events.js';
-import { type Office, officeOf } from './leader-status.js';
+import { type LeaderStatus, officeOf } from './leader-status.js';
 import { Lifecycle } from './lifecycle.js';
 import { type ChallengeOptions, challenge, type Revocation, resolveChallenge, revoke } from './operator.js';
 import type { ElectionOptions } from './options.js';
@@ -153,7 +153,7 @@ export class Election implements AsyncDisposable {
    * @example
    * const { holder, term, value } = await election.leader();
    */
-  async leader(): Promise<Office> {
+  async leader(): Promise<LeaderStatus> {
     return this.#office(await readNow(this.#context));
   }
 
@@ -177,7 +177,7 @@ export class Election implements AsyncDisposable {
    * @example
    * for await (const office of election.observe({ signal })) console.log(office.term, office.holder ?? 'vacant');
    */
-  observe(options: UntilOptions = {}): AsyncGenerator<Office, void, undefined> {
+  observe(options: UntilOptions = {}): AsyncGenerator<LeaderStatus, void, undefined> {
     return this.#lifecycle.observer.observe(checkSignal('observe()', options, ['signal']));
   }
 
@@ -220,7 +220,7 @@ export class Election implements AsyncDisposable {
    * @example
    * await election.revoke({ term: 41, holder: 'worker-1' }); // 41: that term, and no later one
    */
-  async revoke(office: Revocation): Promise<{ revoked: boolean; office: Office }> {
+  async revoke(office: Revocation): Promise<{ revoked: boolean; office: LeaderStatus }> {
     const { revoked, record } = await revoke(this.#context, office);
     return { revoked, office: this.#office(record) };
   }
@@ -278,7 +278,7 @@ export class Election implements AsyncDisposable {
     return this.close();
   }
 
-  #office(record: LeaseRecord | undefined): Office {
+  #office(record: LeaseRecord | undefined): LeaderStatus {
     return officeOf(this.name, record, this.#context.clock.now().wall);
   }
 }

@@ -5,7 +5,7 @@
 import { show, TenureError } from '../base/errors.js';
 import { warnOnce } from '../base/warnings.js';
 import type { LostReason } from '../lease/outcome.js';
-import type { Challenger, Office } from './leader-status.js';
+import type { Challenger, LeaderStatus } from './leader-status.js';
 
 /**
  * Where a candidate is in its life. `idle`: neither run nor campaign is under way. `standby`: it
@@ -44,7 +44,7 @@ export interface ElectionEvents {
    */
   heartbeat: { term: number; beat: number; sentAt: number; latencyMs: number; leftMs: number };
   /** The office changed, as this process sees it: never older than the event before. */
-  office: Office;
+  office: LeaderStatus;
   /** Somebody asks this leader to hand over, and whether it does (`yields`). */
   challenged: { term: number; challenger: Challenger; yields: boolean };
   /** A fenced write of this candidate's was refused (`fence.refused(error)` found so): `laterTerm` had begun its work. */

@@ -10,7 +10,7 @@ import type { LeaseRecord, Challenger as RecordedChallenger } from '../lease/rec
  * const office = await election.leader();
  * office.holder === undefined ? `vacant: ${office.reason}` : `${office.holder} leads term ${office.term}`;
  */
-export interface Office {
+export interface LeaderStatus {
   /** The election's name. */
   readonly election: string;
   /** The term, and fencing token, of the holder or of the last one; 0 before the first election. */
@@ -56,7 +56,7 @@ export function shownChallenger({ attempt, ...shown }: RecordedChallenger): Chal
 }
 
 /** @param wall this machine's wall clock, epoch ms */
-export function officeOf(election: string, record: LeaseRecord | undefined, wall: number): Office {
+export function officeOf(election: string, record: LeaseRecord | undefined, wall: number): LeaderStatus {
   return {
     election,
     term: record?.term ?? 0,
@@ -90,3 +90,6 @@ export function sameOffice(a: LeaseRecord | undefined, b: LeaseRecord | undefine
     isDeepStrictEqual(a?.value, b?.value)
   );
 }
+
+/** @deprecated Use {@link LeaderStatus}. */
+export type Office = LeaderStatus;

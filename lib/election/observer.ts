@@ -5,7 +5,7 @@
 import { sleep } from '../base/clock.js';
 import { anySet, firstOf, Latch, type Once } from '../base/latch.js';
 import type { Context } from './context.js';
-import { type Office, officeOf } from './leader-status.js';
+import { type LeaderStatus, officeOf } from './leader-status.js';
 import { RecordWatcher } from './record-watcher.js';
 
 export class Observer {
@@ -34,7 +34,7 @@ export class Observer {
     this.wake();
   }
 
-  async *observe(signal: AbortSignal | undefined): AsyncGenerator<Office, void, undefined> {
+  async *observe(signal: AbortSignal | undefined): AsyncGenerator<LeaderStatus, void, undefined> {
     const { view, election, clock } = this.context;
     const left = new Latch();
     const stop = firstOf(signal, this.closed, left);

@@ -3,7 +3,7 @@
 import { isTenureError } from '../base/errors.js';
 import { bad, warnOfUnknownKeys } from '../base/option-checks.js';
 import type { Election } from '../election/election.js';
-import type { Office } from '../election/leader-status.js';
+import type { LeaderStatus } from '../election/leader-status.js';
 import type { Leadership } from '../election/term/leadership.js';
 import { EVENT_SOURCE, OFFICE_EVENTS } from '../names/leadership-events.js';
 import { DUTY_RESERVED_MS } from '../names/limits.js';
@@ -41,7 +41,7 @@ export type LeaderHandler<E, R> = (event: E, leadership: Leadership, context: La
 export function leaderOnly<E, R, O = undefined>(
   election: Election,
   handler: LeaderHandler<E, R>,
-  options: { otherwise?: ((office: Office, event: E) => O) | undefined } = {},
+  options: { otherwise?: ((office: LeaderStatus, event: E) => O) | undefined } = {},
 ): (event: E, context: LambdaContext) => Promise<R | O> {
   if (typeof election?.tryRun !== 'function') throw bad('The election of leaderOnly()', 'an Election', election);
   if (typeof handler !== 'function') throw bad('The handler of leaderOnly()', 'a function', handler);

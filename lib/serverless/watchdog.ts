@@ -6,7 +6,7 @@
 import * as z from 'zod/mini';
 import { type Clock, sleep } from '../base/clock.js';
 import { show } from '../base/errors.js';
-import { type Notice, sealOf } from '../election/timers/expiry-timer.js';
+import { type ExpiryTimer, sealOf } from '../election/timers/expiry-timer.js';
 import type { LeaseStore } from '../lease/store.js';
 import { waitMs } from '../lease/timing.js';
 import { MAX_WATCHDOG_WAIT_MS } from '../names/limits.js';
@@ -34,7 +34,7 @@ export interface NoticeMessage {
 /** A notice, and how long the queue held it by its own clock. */
 export interface DueNotice {
   /** One without a key proves nothing. */
-  readonly notice: Pick<Notice, 'election'> & { readonly key?: string | undefined };
+  readonly notice: Pick<ExpiryTimer, 'election'> & { readonly key?: string | undefined };
   readonly waitedMs: number;
 }
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { PutCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import zookeeper from 'node-zookeeper-client';
-import type { Office, TenureError } from 'tenure';
+import type { LeaderStatus, TenureError } from 'tenure';
 import { afterAll, beforeAll, describe, expect, inject, test, vi } from 'vitest';
 import { engineEnv } from '../../lib/local/engine/engine.js';
 import { until } from '../support/until.js';
@@ -103,7 +103,7 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
     current = deployments.get(release)!;
   });
 
-  test.each(Object.entries<Office>(data.elections))(
+  test.each(Object.entries<LeaderStatus>(data.elections))(
     'election %s continues with the next term',
     async (name, stored) => {
       const election = current.election(name, { id: 'cleo', succession: 'seniority' });

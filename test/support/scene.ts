@@ -16,9 +16,9 @@ import {
   type ElectionEvents,
   type ElectionOptions,
   type EventName,
+  type LeaderStatus,
   type Leadership,
   leaseClientConfig,
-  type Office,
   type TenureError,
   type TenureErrorCode,
 } from '../../lib/index.js';
@@ -66,7 +66,7 @@ export interface Candidate {
   /** The errors that it emitted, less those of a slow or faulty network: a noisy machine has them too. */
   troubles(): TenureErrorCode[];
   /** `leader()`, asked again where a noisy machine was too slow to answer. */
-  office(): Promise<Office>;
+  office(): Promise<LeaderStatus>;
   /** Campaigns, and resigns at the end of the test at the latest. */
   lead(options?: CampaignOptions): Promise<Leadership>;
   /** Stands until it is stopped, with work that lasts as long as each term; `began` is called when one begins. */

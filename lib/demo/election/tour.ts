@@ -4,7 +4,7 @@
  */
 
 import { exactMs } from '../../base/durations.js';
-import type { Election, Office } from '../../index.js';
+import type { Election, LeaderStatus } from '../../index.js';
 import { PATIENCE_MS } from '../../local/process/process-group.js';
 import type { CandidateGroup } from './candidate-group.js';
 import type { CandidateReport } from './candidate-messages.js';
@@ -198,7 +198,7 @@ export class GuidedTour {
   /** Measures from the record: when its last heartbeat was sent, and when the next leader took it. */
   async #failover(what: string, victim: CandidateProcess): Promise<CandidateProcess> {
     const { group, onlooker, say } = this.options;
-    const last: Office = await onlooker.leader();
+    const last: LeaderStatus = await onlooker.leader();
     if (last.holder !== victim.id) {
       throw new Error(`The office changed hands at the very moment of the ${what}: run the tour again.`);
     }

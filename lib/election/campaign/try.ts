@@ -4,7 +4,7 @@ import { checkFlag, warnOfUnknownKeys } from '../../base/option-checks.js';
 import type { LostReason } from '../../lease/outcome.js';
 import { wholeMs } from '../../lease/timing.js';
 import { checkId } from '../candidate-id.js';
-import type { Office } from '../leader-status.js';
+import type { LeaderStatus } from '../leader-status.js';
 import type { Trying } from './candidate.js';
 
 /** The longest hint of a time, in ms: a day. */
@@ -42,7 +42,7 @@ export type TryResult =
   | {
       readonly led: false;
       readonly why: string;
-      readonly office: Office;
+      readonly office: LeaderStatus;
       readonly cause?: TenureError | undefined;
     };
 

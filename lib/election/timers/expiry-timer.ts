@@ -15,7 +15,7 @@ import { MAX_NOTICE_DELAY_S, MAX_NOTICED_LEASE_MS } from '../../names/limits.js'
 import type { Emitter } from '../events.js';
 
 /** A post-dated death notice, mailed by the writer of one version of a record. */
-export interface Notice {
+export interface ExpiryTimer {
   /** The election's name. */
   readonly election: string;
   /** Drawn for this one version, which has its seal as `mark`. It is a secret until the notice comes out of its queue. */
@@ -32,9 +32,9 @@ export interface Notice {
 type NoticedVersion = Pick<LeaseRecord, 'term' | 'beat' | 'attempt'>;
 
 /** The deprecated members are not enumerable, so that a notice that is serialized or logged does not reveal the attempt. */
-function noticeOf(election: string, key: string, { term, beat, attempt }: NoticedVersion): Notice {
+function noticeOf(election: string, key: string, { term, beat, attempt }: NoticedVersion): ExpiryTimer {
   const deprecated = { term: { value: term }, beat: { value: beat }, attempt: { value: attempt } };
-  return Object.defineProperties({ election, key }, deprecated) as Notice;
+  return Object.defineProperties({ election, key }, deprecated) as ExpiryTimer;
 }
 
 /** The mark of the version whose notice carries this key: 128 bits of a SHA-256. */
@@ -42,7 +42,7 @@ export const sealOf = (key: string, { term, beat }: Version): string =>
   Buffer.from(hash('sha256', `${term}.${beat}.${key}`).slice(0, 32), 'hex').toString('base64url');
 
 /** Takes a notice to its queue, to come out after `delayS` whole seconds. Rejects where it could not; no lease hangs on it. */
-export type Post = (notice: Notice, delayS: number) => Promise<void>;
+export type ExpiryTimerSender = (notice: ExpiryTimer, delayS: number) => Promise<void>;
 
 /** By how much the notice of a version is delayed, in whole seconds: what is missing, the watchdog waits out. */
 export function noticeDelayS(leaseMs: number, drift: number): number {
@@ -59,7 +59,7 @@ export class Notices {
     private readonly timings: Timings,
     private readonly emitter: Emitter,
     private readonly chance: Chance,
-    private readonly post: Post | undefined,
+    private readonly post: ExpiryTimerSender | undefined,
   ) {}
 
   /**
@@ -107,3 +107,9 @@ export class Notices {
     this.emitter.emit('error', error);
   }
 }
+
+/** @deprecated Use {@link ExpiryTimer}. */
+export type Notice = ExpiryTimer;
+
+/** @deprecated Use {@link ExpiryTimerSender}. */
+export type Post = ExpiryTimerSender;

@@ -1,7 +1,7 @@
 /** The queue of post-dated notices on SQS. Its client is loaded with the first notice: most users need none. */
 import type { SQSClient } from '@aws-sdk/client-sqs';
 import { TenureError } from '../../base/errors.js';
-import type { Notice, Post } from './expiry-timer.js';
+import type { ExpiryTimer, ExpiryTimerSender } from './expiry-timer.js';
 
 /** A notice that takes longer comes too late to be worth waiting for. */
 const ATTEMPT_MS = 1_000;
@@ -11,8 +11,8 @@ type Sqs = typeof import('@aws-sdk/client-sqs');
 let shared: Promise<{ sqs: Sqs; client: SQSClient }> | undefined;
 
 /** Mails notices to this queue. All elections of a process share one client. */
-export function sqsPost(queueUrl: string): Post {
-  return async (notice: Notice, delayS: number) => {
+export function sqsPost(queueUrl: string): ExpiryTimerSender {
+  return async (notice: ExpiryTimer, delayS: number) => {
     shared ??= load();
     const { sqs, client } = await shared;
     await client.send(

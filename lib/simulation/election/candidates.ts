@@ -2,7 +2,7 @@
 
 import type { Effects } from '../../election/context.js';
 import { Election } from '../../election/election.js';
-import type { Post } from '../../election/timers/expiry-timer.js';
+import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
 import type { LeaseStore } from '../../lease/store.js';
 import { resolveTimings } from '../../lease/timing.js';
 import { Machine } from '../kernel/machine.js';
@@ -154,7 +154,7 @@ export function run(simulation: Simulation, node: Node): void {
 interface Wiring {
   readonly store: SimulatedStore;
   readonly machine: Machine;
-  readonly post: Post | undefined;
+  readonly post: ExpiryTimerSender | undefined;
   readonly lockstep: Lockstep | undefined;
   readonly isCopy: boolean;
 }

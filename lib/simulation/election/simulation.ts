@@ -1,5 +1,5 @@
 /** What all parts of one simulated world share. */
-import type { Post } from '../../election/timers/expiry-timer.js';
+import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
 import type { Log } from '../kernel/event-log.js';
 import type { Machine } from '../kernel/machine.js';
 import type { Networked } from '../kernel/network.js';
@@ -16,7 +16,7 @@ export interface Simulation extends Networked {
   readonly ceased: { faults: boolean };
   readonly log: Log;
   /** How a machine mails its notices, in a world with a queue. */
-  readonly post: ((machine: Machine) => Post) | undefined;
+  readonly post: ((machine: Machine) => ExpiryTimerSender) | undefined;
   /** The users' data: what a stamped item carries. */
   readonly journal: { stamped: number; refused: number };
 }

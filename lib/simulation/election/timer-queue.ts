@@ -1,5 +1,5 @@
 /** The queue of post-dated notices and its watchdog, in a simulated world: notices are lost, doubled, late, early, and forged. */
-import type { Post } from '../../election/timers/expiry-timer.js';
+import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
 import { type DueNotice, heed } from '../../serverless/watchdog.js';
 import { Machine } from '../kernel/machine.js';
 import { count, type QueueFault } from './faults.js';
@@ -13,7 +13,7 @@ interface Sent {
 }
 
 /** Makes the queue of a simulation, and returns how a machine mails to it. */
-export function queueOf(simulation: Simulation): (machine: Machine) => Post {
+export function queueOf(simulation: Simulation): (machine: Machine) => ExpiryTimerSender {
   const { world, ceased, injected, settings } = simulation;
   const { random } = world;
   const watchdog = new Machine(

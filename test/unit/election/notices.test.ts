@@ -1,18 +1,18 @@
 /** Post-dated notices (section 8): which writes mail one, when, and that no write ever waits for one. */
 import { describe, expect } from 'vitest';
 import { noticeDelayS, sealOf } from '../../../lib/election/timers/expiry-timer.js';
-import type { Notice, Post } from '../../../lib/index.js';
+import type { ExpiryTimer, ExpiryTimerSender } from '../../../lib/index.js';
 import { isCreate, isHeartbeat } from '../../support/requests.js';
 import { gate, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-type Mailed = Notice & { delayS: number; at: number };
+type Mailed = ExpiryTimer & { delayS: number; at: number };
 
 /** A queue that notes what it is sent. */
-function mailbox(then: () => Promise<void> = async () => {}): { mailed: Mailed[]; post: Post } {
+function mailbox(then: () => Promise<void> = async () => {}): { mailed: Mailed[]; post: ExpiryTimerSender } {
   const mailed: Mailed[] = [];
-  const post: Post = async (notice, delayS) => {
+  const post: ExpiryTimerSender = async (notice, delayS) => {
     mailed.push({ ...notice, delayS, at: performance.now() });
     await then();
   };

@@ -1,6 +1,6 @@
 /** observe(), leader(), proclaim() and wake(): what an election looks like from outside (S8). */
 import { describe, expect } from 'vitest';
-import type { Office } from '../../../lib/index.js';
+import type { LeaderStatus } from '../../../lib/index.js';
 import { isHeartbeat, isRead } from '../../support/requests.js';
 import { type Candidate, OUTSIDE, TIMINGS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
@@ -9,7 +9,7 @@ import { test } from '../../support/virtual-scene.js';
 /** Observes until it is stopped. */
 function observe({ election }: Candidate) {
   const stop = new AbortController();
-  const reported: Office[] = [];
+  const reported: LeaderStatus[] = [];
   const done = (async () => {
     for await (const office of election.observe({ signal: stop.signal })) reported.push(office);
   })();

@@ -4,12 +4,12 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
 import { withoutSecrets } from '../../../lib/base/redaction.js';
 import { Emitter } from '../../../lib/election/events.js';
-import { type Office, officeOf, sameOffice } from '../../../lib/election/leader-status.js';
+import { type LeaderStatus, officeOf, sameOffice } from '../../../lib/election/leader-status.js';
 import { View } from '../../../lib/election/view.js';
 import { compareVersions, type LeaseRecord } from '../../../lib/lease/record.js';
 
 let view: View;
-let offices: Office[];
+let offices: LeaderStatus[];
 let errors: TenureError[];
 beforeEach(() => {
   const emitter = new Emitter();

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
-import type { Office } from '../../../index.js';
+import type { LeaderStatus } from '../../../index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
@@ -61,7 +61,7 @@ export async function challenge(
     return EXIT.done;
   }
   const patienceMs = limitMs ?? (before.leaseMs ?? 0) + (before.renewMs ?? 0);
-  const hasEnded = ({ term, holder }: Office) => term !== before.term || holder !== before.holder;
+  const hasEnded = ({ term, holder }: LeaderStatus) => term !== before.term || holder !== before.holder;
   const after = await pollOffice(election, patienceMs, hasEnded);
   if (after === undefined) {
     answer('timed out', office, `${leader} was asked, and is still in office after ${showMs(patienceMs)}.`);

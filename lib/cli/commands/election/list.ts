@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
-import type { Office } from '../../../index.js';
+import type { LeaderStatus } from '../../../index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { asTable } from '../../output/style.js';
@@ -41,7 +41,7 @@ async function list({ connection, options, print, note, json, style }: CommandCa
   return malformed.length > 0 ? EXIT.failed : EXIT.done;
 }
 
-function row(office: Office): string[] {
+function row(office: LeaderStatus): string[] {
   const { election, term, holder, acquiredAt, vacatedAt, previous, reason } = office;
   const from = holder === undefined ? vacatedAt : acquiredAt;
   const left = leaseLeftMs(office);

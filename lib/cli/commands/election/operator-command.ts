@@ -1,13 +1,13 @@
 /** What the commands of an operator share (challenge, transfer, revoke): their answer, and waiting for its effect. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Election, Office } from '../../../index.js';
+import type { Election, LeaderStatus } from '../../../index.js';
 import type { CommandCall } from '../../command.js';
 import { officeJson } from './leader-state.js';
 
 const POLL_EVERY_MS = 200;
 
 /** Prints the outcome: as JSON, or the sentence, on standard output if the command did what it was asked. */
-export type PrintOutcome = (outcome: string, office: Office, sentence: string) => void;
+export type PrintOutcome = (outcome: string, office: LeaderStatus, sentence: string) => void;
 
 /** @param successes the outcomes with which the command did what it was asked */
 export function outcomePrinter(
@@ -33,8 +33,8 @@ export function shortened(texts: readonly string[], most = MOST_SHOWN): string[]
 export async function pollOffice(
   election: Election,
   limitMs: number,
-  isWanted: (office: Office) => boolean,
-): Promise<Office | undefined> {
+  isWanted: (office: LeaderStatus) => boolean,
+): Promise<LeaderStatus | undefined> {
   for (const until = performance.now() + limitMs; ; await sleep(POLL_EVERY_MS)) {
     const office = await election.leader();
     if (isWanted(office)) return office;

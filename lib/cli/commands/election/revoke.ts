@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline/promises';
 import type { Command } from 'commander';
 import { show } from '../../../base/errors.js';
 import { visible } from '../../../base/plain-text.js';
-import type { Office } from '../../../index.js';
+import type { LeaderStatus } from '../../../index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, usage } from '../../failure.js';
 import { changeLine } from './leader-state.js';
@@ -73,7 +73,7 @@ function termOf(text: string): number {
   throw usage(`--term must be a whole number from 1, as \`tenure status\` shows it, but is ${show(text)}.`);
 }
 
-const notInOffice = (term: number, office: Office) => `term ${term} is not in office; ${changeLine(office)}`;
+const notInOffice = (term: number, office: LeaderStatus) => `term ${term} is not in office; ${changeLine(office)}`;
 
 async function confirmed(question: string): Promise<boolean> {
   if (!process.stdin.isTTY)

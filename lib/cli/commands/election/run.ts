@@ -3,7 +3,7 @@ import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
 import { leaseClientConfig } from '../../../dynamo/client.js';
 import { Election } from '../../../election/election.js';
-import type { Office } from '../../../index.js';
+import type { LeaderStatus } from '../../../index.js';
 import { lostSentence } from '../../../names/reasons.js';
 import { ORDERS } from '../../../names/succession.js';
 import type { CommandCall, ToAction } from '../../command.js';
@@ -148,7 +148,11 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
  * What can never work ends the command now; an outage is waited out, as by any candidate. It asks with more patience than a
  * heartbeat has: the first request of a process is its slowest.
  */
-async function firstLook({ connection }: CommandCall<RunFlags>, name: string, tell: Tell): Promise<Office | undefined> {
+async function firstLook(
+  { connection }: CommandCall<RunFlags>,
+  name: string,
+  tell: Tell,
+): Promise<LeaderStatus | undefined> {
   await using onlooker = connection.election(name);
   try {
     const office = await onlooker.leader();

@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import { showMs, showTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
 import { OPERATOR_RANK, RELAY_RANK } from '../../../election/campaign/challenge-rules.js';
-import type { Office, RosterMember } from '../../../index.js';
 import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
+import type { LeaderStatus, RosterMember } from '../../../index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import type { Style } from '../../output/style.js';
@@ -80,7 +80,7 @@ async function statusOfAll({ connection, options, print, note, json, style }: Co
 }
 
 /** The block of one election, a fact a line. */
-function describe(office: Office, style: Style): string[] {
+function describe(office: LeaderStatus, style: Style): string[] {
   const fact = (name: string, text: string | undefined) =>
     text === undefined ? [] : [`  ${style.dim(name.padEnd(10))} ${text}`];
   const { term, previous, reason, dead, value, priority } = office;
@@ -121,7 +121,7 @@ function describeChanges(changes: readonly LeadershipEvent[] | undefined, style:
   return rows.map((row, at) => `  ${style.dim((at === 0 ? 'changes' : '').padEnd(10))} ${row}`);
 }
 
-function leaseLine(office: Office, style: Style): string | undefined {
+function leaseLine(office: LeaderStatus, style: Style): string | undefined {
   const left = leaseLeftMs(office);
   if (left === undefined) return undefined;
   const { leaseMs = 0, ageMs = 0 } = office;
@@ -135,10 +135,10 @@ const howItEnded = (reason = 'no reason given'): string =>
   reason === 'expired' ? 'expired, because no heartbeat landed in time' : reason;
 
 /** Nobody leads from the end of the lease on, whatever the record still says. */
-const silentLine = (holder: string, { term }: Office, style: Style): string =>
+const silentLine = (holder: string, { term }: LeaderStatus, style: Style): string =>
   `${style.yellow('nobody')}: the lease of ${holder}, term ${term}, has ended`;
 
-function challengerLine({ challenger }: Office): string | undefined {
+function challengerLine({ challenger }: LeaderStatus): string | undefined {
   if (challenger === undefined) return undefined;
   const { id, rank, why, stands, to } = challenger;
   const by = rank >= OPERATOR_RANK ? 'an operator' : rank >= RELAY_RANK ? 'its next runner' : `priority ${rank}`;

@@ -6,7 +6,7 @@ import { checkName, isElectionName } from '../../../base/option-checks.js';
 import type { Item } from '../../../dynamo/item.js';
 import { otherKey } from '../../../dynamo/table.js';
 import { officeOf } from '../../../election/leader-status.js';
-import type { Office } from '../../../index.js';
+import type { LeaderStatus } from '../../../index.js';
 import { parseRecord } from '../../../lease/attributes.js';
 import { electionPlace, partitionKey } from '../../../lease/key.js';
 
@@ -14,13 +14,13 @@ const PREFIX = partitionKey('');
 
 /** What the scan found; a record that cannot be read hides no other. */
 export interface Found {
-  readonly offices: readonly Office[];
+  readonly offices: readonly LeaderStatus[];
   /** Why others could not be read. */
   readonly malformed: readonly Error[];
 }
 
 export async function allElections(client: DynamoDBClient, tableName: string): Promise<Found> {
-  const offices: Office[] = [];
+  const offices: LeaderStatus[] = [];
   const malformed: Error[] = [];
   for await (const item of records(client, tableName)) {
     const election = nameOf(item);

@@ -1,7 +1,7 @@
 /** `tenure watch [election...]`: a line for each change of office, until it is interrupted. */
 import type { Command } from 'commander';
 import { realClock, sleep } from '../../../base/clock.js';
-import type { Election, Office } from '../../../index.js';
+import type { Election, LeaderStatus } from '../../../index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { explainError } from '../../output/explain-error.js';
@@ -36,7 +36,7 @@ async function watch(call: CommandCall<object>): Promise<number> {
   const { words, connection, options, print, note, json, style } = call;
   const termination = terminationSignal();
   const width = Math.max(0, ...words.map((word) => word.length));
-  const show = (office: Office) => {
+  const show = (office: LeaderStatus) => {
     if (options.json) return json({ at: Date.now(), ...officeJson(office) });
     const time = new Date().toISOString();
     print(`${style.dim(time)}  ${style.bold(office.election.padEnd(width))}  ${changeLine(office)}`);

@@ -2,7 +2,7 @@
  * What directed scenarios are made of: a world without chance faults, a table, and the candidates that a scenario puts
  * in it.
  */
-import type { Notice } from '../../../../lib/election/timers/expiry-timer.js';
+import type { ExpiryTimer } from '../../../../lib/election/timers/expiry-timer.js';
 import { type DueNotice, heed } from '../../../../lib/serverless/watchdog.js';
 import { copyOf, makeNode, release, run } from '../../../../lib/simulation/election/candidates.js';
 import { Checker } from '../../../../lib/simulation/election/checker.js';
@@ -32,7 +32,7 @@ export class DirectedWorld {
   readonly checker = new Checker(this.world, CALM, () => {});
   readonly table = new Table(this.world, (was, is) => this.checker.changed(was, is));
   readonly #nodes: Node[] = [];
-  readonly mailed: { readonly notice: Notice; readonly at: number }[] = [];
+  readonly mailed: { readonly notice: ExpiryTimer; readonly at: number }[] = [];
   readonly simulation: Simulation = {
     world: this.world,
     settings: CALM,

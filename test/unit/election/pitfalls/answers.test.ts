@@ -1,6 +1,6 @@
 /** Pitfalls 1, 3 and 27: what an answer that is lost, late, slow or doubled does to a leader. It must do nothing. */
 import { describe, expect } from 'vitest';
-import type { Office } from '../../../../lib/index.js';
+import type { LeaderStatus } from '../../../../lib/index.js';
 import type { FaultProxy, SeenRequest } from '../../../support/fault-proxy.js';
 import {
   isAcquire,
@@ -176,7 +176,12 @@ describe('pitfall 1, lost acknowledgement', () => {
     const { revoked, office } = await operator.election.revoke({ term: leadership.term, holder: leadership.id });
     await lost.happened;
     expect(revoked).toBe(true);
-    expect(office).toMatchObject<Partial<Office>>({ term: 1, holder: undefined, reason: 'revoked', previous: 'a' });
+    expect(office).toMatchObject<Partial<LeaderStatus>>({
+      term: 1,
+      holder: undefined,
+      reason: 'revoked',
+      previous: 'a',
+    });
     await until('a knows', () => a.seen('lost').length === 1);
     expect(a.seen('lost')[0]?.reason).toBe('revoked');
   });

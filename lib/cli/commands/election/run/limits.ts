@@ -3,7 +3,7 @@
 import { realClock } from '../../../../base/clock.js';
 import { showMs } from '../../../../base/durations.js';
 import { patienceMs } from '../../../../election/campaign/wake-verdict.js';
-import type { Election, Office } from '../../../../index.js';
+import type { Election, LeaderStatus } from '../../../../index.js';
 import type { Timings } from '../../../../lease/timing.js';
 import { EXIT } from '../../../failure.js';
 import { stateOf } from '../leader-state.js';
@@ -20,7 +20,7 @@ export interface Limits {
 }
 
 /** Why it does not stand, as the office is now. Clocks of two hosts are compared: `apartMs` must be more than they differ. */
-export function whyNotNow(office: Office, { tries, apartMs }: Limits, now: number): string | undefined {
+export function whyNotNow(office: LeaderStatus, { tries, apartMs }: Limits, now: number): string | undefined {
   const { holder, term, previous, vacatedAt, reason } = office;
   if (!tries) return undefined;
   if (stateOf(office) === 'led') return `${holder} leads term ${term}`;
@@ -42,7 +42,7 @@ export function keepLimits(
   election: Election,
   { tries, waitMs, timeoutMs }: Limits,
   own: Timings,
-  found: Office | undefined,
+  found: LeaderStatus | undefined,
   end: (exitCode: number, why: string) => void,
 ): () => void {
   let hasLed = false;
