@@ -1,4 +1,4 @@
-/** One candidate of one system, in a process of its own. Reports what happens, on the host's monotonic clock. */
+/** One candidate of one system, as a process. It reports its events with the host's monotonic time. */
 import { hostMs } from '../lib/local/process/host-clock.js';
 import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
 import { awslabsLoop } from './systems/awslabs-loop.js';
@@ -15,7 +15,7 @@ export interface Report {
   readonly why?: string;
 }
 
-/** The only order there is. */
+/** The only command that it accepts. */
 export type Order = 'resign';
 
 const ALL: Readonly<Record<SystemName, System>> = {

@@ -1,4 +1,4 @@
-/** The side-by-side part: a team of each system on one engine, all at the same time, so that all meet the same machine. */
+/** The comparison of election libraries. All systems run concurrently on one engine, so they see the same load. */
 import { createTable } from '../lib/dynamo/table.js';
 import { engineClient, startEngine } from '../lib/local/engine/engine.js';
 import { countTraffic, crash, handOver, loseReplies } from './failovers.js';
@@ -31,7 +31,7 @@ export async function compare(
     say(engine.line);
     say(`${teams.length} systems at once, each with one leader and two standbys in processes of their own`);
 
-    /** Has every team do the same, so many times, and collects what came of it. */
+    /** Repeats one measurement on every team and collects the results. */
     const each = async <T>(title: string, times: number, measure: (team: Team) => Promise<T>) => {
       const began = Date.now();
       const entries = await Promise.all(
@@ -54,11 +54,11 @@ export async function compare(
       results.handover = { setting, closes, resigns };
     }
     if (only.includes('requests')) {
-      const traffic = await each('quiet stretches', 1, (team) => countTraffic(team, amount.quietMs));
+      const traffic = await each('idle periods', 1, (team) => countTraffic(team, amount.quietMs));
       results.requests = { setting, traffic: ofFirst(traffic) };
     }
     if (only.includes('lost-replies')) {
-      const found = await each('stretches of lost replies', 1, (team) => loseReplies(team, amount.lossyMs));
+      const found = await each('periods of lost replies', 1, (team) => loseReplies(team, amount.lossyMs));
       results.lostReplies = { setting, replies: ofFirst(found) };
     }
     setting.load.after = load();
@@ -69,7 +69,7 @@ export async function compare(
   }
 }
 
-/** Of what was measured once for each system. */
+/** Unwraps a measurement that was taken once for each system. */
 function ofFirst<T>(found: Record<SystemName, T[]>): Partial<Record<SystemName, T>> {
   return Object.fromEntries(Object.entries(found).map(([system, [first]]) => [system, first]));
 }

@@ -1,30 +1,30 @@
-/** Crashes, closes, resignations and lost replies of one team, one after another, each at a moment of chance. */
+/** Measures crashes, shutdowns, resignations and lost replies of one team, each at a random moment. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostMs } from '../lib/local/process/host-clock.js';
 import type { Report } from './candidate-program.js';
 import { isWrite, type MeasuredCandidate, type Sent } from './measured-candidate.js';
 import { HEARTBEAT_MS, LEASE_MS, type Team } from './team.js';
 
-/** How long a loss may take to show after a lost reply: the retries of the client, and one more heartbeat. */
+/** How long after a lost reply the leader may still lose its term: the client's retries, and one more heartbeat. */
 const SHOWS_WITHIN_MS = 2.5 * HEARTBEAT_MS;
 
-/** From the landing of the last heartbeat plus the lease until the next leader: what a crash costs beyond the lease. */
+/** The failover time beyond the lease: from the last applied heartbeat plus the lease to the next leader. */
 export async function crash(team: Team): Promise<number> {
   const leader = await team.settle();
   const count = team.elections.length;
   await leader.process.end();
   await leader.ended;
   const next = team.next(count);
-  const rest = team.complete(); // the replacement comes at a moment of its own, before or after the election
+  const rest = team.complete(); // the replacement starts at a random time, before or after the election
   const [landed, { at }] = [await leader.lastLanded(), await next];
   await rest;
   return at - landed - LEASE_MS;
 }
 
 export interface HandOver {
-  /** From the old leader's last moment in office to the next leader's first. */
+  /** From the end of the old leader's term to the start of the next one. */
   readonly withoutLeader: number;
-  /** From when the old leader's work had to stop: how long no work is done. */
+  /** From when the old leader's work had to stop until the next leader's starts. */
   readonly withoutWork: number;
 }
 
@@ -45,14 +45,14 @@ export async function handOver(team: Team, how: 'close' | 'resign'): Promise<Han
 export interface LostReply {
   /** The healthy leader lost its term. */
   readonly lost: boolean;
-  /** How long nobody led then. */
+  /** How long there was no leader afterwards. */
   readonly withoutLeader?: number;
   readonly why?: string;
 }
 
 /**
- * Heartbeat after heartbeat is applied, and its reply never comes: the connection is reset, and the client tries again by
- * itself. Where the leader falls by it, the next one meets the same.
+ * Lets each heartbeat be applied, then resets the connection instead of replying, so that the client retries. If the
+ * leader loses its term, the next leader gets the same treatment.
  */
 export async function loseReplies(team: Team, forMs: number): Promise<LostReply[]> {
   const replies: LostReply[] = [];
@@ -70,7 +70,7 @@ export async function loseReplies(team: Team, forMs: number): Promise<LostReply[
       });
       await team.until('the next heartbeat', () => isLost || hasFallen() || undefined);
       if (isLost) replies.push({ lost: false });
-      await sleep(HEARTBEAT_MS / 2); // the client's next try is answered
+      await sleep(HEARTBEAT_MS / 2); // the client's retry is answered
     }
     if (!hasFallen()) await Promise.race([leader.ended, sleep(SHOWS_WITHIN_MS)]);
     if (!hasFallen()) continue;
@@ -87,7 +87,7 @@ export interface Traffic {
   readonly seconds: number;
   readonly heartbeats: number;
   readonly leader: { readonly requests: number; readonly units: number };
-  /** Of all standbys together. */
+  /** The total of all standbys. */
   readonly standbys: {
     readonly count: number;
     readonly reads: number;
@@ -96,7 +96,7 @@ export interface Traffic {
   };
 }
 
-/** What a quiet stretch costs, in which nothing happens but heartbeats. */
+/** The requests of an idle period, in which the leader only sends heartbeats. */
 export async function countTraffic(team: Team, quietMs: number): Promise<Traffic> {
   for (;;) {
     const leader = await team.settle(10_000);
@@ -121,7 +121,10 @@ export async function countTraffic(team: Team, quietMs: number): Promise<Traffic
   }
 }
 
-/** Capacity units: all items here are under 1 KB, so a write is one (a refused one too), and a read one, or half if eventual. */
+/**
+ * Capacity units. All items are under 1 KB, so a write costs one, even if it is rejected. A read costs one, or half if
+ * it is eventually consistent.
+ */
 function units(requests: readonly Sent[]): number {
   return requests.reduce((sum, one) => sum + (isWrite(one) || one.body.ConsistentRead === true ? 1 : 0.5), 0);
 }

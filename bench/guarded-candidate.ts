@@ -1,4 +1,4 @@
-/** A candidate with a guardian that wakes others, in a process of its own. Reports on the host's monotonic clock. */
+/** A candidate with `guardian` and `wake`, as a process. It reports its events with the host's monotonic time. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Election, leaseClientConfig } from '../lib/index.js';
 import { hostMs } from '../lib/local/process/host-clock.js';
@@ -13,10 +13,10 @@ export interface GuardedTask {
 
 export type GuardedReport =
   | { readonly is: 'elected' | 'lost'; readonly at: number; readonly term: number }
-  /** The candidates that it knows of. */
+  /** The candidates on its roster. */
   | { readonly is: 'roster'; readonly line: readonly string[] };
 
-/** The leader gives the office back; a standby asks the leader for it. */
+/** Makes the leader resign, or a standby challenge the leader. */
 export type GuardedOrder = 'resign' | 'challenge';
 
 const task = givenTask<GuardedTask>();

@@ -1,6 +1,6 @@
 /**
- * What a crash costs with a guardian, and a hand-over where standbys are woken: at several leases, for they should not matter.
- * Three processes stand for each election; each loss comes at a moment of chance.
+ * Measures failover and hand-over with `guardian` and `wake`, at several leases to show that the lease does not matter.
+ * Each election has three processes, and each event happens at a random moment.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -91,7 +91,7 @@ class Trio {
     this.#members.push({ id, reports, process: new SupervisedProcess(options as never) });
   }
 
-  /** A leader that knows of both standbys, some time after the last change. */
+  /** Waits for a leader that has both standbys on its roster, and then for a random time. */
   async #settled(): Promise<{ leader: Member; term: number }> {
     const { id, term } = await this.#elected(1);
     const leader = this.#members.find((member) => member.id === id)!;
@@ -99,12 +99,12 @@ class Trio {
       const line = leader.reports.findLast((report) => report.is === 'roster')?.line ?? [];
       return this.#members.every((member) => line.includes(member.id));
     };
-    await until(`the leader of ${this.leaseMs} ms knows of all`, knows);
+    await until(`the leader with a lease of ${this.leaseMs} ms to see both standbys`, knows);
     await sleep(between(300, 1_300));
     return { leader, term };
   }
 
-  /** The leader of the latest term, once there is one from this term on. */
+  /** Waits for a leader of this term or a later one. */
   #elected(least: number): Promise<{ id: string; term: number; at: number }> {
     return until(`a leader of term ${least} or later`, () => {
       const all = this.#members.flatMap(({ id, reports }) =>
@@ -122,7 +122,7 @@ export async function guardian(
   say: (line: string) => void,
 ): Promise<Guarded> {
   const program = await bundle('guarded-candidate');
-  // The quickest, which leaves the processors to what is measured.
+  // The fastest engine leaves the CPU to the processes being measured.
   const engine = await startEngine({ engine: 'dynoxide', say });
   try {
     await createTable({ client: engineClient(engine.endpoint), tableName: TABLE, stream: false });
@@ -149,7 +149,7 @@ export async function guardian(
   }
 }
 
-/** The guardian's process beside a bare Node: its start, and the memory that it shares with no other process. */
+/** Compares the guardian's start-up time and private memory with those of a bare Node process. */
 async function costOfProcess(): Promise<Guarded['process']> {
   const of = async (code: string) => {
     const child = spawn(process.execPath, ['-e', code, `${process.pid}`], { stdio: ['pipe', 'ignore', 'inherit'] });
@@ -180,5 +180,5 @@ async function until<T>(what: string, probe: () => T | undefined | false): Promi
     const found = probe();
     if (found) return found as NonNullable<T>;
   }
-  throw new Error(`Waited ${LIMIT_MS} ms for this: ${what}.`);
+  throw new Error(`Timed out after ${LIMIT_MS} ms waiting for ${what}.`);
 }

@@ -1,15 +1,17 @@
-/** What `import 'tenure'` takes of a processor, beside the SDK's client for DynamoDB, without which there is no election. */
+/** Measures the CPU time of `import 'tenure'` against the DynamoDB client alone, which every election needs. */
 import { execFileSync } from 'node:child_process';
 import type { Options } from './options.js';
 import type { Results } from './results.js';
 import { describeSetting, load, ROOT } from './setup.js';
 
-/** The first is what the others are compared with. */
+/** The first is the baseline. */
 const MODULES = ['@aws-sdk/client-dynamodb', 'tenure', 'tenure/lambda'];
 
 type Imports = NonNullable<Results['imports']>;
 
-/** Builds the package, and imports it in a new process each time. The modules take turns, so that the machine's load is the same for all. */
+/**
+ * Builds the package and imports each module in a new process. The modules alternate, so that they see the same load.
+ */
 export async function imports(
   { amount }: Options,
   args: readonly string[],
@@ -26,7 +28,7 @@ export async function imports(
   return { setting, found };
 }
 
-/** From the start of Node until the module is there, all threads. */
+/** The CPU time of all threads, from the start of Node until the module is loaded. */
 function cpuMsOf(module: string): number {
   const code =
     `import('${module}').then(() => { const { user, system } = process.cpuUsage(); ` +

@@ -1,4 +1,4 @@
-/** `npm run bench`: measures the pace of elections, ours beside others', and prints and keeps what was found. */
+/** `npm run bench`: runs the benchmarks and prints their tables. A full run also updates the docs. */
 import '../test/support/no-aws.js';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { picture } from './picture.js';
 import { queues } from './queues.js';
 import { registry } from './registry.js';
 import { tables } from './report.js';
-import { keepResults, type Results } from './results.js';
+import { type Results, saveResults } from './results.js';
 import { scale } from './scale.js';
 import { ROOT } from './setup.js';
 import { HEARTBEAT_MS, LEASE_MS } from './team.js';
@@ -32,16 +32,16 @@ async function main(args: readonly string[]): Promise<void> {
   if (options.only.includes('registry')) found.registry = await registry(options, args, say);
   if (options.only.includes('queues')) found.queues = await queues(options, args, say);
   if (options.only.includes('zookeeper')) found.zookeeper = await zookeeper(options, args, say);
-  // A short run shows that it works: its few figures do not replace those of a full one.
-  const short = join(ROOT, '.engines', 'bench');
-  const all = await keepResults(join(options.quick ? short : join(ROOT, 'bench'), 'results.json'), found);
-  const drawn = picture(all);
-  if (drawn !== undefined) await writeFile(join(options.quick ? short : join(ROOT, 'docs', 'img'), 'bench.svg'), drawn);
-  if (!options.quick) await putTables(join(ROOT, 'docs', 'reference', 'benchmarks.md'), tables(all));
   say(`\n${tables(found)}\n`);
+  // The published figures always come from one full run.
+  if (args.length > 0) return;
+  await saveResults(join(ROOT, 'bench', 'results.json'), found);
+  const drawn = picture(found);
+  if (drawn !== undefined) await writeFile(join(ROOT, 'docs', 'img', 'bench.svg'), drawn);
+  await putTables(join(ROOT, 'docs', 'reference', 'benchmarks.md'), tables(found));
 }
 
-/** The document's tables are always those of the results that are kept. */
+/** Replaces the generated tables of a page. */
 async function putTables(document: string, found: string): Promise<void> {
   const whole = await readFile(document, 'utf8');
   const between = /(<!-- tables: [^>]*-->\n)[\s\S]*(\n<!-- end of the tables -->)/;

@@ -1,19 +1,19 @@
-/** One candidate process of the bench: its own proxy to the engine, all of its requests, and what it reported. */
+/** One candidate process, with a proxy that records its requests, and the events that it reported. */
 import { hostMs } from '../lib/local/process/host-clock.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import { type FaultProxy, type SeenRequest, startProxy } from '../test/support/fault-proxy.js';
 import type { Order, Report } from './candidate-program.js';
 import type { Settings } from './systems/system.js';
 
-/** A request as the table has seen it. Its times are the host's monotonic clock's. */
+/** A request as the proxy saw it, in the host's monotonic time. */
 export interface Sent extends SeenRequest {
   readonly at: number;
-  /** When the table had answered, and whether it did what was asked. */
+  /** When the table answered, and whether it applied the request. */
   landedAt?: number;
   applied?: boolean;
 }
 
-/** Of the candidate's own lease: reads are `GetItem` with every system. */
+/** The requests on the lease item. Every system reads with `GetItem`. */
 export const isWrite = ({ op }: SeenRequest): boolean => op !== 'GetItem';
 
 export class MeasuredCandidate {
@@ -21,9 +21,9 @@ export class MeasuredCandidate {
   readonly sent: Sent[] = [];
   readonly reports: Report[] = [];
   leading = false;
-  /** When it was seen to end, whatever the reason. */
+  /** When the process exited, for any reason. */
   endedAt: number | undefined;
-  /** Resolves when it has ended, and its proxy too. */
+  /** Resolves when the process and its proxy have stopped. */
   readonly ended: Promise<unknown>;
 
   private constructor(
@@ -38,7 +38,7 @@ export class MeasuredCandidate {
       program,
       task: { ...settings, endpoint },
       endpoint,
-      // What other systems print of a refused heartbeat is no news; what they lose is reported.
+      // Other libraries print every rejected heartbeat. Only the loss of a term matters here, and that is reported.
       output: process.env.BENCH_STDERR === undefined ? 'ignore' : 'show errors',
       onReport: (report) => {
         this.reports.push(report);
@@ -66,7 +66,7 @@ export class MeasuredCandidate {
     return this.process.isAlive;
   }
 
-  /** When its last write that was applied had landed. Waits for those that are still under way. */
+  /** When its last successful write was applied. Waits for writes that are in flight. */
   async lastLanded(): Promise<number> {
     await Promise.all(this.proxy.log.map(({ landed }) => landed.catch(() => {})));
     return this.sent.findLast((one) => isWrite(one) && one.applied)?.landedAt ?? Number.NaN;
@@ -75,7 +75,7 @@ export class MeasuredCandidate {
   #note(seen: SeenRequest): undefined {
     const sent: Sent = { ...seen, at: hostMs() };
     this.sent.push(sent);
-    // The proxy's own entry is made in the same turn, just after its rules were asked.
+    // The proxy logs the request in the same event-loop turn, just after it applies its rules.
     queueMicrotask(() => {
       this.proxy.log[seen.n - 1]?.landed.then(
         (statuses) => {

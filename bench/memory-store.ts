@@ -1,6 +1,6 @@
 /**
- * A table in this process's own memory: what is left of the cost of an election is the library's own. It answers in a
- * later turn of the event loop, as a socket does, and does to each record what DynamoDB would.
+ * An in-memory store, for measuring the library's own overhead. Like a socket, it answers in a later turn of the event
+ * loop.
  */
 import type { FenceRecord, LeaseRecord } from '../lib/lease/record.js';
 import type { CallOptions, LeaseStore, Marks, Reply, Tenancy } from '../lib/lease/store.js';
@@ -81,9 +81,9 @@ export class MemoryStore implements LeaseStore {
   }
 }
 
-/** One candidate each, with nobody beside it: the other writes never come. */
+/** Each election has a single candidate, so the other writes are never sent. */
 function unused(): Promise<Reply> {
-  throw new Error('The bench asks the store in memory for no such write.');
+  throw new Error("The benchmark's in-memory store does not support this write.");
 }
 
 function isMine(record: LeaseRecord | undefined, office: Tenancy, marks: Marks): record is LeaseRecord {

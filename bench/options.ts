@@ -1,4 +1,4 @@
-/** The options of `npm run bench`, and how much it measures: in full, or `--quick` to see that it works. */
+/** The options of `npm run bench`, and the sample sizes of a full and a `--quick` run. */
 import { parseArgs } from 'node:util';
 import type { EngineName } from '../lib/local/engine/engine.js';
 
@@ -17,16 +17,16 @@ export const PARTS = [
 ] as const;
 export type Part = (typeof PARTS)[number];
 
-/** How often each thing is measured, for each system. */
+/** The sample sizes for each system. */
 export interface Amount {
   readonly crashes: number;
   readonly closes: number;
   readonly resigns: number;
   readonly handOvers: number;
   readonly quietMs: number;
-  /** How long each heartbeat's reply is lost. */
+  /** The length of the period in which every heartbeat's reply is lost. */
   readonly lossyMs: number;
-  /** How long each process of many elections is watched once all of them lead. */
+  /** How long a process with many elections is measured once it leads them all. */
   readonly scaleMs: number;
   /** How often a new process imports each module. */
   readonly starts: number;
@@ -57,20 +57,20 @@ export interface Options {
   readonly quick: boolean;
   readonly only: readonly Part[];
   readonly amount: Amount;
-  /** Of the parts that run on the quickest engine: another one for them. Default: the quickest. */
+  /** Overrides the engine of the parts that use the fastest one by default. */
   readonly engine: EngineName | undefined;
 }
 
 export const USAGE = `npm run bench [-- --quick] [-- --engine dynamodb-local] [-- --only ${PARTS.join(',')}]`;
 
-/** @throws Error that says what was not understood, and how it is used */
+/** @throws Error with the usage, for an unknown argument */
 export function readOptions(args: readonly string[]): Options {
   const { values } = parseArgs({
     args: [...args],
     options: { quick: { type: 'boolean', default: false }, only: { type: 'string' }, engine: { type: 'string' } },
   });
   const only = values.only === undefined ? [...PARTS] : values.only.split(',').map(partNamed);
-  const engine = values.engine as EngineName | undefined; // the part that starts it refuses what it does not know
+  const engine = values.engine as EngineName | undefined; // startEngine() rejects an unknown name
   return { quick: values.quick, only, amount: values.quick ? QUICK : FULL, engine };
 }
 

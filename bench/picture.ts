@@ -1,4 +1,4 @@
-/** The results as a picture, `docs/img/bench.svg`: drawn by hand on a background of its own, for light pages and dark ones. */
+/** Draws the results as `docs/img/bench.svg`. It has its own background, so it works on light and dark pages. */
 import type { Results } from './results.js';
 import type { Setting } from './setup.js';
 import { type Spread, spread } from './statistics.js';
@@ -22,7 +22,7 @@ const STYLE = `
     .r { fill: #b3261e }
     .g { fill: ${OURS} }`;
 
-/** Undefined where a part that the picture shows was never measured. */
+/** Undefined if the results lack a part that the picture needs. */
 export function picture(results: Results): string | undefined {
   const { failover, handover, lostReplies, scale } = results;
   if (failover === undefined || handover === undefined || lostReplies === undefined) return undefined;
@@ -40,8 +40,8 @@ export function picture(results: Results): string | undefined {
     ),
   );
   lines.push(head(PANELS.crash, 'After a crash', 'beyond last heartbeat + lease'));
-  lines.push(head(PANELS.close, 'At a close (SIGTERM)', 'how long nobody leads'));
-  lines.push(head(PANELS.reply, 'Lost replies', 'leaders that fall'));
+  lines.push(head(PANELS.close, 'At shutdown (SIGTERM)', 'time without a leader'));
+  lines.push(head(PANELS.reply, 'Lost replies', 'leaders lost'));
   lines.push(scaleLines(PANELS.crash, crashTop, below), scaleLines(PANELS.close, closeTop, below));
   SYSTEMS.forEach((system, row) => {
     const y = TOP + row * ROW + ROW / 2;
@@ -59,9 +59,7 @@ export function picture(results: Results): string | undefined {
     if (gap) lines.push(text(PANELS.reply, y + 14, 's', `then ${(gap.p50 / 1000).toFixed(1)} s without`));
   });
   let y = below + 52;
-  lines.push(
-    text(NAMES, y, 't', 'dot: half of them were quicker; thick: nine in ten; thin: the slowest. Milliseconds.'),
-  );
+  lines.push(text(NAMES, y, 't', 'Milliseconds. Dot: median; thick line: p90; thin line: maximum.'));
   if (scale !== undefined) {
     y += 30;
     for (const sentence of scaleSentences(scale.runs)) {
@@ -78,8 +76,8 @@ export function picture(results: Results): string | undefined {
 
 function svg(height: number, lines: readonly string[]): string {
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" width="${WIDTH}" height="${height}" role="img" aria-labelledby="t d" font-family="system-ui, -apple-system, 'Segoe UI', Roboto, 'DejaVu Sans', sans-serif">
-  <title id="t">The pace of elections, measured side by side</title>
-  <desc id="d">For each system: the time to the next leader after a crash, the time without a leader at a close, and how many healthy leaders fall by lost replies. The figures are in docs/reference/benchmarks.md.</desc>
+  <title id="t">Election benchmarks, measured side by side</title>
+  <desc id="d">For each system: the time to the next leader after a crash, the time without a leader at shutdown, and how many healthy leaders lose their term to lost replies. The figures are in docs/reference/benchmarks.md.</desc>
   <style>${STYLE}
   </style>
   <rect x="0" y="0" width="${WIDTH}" height="${height}" rx="10" fill="#f7f8fb"/>
@@ -88,7 +86,7 @@ function svg(height: number, lines: readonly string[]): string {
 `;
 }
 
-/** The package's own name and version, or what it is instead. */
+/** The package's name and version, or a description of the imitation. */
 function name(system: SystemName, y: number, ours: boolean): string[] {
   const title = TITLES[system];
   const [, first, second] = /^(a loop with) (.*)$/.exec(title) ?? /^(.*) (\d+\.\d+\.\d+)$/.exec(title) ?? [];
@@ -130,11 +128,11 @@ function scaleLines(x: number, top: number, below: number): string {
 
 function niceTop(found: Record<SystemName, Spread | undefined>): number {
   const most = Math.max(...Object.values(found).map((one) => one?.max ?? 0));
-  // The figures beside the longest line need their room as well.
+  // Leave room for the label of the longest line.
   return Math.max(500, Math.ceil((most * 2) / 500) * 500);
 }
 
-/** The most that a process carried without losing a term, and what was too much for it. */
+/** The most elections that one process sustained without losing a term, and the first size that failed. */
 function scaleSentences(runs: NonNullable<Results['scale']>['runs']): string[] {
   return [false, true].flatMap((inMemory) => {
     const tried = runs.filter(({ store }) => (store === 'memory') === inMemory);

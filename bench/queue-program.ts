@@ -1,4 +1,4 @@
-/** One process of the comparison of queues: it submits, and measures that, or it works. */
+/** One process of the queue comparison: a submitter, which measures, or a worker. */
 import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
 import { bullmq } from './queues/bullmq.js';
 import type { Queue, QueueName, QueuePlace } from './queues/queue.js';
@@ -7,15 +7,15 @@ import { tenure } from './queues/tenure.js';
 
 export interface QueueTask extends QueuePlace {
   readonly system: QueueName;
-  /** It works; or it submits so many one at a time, and so many at once. */
+  /** Either work, or submit this many tasks singly and this many in bulk. */
   readonly does: 'work' | { readonly one: number; readonly many: number };
 }
 
 export interface QueueRates {
-  /** Tasks submitted a second. */
+  /** Tasks submitted per second. */
   readonly one: number;
   readonly many: number;
-  /** Tasks a second, from the first submission to the end of the last. */
+  /** Tasks per second, from the first submission to the last completion. */
   readonly done: number;
 }
 
@@ -26,7 +26,7 @@ const { system, does, ...place } = givenTask<QueueTask>();
 const channel = new SupervisorChannel<QueueSaid, 'go'>();
 channel.onEnd(() => process.exit());
 
-/** A second's worth of what `act` does so many of. */
+/** The rate per second at which `act` handles `count` items. */
 async function rate(tasks: number, act: () => Promise<void>): Promise<number> {
   const began = performance.now();
   await act();
@@ -37,9 +37,9 @@ if (does === 'work') {
   await MAKERS[system](place).work();
   channel.report('working');
 } else {
-  // Nobody works on the first queue. The second has its worker when the order comes.
+  // The first queue has no worker. The second has one by the time the command arrives.
   const idle = MAKERS[system]({ ...place, name: `${place.name}-idle` });
-  await idle.submit(); // connections, and what is made at the first use
+  await idle.submit(); // warms up connections and lazy initialisation
   const one = await rate(does.one, async () => {
     for (let n = 0; n < does.one; n += 1) await idle.submit();
   });

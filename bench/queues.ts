@@ -1,4 +1,6 @@
-/** The same work by a pool, by BullMQ and by SQS: each submits from one process and works in another, one system after the other. */
+/**
+ * Runs the same workload on a pool, BullMQ and SQS, one after the other. Each has one submitter and one worker process.
+ */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -21,7 +23,7 @@ import { bundle, describeSetting, installPeers, load, QUICKEST } from './setup.j
 
 type Found = NonNullable<Results['queues']>;
 
-/** What a system runs on, once that is started. */
+/** The running backend of a system. */
 interface Server {
   readonly label: string;
   readonly endpoint?: string;
@@ -49,7 +51,7 @@ const SERVERS: Record<QueueName, (say: (line: string) => void, engine: Options['
     });
     endWithParent(redis);
     const stop = async () => redis.kill() && (await once(redis, 'exit'));
-    return { label: 'Redis, which keeps nothing on disk', redisPort, stop };
+    return { label: 'Redis, without persistence', redisPort, stop };
   },
 
   sqs: async (say) => {
@@ -58,7 +60,7 @@ const SERVERS: Record<QueueName, (say: (line: string) => void, engine: Options['
     const root = { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' };
     const env = { ...root, AWS_ENDPOINT_URL_SQS: endpoint, NODE_EXTRA_CA_CERTS: ca };
     return {
-      label: 'an emulator in Python, which is no measure of SQS itself',
+      label: 'a Python emulator, which says nothing about SQS itself',
       env,
       stop: () => stop().then(() => rm(folder, { recursive: true, force: true })),
     };
@@ -92,7 +94,7 @@ export async function queues(
   return { setting, ...amount, rows, missing };
 }
 
-/** One process submits, and another works when the first is ready for that. */
+/** Starts the submitter, and the worker once the submitter is ready for it. */
 async function measure(
   system: QueueName,
   { endpoint = 'http://127.0.0.1:1', redisPort = 0, env = {} }: Server,
@@ -104,7 +106,7 @@ async function measure(
     const task: QueueTask = { ...place, does };
     const one: SupervisedProcess<QueueSaid, 'go'> = new SupervisedProcess({
       ...{ program, endpoint, task, env, onReport },
-      onExit: () => onExit(new Error(`A process of ${system} has ended. ${one.lastOutput}`)),
+      onExit: () => onExit(new Error(`A process of ${system} exited. ${one.lastOutput}`)),
     });
     running.push(one);
     return one;

@@ -1,4 +1,4 @@
-/** How soon a watcher of a cluster hears of members that join and leave. */
+/** Measures how soon a cluster's watcher sees members join and leave. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from '../lib/cluster/index.js';
 import { createTable } from '../lib/dynamo/table.js';
@@ -29,7 +29,7 @@ export async function registry(
     const watching = (async () => {
       for await (const { what, member } of watcher.watch()) heard.get(`${member.id} ${what}`)?.();
     })();
-    /** From now until the watcher yields it: ms. */
+    /** Milliseconds from now until the watcher yields the change. */
     const hears = (change: string): Promise<number> => {
       const began = performance.now();
       return new Promise((resolve) => heard.set(change, () => resolve(performance.now() - began)));
@@ -39,17 +39,17 @@ export async function registry(
       const joined = hears(`m${n} joined`);
       const member = await others.join({ id: `m${n}`, registrar: false });
       joinedMs.push(await joined);
-      await sleep(between(0, 1_000)); // no poll keeps its phase
+      await sleep(between(0, 1_000)); // avoids locking to the phase of a poll
       const left = hears(`m${n} left`);
       await member.leave();
       leftMs.push(await left);
     }
-    say(`a watcher heard of a join after ${Math.max(...joinedMs).toFixed(0)} ms at most`);
+    say(`a watcher saw each join within ${Math.max(...joinedMs).toFixed(0)} ms`);
     await watcher.close();
     await watching;
     const silenced = await (quick ? silence(engine.endpoint, 30, 3_000) : silence(engine.endpoint, 1_000, 30_000));
     say(
-      `of ${silenced.members} members a third fell silent: the last was reported after ${silenced.heardMs.max.toFixed(0)} ms`,
+      `a third of ${silenced.members} members were cut off: the last was reported after ${silenced.heardMs.max.toFixed(0)} ms`,
     );
     setting.load.after = load();
     return { setting, joinedMs, leftMs, silenced };
@@ -60,7 +60,7 @@ export async function registry(
   }
 }
 
-/** A third of so many members loses the table at once. */
+/** Cuts a third of the members off from the table at once. */
 async function silence(endpoint: string, members: number, leaseMs: number): Promise<Found['silenced']> {
   const [client, cutOff] = [engineClient(endpoint), engineClient(endpoint)];
   let silentSince: number | undefined;
@@ -81,11 +81,12 @@ async function silence(endpoint: string, members: number, leaseMs: number): Prom
     for await (const { what, member } of living.watch({ signal: AbortSignal.timeout(20 * leaseMs) })) {
       if (what === 'joined' && ++joined === members) silentSince = performance.now();
       if (what !== 'left') continue;
-      if (!doomed.delete(member.id)) throw new Error(`${member.id} has left: it lives, or has left before.`);
+      if (!doomed.delete(member.id))
+        throw new Error(`${member.id} was reported as gone, but is alive or was already reported.`);
       heardMs.push(performance.now() - silentSince!);
       if (doomed.size === 0) return { members, leaseMs, heardMs: spread(heardMs)! };
     }
-    throw new Error(`${doomed.size} silent members were never reported.`);
+    throw new Error(`${doomed.size} unresponsive members were never reported.`);
   } finally {
     await Promise.all([living.close(), silent.close()]);
     for (const one of [client, cutOff]) one.destroy();

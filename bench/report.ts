@@ -1,47 +1,46 @@
-/** The results as tables in Markdown: the same in the terminal and in the documents. */
+/** Formats the results as Markdown tables, for the terminal and the docs. */
 import type { HandOver } from './failovers.js';
 import type { Results, Scale } from './results.js';
+import type { Setting } from './setup.js';
 import { spread } from './statistics.js';
 import { SYSTEMS, type SystemName, TITLES } from './systems/system.js';
-import { captionOf, ms, quantiles, table, whole } from './table.js';
+import { ms, quantiles, table, whole } from './table.js';
 import { taskTables } from './task-report.js';
 
-/** The lines of all tables that there are results for. */
+/** The tables of all measured parts, under one line that describes the run. */
 export function tables(results: Results): string {
   const { failover, handover, requests, lostReplies, scale, guardian, imports, zookeeper } = results;
   const parts: string[][] = [];
   if (failover !== undefined) {
     parts.push([
-      `Crash: from the last heartbeat that landed plus the lease (${results.leaseMs} ms) to the next leader, in ms`,
+      `Failover after a crash: ms beyond the last heartbeat plus the lease (${results.leaseMs} ms)`,
       table(
         ['system', 'crashes', 'p50', 'p90', 'p99', 'max'],
         rows(failover.beyond, (beyond) => quantiles(beyond, true)),
       ),
-      captionOf(failover.setting),
     ]);
   }
   if (handover !== undefined) {
     parts.push([
-      'Handing over: how long nobody leads, in ms (in brackets: how long no work is done, counted from when it had to stop)',
+      'Hand-over: ms without a leader (in brackets, ms without work)',
       table(
-        ['system', 'at a close (SIGTERM): p50', 'p90', 'max', 'after a resign: p50', 'p90', 'max'],
+        ['system', 'shutdown p50', 'p90', 'max', 'resignation p50', 'p90', 'max'],
         rows(handover.closes, (closes, system) => [...gaps(closes), ...gaps(handover.resigns[system] ?? [])]),
       ),
-      captionOf(handover.setting),
     ]);
   }
   if (requests !== undefined) {
     parts.push([
-      'At rest: requests and capacity units',
+      'Requests while idle',
       table(
         [
           'system',
-          'heartbeats a second',
-          "leader's units per heartbeat",
-          'reads a second and standby',
-          'refused writes a second and standby',
-          'units a second, leader and two standbys',
-          'reads per heartbeat and standby',
+          'heartbeats/s',
+          'units per heartbeat',
+          'reads/s per standby',
+          'rejected writes/s per standby',
+          'total units/s',
+          'standby reads per heartbeat',
         ],
         rows(requests.traffic, ({ seconds, heartbeats, leader, standbys }) => {
           const perStandby = (count: number) => (count / seconds / standbys.count).toFixed(2);
@@ -55,41 +54,38 @@ export function tables(results: Results): string {
           ];
         }),
       ),
-      captionOf(requests.setting),
     ]);
   }
   if (lostReplies !== undefined) {
     parts.push([
-      'Every heartbeat is applied and its reply lost: healthy leaders that lose their term, and then no leader, in ms',
+      'Lost heartbeat replies',
       table(
-        ['system', 'leaders lost by so many replies', 'then nobody leads: p50', 'max'],
+        ['system', 'lost replies that cost the leader its term', 'ms without a leader, p50', 'max'],
         rows(lostReplies.replies, (replies) => {
           const lost = replies.filter((one) => one.lost);
           const found = spread(lost.flatMap(({ withoutLeader }) => withoutLeader ?? []));
           return [`${lost.length} of ${replies.length}`, ms(found?.p50), ms(found?.max)];
         }),
       ),
-      captionOf(lostReplies.setting),
     ]);
   }
   if (scale !== undefined) {
-    parts.push(['Many elections in one process, all led by it', scaleTable(scale.runs), captionOf(scale.setting)]);
+    parts.push(['Many elections led by one process', scaleTable(scale.runs)]);
   }
   if (guardian !== undefined) {
     const { bareMb, guardianMb, bareStartMs, guardianStartMs } = guardian.process;
     parts.push([
-      'With a guardian and wake: how long nobody leads, in ms, whatever the lease',
-      table(['after', 'lease', 'times', 'p50', 'p99', 'max'], guardedRows(guardian.runs)),
-      `The guardian has ${guardianMb.toFixed(1)} MB of its own (a bare Node ${bareMb.toFixed(1)}), and starts in ${ms(guardianStartMs)} ms (${ms(bareStartMs)}).`,
-      captionOf(guardian.setting),
+      'With `guardian` and `wake`: ms without a leader',
+      table(['after', 'lease', 'samples', 'p50', 'p99', 'max'], guardedRows(guardian.runs)),
+      `The guardian has ${guardianMb.toFixed(1)} MB of private memory (bare Node: ${bareMb.toFixed(1)}), and starts in ${ms(guardianStartMs)} ms (${ms(bareStartMs)}).`,
     ]);
   }
   if (imports !== undefined) {
     const medians = imports.found.map(({ module, cpuMs }) => ({ module, p50: spread(cpuMs)?.p50 ?? Number.NaN }));
     parts.push([
-      'What an import takes of a processor, Node’s own start included',
+      'CPU time of an import, including Node’s start-up',
       table(
-        ['import', 'starts', 'p50', "of the SDK's client alone"],
+        ['import', 'starts', 'p50', 'ratio'],
         medians.map(({ module, p50 }, at) => [
           `\`${module}\``,
           `${imports.found[at]!.cpuMs.length}`,
@@ -97,12 +93,17 @@ export function tables(results: Results): string {
           (p50 / medians[0]!.p50).toFixed(2),
         ]),
       ),
-      captionOf(imports.setting),
     ]);
   }
   parts.push(...taskTables(results));
   if (zookeeper !== undefined) parts.push(besideZooKeeper(zookeeper));
-  return parts.map(([title, ...lines]) => [`### ${title}`, ...lines].join('\n\n')).join('\n\n');
+  const sections = parts.map(([title, ...lines]) => [`### ${title}`, ...lines].join('\n\n'));
+  return [describeRun(results), ...sections].join('\n\n');
+}
+
+function describeRun(results: Results): string {
+  const { command, date, machine, node }: Setting = Object.values(results).find((part) => part.setting).setting;
+  return `One run of \`${command}\` on ${date.slice(0, 10)}: ${machine}, Node ${node}.`;
 }
 
 function guardedRows(runs: NonNullable<Results['guardian']>['runs']): string[][] {
@@ -121,35 +122,34 @@ function guardedRows(runs: NonNullable<Results['guardian']>['runs']): string[][]
 }
 
 function besideZooKeeper(found: NonNullable<Results['zookeeper']>): string[] {
-  const { servers, units, bytes, pair, sessions, timeoutMs, setting } = found;
+  const { servers, units, bytes, pair, sessions, timeoutMs } = found;
   const tenths = (value: number | undefined) => (value === undefined ? '' : value.toFixed(1));
   const both = (times: readonly number[]) => `${tenths(spread(times)?.p50)} / ${tenths(spread(times)?.p99)}`;
   const perSecond = (value: number) => whole(Math.round(value));
   const row = (what: string, cell: (server: (typeof servers)[number]) => string) => [what, ...servers.map(cell)];
-  const inBytes = bytes ? ` In the table that is ${bytes.alone.toFixed()} and ${bytes.together.toFixed()} bytes.` : '';
+  const inBytes = bytes ? ` That is ${bytes.alone.toFixed()} and ${bytes.together.toFixed()} bytes.` : '';
   const [one, other] = pair.both;
   return [
-    "Servers of ZooKeeper's protocol, by the same client",
+    'Gateways and ZooKeeper, with the same client',
     table(
       ['', ...servers.map(({ title }) => title)],
       [
         row('create, ms (p50 / p99)', ({ create }) => both(create)),
         row('set, ms', ({ set }) => both(set)),
-        row('of that, the engine for one conditional put, ms', ({ putMs }) => (putMs ? both(putMs) : '')),
+        row('of which the engine’s conditional put, ms', ({ putMs }) => (putMs ? both(putMs) : '')),
         row('get, ms', ({ get }) => both(get)),
-        row('from a change to its event, ms', ({ eventMs }) => both(eventMs)),
-        row('writes a second, 100 under way', ({ writesPerSecond }) => perSecond(writesPerSecond)),
-        row('sessions opened a second', ({ sessionsPerSecond }) => perSecond(sessionsPerSecond)),
-        row('memory after the start, MB', ({ startMb }) => ms(startMb)),
+        row('watch latency, ms', ({ eventMs }) => both(eventMs)),
+        row('writes/s, 100 in flight', ({ writesPerSecond }) => perSecond(writesPerSecond)),
+        row('sessions opened/s', ({ sessionsPerSecond }) => perSecond(sessionsPerSecond)),
+        row('memory at start-up, MB', ({ startMb }) => ms(startMb)),
         row(`memory of ${whole(sessions)} sessions, MB`, ({ sessionsMb }) => ms(sessionsMb)),
-        row(`a dead client's node is gone after (time-out ${timeoutMs} ms), ms`, (server) => both(server.clientDiedMs)),
+        row(`ephemeral node deleted (timeout ${timeoutMs} ms), ms`, (server) => both(server.clientDiedMs)),
       ],
     ),
-    `Two gateways on one table: a change reaches a client of the other one after ${both(pair.eventMs)} ms (p50 / p99). Each with 100 writes under ` +
-      `way, they do ${perSecond(one! + other!)} a second (${perSecond(one!)} and ${perSecond(other!)}), one alone ${perSecond(pair.alone)}. ` +
-      `A client whose gateway is killed has its next write answered by the other one after ${both(pair.gatewayDiedMs)} ms.`,
-    `A write costs ${units.alone.toFixed(2)} write capacity units where a client waits for each, and ${units.together.toFixed(2)} with 100 under way.${inBytes}`,
-    captionOf(setting),
+    `With two gateways on one table, a write reaches a watcher on the other gateway in ${both(pair.eventMs)} ms (p50 / p99). With 100 writes in ` +
+      `flight on each, they total ${perSecond(one! + other!)} writes/s (${perSecond(one!)} and ${perSecond(other!)}), against ${perSecond(pair.alone)} for one alone. ` +
+      `When a client's gateway is killed, the other acknowledges its next write in ${both(pair.gatewayDiedMs)} ms.`,
+    `A 100-byte write costs ${units.alone.toFixed(2)} write capacity units for a sequential client, and ${units.together.toFixed(2)} with 100 in flight.${inBytes}`,
   ];
 }
 
@@ -157,7 +157,7 @@ function scaleTable(runs: readonly Scale[]): string {
   const head = [
     'store',
     'elections',
-    'a heartbeat every',
+    'period',
     'heartbeats',
     'late',
     'p99 lateness',

@@ -1,7 +1,5 @@
-/** What a run found, as it is kept in `bench/results.json`. Each part says where and when it was measured. */
-import { existsSync } from 'node:fs';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+/** The results of a run, as stored in `bench/results.json`. */
+import { writeFile } from 'node:fs/promises';
 import type { HandOver, LostReply, Traffic } from './failovers.js';
 import type { QueueRates } from './queue-program.js';
 import type { QueueName } from './queues/queue.js';
@@ -9,10 +7,10 @@ import type { Setting } from './setup.js';
 import type { Spread } from './statistics.js';
 import type { SystemName } from './systems/system.js';
 
-/** One figure, or list of figures, for each system that was measured. All times are in milliseconds. */
+/** One value for each measured system. All times are in milliseconds. */
 type PerSystem<T> = Partial<Record<SystemName, T>>;
 
-/** What one process with many elections did; see `scale-process.ts`. */
+/** The measurements of one process with many elections; see `scale-process.ts`. */
 export interface Scale {
   readonly store: string;
   readonly elections: number;
@@ -21,7 +19,7 @@ export interface Scale {
   /** From the first start to the last election won; the starts are spread over one heartbeat. */
   readonly electedMs: number;
   readonly heartbeats: number;
-  /** Landed later than due by more than a tenth of the period. */
+  /** Applied more than a tenth of a period after they were due. */
   readonly late: number;
   readonly lateness: { readonly p50: number; readonly p99: number; readonly max: number };
   readonly lost: number;
@@ -38,15 +36,15 @@ interface ZooKeeperServer {
   readonly create: readonly number[];
   readonly set: readonly number[];
   readonly get: readonly number[];
-  /** With 100 under way at a time. */
+  /** With 100 in flight. */
   readonly writesPerSecond: number;
   readonly eventMs: readonly number[];
   readonly clientDiedMs: readonly number[];
   readonly startMb: number;
-  /** What all sessions take. */
+  /** The memory of all sessions. */
   readonly sessionsMb: number;
   readonly sessionsPerSecond: number;
-  /** Of a gateway on a table: how long the engine takes to put one slot. */
+  /** For a gateway on a table: the engine's latency for one slot. */
   readonly putMs?: readonly number[] | undefined;
 }
 
@@ -63,40 +61,40 @@ export interface Results {
   lostReplies?: { readonly setting: Setting; readonly replies: PerSystem<readonly LostReply[]> };
   guardian?: {
     readonly setting: Setting;
-    /** Private memory in MB, and from its start to its end in ms. */
+    /** Private memory in MB, and the time from start to exit in ms. */
     readonly process: Readonly<Record<'bareMb' | 'guardianMb' | 'bareStartMs' | 'guardianStartMs', number>>;
     readonly runs: readonly {
       readonly leaseMs: number;
       readonly crashes: readonly number[];
       readonly resigns: readonly number[];
-      /** To a standby that has challenged the leader: at one lease alone, for it does not matter. */
+      /** Hand-overs to a challenger. Measured at one lease only, because the lease does not affect them. */
       readonly handOvers?: readonly number[] | undefined;
     }[];
   };
   scale?: { readonly setting: Setting; readonly runs: readonly Scale[] };
-  /** Tasks of a pool: how many a second, and how long they wait, in ms. */
+  /** A pool's throughput, and the latency of its tasks in ms. */
   workforce?: {
     readonly setting: Setting;
     readonly leaseMs: number;
-    /** One at a time, and by `scatter()`, by as many callers at once. `delayMs` was added to each request. */
+    /** Singly and with `scatter()`, by this many concurrent callers. `delayMs` was added to each request. */
     readonly submitted: readonly Readonly<Record<'callers' | 'delayMs' | 'one' | 'many', number>>[];
-    /** How many such items the engine takes a second, without conditions. */
+    /** The engine's limit for unconditional writes of such items, per second. */
     readonly enginePerSecond: number;
     readonly done: readonly { readonly workers: number; readonly perSecond: number }[];
     readonly begunMs: readonly number[];
-    /** From the claim to the end of tasks that do nothing: thousands of them. */
+    /** From the claim of a no-op task to its completion. */
     readonly claimedMs?: Spread | undefined;
     readonly diedMs: readonly number[];
   };
-  /** From a join, or a leave, to the moment when a watcher hears of it: ms. */
+  /** Milliseconds from a join or a leave until a watcher sees it. */
   registry?: {
     readonly setting: Setting;
     readonly joinedMs: readonly number[];
     readonly leftMs: readonly number[];
-    /** Of so many members, a third fell silent at once: from then until a watcher heard of each, in ms. */
+    /** A third of `members` were cut off at once: milliseconds until a watcher saw each one expire. */
     readonly silenced: { readonly members: number; readonly leaseMs: number; readonly heardMs: Spread };
   };
-  /** Queues at the same work, so many tasks each: tasks a second. */
+  /** The same workload on several queues, in tasks per second. */
   queues?: {
     readonly setting: Setting;
     readonly one: number;
@@ -111,37 +109,27 @@ export interface Results {
     readonly timeoutMs: number;
     readonly sessions: number;
     readonly servers: readonly ZooKeeperServer[];
-    /** Write capacity units of a change, for one client that waits for each, and with 100 under way. */
+    /** Write capacity units per write, for one sequential client and with 100 writes in flight. */
     readonly units: { readonly alone: number; readonly together: number };
-    /** The same in bytes that are written to the table. Older results lack it. */
+    /** The same in bytes written to the table. */
     readonly bytes?: { readonly alone: number; readonly together: number };
     /** Two gateways on one table. */
     readonly pair: {
       readonly eventMs: readonly number[];
-      /** Writes a second at one of them, and at both at the same time. */
+      /** Writes per second on one gateway alone, and on each when both are loaded. */
       readonly alone: number;
       readonly both: readonly number[];
       readonly gatewayDiedMs: readonly number[];
     };
   };
-  /** Processor time of a process that imports a module and ends, one figure for each start. */
+  /** The CPU time of a process that imports a module and exits, for each start. */
   imports?: {
     readonly setting: Setting;
     readonly found: readonly { readonly module: string; readonly cpuMs: readonly number[] }[];
   };
 }
 
-/** The parts that this run measured replace the older ones in the file; the others stay, with their own date. */
-export async function keepResults(file: string, found: Results): Promise<Results> {
-  const before = existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Partial<Results>) : {};
-  const sameTimes = before.leaseMs === found.leaseMs && before.heartbeatMs === found.heartbeatMs;
-  const all: Results = { ...(sameTimes && before), ...found };
-  await mkdir(dirname(file), { recursive: true });
-  const rounded = JSON.stringify(
-    all,
-    (_, value) => (typeof value === 'number' ? Math.round(value * 1e3) / 1e3 : value),
-    1,
-  );
-  await writeFile(file, `${rounded}\n`);
-  return all;
+export function saveResults(file: string, results: Results): Promise<void> {
+  const round = (_: string, value: unknown) => (typeof value === 'number' ? Math.round(value * 1e3) / 1e3 : value);
+  return writeFile(file, `${JSON.stringify(results, round)}\n`);
 }

@@ -1,6 +1,6 @@
 /**
- * Many elections in one process, all of them led by it, and what that costs. A process of its own for each size, so that
- * no heap and no compiled code of another is counted. Prints one line of JSON.
+ * Measures one process that leads many elections, and prints one line of JSON. Each size runs in a new process, so that
+ * it inherits no heap or compiled code.
  */
 import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,7 +18,7 @@ export interface ScaleSettings {
   readonly measureMs: number;
 }
 
-/** Finer costs more than a thousand elections do. */
+/** A finer resolution would cost more CPU than a thousand elections. */
 const SAMPLE_MS = 10;
 const {
   store,
@@ -66,7 +66,7 @@ const before = heapKilobytes();
 const began = performance.now();
 const stop = new AbortController();
 const all = Array.from({ length: count }, (_, n) => candidate(n));
-// As in a process that has been up for a while: spread over a heartbeat, and not all at the same moment.
+// Spread the starts over one heartbeat, as in a process that has been running for a while.
 all.forEach(async (election, n) => {
   await sleep((heartbeatMs * n) / count);
   await election.run(
@@ -91,7 +91,7 @@ const measured = lateness;
 
 const cpuMs = (cpu.user + cpu.system) / 1000;
 const { p50, p99, max } = spread(measured) ?? { p50: 0, p99: 0, max: 0 };
-/** The histogram holds the whole time between two samples. */
+/** The histogram includes the sampling interval itself. */
 const beyond = (nanoseconds: number) => Math.max(0, nanoseconds / 1e6 - SAMPLE_MS);
 const result: Scale = {
   store,

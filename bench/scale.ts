@@ -1,4 +1,6 @@
-/** Many elections in one process: on a local engine, and on a store in memory for what the library costs by itself. */
+/**
+ * Measures many elections in one process, on a local engine and, for the library's own overhead, on an in-memory store.
+ */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { createTable } from '../lib/dynamo/table.js';
@@ -44,9 +46,9 @@ export async function scale(
   for (const size of chosen(ON_ENGINE)) {
     const engine = await startEngine({ prefer: 'dynoxide', say });
     try {
-      // Local engines get slower with each change that a stream keeps; DynamoDB does not.
+      // A stream slows a local engine down with every change that it retains, unlike DynamoDB.
       await createTable({ client: engineClient(engine.endpoint), tableName: 'scale', stream: false });
-      // Whole periods, or those that begin early in one would be counted once more than the others.
+      // Measure whole periods, or elections that start early in a period would count once more than the others.
       const measureMs = Math.max(amount.scaleMs, 3 * size.heartbeatMs);
       await measure({ ...size, store: engine.name, tableName: 'scale', measureMs }, engineEnv(engine.endpoint));
     } finally {

@@ -1,4 +1,4 @@
-/** What the bench needs beside the repository: the others' packages, the candidates as plain JavaScript, and facts for the caption. */
+/** Prepares a run: installs the compared packages, bundles the programs, and describes the machine. */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
@@ -14,12 +14,12 @@ export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const ENGINES = join(ROOT, '.engines');
 
 /**
- * The engine for what counts writes a second: one that takes less of the processors than what is measured. DynamoDB Local takes five
- * milliseconds for each write.
+ * The engine for throughput measurements. DynamoDB Local needs about 5 ms of CPU for each write, and would be the
+ * bottleneck.
  */
 export const QUICKEST = 'dynoxide';
 
-/** Exact, so that the same command measures the same. `aws-sdk` is for the second, `ioredis` for the last. */
+/** Exact versions, for repeatable results. `dynamodb-lock-client` needs `aws-sdk`, and `bullmq` needs `ioredis`. */
 const PEERS = {
   '@deliveryhero/dynamodb-lock': '2.0.0',
   'dynamodb-lock-client': '0.7.3',
@@ -28,7 +28,7 @@ const PEERS = {
   bullmq: '6.7.12',
 } as const;
 
-/** Installs the others' packages beside the engines, once: the repository does not carry them. */
+/** Installs the compared packages under `.engines`, once. They are not dependencies of the repository. */
 export async function installPeers(say: (line: string) => void): Promise<string> {
   const folder = join(ENGINES, 'peers');
   const wanted = JSON.stringify({ name: 'peers', private: true, dependencies: PEERS }, undefined, 2);
@@ -46,8 +46,8 @@ export async function installPeers(say: (line: string) => void): Promise<string>
 }
 
 /**
- * Bundles a program of the bench, and returns where it is. A process that is replaced starts in a fraction of the time
- * then, and disturbs the others less than one that has to be translated first.
+ * Bundles a benchmark program and returns its path. A bundle starts much faster than TypeScript source, so a restart
+ * disturbs the other processes less.
  */
 export async function bundle(program: string): Promise<string> {
   const outfile = join(ENGINES, 'bench', `${basename(program)}.mjs`);
@@ -65,7 +65,7 @@ export async function bundle(program: string): Promise<string> {
   return outfile;
 }
 
-/** Where and with what it was measured. */
+/** The environment of a measurement. */
 export interface Setting {
   readonly command: string;
   readonly date: string;
@@ -78,7 +78,7 @@ export interface Setting {
 }
 
 export async function describeSetting(args: readonly string[], engineLine: string): Promise<Setting> {
-  const model = cpus()[0]?.model.trim() ?? 'an unknown processor';
+  const model = cpus()[0]?.model.trim() ?? 'an unknown CPU';
   const commit = await run('git', ['rev-parse', '--short', 'HEAD'], { cwd: ROOT })
     .then(({ stdout }) => stdout.trim())
     .catch(() => 'unknown');
@@ -95,7 +95,7 @@ export async function describeSetting(args: readonly string[], engineLine: strin
 
 export const load = (): number => Math.round((loadavg()[0] ?? 0) * 10) / 10;
 
-/** What a process has of the memory for itself: what it shares with no other one. In MB. */
+/** A process's private memory, in MB. */
 export function megabytesOf(pid: number): number {
   const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
   const parts = [...rollup.matchAll(/^Private_\w+:\s+(\d+)/gm)];

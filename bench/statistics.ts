@@ -1,4 +1,4 @@
-/** What many measured figures come to. */
+/** Summary statistics of measurements. */
 
 export interface Spread {
   readonly count: number;
@@ -8,7 +8,7 @@ export interface Spread {
   readonly max: number;
 }
 
-/** The nearest rank: with few figures the p99 is the largest of them, and nothing is invented between two. */
+/** Percentiles by nearest rank, without interpolation. In a small sample, the p99 is the maximum. */
 export function spread(values: readonly number[]): Spread | undefined {
   if (values.length === 0) return undefined;
   const sorted = [...values].sort((a, b) => a - b);
@@ -16,5 +16,5 @@ export function spread(values: readonly number[]): Spread | undefined {
   return { count: values.length, p50: at(0.5), p90: at(0.9), p99: at(0.99), max: at(1) };
 }
 
-/** Uniform from `least` to `most`: the delays of the bench, so that no two rhythms keep one phase. */
+/** A uniformly random delay, so that no two periodic activities stay in phase. */
 export const between = (least: number, most: number): number => least + (most - least) * Math.random();

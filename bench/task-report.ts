@@ -2,7 +2,7 @@
 import type { QueueName } from './queues/queue.js';
 import type { Results } from './results.js';
 import type { Spread } from './statistics.js';
-import { captionOf, quantiles, table, whole } from './table.js';
+import { quantiles, table, whole } from './table.js';
 
 const QUEUE_TITLES: Record<QueueName, string> = { tenure: 'Tenure', bullmq: 'BullMQ 6.7.12', sqs: 'SQS' };
 const rate = (perSecond: number): string => whole(Math.round(perSecond));
@@ -10,69 +10,60 @@ const rate = (perSecond: number): string => whole(Math.round(perSecond));
 export function taskTables({ workforce, registry, queues }: Results): string[][] {
   const parts: string[][] = [];
   if (workforce !== undefined) {
-    const { submitted, enginePerSecond, done, begunMs, claimedMs, diedMs, leaseMs, setting } = workforce;
+    const { submitted, enginePerSecond, done, begunMs, claimedMs, diedMs, leaseMs } = workforce;
     const waits = (what: string, times: readonly number[] | Spread) => [what, ...quantiles(times, true)];
     parts.push([
       'Tasks of a pool',
       table(
-        [
-          'submitted a second by so many callers',
-          'added to each request',
-          'one at a time',
-          'by `scatter()`',
-          'times as many',
-        ],
+        ['submitters', 'added latency', '`submit()`/s', '`scatter()` tasks/s', 'ratio'],
         submitted.map(({ callers, delayMs, one, many }) => [
           ...[`${callers}`, `${delayMs} ms`],
           ...[rate(one), rate(many), (many / one).toFixed(1)],
         ]),
       ),
-      `The engine takes ${rate(enginePerSecond)} such items a second by a bare \`BatchWriteItem\`. So it is the limit of \`scatter()\` here, however many call it.`,
+      `The engine itself accepts ${rate(enginePerSecond)} such items a second by \`BatchWriteItem\`, which limits \`scatter()\` here.`,
       table(
-        ['workers', 'tasks a second, submitted, done and gathered'],
+        ['workers', 'tasks/s, end to end'],
         done.map(({ workers, perSecond }) => [`${workers}`, rate(perSecond)]),
       ),
       table(
-        ['how long tasks take, in ms', 'tasks', 'p50', 'p90', 'p99', 'max'],
+        ['latency, ms', 'tasks', 'p50', 'p90', 'p99', 'max'],
         [
-          waits('from the submission to the beginning, in an idle pool', begunMs),
-          waits('from the claim to the end, in a busy pool, of tasks that do nothing', claimedMs ?? []),
-          waits(`from the death of the worker to the next beginning (lease ${leaseMs} ms)`, diedMs),
+          waits('submission to start, idle pool', begunMs),
+          waits('claim to completion, busy pool', claimedMs ?? []),
+          waits(`worker's death to restart (lease ${leaseMs} ms)`, diedMs),
         ],
       ),
-      'The engine, the workers and what submits share the processors of this machine: so more workers do no more here.',
-      captionOf(setting),
+      'The engine, the workers and the submitter share the machine, so more workers add no throughput here.',
     ]);
   }
   if (registry !== undefined) {
-    const { joinedMs, leftMs, silenced, setting } = registry;
+    const { joinedMs, leftMs, silenced } = registry;
     parts.push([
-      'Members that join and leave: until a watcher hears of it, in ms',
+      'Membership changes: ms until a watcher sees them',
       table(
-        ['from', 'times', 'p50', 'p90', 'p99', 'max'],
+        ['change', 'samples', 'p50', 'p90', 'p99', 'max'],
         [
           ['`join()`', ...quantiles(joinedMs, true)],
           ['`leave()`', ...quantiles(leftMs, true)],
           [
-            `the silence of a third of ${whole(silenced.members)} (lease ${silenced.leaseMs} ms)`,
+            `a third of ${whole(silenced.members)} members cut off (lease ${silenced.leaseMs} ms)`,
             ...quantiles(silenced.heardMs, true),
           ],
         ],
       ),
-      'The brake holds so many expiries back for two more leases. The bench fails if one is reported twice, or if a member that lives is expired.',
-      captionOf(setting),
+      'The brake delays a mass expiry by two leases. The benchmark fails if an expiry is reported twice or a live member expires.',
     ]);
   }
   if (queues !== undefined) {
-    const { rows, missing, setting } = queues;
+    const { rows, missing } = queues;
     parts.push([
-      'The same tasks in other queues: how many a second',
+      'Other queues: tasks/s',
       table(
-        ['system', 'runs here on', 'submitted one at a time', 'submitted at once', 'submitted, done and reported'],
+        ['system', 'backend', 'submitted singly', 'submitted in bulk', 'end to end'],
         rows.map(({ system, on, one, many, done }) => [QUEUE_TITLES[system], on, ...[one, many, done].map(rate)]),
       ),
       ...missing,
-      captionOf(setting),
     ]);
   }
   return parts;

@@ -1,4 +1,4 @@
-/** One leader and two standbys of one system, as processes of their own, and the waiting for what they do. */
+/** A team: one leader and two standbys of one system, each a process. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostMs } from '../lib/local/process/host-clock.js';
@@ -14,7 +14,7 @@ const SIZE = 3;
 const LIMIT_MS = 60_000;
 const LOOK_EVERY_MS = 5;
 
-/** What all teams of a run share. */
+/** The state shared by all teams of a run. */
 export interface Stage {
   readonly engine: string;
   readonly tableName: string;
@@ -48,7 +48,7 @@ export class Team {
     return this.candidates.find((candidate) => candidate.leading);
   }
 
-  /** Brings the team to its full size, each after a random while, so that nobody keeps anybody's phase. */
+  /** Starts the missing members after random delays, so that their timers are out of phase. */
   async complete(): Promise<void> {
     while (this.candidates.length < SIZE) {
       await sleep(between(0, LEASE_MS));
@@ -56,7 +56,10 @@ export class Team {
     }
   }
 
-  /** Full, led, and at rest for long enough that every standby knows the leader's rhythm; and at no moment in particular. */
+  /**
+   * Waits until the team is complete, has a leader, and has been idle for long enough that the standbys' polls have
+   * settled. Returns at a random moment.
+   */
   async settle(leastMs = 6_000): Promise<MeasuredCandidate> {
     await this.complete();
     for (;;) {
@@ -67,7 +70,7 @@ export class Team {
     }
   }
 
-  /** The first election after so many. */
+  /** Waits for the next election after this many. */
   next(after: number): Promise<Election> {
     return this.until('the next leader', () => this.elections[after]);
   }
@@ -77,7 +80,8 @@ export class Team {
     for (;;) {
       const found = look();
       if (found !== undefined) return found;
-      if (hostMs() - from > limitMs) throw new Error(`${this.system}: ${what} did not come within ${limitMs / 1000} s`);
+      if (hostMs() - from > limitMs)
+        throw new Error(`${this.system}: timed out after ${limitMs / 1000} s waiting for ${what}`);
       await sleep(LOOK_EVERY_MS);
     }
   }

@@ -1,4 +1,4 @@
-/** One worker of the bench, as a process of its own: it does nothing but say when it begins a task, or wait. */
+/** A worker process whose tasks only report that they started, or wait. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Cluster } from '../lib/cluster/index.js';
 import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
@@ -10,9 +10,9 @@ export interface WorkerTask {
   readonly leaseMs: number;
 }
 
-/** What a task is to do. */
+/** A task's payload. */
 export interface Duty {
-  /** It says when it has begun. */
+  /** Report the start. */
   readonly says?: boolean;
   readonly takesMs?: number;
 }
@@ -20,10 +20,10 @@ export interface Duty {
 export type Said =
   | { readonly is: 'ready' }
   | { readonly is: 'begun'; readonly key: string; readonly at: number }
-  /** From the claim of each of some tasks to its end. */
+  /** The time from claim to completion of some tasks. */
   | { readonly is: 'done'; readonly claimedMs: readonly number[] };
 
-/** So many are reported at a time. */
+/** How many samples are reported at a time. */
 const REPORTED = 50;
 
 const { leases, tasks, leaseMs } = givenTask<WorkerTask>();
@@ -49,7 +49,7 @@ channel.onEnd(async () => {
   channel.close();
 });
 
-/** Of each task, the time from sending its claim, which is its first write here, to the answer to its end, which is the second. */
+/** Measures each task from sending its first write, the claim, to the reply to its second, the completion. */
 function timeClaims({ middlewareStack }: DynamoDBClient, report: (claimedMs: number[]) => void): void {
   const claimedAt = new Map<string, number>();
   let claimedMs: number[] = [];

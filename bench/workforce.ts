@@ -1,4 +1,4 @@
-/** How fast a pool is: submitting, tasks a second by the number of workers, and how soon the tasks of a dead worker go on. */
+/** Measures a pool: submission rate, throughput by number of workers, and reassignment time after a worker dies. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BatchWriteItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
@@ -15,16 +15,16 @@ import { bundle, describeSetting, load, QUICKEST } from './setup.js';
 import { spread } from './statistics.js';
 import type { Duty, Said, WorkerTask } from './workforce-program.js';
 
-/** Where workers die. From this lease on, polls have their full second. */
+/** The lease where workers are killed. It is the shortest one at which polls use their full default interval. */
 const LEASE_MS = 10_000;
-/** Until all workers have their share of the lanes. */
+/** The time for all workers to get their share of the lanes. */
 const SETTLE_MS = 3_000;
-/** Elsewhere: a machine that is busy takes no lane away. */
+/** The lease elsewhere: long enough that a busy machine moves no lanes. */
 const LONG_LEASE_MS = 15_000;
 
-/** What an answer of DynamoDB takes within its Region. An engine on this machine has no such wait. */
+/** DynamoDB's typical latency within a Region, which a local engine lacks. */
 const DYNAMODB_MS = 5;
-/** Rates of submissions are the median of so many. */
+/** Submission rates are the median of this many runs. */
 const RUNS = 5;
 
 type Found = NonNullable<Results['workforce']>;
@@ -40,7 +40,7 @@ export async function workforce(
   const bench = new Bench(program, engine.endpoint);
   try {
     const submitted: Found['submitted'][number][] = [];
-    await bench.submitted(4, 100, 'one at a time', 0); // nothing is measured before it is compiled
+    await bench.submitted(4, 100, 'one at a time', 0); // warms up the JIT
     for (const delayMs of [0, DYNAMODB_MS]) {
       for (const callers of quick ? [1] : [1, 2, 4]) {
         const [ones, manys]: [number[], number[]] = [[], []];
@@ -62,9 +62,7 @@ export async function workforce(
     }
     const begunMs = await bench.begun(quick ? 20 : 60);
     const diedMs = await bench.died(quick ? 1 : 12);
-    say(
-      `a task began after ${Math.max(...begunMs)} ms at most, those of a dead worker after ${Math.max(...diedMs)} ms`,
-    );
+    say(`tasks started within ${Math.max(...begunMs)} ms, and those of a dead worker within ${Math.max(...diedMs)} ms`);
     setting.load.after = load();
     return {
       setting,
@@ -82,10 +80,10 @@ export async function workforce(
   }
 }
 
-/** Each measurement has tables of its own. */
+/** Each measurement has its own tables. */
 class Bench {
   readonly #running = new Set<SupervisedProcess<Said, never>>();
-  /** Of the tasks of {@link done}. */
+  /** Samples from the tasks of {@link done}. */
   readonly claimedMs: number[] = [];
   readonly #begun = new Map<string, { at: number; by: SupervisedProcess<Said, never> }[]>();
 
@@ -94,7 +92,7 @@ class Bench {
     private readonly endpoint: string,
   ) {}
 
-  /** Tasks submitted a second, so many by each caller. @param delayMs is added to each request */
+  /** Tasks submitted per second. @param delayMs is added to each request */
   async submitted(
     callers: number,
     tasks: number,
@@ -114,7 +112,7 @@ class Bench {
     return (callers * tasks) / seconds;
   }
 
-  /** What the engine takes at all: copies of a task a second, by `BatchWriteItem` without conditions. */
+  /** The engine's limit: task items per second by unconditional `BatchWriteItem`. */
   async bare(tasks: number): Promise<number> {
     const { pool, client, close } = await this.#pool(0);
     await pool.submit({});
@@ -136,7 +134,7 @@ class Bench {
     return tasks / seconds;
   }
 
-  /** Tasks done a second, from the first look at a full pool to the last result. */
+  /** Tasks completed per second, from the first poll of a full pool to the last result. */
   async done(workers: number, tasks: number): Promise<number> {
     const { pool, close } = await this.#pool(workers);
     const began = performance.now();
@@ -147,7 +145,7 @@ class Bench {
     return tasks / seconds;
   }
 
-  /** From the submission of a task to its beginning, in a pool that waits for work: ms. */
+  /** Milliseconds from the submission of a task to its start, in an idle pool. */
   async begun(tasks: number): Promise<number[]> {
     const { pool, close } = await this.#pool(2);
     const waited: number[] = [];
@@ -161,7 +159,7 @@ class Bench {
     return waited;
   }
 
-  /** From the death of a worker to the moment when each of its tasks has begun elsewhere: ms. */
+  /** Milliseconds from a worker's death until each of its tasks restarts elsewhere. */
   async died(deaths: number): Promise<number[]> {
     const waited: number[] = [];
     for (let n = 0; n < deaths; n += 1) {
@@ -170,7 +168,7 @@ class Bench {
       const keys = await pool.scatter(Array.from({ length: 30 }, () => ({ payload: duty })));
       const first = await Promise.all(keys.map((key) => this.#begins(key, 1)));
       await sleep(Math.random() * LEASE_MS * 0.3); // at any point between two heartbeats
-      const victim = [...this.#running][2]!; // as a rule the first one deals, and its death takes longer
+      const victim = [...this.#running][2]!; // the first worker is usually the assigner, whose death takes longer to recover from
       const killedAt = Date.now();
       await victim.end('SIGKILL');
       const its = keys.filter((_, at) => first[at]!.by === victim);
@@ -221,7 +219,7 @@ class Bench {
           const all = this.#begun.get(said.key) ?? [];
           this.#begun.set(said.key, [...all, { at: said.at, by: worker }]);
         },
-        onExit: () => reject(new Error(`A worker has ended. ${worker.lastOutput}`)),
+        onExit: () => reject(new Error(`A worker exited. ${worker.lastOutput}`)),
       });
       this.#running.add(worker);
     });

@@ -1,4 +1,4 @@
-/** What is measured of a server of ZooKeeper's protocol, whichever it is: by one client, the same for all. */
+/** The measurements of a ZooKeeper server or gateway, all made with the same client. */
 
 import { type Packet, WireClient } from '../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../lib/zookeeper/wire/codes.js';
@@ -30,11 +30,11 @@ export async function times(count: number, once: (n: number) => Promise<unknown>
   return found;
 }
 
-/** How long each request of one client takes that waits for every answer, in ms. */
+/** The latency of each request of a sequential client, in ms. */
 export async function latencies(port: number, root: string, count: number) {
   const client = await WireClient.connect(port);
   await answered(create(client, root));
-  await times(count, (n) => answered(create(client, `${root}/warm-${n}`))); // a server compiles what is used often
+  await times(count, (n) => answered(create(client, `${root}/warm-${n}`))); // warms up the server's JIT
   const found = {
     create: await times(count, (n) => answered(create(client, `${root}/${n}`))),
     set: await times(count, () => answered(set(client, root))),
@@ -44,7 +44,7 @@ export async function latencies(port: number, root: string, count: number) {
   return found;
 }
 
-/** Writes a second, with so many under way at a time. */
+/** Writes per second, with this many in flight. */
 export async function writesPerSecond(port: number, root: string, outstanding: number, count: number): Promise<number> {
   const client = await WireClient.connect(port);
   await create(client, root);
@@ -62,7 +62,7 @@ export async function writesPerSecond(port: number, root: string, outstanding: n
   return count / seconds;
 }
 
-/** From the sending of a change to its event at a client that watches, in ms. */
+/** Milliseconds from sending a write until a watching client gets its event. */
 export async function eventsAfter(writes: number, watches: number, root: string, count: number): Promise<number[]> {
   const [writer, watcher] = [await WireClient.connect(writes), await WireClient.connect(watches)];
   await create(writer, root);
@@ -78,7 +78,7 @@ export async function eventsAfter(writes: number, watches: number, root: string,
   return found;
 }
 
-/** Opens so many sessions, and returns them. */
+/** Opens `count` sessions. */
 export async function openSessions(port: number, count: number): Promise<WireClient[]> {
   const clients: WireClient[] = [];
   while (clients.length < count) {
@@ -88,7 +88,7 @@ export async function openSessions(port: number, count: number): Promise<WireCli
   return clients;
 }
 
-/** From the death of a client to the end of its ephemeral node, in ms. */
+/** Milliseconds from a client's death until its ephemeral node is deleted. */
 export async function deathOfClient(port: number, root: string, timeoutMs: number): Promise<number> {
   const [dying, watcher] = [await WireClient.connect(port, { timeoutMs }), await WireClient.connect(port)];
   await answered(create(dying, root, 1));
@@ -105,7 +105,7 @@ export async function deathOfClient(port: number, root: string, timeoutMs: numbe
   return performance.now() - beganAt;
 }
 
-/** From the death of a gateway to the first write that its client has answered at another one, in ms. */
+/** Milliseconds from a gateway's death until another gateway acknowledges its client's next write. */
 export async function deathOfGateway(kill: () => Promise<unknown>, dies: number, lives: number, root: string) {
   const before = await WireClient.connect(dies);
   await answered(create(before, root, 1));

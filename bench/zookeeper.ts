@@ -1,4 +1,4 @@
-/** Gateways beside a real ZooKeeper: the same client, on the same machine, one after the other. */
+/** Compares gateways with a real ZooKeeper, one after the other, with the same client on the same machine. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ type Server = Found['servers'][number];
 interface Amounts {
   readonly requests: number;
   readonly writes: number;
-  /** How often a rate is measured, which is then their median. */
+  /** Rates are the median of this many runs. */
   readonly rounds: number;
   readonly sessions: number;
   readonly deaths: number;
@@ -31,7 +31,7 @@ const FULL: Amounts = { requests: 300, writes: 4_000, rounds: 5, sessions: 10_00
 const QUICK: Amounts = { requests: 20, writes: 300, rounds: 1, sessions: 100, deaths: 1 };
 
 const TABLE = 'bench';
-/** The shortest that a real ZooKeeper grants. */
+/** The shortest session timeout that ZooKeeper grants by default. */
 const TIMEOUT_MS = 4_000;
 
 export async function zookeeper(
@@ -52,7 +52,7 @@ export async function zookeeper(
   try {
     const missing = await missingHere();
     if (missing === undefined) {
-      // As it is installed: with its own compiler settings, and with what it writes on the disk.
+      // ZooKeeper runs with its own JVM settings, and writes to disk.
       const real = await startZooKeeper({ java: [], properties: { forceSync: 'yes' } });
       await measured('ZooKeeper 3.9, one server', { pid: real.pid, port: real.port });
       await real.stop();
@@ -91,19 +91,19 @@ export async function zookeeper(
   }
 }
 
-/** How long the engine takes for what each write of a gateway needs: one slot, put by nobody else. Makes the table. */
+/** Creates the table, and measures the engine's latency for one uncontended slot write. */
 async function putsAlone(engine: Engine, count: number): Promise<number[]> {
   const dynamo = engineClient(engine.endpoint);
   await createTable({ client: dynamo, tableName: TABLE, stream: false });
   const log = new DynamoLogStore(dynamo, TABLE, { title: 'the bench', pk: 'bench' }, 65_536);
   const body = { data: 'x'.repeat(300) };
-  // The first half is to warm up, as with the servers.
+  // The first half is warm-up, as for the servers.
   const found = await client.times(2 * count, (n) => log.put({ slot: n + 1, by: 'bench', body }));
   dynamo.destroy();
   return found.slice(count);
 }
 
-/** A rate differs from run to run: the median of some. */
+/** The median of several runs. */
 async function medianRate(rounds: number, rate: (round: number) => Promise<number>): Promise<number> {
   const found: number[] = [];
   while (found.length < rounds) found.push(await rate(found.length));
@@ -133,14 +133,14 @@ async function measure(title: string, { pid, port }: Ports, amounts: Amounts): P
   return { title, create, set, get, writesPerSecond, eventMs, clientDiedMs, startMb, sessionsMb, sessionsPerSecond };
 }
 
-/** The least of some looks: the thread of a snapshot takes memory for a moment. */
+/** The minimum of several samples, because a snapshot's thread takes memory briefly. */
 async function megabytesAtRest(pid: number, { rounds }: Amounts): Promise<number> {
   const looks: number[] = [];
   while (looks.length < rounds) looks.push(await sleep(500, megabytesOf(pid)));
   return Math.min(...looks);
 }
 
-/** What a write of 100 bytes costs: the capacity units and the bytes of all slots that were written, divided by the writes. */
+/** The capacity units and bytes of all written slots, per 100-byte write. */
 async function costsOfWrites(
   dynamo: DynamoDBClient,
   { port }: Ports,
@@ -159,7 +159,7 @@ async function costsOfWrites(
   };
 }
 
-/** Each slot was written once, as long as the log has not begun anew. */
+/** Each slot was written once, as long as the ring has not wrapped. */
 async function writtenIn(dynamo: DynamoDBClient): Promise<{ units: number; bytes: number }> {
   const written = { units: 0, bytes: 0 };
   const FilterExpression = 'attribute_exists(slot)';
@@ -175,7 +175,7 @@ async function writtenIn(dynamo: DynamoDBClient): Promise<{ units: number; bytes
   return written;
 }
 
-/** As DynamoDB counts it, but for a few bytes. */
+/** DynamoDB's item size, to within a few bytes. */
 const sizeOf = (item: Record<string, AttributeValue>): number =>
   Object.entries(item).reduce(
     (sum, [name, { B, S, N }]) => sum + name.length + (B?.length ?? S?.length ?? N!.length),
@@ -221,7 +221,7 @@ class Gateway implements Ports {
       const child: SupervisedProcess<GatewayReady, never> = new SupervisedProcess<GatewayReady, never>({
         ...{ program, endpoint, task },
         onReport: ({ port }) => resolve(new Gateway(child, port)),
-        onExit: () => reject(new Error(`A gateway has ended. ${child.lastOutput}`)),
+        onExit: () => reject(new Error(`A gateway exited. ${child.lastOutput}`)),
       });
     });
   }

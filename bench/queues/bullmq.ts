@@ -1,4 +1,4 @@
-/** BullMQ, the package itself, on a Redis that keeps all in memory. */
+/** The BullMQ package, on a Redis without persistence. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { CONCURRENCY, type Queue, type QueuePlace } from './queue.js';

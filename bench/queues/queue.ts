@@ -1,4 +1,4 @@
-/** A queue of tasks as the bench uses it: the same work for each system. */
+/** The interface through which the benchmark runs the same workload on each queue. */
 
 export const QUEUES = ['tenure', 'bullmq', 'sqs'] as const;
 export type QueueName = (typeof QUEUES)[number];
@@ -6,23 +6,23 @@ export type QueueName = (typeof QUEUES)[number];
 export interface Queue {
   /** Submits a task, and waits for the answer. */
   submit(): Promise<void>;
-  /** Submits so many, by what the system has for many. */
+  /** Submits `count` tasks with the system's bulk API. */
   submitAll(tasks: number): Promise<void>;
-  /** Resolves when all that this process has submitted by {@link submitAll} is done, as far as the system says. */
+  /** Resolves when the system reports all tasks of {@link submitAll} as done. */
   done(): Promise<void>;
-  /** Does tasks in this process from now on: {@link CONCURRENCY} at a time, and nothing for each. */
+  /** Starts running no-op tasks in this process, {@link CONCURRENCY} at a time. */
   work(): Promise<void>;
 }
 
 /** How a process reaches a queue. */
 export interface QueuePlace {
-  /** Each name is a queue of its own. */
+  /** Each name is a separate queue. */
   readonly name: string;
-  /** The folder with the others' packages. */
+  /** The folder in which the compared packages are installed. */
   readonly peers: string;
   readonly redisPort: number;
 }
 
 export const CONCURRENCY = 50;
-/** So many requests of one submitter are under way, where the system leaves that to the caller. */
+/** The requests that a submitter keeps in flight, where the system leaves that to the caller. */
 export const REQUESTS = 4;

@@ -1,7 +1,4 @@
-/**
- * SQS by the AWS SDK. It keeps no results: a task is done when its message is deleted, and all are when the queue says that it is
- * empty.
- */
+/** SQS through the AWS SDK. It stores no results, so a task counts as done when its message is deleted. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CreateQueueCommand,
@@ -14,7 +11,7 @@ import {
 } from '@aws-sdk/client-sqs';
 import { CONCURRENCY, type Queue, type QueuePlace, REQUESTS } from './queue.js';
 
-/** What SQS takes, or gives, by one request. */
+/** SQS's batch size limit. */
 const BATCH = 10;
 const LEFT = ['ApproximateNumberOfMessages', 'ApproximateNumberOfMessagesNotVisible'] as const;
 

@@ -1,4 +1,4 @@
-/** A pool of this library. */
+/** A Tenure pool. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from '../../lib/cluster/index.js';
 import { Workforce } from '../../lib/workforce/index.js';

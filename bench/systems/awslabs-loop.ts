@@ -1,7 +1,7 @@
 /**
- * A loop with the timings of awslabs' `dynamodb-lock-client` (Java, 1.4.0), written from its documentation: a heartbeat
- * thread with a rhythm of its own, waiters that read once per refresh period (its default, 1 s) and count a lease from the
- * read that first showed a version, endlessly; a refused heartbeat gives the lock up; a release deletes the item.
+ * Imitates the timings of awslabs' `dynamodb-lock-client` (Java, 1.4.0), from its documentation. Heartbeats run on
+ * their own timer. Waiters read once per refresh period (1 s by default) and count a lease from the first read of a
+ * version. A rejected heartbeat loses the lock, and a release deletes the item.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { VersionedItem } from './item.js';
@@ -59,7 +59,7 @@ export const awslabsLoop: System = ({ name, tableName, id, leaseMs, heartbeatMs 
   };
 
   const release = async (why: string) => {
-    await writing; // a release waits for the heartbeat under way, whose version it has to name
+    await writing; // a release needs the version of the heartbeat that is in flight
     const held = mine;
     if (held === undefined) return;
     mine = undefined;

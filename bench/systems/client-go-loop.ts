@@ -1,8 +1,7 @@
 /**
- * A loop with the timings of client-go's `leaderelection`: its defaults of 15, 10 and 2 s keep their proportion to the lease,
- * so at 3 s it renews every 0.4 s. Written from its documentation, on a DynamoDB item instead of a Kubernetes Lease:
- * waiters read every 1 to 2.2 retry periods at random; a refused renewal is settled by a read; a release writes an empty
- * holder (`ReleaseOnCancel`), which the others find at their next try.
+ * Imitates the timings of client-go's `leaderelection` on a DynamoDB item, from its documentation. Its defaults of 15,
+ * 10 and 2 s are scaled to the lease, so with a lease of 3 s it renews every 0.4 s. Waiters read every 1 to 2.2 retry
+ * periods. A read resolves a rejected renewal, and a release writes an empty holder (`ReleaseOnCancel`).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Seen, VersionedItem } from './item.js';

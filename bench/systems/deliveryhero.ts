@@ -1,6 +1,6 @@
 /**
- * `@deliveryhero/dynamodb-lock`, the package itself, with its defaults but for the times. It has no word for a lost lock: a
- * refused heartbeat is an unhandled rejection, which ends the process unless the program catches all of those.
+ * The package `@deliveryhero/dynamodb-lock`, with its defaults except for the timings. It has no event for a lost lock:
+ * a rejected heartbeat is an unhandled rejection, which by default ends the process.
  */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ export const deliveryhero: System = ({ name, tableName, leaseMs, heartbeatMs, pe
     try {
       lock = await client.lock('lock', name, { leaseDurationInMs: leaseMs, prolongEveryMs: heartbeatMs });
     } catch {
-      // A request that failed, as a program of its users would see it: it asks again.
+      // A user's program would retry a failed request.
       await sleep(heartbeatMs);
       return stand();
     }

@@ -1,6 +1,6 @@
 /**
- * `dynamodb-lock-client`, the package itself, "fail open" as its README recommends for locks that outlive a crash, on the
- * AWS SDK for JavaScript v2 that it needs. Its defaults, but for the times, and for the tries, which never end here.
+ * The package `dynamodb-lock-client`, on the AWS SDK v2, in the "fail open" mode that its README recommends for
+ * recovery after a crash. It keeps its defaults except for the timings and unlimited retries.
  */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -47,7 +47,7 @@ export const dynamodbLockClient: System = ({ name, tableName, endpoint, leaseMs,
       won.on('error', () => {
         if (lock !== won) return;
         lock = undefined;
-        on.lost('a heartbeat failed'); // and no further one is sent: the lock stands until its lease has run out
+        on.lost('a heartbeat failed'); // it sends no more heartbeats, so the lock stays until its lease expires
         stand();
       });
     });

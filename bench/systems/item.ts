@@ -1,4 +1,4 @@
-/** One item with a version, and its conditional writes: what both of the loops with others' timings stand on. */
+/** One versioned item with conditional writes, shared by the two imitation loops. */
 import { randomUUID } from 'node:crypto';
 import {
   ConditionalCheckFailedException,
@@ -14,7 +14,7 @@ export interface Seen {
   readonly leaseMs: number;
 }
 
-/** The default client of the SDK, with its defaults: three attempts of each call. */
+/** The SDK's default client, which makes three attempts for each call. */
 export class VersionedItem {
   readonly #client = new DynamoDBClient({});
 
@@ -31,7 +31,10 @@ export class VersionedItem {
     return { owner: Item.owner?.S ?? '', version: Item.version?.S ?? '', leaseMs: Number(Item.leaseMs?.N) };
   }
 
-  /** Writes a new version over `over` (undefined: there is no item yet). Returns it; undefined if it was refused. */
+  /**
+   * Replaces version `over`, or creates the item if that is undefined. Returns the new version, or undefined if the
+   * write was rejected.
+   */
   async write(owner: string, leaseMs: number, over: string | undefined): Promise<string | undefined> {
     const version = randomUUID();
     const put = new PutItemCommand({

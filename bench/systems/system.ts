@@ -1,4 +1,4 @@
-/** What a candidate of any kind is given, and what it reports: the bench measures all of them in the same way. */
+/** The interface of a candidate, through which the benchmark measures every system in the same way. */
 
 export const SYSTEMS = ['tenure', 'deliveryhero', 'dynamodb-lock-client', 'awslabs-loop', 'client-go-loop'] as const;
 export type SystemName = (typeof SYSTEMS)[number];
@@ -11,34 +11,34 @@ export const TITLES: Readonly<Record<SystemName, string>> = {
   'client-go-loop': "a loop with client-go's timings",
 };
 
-/** All that a candidate process needs to know: its only argument. */
+/** The settings of a candidate process, passed as its only argument. */
 export interface Settings {
   readonly system: SystemName;
   readonly id: string;
   readonly name: string;
   readonly tableName: string;
-  /** The proxy through which the requests of this process go, and are counted. */
+  /** The proxy that counts this process's requests. */
   readonly endpoint: string;
   readonly leaseMs: number;
   readonly heartbeatMs: number;
-  /** Where the npm packages of others were installed. */
+  /** The folder in which the compared packages are installed. */
   readonly peers: string;
 }
 
-/** What a candidate reports. Each call is noted with its time. */
+/** A candidate's events. Each call is recorded with its time. */
 export interface CandidateEvents {
-  /** It leads, and its work may begin. */
+  /** It leads, and its work may start. */
   elected(): void;
-  /** Its work has to stop. Not called where nothing comes before the end itself. */
+  /** Its work has to stop. Not called by systems that give no warning before the term ends. */
   stopping(): void;
-  /** It says itself that it leads no more. */
+  /** It reports that it no longer leads. */
   lost(why: string): void;
 }
 
 export interface Candidate {
-  /** Gives the office back now, and stands again later. */
+  /** Resigns now, and campaigns again later. */
   resign(): Promise<void>;
-  /** Gives the office back as the library recommends it at the end of a process, and stands no more. */
+  /** Releases the lease as the library recommends for a shutdown, and stops campaigning. */
   close(): Promise<void>;
 }
 

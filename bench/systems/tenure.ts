@@ -10,7 +10,7 @@ export const tenure: System = ({ name, tableName, id, leaseMs, heartbeatMs }, on
   const running = election.run(
     async (mine) => {
       leadership = mine;
-      on.elected(); // in the work's own first line: the fence is raised by now
+      on.elected(); // on the work's first line, when the fence has been raised
       await new Promise<void>((resolve) => {
         if (mine.signal.aborted) resolve();
         else mine.signal.addEventListener('abort', () => resolve(), { once: true });
