@@ -19,7 +19,7 @@ import { FOR_CI, FOR_NIGHT, VARIANTS } from './variants.js';
 const PARTS = ['quint', 'replay', 'spin'] as const;
 type Part = (typeof PARTS)[number];
 
-const HELP = `npm run models -- [parts] [options]     checks the models of the protocol (docs/models.md)
+const HELP = `npm run models -- [parts] [options]     checks the models of the protocol (docs/internals/verification.md)
   parts          ${PARTS.join(', ')}; by default all of them
   --traces N     Quint's random traces (default 1500)
   --replays N    traces that are replayed on the code (default 200; with --nightly 1000)

@@ -6,7 +6,7 @@
 // comes late, or is lost. No clock is ever compared with another one, and each errs by at most DRIFT over any length.
 // A process may be copied with its memory: "c" is nobody, until it is a clone of "a" or "b".
 module tenure {
-  // Which protocol a trace is of: 0 is the one that ships. Any other number is a known-bad variant (docs/models.md), with
+  // Which protocol a trace is of: 0 is the one that ships. Any other number is a known-bad variant (docs/internals/verification.md), with
   // one rule left out, which must be found.
   const VARIANTS: Set[int]
   var omitted: int
@@ -730,12 +730,12 @@ module tenure {
   val S1 = CANDIDATES.filter(proc => leads(proc) and not(isUnproved(candidate.get(proc)))).size() <= 1
 
   // Of two clones, one at most renews the office that both had.
-  val C1 = started.filter(proc => not(isStandby(candidate.get(proc))) and candidate.get(proc).proved)
+  val K1 = started.filter(proc => not(isStandby(candidate.get(proc))) and candidate.get(proc).proved)
     .forall(p => started.forall(q => p == q or not(candidate.get(q).proved) or candidate.get(p).office != candidate.get(q).office))
 
   // And one at most begins the work of a term whose fence neither had raised; no process is found out that has no clone.
-  val C2 = begun.forall(x => begun.forall(y => x.term == y.term implies x.proc == y.proc))
-  val C3 = candidate.get("c").origin != "" or CANDIDATES.forall(proc => candidate.get(proc).name == candidate.get(proc).origin)
+  val K2 = begun.forall(x => begun.forall(y => x.term == y.term implies x.proc == y.proc))
+  val K3 = candidate.get("c").origin != "" or CANDIDATES.forall(proc => candidate.get(proc).name == candidate.get(proc).origin)
 
   // A candidate that may act is the record's holder; or the holder of a revoked term whose lease may not be taken yet.
   val S2 = CANDIDATES.forall(proc => leads(proc) and not(isUnproved(candidate.get(proc))) implies or {
@@ -792,7 +792,7 @@ module tenure {
   // Within a term the record never goes back to an older proclamation.
   val V1 = record.term == was.term and record.holder != "" implies record.value >= was.value
 
-  val safe = and { S1, S2, S3, S4, S5, S6, S7, S10, S11, C1, C2, C3, W1, W2, V1 }
+  val safe = and { S1, S2, S3, S4, S5, S6, S7, S10, S11, K1, K2, K3, W1, W2, V1 }
 
   // ------------------------------------------------------------------------------------------------------------------
   // Witnesses: what must be reachable, or the invariants say nothing.

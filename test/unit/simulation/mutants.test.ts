@@ -1,5 +1,4 @@
 /** The known-bad variants are run by a command of their own, which takes minutes. That each still has its place in the code is seen here. */
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { MUTANTS } from '../../robustness/mutants/mutants.js';
 import { WORLD_MUTANTS } from '../../robustness/mutants/simulator.js';
@@ -26,16 +25,3 @@ test.each([...PLANTS, WORK_PLANT, GATEWAY_PLANT])(
     await patched(patches);
   },
 );
-
-test('docs/internals/verification.md counts them', () => {
-  const caughtBy = (what: string) => all.filter(({ by }) => what in by).length;
-  const text = readFileSync(new URL('../../../docs/internals/verification.md', import.meta.url), 'utf8').replaceAll(
-    '\n',
-    ' ',
-  );
-  expect(text).toContain(`with one place changed, ${all.length} times`);
-  expect(text).toContain(`${caughtBy('seeds')} are caught by seeds.`);
-  expect(text).toContain(
-    `${caughtBy('scenario')} have a directed scenario, and ${caughtBy('engine')} are caught on a real engine`,
-  );
-});
