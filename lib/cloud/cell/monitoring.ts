@@ -19,7 +19,7 @@ import type { AlarmPlan } from '../election/monitoring/alarm-table.js';
 import { wordsOf } from '../election/monitoring/metrics.js';
 import type { MonitoringOptions } from '../election/monitoring.js';
 import { type AlarmsSettings, checkAlarms, makeAlarm, settingsOfAlarm } from '../monitoring/alarms.js';
-import { Board, type Draw, graph, row } from '../monitoring/board.js';
+import { Board, type Draw, graph, row } from '../monitoring/widgets.js';
 import {
   CELL_ALARMS,
   type CellAlarmName,

@@ -25,7 +25,7 @@ import type { AlarmPlan } from '../election/monitoring/alarm-table.js';
 import { wordsOf } from '../election/monitoring/metrics.js';
 import type { MonitoringOptions } from '../election/monitoring.js';
 import { type AlarmsSettings, checkAlarms, makeAlarm, settingsOfAlarm } from '../monitoring/alarms.js';
-import { Board, graph, row } from '../monitoring/board.js';
+import { Board, graph, row } from '../monitoring/widgets.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { CLUSTER_ALARMS, type ClusterAlarmName, type MonitoredCluster, POOL_ALARMS } from './alarm-table.js';
 

@@ -54,7 +54,7 @@ export class CrashRelease extends Construct {
     this.deadLetterQueue = deadLetters(this, props, props.deadLetterQueue);
     this.function = makeFunction(this, 'Undertaker', {
       ...settingsOf(props),
-      file: 'undertaker',
+      file: 'crash-release',
       part: `${election}-undertaker`,
       description: `Tenure, election ${election}: revokes a leader whose ECS task has stopped`,
       environment: {

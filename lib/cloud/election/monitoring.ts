@@ -9,7 +9,7 @@ import { Duration } from 'aws-cdk-lib/core';
 import type { Construct, IConstruct } from 'constructs';
 import { processWide } from '../../base/process-wide.js';
 import { type AlarmsSettings, checkAlarms, makeAlarm, settingsOfAlarm } from '../monitoring/alarms.js';
-import { Board } from '../monitoring/board.js';
+import { Board } from '../monitoring/widgets.js';
 import { aliased } from '../shared/aliases.js';
 import { checkName, checkWhole, refusal, show } from '../shared/errors.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';

@@ -57,7 +57,7 @@ export class StandbyCounter extends Construct {
     this.deadLetterQueue = deadLetters(this, props, props.deadLetterQueue);
     this.function = makeFunction(this, 'RollCall', {
       ...settingsOf(props),
-      file: 'roll-call',
+      file: 'standby-counter',
       part: `${election}-roll-call`,
       description: `Tenure, election ${election}: counts the standbys once a minute`,
       environment: {

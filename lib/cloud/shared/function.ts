@@ -24,8 +24,8 @@ interface FunctionProps extends FunctionSettings {
     | 'heartbeater'
     | 'watchdog'
     | 'publisher'
-    | 'undertaker'
-    | 'roll-call'
+    | 'crash-release'
+    | 'standby-counter'
     | 'lease-api'
     | 'registrar'
     | 'worker';

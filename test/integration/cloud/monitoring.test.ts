@@ -127,10 +127,10 @@ describe('one table of metrics', () => {
   };
   const FILES = {
     candidate: /^lib\/serverless\/(meter|heartbeater)\.ts$/,
-    publisher: /publisher|office-event/,
-    'candidate or publisher': /meter|office-event/,
+    publisher: /publisher|leadership-event/,
+    'candidate or publisher': /meter|leadership-event/,
     watchdog: /watchdog/,
-    'roll call': /roll-call/,
+    'roll call': /standby-counter/,
     'any function': /^lambda\/shared\//,
   } as const;
 

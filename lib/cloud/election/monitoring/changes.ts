@@ -5,7 +5,7 @@
 import { LogQueryVisualizationType, LogQueryWidget } from 'aws-cdk-lib/aws-cloudwatch';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import { OFFICE_EVENTS } from '../../../names/leadership-events.js';
-import type { Draw } from '../../monitoring/board.js';
+import type { Draw } from '../../monitoring/widgets.js';
 import type { MonitoredElection } from './monitored-parts.js';
 
 const names = (messages: readonly string[]): string => messages.map((message) => `"${message}"`).join(', ');

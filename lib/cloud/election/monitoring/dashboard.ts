@@ -17,10 +17,10 @@ import {
 } from 'aws-cdk-lib/aws-cloudwatch';
 import { Duration } from 'aws-cdk-lib/core';
 import { METRICS, type MetricName } from '../../../names/metrics.js';
-import { type Draw, graph, row } from '../../monitoring/board.js';
-import { functionRows, queueGraphs, tableRow } from '../../monitoring/health.js';
+import { type Draw, graph, row } from '../../monitoring/widgets.js';
 import type { AlarmName } from './alarm-table.js';
 import { changesOfLeader, leadsNow } from './changes.js';
+import { functionRows, queueGraphs, tableRow } from './health.js';
 import { wordsOf } from './metrics.js';
 import type { MonitoredElection } from './monitored-parts.js';
 

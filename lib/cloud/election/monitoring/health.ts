@@ -3,8 +3,8 @@
 import { type IMetric, type MetricOptions, type Row, Stats } from 'aws-cdk-lib/aws-cloudwatch';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { Duration } from 'aws-cdk-lib/core';
-import type { MonitoredElection } from '../election/monitoring/monitored-parts.js';
-import { type Draw, graph, row } from './board.js';
+import { type Draw, graph, row } from '../../monitoring/widgets.js';
+import type { MonitoredElection } from './monitored-parts.js';
 
 const MINUTE = { period: Duration.minutes(1) };
 const MOST = { ...MINUTE, statistic: Stats.MAXIMUM };
