@@ -2,8 +2,9 @@
  * An in-memory store, for measuring the library's own overhead. Like a socket, it answers in a later turn of the event
  * loop.
  */
+import type { CallOptions } from '../lib/base/call-options.js';
 import type { FenceRecord, LeaseRecord } from '../lib/lease/record.js';
-import type { CallOptions, LeaseStore, Marks, Reply, Tenancy } from '../lib/lease/store.js';
+import type { LeaseStore, Marks, Reply, Tenancy } from '../lib/lease/store.js';
 
 type Write<T extends keyof LeaseStore> = Parameters<LeaseStore[T]>[0];
 

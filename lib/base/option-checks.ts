@@ -58,3 +58,28 @@ export function checkName(name: unknown): string {
   if (isElectionName(name)) return name;
   throw bad('`name`', '1 to 64 letters, digits, `.`, `_` or `-`', name);
 }
+
+/** Whether `value` is an integer from `min` to `max`, inclusive. */
+export function isInRange(value: unknown, min: number, max = Number.MAX_SAFE_INTEGER): value is number {
+  return typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max;
+}
+
+/**
+ * Checks that an option is an integer from `min` to `max`, inclusive.
+ * @param unit named in the error message
+ * @throws TenureError `BadOption` with the option, the range and the value
+ */
+export function wholeNumber(name: string, value: unknown, min: number, max: number, unit = ''): number {
+  if (isInRange(value, min, max)) return value;
+  const of = unit === '' ? '' : ` of ${unit}`;
+  throw new TenureError(
+    'BadOption',
+    `\`${name}\` must be a whole number${of} from ${min} to ${max}, but is ${show(value)}.`,
+    { details: { option: name, value, least: min, most: max } },
+  );
+}
+
+/** {@link wholeNumber} for a duration in milliseconds. */
+export function wholeMs(name: string, value: unknown, min: number, max: number): number {
+  return wholeNumber(name, value, min, max, 'milliseconds');
+}

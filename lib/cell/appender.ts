@@ -3,9 +3,11 @@
  * unchanged, until the log has accepted it: so it takes effect once, whatever became of each try. A write that is refused returns the slot
  * that was there first, and so needs no read.
  */
+
 import { type Instant, sleep } from '../base/clock.js';
 import { Latch, type Once } from '../base/latch.js';
-import { backoffMs, leftOfLease } from '../lease/timing.js';
+import { backoffMs } from '../base/retry.js';
+import { leftOfLease } from '../lease/timing.js';
 import { bytesOf, type Entry, Packing, type Parcel } from './batch.js';
 import type { CellContext } from './context.js';
 import { OutOfStep, type Replica, reportPassing } from './replica.js';

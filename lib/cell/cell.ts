@@ -1,9 +1,10 @@
 /** A gateway's part in a cell: it loads the state, follows the log, writes for its clients, and says when it may not answer them. */
+
 import { hash } from 'node:crypto';
 import { sleep } from '../base/clock.js';
 import { isTenureError, isUnreadable, show, TenureError } from '../base/errors.js';
 import { anySet, Latch } from '../base/latch.js';
-import { backoffMs } from '../lease/timing.js';
+import { backoffMs } from '../base/retry.js';
 import { Appender } from './appender.js';
 import type { Entry } from './batch.js';
 import type { CellContext } from './context.js';

@@ -2,10 +2,11 @@
 
 import { type Clock, realClock, sleep } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
+import { wholeMs } from '../base/option-checks.js';
 import { type Chance, realChance } from '../base/random.js';
+import { backoffMs } from '../base/retry.js';
 import { type AnyDynamoDBClient, lendClient } from '../dynamo/client.js';
 import { isTableName } from '../dynamo/table-name.js';
-import { backoffMs, wholeMs } from '../lease/timing.js';
 import { MemoryLogStore } from '../log/memory.js';
 import { Cell } from './cell.js';
 import type { CellContext, CellEffects, CellTimings, Pokes } from './context.js';

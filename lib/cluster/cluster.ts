@@ -2,12 +2,11 @@
 
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { anySet, firstOf, Latch } from '../base/latch.js';
-import { bad, checkKeys, givenOf } from '../base/option-checks.js';
+import { bad, checkKeys, givenOf, wholeNumber } from '../base/option-checks.js';
 import { checkId } from '../election/candidate-id.js';
 import type { Election } from '../election/election.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { WakeOptions } from '../election/options.js';
-import { wholeNumber } from '../lease/timing.js';
 import { type ClusterContext, type ClusterEffects, type ClusterOptions, clusterContext } from './context.js';
 import { Directory, type DiscoverOptions, type Target } from './directory.js';
 import { clusterFromEnvironment } from './environment.js';

@@ -2,14 +2,14 @@
 
 import { type Clock, realClock } from '../base/clock.js';
 import { show } from '../base/errors.js';
-import { bad, checkKeys } from '../base/option-checks.js';
+import { bad, checkKeys, wholeMs } from '../base/option-checks.js';
 import { type Chance, realChance } from '../base/random.js';
 import { type AnyDynamoDBClient, type Lent, lendClient } from '../dynamo/client.js';
 import type { GivenEffects } from '../election/context.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import { clusterKey, electionPlace, type Place } from '../lease/key.js';
 import type { LeaseStore } from '../lease/store.js';
-import { resolveTimings, type Timings, wholeMs } from '../lease/timing.js';
+import { resolveTimings, type Timings } from '../lease/timing.js';
 import { DynamoLogStore } from '../log/dynamodb.js';
 import type { LogStore } from '../log/store.js';
 import { DynamoClusterStore } from './dynamodb.js';

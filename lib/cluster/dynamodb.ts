@@ -1,4 +1,5 @@
 /** The `ClusterStore` on DynamoDB: what the registrar reads and notes beside the members' leases, with its conditions. */
+
 import type { QueryCommandInput, QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
 import { isTenureError, show, type TenureError } from '../base/errors.js';
@@ -6,9 +7,10 @@ import type { Sender } from '../dynamo/client.js';
 import { isRefusal, sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, below, either, is, rendered, shapeOf } from '../dynamo/expression.js';
 import { explained } from '../dynamo/failure.js';
-import { type Item, toItem } from '../dynamo/item.js';
-import { type Attributes, malformed, may, must, parse, RECORD, text, time } from '../lease/attributes.js';
-import { clusterKey, keyOf, MEMBER_PREFIX, memberPlace } from '../lease/key.js';
+import { type Item, keyOf, toItem } from '../dynamo/item.js';
+import { type Attributes, malformed, may, must, parse, text, time } from '../dynamo/schema.js';
+import { RECORD } from '../lease/attributes.js';
+import { clusterKey, MEMBER_PREFIX, memberPlace } from '../lease/key.js';
 import type { Change } from './changes.js';
 import { type Entry, isStatus, NOTED, noteOf, parseEntry } from './member.js';
 import { MAX_REASON_BYTES, type Override } from './override.js';

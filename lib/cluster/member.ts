@@ -1,7 +1,9 @@
 /** A member of a cluster: what others see of it, and how that is read from its item. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Item } from '../dynamo/item.js';
-import { type Attributes, any, malformed, may, must, parse, parseRecord, text, whole } from '../lease/attributes.js';
+import { type Attributes, malformed, may, must, parse, text, whole } from '../dynamo/schema.js';
+import { any, parseRecord } from '../lease/attributes.js';
 import { MEMBER_PREFIX, memberPlace, type Place } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
 

@@ -2,8 +2,8 @@
 
 import { sleep } from '../base/clock.js';
 import type { Once } from '../base/latch.js';
+import { backoffMs } from '../base/retry.js';
 import { asTenureError } from '../election/request.js';
-import { backoffMs } from '../lease/timing.js';
 import { findNewest, judgeFound } from '../log/ring.js';
 import { type Change, changesIn, cursorAfter, PLACES } from './changes.js';
 import type { ClusterContext } from './context.js';

@@ -3,6 +3,7 @@
  * environment nor the application can change. What the SDK's client would hide (retries and their quota, a rate limiter, a
  * pool of connections shared with everything else) decides about no lease: see docs/sdk-client.md.
  */
+
 import { Agent as HttpAgent } from 'node:http';
 import { type AgentOptions, Agent as HttpsAgent } from 'node:https';
 import type { DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
@@ -10,7 +11,10 @@ import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { DynamoDBClient as Client } from '#dynamodb';
 import { TenureError } from '../base/errors.js';
 import { Gate } from '../base/limiter.js';
-import { MAX_LEASE_MS, wholeMs } from '../lease/timing.js';
+import { wholeMs } from '../base/option-checks.js';
+
+/** As long as the longest lease. */
+const MAX_REQUEST_TIMEOUT_MS = 900_000;
 
 /** A client of the user's: the plain one, or the document client. */
 export type AnyDynamoDBClient = DynamoDBClient | DynamoDBDocumentClient;
@@ -35,7 +39,7 @@ export const tryLimitMs = (requestTimeoutMs: number): number => Math.max(1, Math
  * @example new DynamoDBClient({ ...leaseClientConfig(1500), region: 'eu-west-1' })
  */
 export function leaseClientConfig(requestTimeoutMs: number): DynamoDBClientConfig {
-  const tryMs = tryLimitMs(wholeMs('requestTimeoutMs', requestTimeoutMs, 1, MAX_LEASE_MS));
+  const tryMs = tryLimitMs(wholeMs('requestTimeoutMs', requestTimeoutMs, 1, MAX_REQUEST_TIMEOUT_MS));
   return {
     maxAttempts: 1,
     // `AWS_RETRY_MODE=adaptive` would put a rate limiter before each request, which after some throttling lets nothing pass.

@@ -2,8 +2,9 @@
  * One conditional `UpdateItem`, as every store sends it: it returns the new item where it was applied, and the present one
  * where it was refused. So one round trip both tries and learns.
  */
+
 import { UpdateItemCommand } from '#dynamodb';
-import type { CallOptions } from '../lease/store.js';
+import type { CallOptions } from '../base/call-options.js';
 import type { Sender } from './client.js';
 import { rendered, type Update } from './expression.js';
 import { type Item, toItem } from './item.js';

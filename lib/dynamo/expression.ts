@@ -2,7 +2,7 @@
  * The words of condition expressions, and the placeholders behind them. A placeholder is named after its attribute, so that
  * a write reads like the protocol: `#term = :term AND #beat = :beat`. Which conditions there are is said in `writes.ts`.
  */
-import type { Attributes, Bounds } from '../lease/attributes.js';
+import type { Attributes, Bounds } from './schema.js';
 
 /** One conditional update. */
 export interface Update {

@@ -54,3 +54,6 @@ export function valueBytes(value: AttributeValue): number {
 }
 
 const numberBytes = (text: string): number => Math.ceil(text.replace(/[^0-9]/g, '').length / 2) + 2;
+
+/** The primary key of the item `sk` in a partition. */
+export const keyOf = ({ pk }: { readonly pk: string }, sk: string): Item => ({ pk: { S: pk }, sk: { S: sk } });

@@ -1,12 +1,13 @@
 /** What an operator does to an election from outside, without standing for it. */
+
 import { sleep } from '../base/clock.js';
 import { isTenureError, TenureError } from '../base/errors.js';
-import { bad, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
+import { bad, checkFlag, warnOfUnknownKeys, wholeNumber } from '../base/option-checks.js';
 import { isPlain, PLAINLY } from '../base/plain-text.js';
+import { backoffMs } from '../base/retry.js';
 import { refusedUnchanged } from '../lease/outcome.js';
 import { type LeaseRecord, MAX_WHY_BYTES, sameVersion } from '../lease/record.js';
 import type { Reply } from '../lease/store.js';
-import { backoffMs, wholeNumber } from '../lease/timing.js';
 import { checkId } from './candidate-id.js';
 import type { Context } from './context.js';
 import { call, readNow } from './request.js';

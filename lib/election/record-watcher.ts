@@ -2,10 +2,11 @@
  * Looking at the record: one read, what it shows, since when it has shown that, and when to look again. Shared by the
  * standby and the observer; the decisions are in `heartbeat-rhythm.ts` and `takeover-plan.ts`.
  */
+
 import type { Instant } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
+import { backoffMs } from '../base/retry.js';
 import { type LeaseRecord, sameVersion, type Version, versionKey } from '../lease/record.js';
-import { backoffMs } from '../lease/timing.js';
 import type { Context } from './context.js';
 import { advance, isStillDue, nextLook, type Phase, periodMs, restingMs } from './poll-schedule.js';
 import { asTenureError, call } from './request.js';

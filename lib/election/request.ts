@@ -1,11 +1,12 @@
 /** One request to the table: its turn among others, its limit, a second try, and what listeners hear of it. */
 
+import type { CallOptions } from '../base/call-options.js';
 import type { Instant } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
 import { tryLimitMs } from '../dynamo/client.js';
 import type { LeaseRecord } from '../lease/record.js';
-import type { CallOptions, Reply } from '../lease/store.js';
+import type { Reply } from '../lease/store.js';
 import type { Context } from './context.js';
 import type { Operation } from './events.js';
 

@@ -2,8 +2,8 @@
 
 import { every, realClock } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
+import { wholeMs } from '../base/option-checks.js';
 import { drain, type ListeningServer, listen } from '../http/server/listen.js';
-import { wholeMs } from '../lease/timing.js';
 import { openTree } from '../zookeeper/cell.js';
 import { zookeeper } from '../zookeeper/machine/machine.js';
 import { type Listening, listenPlain, listenTls } from '../zookeeper/server/listening.js';

@@ -1,10 +1,10 @@
 /** The options of a gateway, with their defaults, checked before anything is opened. */
 
-import { show, TenureError } from '../base/errors.js';
+import { TenureError } from '../base/errors.js';
+import { wholeMs, wholeNumber } from '../base/option-checks.js';
 import type { CellEffects } from '../cell/context.js';
 import type { CellOptions, CellTable } from '../cell/options.js';
 import type { WakeOptions } from '../election/options.js';
-import { wholeMs } from '../lease/timing.js';
 import type { ZooKeeperSettings } from '../zookeeper/server/context.js';
 
 /** Connections with TLS (`secureClientPort`). */
@@ -84,10 +84,10 @@ export function settingsOf(options: ZooKeeperOptions, leaseMs: number): ZooKeepe
     tickTimeMs,
     minSessionTimeoutMs,
     maxSessionTimeoutMs: wholeMs('maxSessionTimeoutMs', longest, minSessionTimeoutMs, MOST_MS),
-    maxPacketBytes: count('maxPacketBytes', options.maxPacketBytes ?? 0xf_ffff, 1_024, 64 << 20),
-    maxConnections: count('maxConnections', options.maxConnections ?? 20_000, 1, 1_000_000),
+    maxPacketBytes: wholeNumber('maxPacketBytes', options.maxPacketBytes ?? 0xf_ffff, 1_024, 64 << 20),
+    maxConnections: wholeNumber('maxConnections', options.maxConnections ?? 20_000, 1, 1_000_000),
     sessionlessMs: wholeMs('sessionlessMs', options.sessionlessMs ?? 10_000, 1, MOST_MS),
-    maxWatches: count('maxWatches', options.maxWatches ?? 1_000_000, 0, 100_000_000),
+    maxWatches: wholeNumber('maxWatches', options.maxWatches ?? 1_000_000, 0, 100_000_000),
     superDigest: digest(options.superDigest),
   };
 }
@@ -98,10 +98,4 @@ function digest(value: unknown): string | undefined {
     'BadOption',
     '`superDigest` must be a name, a colon and the hash of its password: `super:D/In...`.',
   );
-}
-
-function count(option: string, value: unknown, least: number, most: number): number {
-  if (Number.isInteger(value) && (value as number) >= least && (value as number) <= most) return value as number;
-  const message = `\`${option}\` must be a whole number from ${least} to ${most}, but is ${show(value)}.`;
-  throw new TenureError('BadOption', message);
 }

@@ -3,10 +3,9 @@
  * the condition of every write is made from it (`expression.ts`): what the one refuses, the other refuses, but for
  * fractions, which no condition can see.
  */
-import { show, TenureError } from '../base/errors.js';
-import { beginning } from '../base/plain-text.js';
-import { hideSecret } from '../base/redaction.js';
-import { exactValue, type Item, plain, valueBytes } from '../dynamo/item.js';
+
+import type { Item } from '../dynamo/item.js';
+import { type Attributes, type Bounds, flag, may, must, parse, text, time, whole } from '../dynamo/schema.js';
 import type { Place } from './key.js';
 import {
   type Challenger,
@@ -18,31 +17,6 @@ import {
   MAX_WHY_BYTES,
 } from './record.js';
 
-/** What one attribute may hold. Sizes of text are bytes of UTF-8. */
-export type Bounds =
-  | { readonly type: 'N'; readonly least: number; readonly most: number }
-  | { readonly type: 'S'; readonly least: number; readonly most: number }
-  | { readonly type: 'B'; readonly least: number; readonly most: number }
-  | { readonly type: 'BOOL' }
-  /** A set of texts, which has one member at least. */
-  | { readonly type: 'SS' }
-  | { readonly type: 'M'; readonly of: Attributes }
-  /** Any type: what users proclaim. No condition can compare its size. */
-  | { readonly type: 'any'; readonly most: number };
-
-export interface Attribute {
-  readonly bounds: Bounds;
-  readonly optional: boolean;
-}
-
-/** The attributes of an item, or of a map within one, by name. */
-export type Attributes = Readonly<Record<string, Attribute>>;
-
-export const must = (bounds: Bounds): Attribute => ({ bounds, optional: false });
-export const may = (bounds: Bounds): Attribute => ({ bounds, optional: true });
-export const whole = (least: number, most = Number.MAX_SAFE_INTEGER): Bounds => ({ type: 'N', least, most });
-export const text = (least: number, most: number): Bounds => ({ type: 'S', least, most });
-export const flag: Bounds = { type: 'BOOL' };
 export const any: Bounds = { type: 'any', most: MAX_READ_VALUE_BYTES };
 const rank = whole(Number.MIN_SAFE_INTEGER);
 const id = text(1, MAX_ID_BYTES);
@@ -50,8 +24,6 @@ const id = text(1, MAX_ID_BYTES);
 const drawn = text(1, 128);
 /** How an office changed. Later versions may have other words. */
 const word = text(1, 32);
-/** Until the last moment of a Date. */
-export const time = whole(0, 8.64e15);
 
 const CHALLENGER: Attributes = {
   id: must(id),
@@ -107,127 +79,4 @@ export function parseRecord(place: Titled, item: Item): LeaseRecord {
  */
 export function parseFence(place: Titled, item: Item): FenceRecord {
   return parse(`fence of ${place.title}`, FENCE, item) as unknown as FenceRecord;
-}
-
-/**
- * Reads the attributes that the table names; others are left alone.
- * @param what the item, for messages: `record of election "billing"`
- * @throws TenureError `NewerFormat` or `MalformedRecord`, with the item in `details.item`
- */
-export function parse(what: string, attributes: Attributes, item: Item): Record<string, unknown> {
-  refuseNewerFormat(what, attributes, item);
-  return parseMap(attributes, item, (path, expected) => malformed(what, attributes, item, path, expected));
-}
-
-type Refuse = (path: string, expected: string) => TenureError;
-
-function parseMap(attributes: Attributes, from: Item, refuse: Refuse, path = ''): Record<string, unknown> {
-  const read: Record<string, unknown> = {};
-  for (const name of Object.keys(attributes)) {
-    const { bounds, optional } = attributes[name]!;
-    const value = Object.hasOwn(from, name) ? from[name] : undefined;
-    if (value === undefined && optional) continue;
-    read[name] = parseValue(bounds, value, refuse, path + name);
-  }
-  return read;
-}
-
-function parseValue(bounds: Bounds, value: Item[string] | undefined, refuse: Refuse, path: string): unknown {
-  switch (bounds.type) {
-    case 'N': {
-      const number = wholeNumberOf(value?.N);
-      if (number !== undefined && number >= bounds.least && number <= bounds.most) return number;
-      throw refuse(path, `a whole number${rangeOf(bounds)} (N)`);
-    }
-    case 'S': {
-      const bytes = value?.S === undefined ? -1 : Buffer.byteLength(value.S);
-      if (bytes >= bounds.least && bytes <= bounds.most) return value!.S;
-      throw refuse(path, `a text of ${bounds.least} to ${bounds.most} bytes (S)`);
-    }
-    case 'B': {
-      const bytes = value?.B?.byteLength ?? -1;
-      if (bytes >= bounds.least && bytes <= bounds.most) return value!.B;
-      throw refuse(path, `${bounds.least} to ${bounds.most} bytes (B)`);
-    }
-    case 'BOOL':
-      if (value?.BOOL !== undefined) return value.BOOL;
-      throw refuse(path, 'true or false (BOOL)');
-    case 'SS':
-      if (value?.SS !== undefined) return value.SS;
-      throw refuse(path, 'a set of texts (SS)');
-    case 'M':
-      if (value?.M !== undefined) return parseMap(bounds.of, value.M, refuse, `${path}.`);
-      throw refuse(path, `a map {${Object.keys(bounds.of).join(', ')}}`);
-    case 'any':
-      if (value !== undefined && valueBytes(value) > bounds.most) throw refuse(path, `at most ${bounds.most} bytes`);
-      return value && exactValue(value);
-  }
-}
-
-function rangeOf({ least, most }: { readonly least: number; readonly most: number }): string {
-  if (most < Number.MAX_SAFE_INTEGER) return ` from ${least} to ${most}`;
-  return least === Number.MIN_SAFE_INTEGER ? '' : ` of at least ${least}`;
-}
-
-/** Numbers are read as text: read as a number first, 1.00000000000000000001 would be 1, which no condition compares equal. */
-function wholeNumberOf(text = ''): number | undefined {
-  if (/^\d{1,15}$/.test(text)) return Number(text); // as nearly all of them
-  const [, before, after = '', exponent = '0'] = /^(-?\d+)(?:\.(\d+?)0*)?(?:e([+-]?\d{1,3}))?$/i.exec(text) ?? [];
-  const places = after.length - Number(exponent);
-  if (places > 0 && /[1-9]/.test((before + after).slice(-places))) return undefined;
-  const number = Number(`${before}.${after}e${exponent}`);
-  return Number.isSafeInteger(number) ? number + 0 : undefined;
-}
-
-/** A newer format is not malformed: it is left to the version that knows it. */
-function refuseNewerFormat(what: string, attributes: Attributes, item: Item): void {
-  const format = wholeNumberOf(item.format?.N);
-  const known = attributes.format?.bounds;
-  if (format === undefined || known?.type !== 'N' || format <= known.most) return;
-  throw new TenureError(
-    'NewerFormat',
-    `The ${what} has format ${format}, but this version knows format ${known.most}. ` +
-      'It is left untouched. Run the version that wrote it, or a newer one.',
-    { details: { item: shownItem(attributes, item) } },
-  );
-}
-
-/** A longer value is cut where an error shows the item. */
-const LONGEST_SHOWN = 200;
-
-/** What errors show of an item: the attributes that the table names, and nothing endless. */
-function shownItem(attributes: Attributes, item: Item): Record<string, unknown> {
-  const shown: Record<string, unknown> = {};
-  for (const name of ['pk', 'sk', ...Object.keys(attributes)]) {
-    const value = Object.hasOwn(item, name) ? item[name] : undefined;
-    if (value === undefined) continue;
-    const bounds = attributes[name]?.bounds;
-    const whole =
-      bounds?.type === 'M' && value.M !== undefined ? shownItem(bounds.of, value.M) : plain({ value }).value;
-    const text = show(whole);
-    shown[name] = text.length > LONGEST_SHOWN ? `${beginning(text, LONGEST_SHOWN)}...` : whole;
-  }
-  return shown;
-}
-
-/** The error for an item whose attribute is not what it must be. */
-export function malformed(
-  what: string,
-  attributes: Attributes,
-  item: Item,
-  attribute: string,
-  expected: string,
-): TenureError {
-  const shown = shownItem(attributes, item);
-  const [name, member] = attribute.split('.') as [string, string?];
-  const value = Object.hasOwn(item, name) ? item[name] : undefined;
-  const found = member === undefined ? value : value?.M?.[member];
-  const text = found === undefined ? 'nothing' : show(hideSecret(member ?? name, plain({ found }).found));
-  return new TenureError(
-    'MalformedRecord',
-    `The ${what} is malformed: \`${attribute}\` must be ${expected}, but is ${text}. ` +
-      'It is left untouched. Repair the item by hand, and all goes on. ' +
-      `The item: ${show(shown)}`,
-    { details: { attribute, expected, item: shown } },
-  );
 }

@@ -3,18 +3,20 @@
  * and the present one when it was refused: one round trip both tries and learns. What each compares and sets is in
  * `writes.ts`. No transaction, no delete, no condition on any clock.
  */
+
 import { GetItemCommand } from '#dynamodb';
+import type { CallOptions } from '../base/call-options.js';
 import { show } from '../base/errors.js';
 import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import type { Update } from '../dynamo/expression.js';
 import { failureOf } from '../dynamo/failure.js';
-import type { Item } from '../dynamo/item.js';
+import { type Item, keyOf } from '../dynamo/item.js';
 import { parseFence, parseRecord } from './attributes.js';
-import { keyOf, type Place } from './key.js';
+import type { Place } from './key.js';
 import type { FenceRecord } from './record.js';
 import type * as write from './store.js';
-import type { CallOptions, LeaseStore, Reply } from './store.js';
+import type { LeaseStore, Reply } from './store.js';
 import * as writes from './writes.js';
 
 /** The record and the fence of one lease in one table. */

@@ -1,6 +1,5 @@
 /** Where a lease is kept (section 2). An office and a member of a cluster are leases alike: only their place differs. */
 import { show } from '../base/errors.js';
-import type { Item } from '../dynamo/item.js';
 
 /** The items of one lease. */
 export interface Place {
@@ -35,6 +34,3 @@ export const memberPlace = (cluster: string, id: string, incarnation: string): P
   pk: clusterKey(cluster),
   sk: `${MEMBER_PREFIX}${id}#${incarnation}`,
 });
-
-/** The primary key of an item in a place. */
-export const keyOf = ({ pk }: Pick<Place, 'pk'>, sk: string): Item => ({ pk: { S: pk }, sk: { S: sk } });

@@ -3,15 +3,8 @@
  * its own. An implementation sends a request, once, and returns what came back. What a refusal or a lost answer **means**
  * is decided above it (`outcome.ts`, section 5).
  */
-import type { Once } from '../base/latch.js';
+import type { CallOptions } from '../base/call-options.js';
 import type { Challenger, FenceRecord, LeaseRecord } from './record.js';
-
-/** Given to every call. When it aborts, nobody listens for the answer any more; the write may still land. */
-export interface CallOptions {
-  readonly signal?: AbortSignal | undefined;
-  /** The same as `signal`, for implementations that need no `AbortSignal`: one is made only when it is asked for. */
-  readonly cutOff?: Once | undefined;
-}
 
 /** What came back from a conditional write: the item after it, or the one that refused it (undefined if there was none). */
 export interface Reply<R = LeaseRecord> {

@@ -1,6 +1,8 @@
 /** The arithmetic of time (section 4): whether a holder may still lead, whether another may take over, which timings are safe. Pure. */
+
 import type { Instant } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
+import { wholeMs } from '../base/option-checks.js';
 
 /**
  * No lease is longer, in ms, for holders and readers alike: a constant of the protocol, so that no two
@@ -63,25 +65,6 @@ function remedy(needed: number, drift: number, others: object): string {
     : `Set ${JSON.stringify({ leaseMs, ...others })}, or lower the others.`;
 }
 
-/**
- * A whole number of milliseconds within its range.
- * @throws TenureError `BadOption` that names the option, the range, and what came
- */
-export function wholeMs(name: string, value: unknown, least: number, most: number): number {
-  return wholeNumber(name, value, least, most, 'milliseconds');
-}
-
-/** A whole number within its range; `unit` is for the message. */
-export function wholeNumber(name: string, value: unknown, least: number, most: number, unit = ''): number {
-  if (typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most) return value;
-  const of = unit === '' ? '' : ` of ${unit}`;
-  throw new TenureError(
-    'BadOption',
-    `\`${name}\` must be a whole number${of} from ${least} to ${most}, but is ${show(value)}.`,
-    { details: { option: name, value, least, most } },
-  );
-}
-
 const round = (ms: number): number => Math.round(ms * 1000) / 1000;
 
 /** How long a holder may lead from its stamp on. */
@@ -115,13 +98,4 @@ export function judgeWatch(since: Instant, now: Instant, leaseMs: number, drift:
   const mono = now.mono - since.mono;
   if (mono - (now.wall - since.wall) > drift * Math.min(leaseMs, MAX_LEASE_MS)) return 'restart';
   return mono >= waitMs(leaseMs, drift) ? 'expired' : 'watching';
-}
-
-/**
- * How long to wait after so many failures in a row: longer each time, never longer than a heartbeat's period, and not
- * the same for all that failed together.
- * @param unit a random number in [0, 1)
- */
-export function backoffMs(failures: number, mostMs: number, unit: number): number {
-  return Math.min(mostMs, 50 * 2 ** Math.min(10, failures)) * (0.5 + unit / 2);
 }

@@ -1,16 +1,17 @@
 /** The log on DynamoDB: one item for each place of the ring. This is the only file that names the condition of a slot. */
+
 import { promisify } from 'node:util';
 import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib';
 import { GetItemCommand, QueryCommand } from '#dynamodb';
+import type { CallOptions } from '../base/call-options.js';
 import { show, TenureError } from '../base/errors.js';
 import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, is, shapeOf } from '../dynamo/expression.js';
 import { explained } from '../dynamo/failure.js';
-import { type Item, toItem } from '../dynamo/item.js';
-import { type Attributes, malformed, must, parse, text, whole } from '../lease/attributes.js';
-import { keyOf, type Place } from '../lease/key.js';
-import type { CallOptions } from '../lease/store.js';
+import { type Item, keyOf, toItem } from '../dynamo/item.js';
+import { type Attributes, malformed, must, parse, text, whole } from '../dynamo/schema.js';
+import type { Place } from '../lease/key.js';
 import { judgeFound, placeIn, slotBefore } from './ring.js';
 import { type Appended, type Following, type LogStore, SLOT_BYTES, type Slot } from './store.js';
 

@@ -1,5 +1,5 @@
 /** A log of write-once slots, as an interface: `dynamodb.ts` is the one that ships, `memory.ts` is for tests. */
-import type { CallOptions } from '../lease/store.js';
+import type { CallOptions } from '../base/call-options.js';
 
 /** One entry of a log. */
 export interface Slot {

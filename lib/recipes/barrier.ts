@@ -2,10 +2,9 @@
 
 import { show, TenureError } from '../base/errors.js';
 import { firstOf } from '../base/latch.js';
-import { bad } from '../base/option-checks.js';
+import { bad, wholeNumber } from '../base/option-checks.js';
 import { isPlain } from '../base/plain-text.js';
 import { checkSignal } from '../election/election-calls.js';
-import { wholeNumber } from '../lease/timing.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { type Arrivals, RecipeItem } from './dynamodb.js';
 import type { AcquireOptions } from './lock.js';

@@ -3,9 +3,8 @@
 import { show } from '../base/errors.js';
 import { jsonText } from '../base/json-text.js';
 import { firstOf } from '../base/latch.js';
-import { bad, checkKeys } from '../base/option-checks.js';
+import { bad, checkKeys, wholeNumber } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
-import { wholeNumber } from '../lease/timing.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { MAX_VALUE_BYTES, RecipeItem } from './dynamodb.js';
 import { lookUntil, Waiting } from './waiting.js';

@@ -3,12 +3,12 @@
 import { type Clock, realClock } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
 import { Gate } from '../base/limiter.js';
-import { bad, checkKeys } from '../base/option-checks.js';
+import { bad, checkKeys, wholeMs } from '../base/option-checks.js';
 import { type Chance, realChance } from '../base/random.js';
 import { type AnyDynamoDBClient, lendClient, type Sender } from '../dynamo/client.js';
 import { checkId, ownId } from '../election/candidate-id.js';
 import { Emitter } from '../election/events.js';
-import { resolveTimings, type Timings, wholeMs } from '../lease/timing.js';
+import { resolveTimings, type Timings } from '../lease/timing.js';
 
 /** The options that all recipes have. Only `name` and `tableName` are needed. */
 export interface RecipeOptions {

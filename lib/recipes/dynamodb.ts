@@ -1,4 +1,5 @@
 /** The items of the recipes beside their leases, with the conditions of each write: values, and arrivals at a barrier. */
+
 import { GetItemCommand } from '#dynamodb';
 import { isTenureError, TenureError } from '../base/errors.js';
 import { fromJsonText } from '../base/json-text.js';
@@ -6,10 +7,11 @@ import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, all, atMost, either, is, shapeOf, type Update } from '../dynamo/expression.js';
 import { explained } from '../dynamo/failure.js';
-import type { Item } from '../dynamo/item.js';
+import { type Item, keyOf } from '../dynamo/item.js';
 import { itemsWithPrefix } from '../dynamo/prefix-query.js';
-import { type Attributes, malformed, may, must, parse, parseRecord, text, time, whole } from '../lease/attributes.js';
-import { keyOf, type Place } from '../lease/key.js';
+import { type Attributes, malformed, may, must, parse, text, time, whole } from '../dynamo/schema.js';
+import { parseRecord } from '../lease/attributes.js';
+import type { Place } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
 
 /** The format of the items that this version reads and writes. */

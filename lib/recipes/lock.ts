@@ -2,10 +2,9 @@
 
 import { sleep } from '../base/clock.js';
 import { firstOf } from '../base/latch.js';
-import { bad } from '../base/option-checks.js';
+import { bad, wholeMs } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
-import { wholeMs } from '../lease/timing.js';
 import type { RecipeContext } from './context.js';
 import type { FencedLease, Lease } from './lease.js';
 import { Waiting } from './waiting.js';

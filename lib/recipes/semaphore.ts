@@ -1,6 +1,7 @@
 /** A semaphore: so many processes at a time. */
+
 import { isTenureError, show } from '../base/errors.js';
-import { wholeNumber } from '../lease/timing.js';
+import { wholeNumber } from '../base/option-checks.js';
 import { type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';
 import { Lock } from './lock.js';

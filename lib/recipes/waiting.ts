@@ -1,10 +1,11 @@
 /** Waiting for what others have to do first: by looking at the table again and again. */
+
 import { sleep } from '../base/clock.js';
 import { isTenureError, TenureError } from '../base/errors.js';
 import type { Once } from '../base/latch.js';
+import { backoffMs } from '../base/retry.js';
 import { Waits } from '../lease/observed-age.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
-import { backoffMs } from '../lease/timing.js';
 import type { RecipeContext } from './context.js';
 
 /** After so many failures in a row, a call that would not wait fails. */

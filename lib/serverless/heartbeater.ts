@@ -4,7 +4,7 @@
  */
 
 import { show, TenureError } from '../base/errors.js';
-import { bad, warnOfUnknownKeys } from '../base/option-checks.js';
+import { bad, isInRange, warnOfUnknownKeys } from '../base/option-checks.js';
 import { Election } from '../election/election.js';
 import type { Work } from '../election/term/work.js';
 import type { LostReason } from '../lease/outcome.js';
@@ -34,7 +34,7 @@ export function parseWake(event: unknown, election: string): Wake | { readonly m
   if (isPlain(event) && Object.keys(event).length === 0) return 'call';
   const { election: name, term, beat } = fieldsOf(detail);
   const isVacancy = source === EVENT_SOURCE && (VACANCY_EVENTS as readonly unknown[]).includes(type);
-  if (!isVacancy || typeof name !== 'string' || !isWhole(term, 1) || !isWhole(beat, 0)) {
+  if (!isVacancy || typeof name !== 'string' || !isInRange(term, 1) || !isInRange(beat, 0)) {
     return {
       malformed:
         'expects the minute tick (`Scheduled Event`), a vacancy event of Tenure with `detail` {election, term, beat}, ' +
@@ -48,7 +48,6 @@ export function parseWake(event: unknown, election: string): Wake | { readonly m
 const isPlain = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 const fieldsOf = (value: unknown): Record<string, unknown> => (isPlain(value) ? value : {});
-const isWhole = (value: unknown, least: number): boolean => Number.isSafeInteger(value) && Number(value) >= least;
 
 /** An invocation that has led for this long is relieved by the next tick: the window before its end holds three ticks. */
 export function relayAfterMs(timeoutMs: number): number {

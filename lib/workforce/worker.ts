@@ -1,10 +1,11 @@
 /** One worker of a pool, from its first lane to the last. */
 
 import { Latch, type Once } from '../base/latch.js';
+import { wholeMs } from '../base/option-checks.js';
 import type { Membership } from '../cluster/membership.js';
 import { Election } from '../election/election.js';
 import { electionPlace } from '../lease/key.js';
-import { MAX_LEASE_MS, wholeMs } from '../lease/timing.js';
+import { MAX_LEASE_MS } from '../lease/timing.js';
 import type { PoolContext } from './context.js';
 import { Dealer } from './lanes/assigner.js';
 import type { LaneHolder } from './lanes/holder.js';

@@ -2,13 +2,13 @@
 
 import { show, TenureError } from '../base/errors.js';
 import { firstOf, Latch, type Once } from '../base/latch.js';
-import { bad, checkKeys } from '../base/option-checks.js';
+import { bad, checkKeys, wholeMs, wholeNumber } from '../base/option-checks.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Membership } from '../cluster/membership.js';
 import { type Lent, lendClient, type Sender } from '../dynamo/client.js';
 import { isTableName } from '../dynamo/table-name.js';
 import { checkSignal } from '../election/election-calls.js';
-import { MAX_LEASE_MS, wholeMs, wholeNumber } from '../lease/timing.js';
+import { MAX_LEASE_MS } from '../lease/timing.js';
 import type { PoolContext } from './context.js';
 import { DynamoPlanStore, poolsOf } from './lanes/dynamodb.js';
 import { LaneHolder } from './lanes/holder.js';

@@ -6,6 +6,7 @@ import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Token } from 'aws-cdk-lib/core';
 import { Construct, type IConstruct } from 'constructs';
+import { isInRange } from '../../base/option-checks.js';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { type Connectable, type ConnectOptions, equip } from '../shared/connect.js';
 import { checkCandidateId, refusal, show } from '../shared/errors.js';
@@ -74,7 +75,7 @@ export abstract class ElectionBase extends Construct implements IElection {
       const remedy = 'connect the service itself. Other candidates take the option `wake`, and a rule of their own';
       throw refusal(this, `\`wakePort\` is for the tasks of an ECS service: ${remedy}.`);
     }
-    if (Token.isUnresolved(port) || !Number.isInteger(port) || port < 1 || port > 65_535) {
+    if (Token.isUnresolved(port) || !isInRange(port, 1, 65_535)) {
       throw refusal(this, `\`wakePort\` must be a port, 1 to 65535, but is ${show(port)}.`);
     }
     const description = `Tenure, election ${this.election}: its candidates wake each other`;

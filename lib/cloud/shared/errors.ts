@@ -1,6 +1,8 @@
 /** The errors of the constructs: at synthesis, with the place in the tree, what is wrong, and what to do. */
+
 import { Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
+import { isInRange } from '../../base/option-checks.js';
 
 /** An error that names the construct. `message` says what was expected, what came, and what to do. */
 export function refusal(scope: IConstruct, message: string): Error {
@@ -33,6 +35,6 @@ export function checkCandidateId(scope: IConstruct, id: string): string {
 
 /** Checks a whole number within its range. */
 export function checkWhole(scope: IConstruct, name: string, value: unknown, least: number, most: number): number {
-  if (typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most) return value;
+  if (isInRange(value, least, most)) return value;
   throw refusal(scope, `\`${name}\` must be a whole number from ${least} to ${most}, but is ${show(value)}.`);
 }

@@ -8,9 +8,9 @@
 import { sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
 import { Latch } from '../../base/latch.js';
+import { backoffMs } from '../../base/retry.js';
 import type { WakeOptions } from '../../election/options.js';
 import { asTenureError } from '../../election/request.js';
-import { backoffMs } from '../../lease/timing.js';
 import type { ClusterContext } from '../context.js';
 import type { Member } from '../member.js';
 import { Watcher } from '../watch.js';

@@ -2,12 +2,14 @@
  * The one loop of a candidate (section 6): standby -> contending -> leading -> stepping down -> standby, until stopped.
  * It never throws out of the background, and a lost term ends the work, not the candidate.
  */
+
 import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { firstOf, Latch, type Once } from '../../base/latch.js';
+import { backoffMs } from '../../base/retry.js';
 import type { LeaseRecord, Version } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
-import { backoffMs, MAX_LEASE_MS } from '../../lease/timing.js';
+import { MAX_LEASE_MS } from '../../lease/timing.js';
 import { freshId } from '../candidate-id.js';
 import type { Context } from '../context.js';
 import type { CandidateState } from '../events.js';

@@ -1,6 +1,7 @@
 /** Sending what may win the office: with its death notice, and with the words that it leaves its guardian (section 8). */
+import type { CallOptions } from '../../base/call-options.js';
 import type { LeaseRecord, Version } from '../../lease/record.js';
-import type { AcquireWrite, CallOptions, Declaration, Reply, Tenancy } from '../../lease/store.js';
+import type { AcquireWrite, Declaration, Reply, Tenancy } from '../../lease/store.js';
 import type { Context } from '../context.js';
 import { call } from '../request.js';
 import { MARKS_NAMED } from '../term/term-writes.js';

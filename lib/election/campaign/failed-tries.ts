@@ -1,8 +1,9 @@
 /** The tries of one candidate to win the office that have failed: how long to wait after one, and when to give up. */
+
 import { sleep } from '../../base/clock.js';
 import { isTenureError, type TenureError } from '../../base/errors.js';
 import type { Once } from '../../base/latch.js';
-import { backoffMs } from '../../lease/timing.js';
+import { backoffMs } from '../../base/retry.js';
 import type { Context } from '../context.js';
 
 export class FailedTries {

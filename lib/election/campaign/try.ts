@@ -1,8 +1,7 @@
 /** One try to lead, for a candidate that was woken (section 8): its options, and what comes of it. */
 import type { TenureError } from '../../base/errors.js';
-import { checkFlag, warnOfUnknownKeys } from '../../base/option-checks.js';
+import { checkFlag, warnOfUnknownKeys, wholeMs } from '../../base/option-checks.js';
 import type { LostReason } from '../../lease/outcome.js';
-import { wholeMs } from '../../lease/timing.js';
 import { checkId } from '../candidate-id.js';
 import type { LeaderStatus } from '../leader-status.js';
 import type { Trying } from './candidate.js';

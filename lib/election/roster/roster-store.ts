@@ -6,14 +6,15 @@
 
 import type { QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
+import type { CallOptions } from '../../base/call-options.js';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
 import type { Sender } from '../../dynamo/client.js';
 import { rendered } from '../../dynamo/expression.js';
 import { explained } from '../../dynamo/failure.js';
 import { type Item, toItem } from '../../dynamo/item.js';
-import { type Attributes, any, malformed, may, must, parse, text, time, whole } from '../../lease/attributes.js';
+import { type Attributes, malformed, may, must, parse, text, time, whole } from '../../dynamo/schema.js';
+import { any } from '../../lease/attributes.js';
 import { FORMAT, MAX_ID_BYTES } from '../../lease/record.js';
-import type { CallOptions } from '../../lease/store.js';
 import { ORDERS, type Order } from '../../names/succession.js';
 
 /** One candidate that stands, as it says itself. */

@@ -2,11 +2,11 @@
  * A candidate's place on the roster: gives a sign of life now and then, sees which others do, and knows its place in the
  * line of succession (section 6). What fails here is an `error` event, and costs courtesy alone.
  */
+import type { CallOptions } from '../../base/call-options.js';
 import { sleep } from '../../base/clock.js';
 import { Latch, type Once } from '../../base/latch.js';
+import { backoffMs } from '../../base/retry.js';
 import type { LeaseRecord } from '../../lease/record.js';
-import type { CallOptions } from '../../lease/store.js';
-import { backoffMs } from '../../lease/timing.js';
 import { endingOf } from '../../names/reasons.js';
 import type { Order } from '../../names/succession.js';
 import type { Context } from '../context.js';

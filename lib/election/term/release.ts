@@ -2,10 +2,10 @@
 
 import { sleep } from '../../base/clock.js';
 import type { Once } from '../../base/latch.js';
+import { backoffMs } from '../../base/retry.js';
 import { tryLimitMs } from '../../dynamo/client.js';
 import type { Fate } from '../../lease/outcome.js';
 import type { Challenger, Version } from '../../lease/record.js';
-import { backoffMs } from '../../lease/timing.js';
 import type { Context } from '../context.js';
 import type { TermWrites } from './term-writes.js';
 

@@ -2,6 +2,7 @@
  * The writes of one term's holder (section 3): each with a beat above all it has sent in this term, and with a mark of its
  * own. What their answers mean for the term is decided in `term.ts` and `renewals.ts`.
  */
+import type { CallOptions } from '../../base/call-options.js';
 import type { Instant } from '../../base/clock.js';
 import { isTenureError } from '../../base/errors.js';
 import {
@@ -13,7 +14,7 @@ import {
   wasNotApplied,
 } from '../../lease/outcome.js';
 import type { Challenger, LeaseRecord, Version } from '../../lease/record.js';
-import type { CallOptions, Declaration, Marks, Reply, Tenancy } from '../../lease/store.js';
+import type { Declaration, Marks, Reply, Tenancy } from '../../lease/store.js';
 import type { Context } from '../context.js';
 import { asTenureError, call, readNow } from '../request.js';
 

@@ -2,8 +2,7 @@
  * The agent: the lease API as a process beside the program, on this machine. It answers what the Lambda function answers,
  * sends streams of events, and campaigns by itself for a program that only asks "may I work?".
  */
-import { bad, checkFlag, checkKeys } from '../../base/option-checks.js';
-import { wholeNumber } from '../../lease/timing.js';
+import { bad, checkFlag, checkKeys, wholeNumber } from '../../base/option-checks.js';
 import { leaseApi, type Report } from '../api/app.js';
 import { Problem } from '../api/problem.js';
 import type { LeaseApiOptions } from '../api/table.js';

@@ -7,11 +7,12 @@
  * and takes a new stamp for it would count its lease from too late.
  */
 
+import type { CallOptions } from '../../base/call-options.js';
 import { judge } from '../../election/campaign/challenge-rules.js';
 import { electionPlace } from '../../lease/key.js';
 import { endOf, fateOfRelease, type LostReason } from '../../lease/outcome.js';
 import type { LeaseRecord } from '../../lease/record.js';
-import type { CallOptions, Marks, Reply, Tenancy } from '../../lease/store.js';
+import type { Marks, Reply, Tenancy } from '../../lease/store.js';
 import { holdMs } from '../../lease/timing.js';
 import { checkFits, copyValue } from '../../lease/value.js';
 import { challengerAnswer } from './leader-response.js';

@@ -1,15 +1,16 @@
 /** The table that an API serves: which elections, by which client, with what limits. Shared by all of its requests. */
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import type { CallOptions } from '../../base/call-options.js';
 import { type Clock, realClock } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
-import { bad, checkName, warnOfUnknownKeys } from '../../base/option-checks.js';
+import { bad, checkName, warnOfUnknownKeys, wholeMs } from '../../base/option-checks.js';
 import { type AnyDynamoDBClient, lendClient, tryLimitMs } from '../../dynamo/client.js';
 import { DynamoLeaseStore } from '../../lease/dynamodb.js';
 import { electionPlace } from '../../lease/key.js';
 import type { LeaseRecord } from '../../lease/record.js';
-import type { CallOptions, LeaseStore } from '../../lease/store.js';
-import { MAX_LEASE_MS, resolveTimings, wholeMs } from '../../lease/timing.js';
+import type { LeaseStore } from '../../lease/store.js';
+import { MAX_LEASE_MS, resolveTimings } from '../../lease/timing.js';
 import { officeAnswer } from './leader-response.js';
 import { Problem } from './problem.js';
 import type { Answer } from './routes.js';

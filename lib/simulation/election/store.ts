@@ -1,11 +1,11 @@
 /** What one machine sees of the table: every call of the election's store, by way of the network. */
 
+import type { CallOptions } from '../../base/call-options.js';
 import type { RosterStore } from '../../election/roster/roster-store.js';
 import type { FenceRecord, LeaseRecord } from '../../lease/record.js';
 import type {
   AcquireWrite,
   BuryWrite,
-  CallOptions,
   ChallengeWrite,
   CreateWrite,
   ExpireWrite,

@@ -2,6 +2,7 @@
  * The `PlanStore` on DynamoDB: one item for the plan, replaced as a whole, and one for each worker. They are next to each other,
  * so that the leader reads them at once.
  */
+
 import { DeleteItemCommand, GetItemCommand } from '#dynamodb';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
 import { fromJsonText } from '../../base/json-text.js';
@@ -9,10 +10,10 @@ import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
 import { absent, atMost, below, either, is, shapeOf, type Update } from '../../dynamo/expression.js';
 import { explained } from '../../dynamo/failure.js';
-import type { Item } from '../../dynamo/item.js';
+import { type Item, keyOf } from '../../dynamo/item.js';
 import { itemsWithPrefix } from '../../dynamo/prefix-query.js';
-import { type Attributes, flag, malformed, may, must, parse, text, whole } from '../../lease/attributes.js';
-import { clusterKey, keyOf } from '../../lease/key.js';
+import { type Attributes, flag, malformed, may, must, parse, text, whole } from '../../dynamo/schema.js';
+import { clusterKey } from '../../lease/key.js';
 import type { Lane, Looked, Plan, PlanStore, Word } from './plan.js';
 
 /** The format of a plan that this version reads and writes. */

@@ -2,11 +2,12 @@
  * One task, claimed by this worker. Each write says outright what is to be, and compares the claim: so it is sent until it is
  * answered, and whether it landed once, twice or late makes no difference.
  */
+
 import { sleep } from '../../base/clock.js';
 import { isTenureError, show } from '../../base/errors.js';
 import { anySignal } from '../../base/latch.js';
 import { beginning } from '../../base/plain-text.js';
-import { backoffMs } from '../../lease/timing.js';
+import { backoffMs } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import type { HeldLane } from '../lanes/held-lane.js';
 import { MAX_ERROR_BYTES } from './dynamodb.js';

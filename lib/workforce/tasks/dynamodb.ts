@@ -7,15 +7,15 @@
  * A task that ends leaves its lane, and nothing that lands later changes it. The dead have a place of their own in the index: so they
  * are found without reading the whole table.
  */
+
 import { BatchExecuteStatementCommand, BatchGetItemCommand, GetItemCommand, QueryCommand } from '#dynamodb';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
 import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
 import { absent, all, atMost, below, either, is, RAISED, shapeOf, type Update } from '../../dynamo/expression.js';
 import { explained } from '../../dynamo/failure.js';
-import { type Item, toItem } from '../../dynamo/item.js';
-import { type Attributes, malformed, may, must, parse, text, time, whole } from '../../lease/attributes.js';
-import { keyOf } from '../../lease/key.js';
+import { type Item, keyOf, toItem } from '../../dynamo/item.js';
+import { type Attributes, malformed, may, must, parse, text, time, whole } from '../../dynamo/schema.js';
 import { allEnded } from './batches.js';
 import { errorOf, insertion, UNANSWERED } from './statements.js';
 import {

@@ -7,14 +7,15 @@
  * Its tasks are not in the index. The group is, with the `due` of its first open task. So even a stale index names only tasks whose
  * predecessors have ended. Ending a task does not touch its group: the owner of the lane moves the group on, now or after a crash.
  */
+
 import { GetItemCommand, TransactGetItemsCommand, TransactWriteItemsCommand } from '#dynamodb';
 import { show } from '../../base/errors.js';
 import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate, updateInput } from '../../dynamo/conditional-update.js';
 import { absent, either, is, present, shapeOf, type Update } from '../../dynamo/expression.js';
 import { explained } from '../../dynamo/failure.js';
-import { type Attributes, may, must, parse, text, whole } from '../../lease/attributes.js';
-import { keyOf } from '../../lease/key.js';
+import { keyOf } from '../../dynamo/item.js';
+import { type Attributes, may, must, parse, text, whole } from '../../dynamo/schema.js';
 import { GROUP_SK, MAX_KEY_BYTES, submit, type TaskScope, taskKey } from './dynamodb.js';
 import type { Submission, TaskRecord, TaskStore } from './store.js';
 

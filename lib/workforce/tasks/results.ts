@@ -1,8 +1,9 @@
 /** Waiting for what becomes of tasks. */
+
 import { sleep } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
 import { anySet, firstOf, type Once } from '../../base/latch.js';
-import { backoffMs } from '../../lease/timing.js';
+import { backoffMs } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import { batchesOf, checkList } from './batches.js';
 import { MOST_READ, type TaskRecord, type TaskState } from './store.js';

@@ -1,10 +1,11 @@
 /** Submitting a task: its options, checked, and the write, sent again where the answer is lost. */
+
 import { hash } from 'node:crypto';
 import { sleep } from '../../base/clock.js';
 import { isTenureError, TenureError } from '../../base/errors.js';
-import { bad, checkFlag, checkKeys } from '../../base/option-checks.js';
+import { bad, checkFlag, checkKeys, wholeNumber } from '../../base/option-checks.js';
 import { isPlain, PLAINLY } from '../../base/plain-text.js';
-import { backoffMs, wholeNumber } from '../../lease/timing.js';
+import { backoffMs } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import { allEnded, batchesOf, checkList } from './batches.js';
 import { MAX_KEY_BYTES } from './dynamodb.js';

@@ -1,7 +1,8 @@
 /** A time limit for a handler. */
+
 import type { Clock } from '../../base/clock.js';
 import { anySignal } from '../../base/latch.js';
-import { wholeMs } from '../../lease/timing.js';
+import { wholeMs } from '../../base/option-checks.js';
 import type { Handler } from './claim.js';
 
 const DAY_MS = 86_400_000;

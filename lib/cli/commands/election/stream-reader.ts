@@ -7,7 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { DescribeTableCommand, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { _Record, DynamoDBStreamsClient } from '@aws-sdk/client-dynamodb-streams';
-import { electionPlace, keyOf } from '../../../lease/key.js';
+import { keyOf } from '../../../dynamo/item.js';
+import { electionPlace } from '../../../lease/key.js';
 import type { Connection } from '../../connection.js';
 import { Failure } from '../../failure.js';
 

@@ -1,0 +1,41 @@
+/** Retries with exponential backoff and jitter. */
+import { type Clock, sleep } from './clock.js';
+import type { Once } from './latch.js';
+import type { Chance } from './random.js';
+
+/**
+ * The delay after `failures` consecutive failures. It doubles from 100 ms up to `maxMs`, and jitter takes off up to half, so that
+ * clients that failed together do not retry together.
+ * @param jitter a random number in [0, 1)
+ */
+export function backoffMs(failures: number, maxMs: number, jitter: number): number {
+  return Math.min(maxMs, 50 * 2 ** Math.min(10, failures)) * (0.5 + jitter / 2);
+}
+
+export interface RetryPolicy {
+  readonly maxDelayMs: number;
+  /** Called after each failure. Returns true to retry, or false to give up without a result; throws to fail the call. */
+  shouldRetry(error: unknown, failures: number): boolean;
+  /** Ends the delay early, and prevents further attempts. */
+  readonly stop?: Once;
+  /** Ends the delay early, but the next attempt is still made. */
+  readonly wake?: Once;
+}
+
+/** Calls `operation` until it succeeds. Resolves with undefined if the policy stops it or gives up first. */
+export async function retry<T>(
+  { clock, chance }: { readonly clock: Clock; readonly chance: Chance },
+  operation: () => Promise<T>,
+  { maxDelayMs, shouldRetry, stop, wake }: RetryPolicy,
+): Promise<T | undefined> {
+  const interrupts = [stop, wake].filter((latch) => latch !== undefined);
+  for (let failures = 1; !stop?.isSet; failures += 1) {
+    try {
+      return await operation();
+    } catch (error) {
+      if (!shouldRetry(error, failures)) break;
+      await sleep(clock, backoffMs(failures, maxDelayMs, chance.unit()), ...interrupts);
+    }
+  }
+  return undefined;
+}
