@@ -1,50 +1,70 @@
+/** The queue that an operation waits in. Operations of a `leader` are admitted before all `other` ones. */
+export type Priority = 'leader' | 'other';
+
+interface Waiter {
+  readonly permits: number;
+  readonly start: () => void;
+}
+
 /**
- * Turns for the requests of many elections on one table. A thousand candidates that start, or beat, at once would
- * otherwise queue inside a slow server until every call has timed out, and then all try again: what it answers by then is
- * wasted. Here they wait before they are sent, when neither a stamp nor a time-out has begun; leaders go first. A turn is
- * for one request, never for a pause between two; and each table has turns of its own, so that one that does not answer
- * keeps nobody from another.
+ * A semaphore with two priorities and a FIFO queue for each. An operation that takes all permits runs alone, and later operations of
+ * its priority do not overtake it.
  */
-export class Gate {
-  readonly #busy = { leader: 0, other: 0 };
-  readonly #waiting = { leader: [] as (() => void)[], other: [] as (() => void)[] };
+export class Limiter {
+  readonly #inUse: Record<Priority, number> = { leader: 0, other: 0 };
+  readonly #queues: Record<Priority, Waiter[]> = { leader: [], other: [] };
+  readonly #maxOthers: number;
 
   /**
-   * @param most how many requests go at a time
-   * @param mostOthers how many of them may be looks and bids, so that there is always room for a leader's own
+   * @param max the number of permits
+   * @param maxOthers how many of them `other` operations may hold; the rest are reserved for leaders
    */
   constructor(
-    private readonly most = Number.POSITIVE_INFINITY,
-    private readonly mostOthers = most,
-  ) {}
+    readonly max = Number.POSITIVE_INFINITY,
+    maxOthers = max,
+  ) {
+    this.#maxOthers = maxOthers;
+  }
 
-  /** Calls `go` when its turn has come: at once, if there is room. It is over when {@link leave} is called. */
-  enter(whose: 'leader' | 'other', go: () => void): void {
-    if (!this.#hasRoom(whose)) {
-      this.#waiting[whose].push(go);
-      return;
+  get hasWaiters(): boolean {
+    return this.#queues.leader.length + this.#queues.other.length > 0;
+  }
+
+  /** Takes permits and calls `start`, synchronously if they are free. The caller returns them with {@link leave}. */
+  enter(priority: Priority, start: () => void, permits = 1): void {
+    this.#queues[priority].push({ permits, start });
+    this.#admit(priority);
+  }
+
+  leave(priority: Priority, permits = 1): void {
+    this.#inUse[priority] -= permits;
+    this.#admit('leader');
+    this.#admit('other');
+  }
+
+  /** Waits for permits. Resolves with a function that returns them. */
+  async acquire(permits: number): Promise<() => void> {
+    await new Promise<void>((resolve) => this.enter('other', resolve, permits));
+    return () => this.leave('other', permits);
+  }
+
+  /** Runs `operation` while holding one permit. */
+  async run<T>(operation: () => Promise<T>): Promise<T> {
+    const release = await this.acquire(1);
+    return operation().finally(release);
+  }
+
+  #admit(priority: Priority): void {
+    const queue = this.#queues[priority];
+    for (let next = queue[0]; next !== undefined && this.#hasRoom(priority, next.permits); next = queue[0]) {
+      queue.shift();
+      this.#inUse[priority] += next.permits;
+      next.start();
     }
-    this.#busy[whose] += 1;
-    go();
   }
 
-  /** The request of that turn is answered, or given up. */
-  leave(whose: 'leader' | 'other'): void {
-    this.#busy[whose] -= 1;
-    if (!this.#letIn('leader')) this.#letIn('other');
-  }
-
-  #hasRoom(whose: 'leader' | 'other'): boolean {
-    const { leader, other } = this.#busy;
-    return leader + other < this.most && (whose === 'leader' || other < this.mostOthers);
-  }
-
-  /** The place is taken at once, so that nobody slips in between. */
-  #letIn(whose: 'leader' | 'other'): boolean {
-    const next = this.#hasRoom(whose) ? this.#waiting[whose].shift() : undefined;
-    if (next === undefined) return false;
-    this.#busy[whose] += 1;
-    next();
-    return true;
+  #hasRoom(priority: Priority, permits: number): boolean {
+    const { leader, other } = this.#inUse;
+    return leader + other + permits <= this.max && (priority === 'leader' || other + permits <= this.#maxOthers);
   }
 }

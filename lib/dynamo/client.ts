@@ -10,7 +10,7 @@ import type { DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynam
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { DynamoDBClient as Client } from '#dynamodb';
 import { TenureError } from '../base/errors.js';
-import { Gate } from '../base/limiter.js';
+import { Limiter } from '../base/limiter.js';
 import { wholeMs } from '../base/option-checks.js';
 
 /** As long as the longest lease. */
@@ -54,7 +54,7 @@ export interface Lent {
   /** The SDK's client behind it; undefined where a stand-in was given. */
   readonly sdk: DynamoDBClient | undefined;
   /** The turns of all elections that use this client for this table. */
-  readonly gate: Gate;
+  readonly gate: Limiter;
   /** Says why the client is not fit for a lease, where that can be seen; only of one that is used as it was given. */
   readonly unfit: Promise<TenureError | undefined>;
   /** Closes what is idle: the next request opens a new connection. */
@@ -77,7 +77,7 @@ interface Shared {
   readonly client: Sender;
   readonly sdk: DynamoDBClient | undefined;
   readonly connections: Connections | undefined;
-  readonly gates: Map<string, Gate>;
+  readonly gates: Map<string, Limiter>;
   readonly close: () => void;
   users: number;
 }
@@ -94,7 +94,7 @@ export function lendClient({ tableName, requestTimeoutMs, client, asGiven = fals
   const entry = byKind.get(kind) ?? make(client, requestTimeoutMs, asGiven);
   byKind.set(kind, entry);
   entry.users += 1;
-  const gate = entry.gates.get(tableName) ?? new Gate(AT_A_TIME.most, AT_A_TIME.others);
+  const gate = entry.gates.get(tableName) ?? new Limiter(AT_A_TIME.most, AT_A_TIME.others);
   entry.gates.set(tableName, gate);
   let lent = true;
   return {
@@ -115,7 +115,7 @@ export function lendClient({ tableName, requestTimeoutMs, client, asGiven = fals
 }
 
 function make(client: AnyDynamoDBClient | undefined, requestTimeoutMs: number, asGiven: boolean): Shared {
-  const gates = new Map<string, Gate>();
+  const gates = new Map<string, Limiter>();
   if (client !== undefined && (asGiven || !canDerive(client))) {
     const given = client as DynamoDBClient;
     const sdk = canDerive(client) ? given : undefined;

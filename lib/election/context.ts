@@ -1,7 +1,7 @@
 /** What every part of one election is given: its options, checked, and its effects on the world. */
 
 import { type Clock, realClock } from '../base/clock.js';
-import { Gate } from '../base/limiter.js';
+import { Limiter } from '../base/limiter.js';
 import { bad } from '../base/option-checks.js';
 import { type Chance, realChance } from '../base/random.js';
 import { type Lent, lendClient } from '../dynamo/client.js';
@@ -55,7 +55,7 @@ export interface Context
   readonly place: Place;
   readonly store: AcceptedStore;
   readonly rosterStore: RosterStore | undefined;
-  readonly gate: Gate;
+  readonly gate: Limiter;
   readonly clock: Clock;
   readonly chance: Chance;
   readonly emitter: Emitter;
@@ -95,7 +95,7 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects): C
     place,
     store: effects.store ?? new DynamoLeaseStore(lent!.client, tableName, place),
     rosterStore,
-    gate: lent?.gate ?? new Gate(),
+    gate: lent?.gate ?? new Limiter(),
     clock,
     chance,
     emitter,

@@ -2,7 +2,7 @@
 
 import { type Clock, realClock } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
-import { Gate } from '../base/limiter.js';
+import { Limiter } from '../base/limiter.js';
 import { bad, checkKeys, wholeMs } from '../base/option-checks.js';
 import { type Chance, realChance } from '../base/random.js';
 import { type AnyDynamoDBClient, lendClient, type Sender } from '../dynamo/client.js';
@@ -49,7 +49,7 @@ export interface RecipeContext extends RecipeEffects {
   readonly id: string;
   readonly timings: Timings;
   readonly pollMs: number;
-  readonly gate: Gate;
+  readonly gate: Limiter;
   readonly onError: (error: TenureError) => void;
 }
 
@@ -87,7 +87,7 @@ export function recipeContext(
     pollMs: wholeMs('pollMs', pollMs, 10, 60_000),
     id: id === undefined ? ownId() : checkId('id', id),
   };
-  if (effects !== undefined) return { ...common, ...effects, gate: new Gate() };
+  if (effects !== undefined) return { ...common, ...effects, gate: new Limiter() };
   const requestTimeoutMs = more.includes('leaseMs') ? timings.requestTimeoutMs : PATIENCE_MS;
   // Never given back, so that no recipe has to be closed: what is idle keeps no process alive.
   const lent = lendClient({ tableName, requestTimeoutMs, client });

@@ -2,6 +2,7 @@
 
 import { show, TenureError } from '../base/errors.js';
 import { firstOf, Latch, type Once } from '../base/latch.js';
+import { Limiter } from '../base/limiter.js';
 import { bad, checkKeys, wholeMs, wholeNumber } from '../base/option-checks.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Membership } from '../cluster/membership.js';
@@ -22,7 +23,6 @@ import { resultsOf, type TaskResult } from './tasks/results.js';
 import { TaskRunner } from './tasks/runner.js';
 import { checkTaskKey, type SubmitOptions, type Submitted, submit, submitAll } from './tasks/submission.js';
 import { withTimeLimit } from './tasks/time-limit.js';
-import { Turns } from './turns.js';
 import { Worker } from './worker.js';
 
 /** The options of a {@link Workforce}. Only `cluster`, `name` and `tableName` are needed. */
@@ -105,7 +105,7 @@ export class Workforce implements AsyncDisposable {
     this.#lent = client ? undefined : lendClient({ tableName, requestTimeoutMs, client: cluster.client });
     const place = { cluster: cluster.name, pool: name };
     const plans = new DynamoPlanStore(client ?? cluster.lent!.client, { tableName: cluster.tableName, ...place });
-    const [sender, turns] = [client ?? this.#lent!.client, new Turns(AT_A_TIME.tasks)];
+    const [sender, turns] = [client ?? this.#lent!.client, new Limiter(AT_A_TIME.tasks)];
     const send = (command: never, how: never) => turns.run(async () => sender.send(command, how));
     const tasks = new DynamoTaskStore({ send } as Sender, { tableName, ...place });
     this.#context = {
@@ -113,7 +113,7 @@ export class Workforce implements AsyncDisposable {
       pool: name,
       tableName,
       plans,
-      laneTurns: new Turns(AT_A_TIME.lanes),
+      laneTurns: new Limiter(AT_A_TIME.lanes),
       lanes: lanesOf(plans, { tableName, lanes, drainMs }, cluster.timings.leaseMs),
       tasks,
       groups: new Groups({ send } as Sender, { tableName, ...place }, tasks),

@@ -4,7 +4,7 @@
  */
 
 import type { Clock, Instant } from '../../lib/base/clock.js';
-import { Gate } from '../../lib/base/limiter.js';
+import { Limiter } from '../../lib/base/limiter.js';
 import type { Context } from '../../lib/election/context.js';
 import { Emitter } from '../../lib/election/events.js';
 import { RecordWatcher } from '../../lib/election/record-watcher.js';
@@ -116,7 +116,7 @@ export async function watch(setting: Setting): Promise<Figures> {
     store,
     clock,
     emitter,
-    gate: new Gate(),
+    gate: new Limiter(),
     view,
     timings,
   } as Partial<Context> as Context);

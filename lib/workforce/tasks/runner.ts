@@ -2,12 +2,12 @@
 
 import { sleep } from '../../base/clock.js';
 import { Latch, type Once } from '../../base/latch.js';
+import { Limiter } from '../../base/limiter.js';
 import type { Membership } from '../../cluster/membership.js';
 import { asTenureError } from '../../election/request.js';
 import type { PoolContext } from '../context.js';
 import type { HeldLane } from '../lanes/held-lane.js';
 import { LaneHolder } from '../lanes/holder.js';
-import { Turns } from '../turns.js';
 import { Claim, expiresAt, type Handler, insist } from './claim.js';
 import { type Indexed, isDue, readDue } from './store.js';
 
@@ -25,7 +25,7 @@ const titleOf = ({ due, group }: Indexed): string =>
 
 export class TaskRunner {
   readonly holder: LaneHolder;
-  readonly #turns: Turns;
+  readonly #turns: Limiter;
   /**
    * By title, what is attended to, or was a moment ago: the index still shows it. `until` is in monotonic ms, because timers would outlive
    * the worker.
@@ -40,7 +40,7 @@ export class TaskRunner {
     private readonly handler: Handler,
     concurrency: number,
   ) {
-    this.#turns = new Turns(concurrency);
+    this.#turns = new Limiter(concurrency);
     // A worker that cannot read the tasks would only keep its lanes from others.
     const prepare = () => context.tasks.due(0, 0, 1);
     this.holder = new LaneHolder(context, member, () => this.#given.set(), prepare);
@@ -55,7 +55,7 @@ export class TaskRunner {
       const lookedAt = clock.now().mono; // after the look, which may itself take longer than a poll
       for (const one of found) {
         // The index may show a task twice: where it was, and where it is.
-        if (!this.#busy.has(titleOf(one))) void this.#attend(one, await this.#turns.enter(1));
+        if (!this.#busy.has(titleOf(one))) void this.#attend(one, await this.#turns.acquire(1));
         if (clock.now().mono - lookedAt > pollMs) break; // something more urgent may have come
       }
       if (found.length === 0) await sleep(clock, pollMs, stop, this.#given);
@@ -74,7 +74,7 @@ export class TaskRunner {
     const lanes = this.holder.lanes.filter(({ askedBack }) => !askedBack.isSet);
     let lastPriority = 3;
     const found = lanes.map(async (lane): Promise<Found[]> => {
-      const least = this.#turns.places + (busyIn.get(lane.number) ?? 0); // so that what is busy hides nothing
+      const least = this.#turns.max + (busyIn.get(lane.number) ?? 0); // so that what is busy hides nothing
       try {
         const due = await laneTurns.run(async () => (lane.askedBack.isSet ? [] : tasks.due(lane.number, now, least)));
         // There may be more of that priority in this lane: what is less urgent waits for the next look.
@@ -102,13 +102,13 @@ export class TaskRunner {
         let outcome = await this.#run(lane, due, places === 1);
         if (outcome === 'must be alone') {
           leave();
-          leave = await this.#turns.enter(places);
+          leave = await this.#turns.acquire(places);
           outcome = await this.#run(lane, due, true);
         }
         const next = group && (await this.#advance(lane, group));
         if (!next || next === due || !isDue(next, clock.now().wall)) break;
         // A group goes on without the index, which lags. It gives way to other work after each task.
-        if (outcome === 'ran' && this.#turns.isWanted) {
+        if (outcome === 'ran' && this.#turns.hasWaiters) {
           polls = 0;
           break;
         }

@@ -313,7 +313,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 208,
     name: 'a group keeps its turn while others wait',
     breaks: 'the other task was not the last',
-    patches: [runner(' && this.#turns.isWanted', ' && false')],
+    patches: [runner(' && this.#turns.hasWaiters', ' && false')],
     by: { scenario: 'a long group gives way to other work, and does not wait for the index' },
   },
   {

@@ -1,13 +1,13 @@
 /** Turns among the requests of many elections: leaders first, a limit for all, room kept for leaders, none forgotten. */
 import { expect, test } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
-import { Gate } from '../../../lib/base/limiter.js';
+import { Limiter } from '../../../lib/base/limiter.js';
 import type { Context } from '../../../lib/election/context.js';
 import { Emitter } from '../../../lib/election/events.js';
 import { call } from '../../../lib/election/request.js';
 
 /** Requests that the test ends. */
-function requests(gate: Gate) {
+function requests(gate: Limiter) {
   const sent: string[] = [];
   const end = new Map<string, () => void>();
   const send = (name: string, whose: 'leader' | 'other') =>
@@ -20,7 +20,7 @@ function requests(gate: Gate) {
 }
 
 test('looks and bids wait for a turn, in order', () => {
-  const { sent, send, settle } = requests(new Gate(3, 2));
+  const { sent, send, settle } = requests(new Limiter(3, 2));
   for (const name of ['a', 'b', 'c', 'd']) send(name, 'other');
   expect(sent).toEqual(['a', 'b']);
   settle('a');
@@ -30,7 +30,7 @@ test('looks and bids wait for a turn, in order', () => {
 });
 
 test('a leader has room that looks cannot take, and goes before those that wait', () => {
-  const { sent, send, settle } = requests(new Gate(3, 2));
+  const { sent, send, settle } = requests(new Limiter(3, 2));
   for (const name of ['a', 'b', 'c']) send(name, 'other');
   send('beat 1', 'leader');
   send('beat 2', 'leader');
@@ -43,13 +43,13 @@ test('a leader has room that looks cannot take, and goes before those that wait'
 });
 
 test('without a limit nobody waits', () => {
-  const { sent, send } = requests(new Gate());
+  const { sent, send } = requests(new Limiter());
   for (let n = 0; n < 200; n += 1) send(`${n}`, n % 2 === 0 ? 'leader' : 'other');
   expect(sent).toHaveLength(200);
 });
 
 test('looks go on beside any number of heartbeats that leave them a place', () => {
-  const { sent, send, settle } = requests(new Gate(4, 1));
+  const { sent, send, settle } = requests(new Limiter(4, 1));
   for (const name of ['beat 1', 'beat 2', 'beat 3']) send(name, 'leader');
   send('look 1', 'other');
   send('look 2', 'other');
@@ -61,7 +61,7 @@ test('looks go on beside any number of heartbeats that leave them a place', () =
 });
 
 test('a request that fails, throws or is never answered frees its turn', async () => {
-  const world = { gate: new Gate(1), clock: realClock, emitter: new Emitter(), timings: { requestTimeoutMs: 10 } };
+  const world = { gate: new Limiter(1), clock: realClock, emitter: new Emitter(), timings: { requestTimeoutMs: 10 } };
   const context = world as unknown as Context;
   const lost = [
     () => Promise.reject(new Error('lost')),
