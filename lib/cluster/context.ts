@@ -4,6 +4,7 @@ import { type Clock, realClock } from '../base/clock.js';
 import { show } from '../base/errors.js';
 import { bad, checkKeys, wholeMs } from '../base/option-checks.js';
 import { type Chance, realChance } from '../base/random.js';
+import type { OpenSocket } from '../base/udp.js';
 import { type AnyDynamoDBClient, type Lent, lendClient } from '../dynamo/client.js';
 import type { GivenEffects } from '../election/context.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
@@ -14,7 +15,6 @@ import { DynamoLogStore } from '../log/dynamodb.js';
 import type { LogStore } from '../log/store.js';
 import { DynamoClusterStore } from './dynamodb.js';
 import { ClusterEmitter } from './events.js';
-import type { OpenSocket } from './peers/udp.js';
 import type { ClusterStore } from './store.js';
 
 /** How many slots the log of changes has. It must never change: the places of the slots come from it. */

@@ -1,8 +1,8 @@
 /** The datagrams by which the gateways of a cell tell each other that a slot of its log was written. */
 
 import { TenureError } from '../base/errors.js';
+import { openUdp } from '../base/udp.js';
 import type { Pokes } from '../cell/context.js';
-import { openUdp } from '../cluster/peers/udp.js';
 import type { GatewayOptions } from './options.js';
 
 /** It names the cell because one port may have belonged to a gateway of another. */

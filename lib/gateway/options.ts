@@ -2,9 +2,9 @@
 
 import { TenureError } from '../base/errors.js';
 import { wholeMs, wholeNumber } from '../base/option-checks.js';
+import type { UdpOptions } from '../base/udp.js';
 import type { CellEffects } from '../cell/context.js';
 import type { CellOptions, CellTable } from '../cell/options.js';
-import type { WakeOptions } from '../election/options.js';
 import type { ZooKeeperSettings } from '../zookeeper/server/context.js';
 
 /** Connections with TLS (`secureClientPort`). */
@@ -66,7 +66,7 @@ export interface GatewayOptions extends Partial<CellOptions> {
    * Where the gateways of a cell tell each other by UDP that something was written: then they look at once. Default: a free port, on the
    * address of `zookeeper`. Where no datagram arrives, they see it when they look next (`pollMs`).
    */
-  readonly pokes?: WakeOptions | undefined;
+  readonly pokes?: UdpOptions | undefined;
   /** Called with what goes wrong; the gateway goes on by itself. Default: nothing is said. */
   readonly report?: ((error: TenureError) => void) | undefined;
 }

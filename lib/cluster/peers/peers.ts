@@ -9,6 +9,7 @@ import { sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
 import { Latch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
+import { openUdp, type UdpSocket } from '../../base/udp.js';
 import type { WakeOptions } from '../../election/options.js';
 import { asTenureError } from '../../election/request.js';
 import type { ClusterContext } from '../context.js';
@@ -18,7 +19,6 @@ import { Detector } from './detector.js';
 import type { PeerKey } from './message.js';
 import { type DroppedDatagrams, Mail } from './outbox.js';
 import { SETTINGS } from './settings.js';
-import { openUdp, type PeerSocket } from './udp.js';
 import { peerKey } from './wire.js';
 
 /** What a member has found out about the others by itself. */
@@ -39,7 +39,7 @@ export interface PeersReport {
 const DEAF_PERIODS = 15;
 
 export class Peers {
-  readonly #socket: PeerSocket;
+  readonly #socket: UdpSocket;
   readonly #stop = new Latch();
   /** Those that have peers, by their keys. */
   readonly #members = new Map<PeerKey, Member>();
@@ -73,7 +73,7 @@ export class Peers {
 
   private constructor(
     private readonly context: ClusterContext,
-    socket: PeerSocket,
+    socket: UdpSocket,
   ) {
     this.#socket = socket;
   }

@@ -2,15 +2,16 @@
  * Proof of death from the kernel (section 8): a small process beside this one vacates the office when this one has died.
  * What it is to write is laid down, and signed, with each write that begins or extends the lease.
  */
+
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { TenureError } from '../../base/errors.js';
+import { parseAddress } from '../../base/udp.js';
 import { type SignedRequest, signedRequest } from '../../dynamo/signed-request.js';
 import { DynamoLeaseStore } from '../../lease/dynamodb.js';
 import { electionPlace } from '../../lease/key.js';
 import type { BuryWrite } from '../../lease/store.js';
 import type { Emitter } from '../events.js';
 import type { Listener } from '../wake/datagrams.js';
-import { parseAddress } from '../wake/hint.js';
 import { guardianProcess as ofThisProcess } from './guardian-process.js';
 
 /** Set in the bundles of Tenure's functions alone (lib/cloud/shared/function.ts): they carry nothing that a function cannot use. */

@@ -1,11 +1,10 @@
 /** The UDP sockets of this process: one for each port, whatever the number of its elections. */
 
-import { createSocket, type Socket } from 'node:dgram';
-import { isIPv6 } from 'node:net';
-import { networkInterfaces } from 'node:os';
+import type { Socket } from 'node:dgram';
 import { processWide } from '../../base/process-wide.js';
+import { advertisedAddress, bindEndpoint, sendDatagram, socketFor } from '../../base/udp.js';
 import type { WakeOptions } from '../options.js';
-import { type Hint, hintText, parseAddress, parseHint } from './hint.js';
+import { type Hint, hintText, parseHint } from './hint.js';
 
 /** A candidate that hears hints, and where. */
 export interface Listener {
@@ -40,11 +39,12 @@ export class UdpDatagrams implements Datagrams {
 
   constructor(
     private readonly election: string,
-    { port = 0, host = port === 0 ? '127.0.0.1' : '0.0.0.0', advertise }: WakeOptions,
+    options: WakeOptions,
   ) {
+    const { host, port } = bindEndpoint(options);
     this.#host = host;
     this.#port = port;
-    this.#advertise = advertise;
+    this.#advertise = options.advertise;
   }
 
   listen(heard: (hint: Hint) => void, listening: () => void, failed: (cause: Error) => void): void {
@@ -58,7 +58,7 @@ export class UdpDatagrams implements Datagrams {
     const { socket } = shared;
     const bound = () => {
       if (this.#shared !== shared) return; // closed in the meantime
-      this.address = reachedAt(this.#advertise ?? this.#host, socket.address().port);
+      this.address = advertisedAddress(this.#advertise ?? this.#host, socket.address().port);
       listening();
     };
     socket.on('error', (cause) => {
@@ -74,13 +74,7 @@ export class UdpDatagrams implements Datagrams {
   }
 
   send(vacated: Omit<Hint, 'turn'>, to: readonly string[]): void {
-    for (const [turn, address] of to.entries()) {
-      const { host, port } = parseAddress(address) ?? {};
-      if (host === undefined) continue;
-      const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
-      // It keeps the process alive until it has sent: a leader that ends has said so before.
-      socket.send(hintText({ ...vacated, turn }), port, host, () => socket.close());
-    }
+    for (const [turn, address] of to.entries()) sendDatagram(hintText({ ...vacated, turn }), address);
   }
 
   close(): void {
@@ -95,7 +89,7 @@ export class UdpDatagrams implements Datagrams {
 }
 
 function open(host: string, port: number): Shared {
-  const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
+  const socket = socketFor(host);
   const listeners: Shared['listeners'] = new Map();
   socket.setMaxListeners(0);
   socket.on('message', (bytes) => {
@@ -105,19 +99,4 @@ function open(host: string, port: number): Shared {
   socket.bind(port, host);
   socket.unref();
   return { socket, listeners };
-}
-
-/** Of this link alone: on Fargate, each task has one beside the address that others reach. */
-const isLocalToLink = (address: string): boolean => address.startsWith('169.254.');
-
-/** Where others reach a socket on this host. On all addresses of the machine, that is its first one that others see. */
-export function reachedAt(host: string, port: number): string {
-  if (parseAddress(host) !== undefined) return host; // advertised with a port of its own
-  const isAny = host === '0.0.0.0' || host === '::';
-  const seen = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
-  const own = isAny
-    ? (seen.find(({ internal, family, address }) => !internal && family === 'IPv4' && !isLocalToLink(address))
-        ?.address ?? '127.0.0.1')
-    : host;
-  return isIPv6(own) ? `[${own}]:${port}` : `${own}:${port}`;
 }

@@ -20,11 +20,3 @@ export function parseHint(text: string): Hint | undefined {
   const [term, beat, turn] = numbers.map(Number) as [number, number, number];
   return election === undefined ? undefined : { election, term, beat, turn };
 }
-
-/** Where a candidate hears: `10.0.1.7:7655`, `[fd00::7]:7655`. Undefined for what is no such address. */
-export function parseAddress(address: string): { host: string; port: number } | undefined {
-  const [, six, four, port] = /^(?:\[([\da-fA-F:]+)\]|([\w.-]+)):(\d{1,5})$/.exec(address) ?? [];
-  const host = six ?? four;
-  const isPort = Number(port) > 0 && Number(port) <= 65_535; // sending to any other throws
-  return host !== undefined && isPort ? { host, port: Number(port) } : undefined;
-}

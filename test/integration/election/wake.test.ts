@@ -1,9 +1,11 @@
 /** Standbys that hear of a vacancy by a datagram look at once. The next heartbeat's place is minutes away in these tests. */
+
 import { createSocket } from 'node:dgram';
 import { describe, expect, onTestFinished, test as plain } from 'vitest';
+import { parseAddress } from '../../../lib/base/udp.js';
 import type { WakeOptions } from '../../../lib/election/options.js';
 import { UdpDatagrams } from '../../../lib/election/wake/datagrams.js';
-import { type Hint, hintText, parseAddress, parseHint } from '../../../lib/election/wake/hint.js';
+import { type Hint, hintText, parseHint } from '../../../lib/election/wake/hint.js';
 import { type Scene, test, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 

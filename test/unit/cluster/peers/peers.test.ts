@@ -1,9 +1,10 @@
 /** Peers in worlds of their own time: what they find, and that they take nothing from anybody; and what they make of any bytes. */
+
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { openUdp } from '../../../../lib/base/udp.js';
 import type { Message } from '../../../../lib/cluster/peers/message.js';
 import { Mail } from '../../../../lib/cluster/peers/outbox.js';
-import { openUdp } from '../../../../lib/cluster/peers/udp.js';
 import { MOST_BYTES, MOST_RUMORS, peerKey } from '../../../../lib/cluster/peers/wire.js';
 import { measure } from '../../../support/simulation/cluster/peers/measure.js';
 import { PEERS_SCENARIOS } from '../../../support/simulation/cluster/peers/scenarios.js';

@@ -1,5 +1,5 @@
 /** The sockets of a simulated world. Datagrams take some time, and are lost where a test says so. */
-import type { OpenSocket } from '../../../../../lib/cluster/peers/udp.js';
+import type { OpenSocket } from '../../../../../lib/base/udp.js';
 import type { Machine } from '../../../../../lib/simulation/kernel/machine.js';
 import type { World } from '../../../../../lib/simulation/kernel/scheduler.js';
 
