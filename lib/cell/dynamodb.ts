@@ -12,7 +12,7 @@ import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, below, either } from '../dynamo/expression.js';
 import { explained } from '../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../dynamo/item.js';
-import { itemsWithPrefix } from '../dynamo/prefix-query.js';
+import { itemsWithPrefix } from '../dynamo/paging.js';
 import { type Attributes, must, parse, text, whole } from '../dynamo/schema.js';
 import { DynamoLogStore } from '../log/dynamodb.js';
 import type { CellEffects } from './context.js';

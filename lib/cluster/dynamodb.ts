@@ -8,6 +8,7 @@ import { isRefusal, sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, below, either, is, rendered, shapeOf } from '../dynamo/expression.js';
 import { explained } from '../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../dynamo/item.js';
+import { pages } from '../dynamo/paging.js';
 import { type Attributes, malformed, may, must, parse, text, time } from '../dynamo/schema.js';
 import { RECORD } from '../lease/attributes.js';
 import { clusterKey, MEMBER_PREFIX, memberPlace } from '../lease/key.js';
@@ -120,13 +121,12 @@ export class DynamoClusterStore implements ClusterStore {
     return items;
   }
 
-  async *#pages(
+  #pages(
     how: Pick<QueryCommandInput, 'Select' | 'ConsistentRead'>,
     first: string,
     last: string,
   ): AsyncGenerator<QueryCommandOutput> {
-    let from: Item | undefined;
-    do {
+    return pages((from) => {
       const command = new QueryCommand({
         TableName: this.tableName,
         KeyConditionExpression: '#pk = :pk AND #sk BETWEEN :first AND :last',
@@ -139,10 +139,8 @@ export class DynamoClusterStore implements ClusterStore {
         ...how,
         ExclusiveStartKey: from,
       });
-      const page: QueryCommandOutput = await this.#twice(() => this.client.send(command));
-      yield page;
-      from = page.LastEvaluatedKey;
-    } while (from !== undefined);
+      return this.#twice(() => this.client.send(command));
+    });
   }
 
   #override(item: Item): [string, Override] {

@@ -8,7 +8,7 @@ import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, all, atMost, either, is, shapeOf, type Update } from '../dynamo/expression.js';
 import { explained } from '../dynamo/failure.js';
 import { type Item, keyOf } from '../dynamo/item.js';
-import { itemsWithPrefix } from '../dynamo/prefix-query.js';
+import { itemsWithPrefix } from '../dynamo/paging.js';
 import { type Attributes, malformed, may, must, parse, text, time, whole } from '../dynamo/schema.js';
 import { parseRecord } from '../lease/attributes.js';
 import type { Place } from '../lease/key.js';

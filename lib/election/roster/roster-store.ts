@@ -4,7 +4,6 @@
  * that may remove what a dead candidate left behind can never remove a record.
  */
 
-import type { QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
 import type { CallOptions } from '../../base/call-options.js';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
@@ -12,6 +11,7 @@ import type { Sender } from '../../dynamo/client.js';
 import { rendered } from '../../dynamo/expression.js';
 import { explained } from '../../dynamo/failure.js';
 import { type Item, toItem } from '../../dynamo/item.js';
+import { pages } from '../../dynamo/paging.js';
 import { type Attributes, malformed, may, must, parse, text, time, whole } from '../../dynamo/schema.js';
 import { any } from '../../lease/attributes.js';
 import { FORMAT, MAX_ID_BYTES } from '../../lease/record.js';
@@ -95,8 +95,7 @@ export class DynamoRosterStore implements RosterStore {
   async list({ signal }: CallOptions = {}) {
     const members: Member[] = [];
     const malformed: TenureError[] = [];
-    let from: Item | undefined;
-    do {
+    const roster = pages((from) => {
       const command = new QueryCommand({
         TableName: this.tableName,
         KeyConditionExpression: '#pk = :pk AND begins_with(#sk, :candidate)',
@@ -105,7 +104,9 @@ export class DynamoRosterStore implements RosterStore {
         ConsistentRead: true,
         ExclusiveStartKey: from,
       });
-      const page: QueryCommandOutput = await this.#sent(() => this.client.send(command, { abortSignal: signal }));
+      return this.#sent(() => this.client.send(command, { abortSignal: signal }));
+    });
+    for await (const page of roster) {
       for (const item of page.Items ?? []) {
         try {
           members.push(parseMember(this.election, item));
@@ -114,8 +115,7 @@ export class DynamoRosterStore implements RosterStore {
           malformed.push(error);
         }
       }
-      from = page.LastEvaluatedKey;
-    } while (from !== undefined);
+    }
     return { members, malformed };
   }
 

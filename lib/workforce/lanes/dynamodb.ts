@@ -11,7 +11,7 @@ import { sendUpdate } from '../../dynamo/conditional-update.js';
 import { absent, atMost, below, either, is, shapeOf, type Update } from '../../dynamo/expression.js';
 import { explained } from '../../dynamo/failure.js';
 import { type Item, keyOf } from '../../dynamo/item.js';
-import { itemsWithPrefix } from '../../dynamo/prefix-query.js';
+import { itemsWithPrefix } from '../../dynamo/paging.js';
 import { type Attributes, flag, malformed, may, must, parse, text, whole } from '../../dynamo/schema.js';
 import { clusterKey } from '../../lease/key.js';
 import type { Lane, Looked, Plan, PlanStore, Word } from './plan.js';

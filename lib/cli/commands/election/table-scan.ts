@@ -1,9 +1,10 @@
 /** All elections of a table, by a scan. It reads the whole table, page by page: the table is the elections' own. */
 
-import { type DynamoDBClient, ScanCommand, type ScanCommandOutput } from '@aws-sdk/client-dynamodb';
+import { type DynamoDBClient, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../../../base/errors.js';
 import { checkName, isElectionName } from '../../../base/option-checks.js';
 import type { Item } from '../../../dynamo/item.js';
+import { pages } from '../../../dynamo/paging.js';
 import { otherKey } from '../../../dynamo/table.js';
 import { officeOf } from '../../../election/leader-status.js';
 import type { LeaderStatus } from '../../../index.js';
@@ -48,10 +49,8 @@ const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** @throws TenureError `WrongKey` where nothing is found because it is another kind of table */
 async function* records(client: DynamoDBClient, tableName: string, only?: string): AsyncGenerator<Item> {
-  let from: Item | undefined;
-  let isEmpty = true;
-  do {
-    const page: ScanCommandOutput = await client.send(
+  const scan = pages((from) =>
+    client.send(
       new ScanCommand({
         TableName: tableName,
         FilterExpression: '#sk = :leader AND begins_with(#pk, :election)',
@@ -60,11 +59,13 @@ async function* records(client: DynamoDBClient, tableName: string, only?: string
         ExpressionAttributeValues: { ':leader': { S: 'leader' }, ':election': { S: PREFIX } },
         ExclusiveStartKey: from,
       }),
-    );
+    ),
+  );
+  let isEmpty = true;
+  for await (const page of scan) {
     isEmpty &&= !page.Items?.length;
     yield* page.Items ?? [];
-    from = page.LastEvaluatedKey;
-  } while (from !== undefined);
+  }
   if (!isEmpty) return;
   const found = await otherKey(client, tableName).catch(() => undefined); // the right to scan is enough
   if (found !== undefined) throw new TenureError('WrongKey', `The key of table ${show(tableName)} is ${found}.`);

@@ -1,0 +1,39 @@
+/** Paginated reads. */
+import { QueryCommand } from '#dynamodb';
+import type { Sender } from './client.js';
+import { type Item, toItem } from './item.js';
+
+/**
+ * Yields each page of a `Query` or `Scan`. The SDK's paginators require a `DynamoDBClient`, and cannot wrap each request.
+ * @param read sends the request with this `ExclusiveStartKey`
+ */
+export async function* pages<Page extends { readonly LastEvaluatedKey?: Item | undefined }>(
+  read: (from: Item | undefined) => Promise<Page>,
+): AsyncGenerator<Page> {
+  let from: Item | undefined;
+  do {
+    const page = await read(from);
+    yield page;
+    from = page.LastEvaluatedKey;
+  } while (from !== undefined);
+}
+
+/** Reads all items of a partition whose sort keys begin with `prefix`, strongly consistent. Rejects with the client's error. */
+export async function itemsWithPrefix(
+  client: Sender,
+  tableName: string,
+  { pk, prefix }: { readonly pk: string; readonly prefix: string },
+): Promise<Item[]> {
+  const query = {
+    TableName: tableName,
+    KeyConditionExpression: '#pk = :pk AND begins_with(#sk, :sk)',
+    ExpressionAttributeNames: { '#pk': 'pk', '#sk': 'sk' },
+    ExpressionAttributeValues: toItem({ ':pk': pk, ':sk': prefix }),
+    ConsistentRead: true,
+  };
+  const items: Item[] = [];
+  for await (const page of pages((from) => client.send(new QueryCommand({ ...query, ExclusiveStartKey: from })))) {
+    items.push(...(page.Items ?? []));
+  }
+  return items;
+}
