@@ -1,10 +1,10 @@
 /** Opening a cell: on a table, where any number of gateways share it, or in memory, for as long as the process runs. */
 
-import { type Clock, realClock, sleep } from '../base/clock.js';
+import { type Clock, realClock } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { wholeMs } from '../base/option-checks.js';
 import { type Chance, realChance } from '../base/random.js';
-import { backoffMs } from '../base/retry.js';
+import { retry } from '../base/retry.js';
 import { type AnyDynamoDBClient, lendClient } from '../dynamo/client.js';
 import { isTableName } from '../dynamo/table-name.js';
 import { MemoryLogStore } from '../log/memory.js';
@@ -95,15 +95,15 @@ async function onceReached<T>(
   leaseMs: number,
   report: (error: TenureError) => void,
 ): Promise<T> {
-  for (let failures = 1; ; failures += 1) {
-    try {
-      return await request();
-    } catch (error) {
-      if (!isTenureError(error) || error.code !== 'RequestFailed') throw error;
+  const result = await retry({ clock: realClock, chance: realChance }, request, {
+    maxDelayMs: leaseMs / 3,
+    shouldRetry(error) {
+      if (!isTenureError(error, 'RequestFailed')) throw error;
       report(error);
-      await sleep(realClock, backoffMs(failures, leaseMs / 3, realChance.unit()));
-    }
-  }
+      return true;
+    },
+  });
+  return result as T;
 }
 
 /** A cell of a table that is only looked at. */

@@ -4,7 +4,7 @@ import { sleep } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { anySet, Latch } from '../base/latch.js';
 import { bad, checkFlag, checkKeys } from '../base/option-checks.js';
-import { backoffMs } from '../base/retry.js';
+import { retry } from '../base/retry.js';
 import { itemBytes, toItem } from '../dynamo/item.js';
 import { checkId, ownId } from '../election/candidate-id.js';
 import { fargateId } from '../election/environment.js';
@@ -216,18 +216,20 @@ export class Membership implements AsyncDisposable {
   }
 
   /** Undefined if it leaves meanwhile, or if another process has its id: as a rule the one that replaced it while it stood still. */
-  async #again(): Promise<Registered | undefined> {
-    const { clock, chance, timings, emitter } = this.context;
-    for (let failures = 1; !this.#stop.isSet; failures += 1) {
-      try {
-        this.#isTaken = await this.registration.isTaken(this.#stop);
-        return this.#isTaken ? undefined : await this.registration.register(this.#stop);
-      } catch (error) {
-        emitter.emit('error', error as TenureError); // also a permanent one: somebody may repair the cause
-        await sleep(clock, backoffMs(failures, timings.renewMs, chance.unit()), this.#stop);
-      }
-    }
-    return undefined;
+  #again(): Promise<Registered | undefined> {
+    const { timings, emitter } = this.context;
+    const register = async () => {
+      this.#isTaken = await this.registration.isTaken(this.#stop);
+      return this.#isTaken ? undefined : await this.registration.register(this.#stop);
+    };
+    return retry(this.context, register, {
+      maxDelayMs: timings.renewMs,
+      stop: this.#stop,
+      shouldRetry(error) {
+        emitter.emit('error', error as TenureError);
+        return true; // even after a permanent error: an operator may fix its cause
+      },
+    });
   }
 
   #lostError(how = 'holds no lease at present, and joins again by itself'): TenureError {

@@ -2,7 +2,7 @@
 
 import { sleep } from '../base/clock.js';
 import type { Once } from '../base/latch.js';
-import { backoffMs } from '../base/retry.js';
+import { retry } from '../base/retry.js';
 import { asTenureError } from '../election/request.js';
 import { findNewest, judgeFound } from '../log/ring.js';
 import { type Change, changesIn, cursorAfter, PLACES } from './changes.js';
@@ -146,21 +146,23 @@ export class Watcher {
    * Reads until it works; each failure is an `error` event. Undefined if it is stopped first.
    * @throws TenureError a permanent failure, as long as no read has worked
    */
-  async #insist<T>(read: () => Promise<T>): Promise<T | undefined> {
-    const { clock, chance, emitter, timings } = this.context;
-    for (let failures = 1; !this.stop.isSet; failures += 1) {
-      try {
-        const result = await read();
-        this.#hasRead = true;
-        return result;
-      } catch (cause) {
-        if (this.stop.isSet) return undefined; // as a rule its connection was closed
+  #insist<T>(read: () => Promise<T>): Promise<T | undefined> {
+    const { emitter, timings } = this.context;
+    const readOnce = async () => {
+      const result = await read();
+      this.#hasRead = true;
+      return result;
+    };
+    return retry(this.context, readOnce, {
+      maxDelayMs: timings.renewMs,
+      stop: this.stop,
+      shouldRetry: (cause) => {
+        if (this.stop.isSet) return false; // usually the failure is the closed connection
         const error = asTenureError(cause, 'Reading the log of the cluster');
         if (error.permanent && !this.#hasRead) throw error;
         emitter.emit('error', error);
-        await sleep(clock, backoffMs(failures, timings.renewMs, chance.unit()), this.stop);
-      }
-    }
-    return undefined;
+        return true;
+      },
+    });
   }
 }

@@ -5,10 +5,9 @@
  * end a lease or shorten it, expire no member, and free no lane: two owners would come of it. Only the table decides that.
  */
 
-import { sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
 import { Latch } from '../../base/latch.js';
-import { backoffMs } from '../../base/retry.js';
+import { retry } from '../../base/retry.js';
 import { openUdp, type UdpSocket } from '../../base/udp.js';
 import type { WakeOptions } from '../../election/options.js';
 import { asTenureError } from '../../election/request.js';
@@ -158,17 +157,16 @@ export class Peers {
   }
 
   /** Undefined if it is closed first. */
-  async #readSecret(): Promise<string | undefined> {
-    const { clock, chance, emitter, store, timings } = this.context;
-    for (let failures = 1; !this.#stop.isSet; failures += 1) {
-      try {
-        return await store.secret(chance.attempt() + chance.attempt());
-      } catch (cause) {
+  #readSecret(): Promise<string | undefined> {
+    const { chance, emitter, store, timings } = this.context;
+    return retry(this.context, () => store.secret(chance.attempt() + chance.attempt()), {
+      maxDelayMs: timings.renewMs,
+      stop: this.#stop,
+      shouldRetry(cause) {
         emitter.emit('error', asTenureError(cause, 'Reading the secret of the peers'));
-        await sleep(clock, backoffMs(failures, timings.renewMs, chance.unit()), this.#stop);
-      }
-    }
-    return undefined;
+        return true;
+      },
+    });
   }
 
   /** There is another member: if no datagram comes, something is wrong with the network, and operators have to know. */

@@ -3,11 +3,10 @@
  * answered, and whether it landed once, twice or late makes no difference.
  */
 
-import { sleep } from '../../base/clock.js';
 import { isTenureError, show } from '../../base/errors.js';
 import { anySignal } from '../../base/latch.js';
 import { beginning } from '../../base/plain-text.js';
-import { backoffMs } from '../../base/retry.js';
+import { retry } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import type { HeldLane } from '../lanes/held-lane.js';
 import { MAX_ERROR_BYTES } from './dynamodb.js';
@@ -164,19 +163,17 @@ export class Claim {
 }
 
 /** Sends until there is an answer, or the lane is over: then somebody else sees to it. Undefined if there was none. */
-export async function insist<T>(
+export function insist<T>(
   { cluster }: PoolContext,
   { over }: HeldLane,
   send: () => Promise<T>,
 ): Promise<T | undefined> {
-  const { clock, chance, timings } = cluster;
-  for (let failures = 1; ; failures += 1) {
-    try {
-      return await send();
-    } catch (error) {
+  return retry(cluster, send, {
+    maxDelayMs: cluster.timings.renewMs,
+    wake: over,
+    shouldRetry(error) {
       if (!isTenureError(error, 'RequestFailed')) throw error;
-      if (over.isSet) return undefined;
-      await sleep(clock, backoffMs(failures, timings.renewMs, chance.unit()), over);
-    }
-  }
+      return !over.isSet;
+    },
+  });
 }

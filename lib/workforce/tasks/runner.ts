@@ -92,7 +92,7 @@ export class TaskRunner {
   /** @param leave gives its turn back */
   async #attend(found: Found, leave: () => void): Promise<void> {
     const { clock, pollMs, emitter } = this.context.cluster;
-    const { places } = this.#turns;
+    const places = this.#turns.max;
     const { lane, group } = found;
     const title = titleOf(found);
     this.#busy.set(title, { lane: lane.number, until: Number.POSITIVE_INFINITY });

@@ -264,7 +264,10 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     name: 'reads that fail are tried again at once',
     breaks: 'S12',
     patches: [
-      timing('return Math.min(mostMs, 50 * 2 ** Math.min(10, failures)) * (0.5 + unit / 2);', 'return 0 * unit;'),
+      at('lib/base/retry.ts')(
+        'return Math.min(maxMs, 50 * 2 ** Math.min(10, failures)) * (0.5 + jitter / 2);',
+        'return 0 * jitter;',
+      ),
     ],
     by: seeds(100),
   },
