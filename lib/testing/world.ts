@@ -1,10 +1,10 @@
 /** A table in memory, and the clock that tests move. */
+import { SeededRandom } from '../base/seeded-random.js';
 import type { ElectionOptions } from '../election/options.js';
 import { calm } from '../simulation/election/settings.js';
 import { Table } from '../simulation/election/table.js';
 import type { Networked } from '../simulation/kernel/network.js';
 import { World } from '../simulation/kernel/scheduler.js';
-import { SeededRandom } from '../simulation/kernel/seeded-random.js';
 import { TestCandidate } from './candidate.js';
 
 /** How often a condition is looked at while time passes, in ms. */

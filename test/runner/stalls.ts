@@ -2,13 +2,13 @@
  * `npm run stalls -- [--ms 750] [--seed N] [--project NAME] [FILE ...]`: runs tests while their engines, or their own processes, are stopped
  * every few seconds. What fails here would fail now and then on a busy machine. By default it runs the integration tier.
  */
+import { SeededRandom } from '../../lib/base/seeded-random.js';
 import '../support/no-aws.js';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { wholeNumber } from '../../lib/local/process/arguments.js';
-import { SeededRandom } from '../../lib/simulation/kernel/seeded-random.js';
 
 const ENGINES = /dynamodb-local\.xml|^\S*\/dynoxide /;
 const WORKERS = /vitest\/dist\/workers/;

@@ -5,6 +5,7 @@
 
 import type { Clock, Instant } from '../../lib/base/clock.js';
 import { Limiter } from '../../lib/base/limiter.js';
+import { SeededRandom } from '../../lib/base/seeded-random.js';
 import type { Context } from '../../lib/election/context.js';
 import { Emitter } from '../../lib/election/events.js';
 import { RecordWatcher } from '../../lib/election/record-watcher.js';
@@ -40,17 +41,6 @@ export interface Figures {
   readonly lags: readonly number[];
 }
 
-/** Uniform in [0, 1): mulberry32. */
-function randomness(seed: number): () => number {
-  let state = seed | 0;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let t = Math.imul(state ^ (state >>> 15), 1 | state);
-    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t;
-    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
-
 const EPOCH = 1_800_000_000_000;
 
 interface Landing {
@@ -59,10 +49,10 @@ interface Landing {
 }
 
 /** The heartbeats in the order in which they land; the sendings keep to the grid of section 5. */
-function heartbeats(setting: Setting, random: () => number, total: number): Landing[] {
+function heartbeats(setting: Setting, random: SeededRandom, total: number): Landing[] {
   const { renewMs = 3000, delayMs = 50, leaderAheadMs = 0, lost = 0, steps, proclaims } = setting;
   const landings: Landing[] = [];
-  let place = 1000 * random();
+  let place = 1000 * random.unit();
   let sent = place;
   let aheadMs = leaderAheadMs;
   for (let beat = 0; beat < total; beat += 1) {
@@ -78,10 +68,10 @@ function heartbeats(setting: Setting, random: () => number, total: number): Land
       acquiredAt: EPOCH,
       renewedAt: Math.round(EPOCH + aheadMs + sent),
     };
-    if (beat === 0 || random() >= lost) landings.push({ at: sent + delayMs * random(), record });
+    if (beat === 0 || random.unit() >= lost) landings.push({ at: sent + delayMs * random.unit(), record });
     const isProclaimed = proclaims !== undefined && beat % proclaims.everyBeats === 0;
     if (!isProclaimed) place += renewMs;
-    sent = place + (isProclaimed ? proclaims.afterMs : 0) + 2 * random(); // a timer is never early, and often a little late
+    sent = place + (isProclaimed ? proclaims.afterMs : 0) + 2 * random.unit(); // a timer is never early, and often a little late
   }
   return landings;
 }
@@ -89,10 +79,10 @@ function heartbeats(setting: Setting, random: () => number, total: number): Land
 /** Lets the watcher watch all heartbeats of the setting. */
 export async function watch(setting: Setting): Promise<Figures> {
   const { beats = 300, lockingBeats = 20, delayMs = 50, ownRate = 1, renewMs = 3000 } = setting;
-  const random = randomness(setting.seed);
+  const random = new SeededRandom(setting.seed);
   const total = lockingBeats + beats;
   const landings = heartbeats(setting, random, total);
-  let now = landings[0]!.at + 5 * renewMs * random(); // the standby comes at any time
+  let now = landings[0]!.at + 5 * renewMs * random.unit(); // the standby comes at any time
   let reads = 0;
   const clock: Clock = {
     now: (): Instant => ({ mono: now * ownRate, wall: EPOCH + now * ownRate }),
@@ -102,9 +92,9 @@ export async function watch(setting: Setting): Promise<Figures> {
   const store = {
     read: async () => {
       reads += 1;
-      now += delayMs * random();
+      now += delayMs * random.unit();
       const record = current();
-      now += delayMs * random();
+      now += delayMs * random.unit();
       return record;
     },
   } as Partial<LeaseStore> as LeaseStore;

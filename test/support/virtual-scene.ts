@@ -1,7 +1,8 @@
 /** The `scene` of `scene.ts` on the virtual clock and a table in memory: waiting for a lease takes no real time. */
+
 import { test as base, vi } from 'vitest';
 import { realChance } from '../../lib/base/random.js';
-import { SeededRandom } from '../../lib/simulation/kernel/seeded-random.js';
+import { SeededRandom } from '../../lib/base/seeded-random.js';
 import { Scene } from './scene.js';
 import { VirtualEngine } from './virtual-engine.js';
 import { startVirtualTime } from './virtual-time.js';

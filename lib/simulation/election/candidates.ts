@@ -1,5 +1,6 @@
 /** The candidates of a simulated world: processes that run on, and functions that are woken and frozen. */
 
+import type { SeededRandom } from '../../base/seeded-random.js';
 import type { Effects } from '../../election/context.js';
 import { Election } from '../../election/election.js';
 import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
@@ -7,7 +8,6 @@ import type { LeaseStore } from '../../lease/store.js';
 import { resolveTimings } from '../../lease/timing.js';
 import { Machine } from '../kernel/machine.js';
 import type { Link } from '../kernel/network.js';
-import type { SeededRandom } from '../kernel/seeded-random.js';
 import { SimulatedDatagrams } from './datagrams.js';
 import { SimulatedGuardian } from './guardian.js';
 import type { Lockstep } from './lockstep.js';

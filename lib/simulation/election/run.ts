@@ -3,9 +3,9 @@
  * faults and operators, until faults cease and somebody must lead.
  */
 
+import { SeededRandom } from '../../base/seeded-random.js';
 import { type LogEntry, logTo } from '../kernel/event-log.js';
 import { World } from '../kernel/scheduler.js';
-import { SeededRandom } from '../kernel/seeded-random.js';
 import { copyOf, makeNode, release, run } from './candidates.js';
 import { Checker } from './checker.js';
 import type { Failover } from './failovers.js';

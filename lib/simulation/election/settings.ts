@@ -1,7 +1,7 @@
 /** What a seed's world is like: timings, candidates, and which faults it has, each switched on or off, rarely or often. */
+import type { SeededRandom } from '../../base/seeded-random.js';
 import { resolveTimings, type Timings } from '../../lease/timing.js';
 import { ORDERS, type Order } from '../../names/succession.js';
-import type { SeededRandom } from '../kernel/seeded-random.js';
 import { DATAGRAM_FAULTS, FAULTS, type Fault, QUEUE_FAULTS } from './faults.js';
 
 /** Came later, and are drawn aside: what other seeds had before, they have still. In so many seeds they are on. */

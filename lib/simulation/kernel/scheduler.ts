@@ -2,8 +2,9 @@
  * A world of its own time: a queue of events, and a seeded source of chance. Nothing in it waits for real time, and the
  * same seed gives the same run.
  */
+
 import { nextTick } from 'node:process';
-import type { SeededRandom } from './seeded-random.js';
+import type { SeededRandom } from '../../base/seeded-random.js';
 
 interface Event {
   readonly at: number;

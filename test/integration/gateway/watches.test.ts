@@ -1,11 +1,12 @@
 /** Clients that lose their connection again and again, and go on at another gateway, while others write: they miss no change that they watch for. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { type Session, WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
-import { oneOf, type Random, random } from '../../robustness/nemesis/random.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
 import { until } from '../../support/until.js';
 
@@ -26,13 +27,13 @@ class Watcher {
 
   constructor(
     private readonly ports: readonly number[],
-    private readonly chance: Random,
+    private readonly chance: SeededRandom,
   ) {}
 
   async run(end: AbortSignal): Promise<void> {
     while (!end.aborted) {
       const client = await this.#connect();
-      while (!end.aborted && this.chance() > 0.05) {
+      while (!end.aborted && this.chance.unit() > 0.05) {
         const path = PATHS.find((one) => !this.#watched.has(one));
         if (path === undefined) await sleep(1);
         else await this.#look(client, path);
@@ -42,7 +43,7 @@ class Watcher {
   }
 
   async #connect(): Promise<WireClient> {
-    const client = new WireClient(oneOf(this.chance, this.ports));
+    const client = new WireClient(this.chance.pick(this.ports));
     client.heard = ({ zxid, body }) => {
       body.int(); // The type of the event, and the state of the connection.
       body.int();
@@ -69,11 +70,11 @@ class Watcher {
 }
 
 /** Creates, changes and deletes nodes at random. */
-async function write(port: number, chance: Random): Promise<void> {
+async function write(port: number, chance: SeededRandom): Promise<void> {
   const client = await WireClient.connect(port);
   for (let n = 0; n < WRITES; n += 1) {
-    const path = oneOf(chance, PATHS);
-    const request: Request = oneOf(chance, [
+    const path = chance.pick(PATHS);
+    const request: Request = chance.pick([
       { ask: 'create', path, data: `${port}.${n}`, acl: [[31, 'world', 'anyone']], mode: 0 },
       { ask: 'setData', path, data: `${port}.${n}`, version: -1 },
       { ask: 'delete', path, version: -1 },
@@ -87,10 +88,10 @@ test(`WATCHES_SEED=${SEED}: each knows the last state in the end, wherever it wa
   const gateways = await Promise.all([1, 2].map(() => startGateway({ memory, zookeeper: { port: 0 } })));
   const ports = gateways.map(({ port }) => port);
   const end = new AbortController();
-  const watchers = Array.from({ length: 4 }, (_, n) => new Watcher(ports, random(SEED + n)));
+  const watchers = Array.from({ length: 4 }, (_, n) => new Watcher(ports, new SeededRandom(SEED + n)));
   const running = Promise.all(watchers.map((watcher) => watcher.run(end.signal)));
   try {
-    await Promise.all(ports.map((port, n) => write(port, random(SEED + 10 + n))));
+    await Promise.all(ports.map((port, n) => write(port, new SeededRandom(SEED + 10 + n))));
     const client = await WireClient.connect(ports[0]!);
     await ask(client, { ask: 'sync', path: '/' });
     const last = new Map<string, string | undefined>();

@@ -1,5 +1,7 @@
 /** Many seeds: the same result on any number of threads, and worlds with timings that somebody gave. */
+
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { resolveTimings } from '../../../lib/lease/timing.js';
 import type { Cause } from '../../../lib/simulation/election/failovers.js';
 import { FAULTS, type Fault } from '../../../lib/simulation/election/faults.js';
@@ -8,7 +10,6 @@ import type { Task } from '../../../lib/simulation/election/seeds.js';
 import { NEVER_PLANNED, settingsOf } from '../../../lib/simulation/election/settings.js';
 import { inThreads } from '../../../lib/simulation/election/threads.js';
 import { Totals } from '../../../lib/simulation/election/totals.js';
-import { SeededRandom } from '../../../lib/simulation/kernel/seeded-random.js';
 import { bundle } from '../../support/simulation/build.js';
 
 const plan = {

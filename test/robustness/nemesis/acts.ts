@@ -1,13 +1,14 @@
 /** Carries out what the schedule says, on one process or on one election's leader. */
+
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { guardiansOf } from '../../support/guardians.js';
 import type { Clocks } from './clocks.js';
 import type { EventLog } from './event-log.js';
 import type { Ledger } from './ledger.js';
 import type { Cut, Network } from './network.js';
 import type { Runner, Slot } from './process-slot.js';
-import type { Random } from './random.js';
 import type { Act, Fault } from './schedule.js';
 
 /** Where the faults strike. */
@@ -18,7 +19,7 @@ export interface Stage {
   readonly ledger: Ledger;
   readonly clocks: Clocks;
   readonly eventLog: EventLog;
-  readonly chance: Random;
+  readonly chance: SeededRandom;
   readonly leaseMs: number;
 }
 

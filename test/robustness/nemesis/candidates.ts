@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { FencedBy } from '../../../lib/demo/election/candidate-messages.js';
 import { Election } from '../../../lib/election/election.js';
 import type { Leadership } from '../../../lib/election/term/leadership.js';
@@ -12,7 +13,6 @@ import { passes } from '../../../lib/simulation/election/checker.js';
 import { hostClock } from './host-clock.js';
 import { Journal } from './journal.js';
 import type { Order, Report, Task } from './messages.js';
-import { between, random } from './random.js';
 import { block, crash, Witness } from './witness.js';
 
 const WRITE_EVERY_MS = 800;
@@ -23,7 +23,7 @@ const task = givenTask<Task>();
 const channel = new SupervisorChannel<readonly Report[], Order>();
 const { leaseMs, requestTimeoutMs } = task.timings;
 const now = hostClock(task.clock);
-const chance = random(task.seed);
+const chance = new SeededRandom(task.seed);
 const journal = new Journal(task.tableName, 2 * requestTimeoutMs);
 const witness = new Witness(now, channel);
 /** By election: the present term. */
@@ -38,16 +38,16 @@ async function work(election: string, leadership: Leadership): Promise<void> {
     witness.report({ is: 'wrote', election, term, by, late, sentAt, outcome: await send() });
   };
   for (let n = 0; !leadership.signal.aborted; n += 1) {
-    if (chance() < HELD_BACK) {
+    if (chance.unit() < HELD_BACK) {
       for (const by of ['stamp', 'check'] as const) {
         const ready = journal.prepare(by, election, fence);
-        setTimeout(() => void write(by, true, ready), between(chance, 0.5, 3) * leaseMs).unref();
+        setTimeout(() => void write(by, true, ready), chance.between(0.5, 3) * leaseMs).unref();
       }
     }
     const by = n % 2 === 0 ? 'stamp' : 'check';
     await write(by, false, journal.prepare(by, election, fence));
     if (n === 0) continue; // each term begins with one of both
-    await sleep(between(chance, 0.5, 1.5) * WRITE_EVERY_MS, undefined, { signal: leadership.signal }).catch(() => {});
+    await sleep(chance.between(0.5, 1.5) * WRITE_EVERY_MS, undefined, { signal: leadership.signal }).catch(() => {});
   }
 }
 

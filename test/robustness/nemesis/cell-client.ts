@@ -3,11 +3,12 @@
  * a name of its own, and a number that the server adds: so it shows which writes took effect, how often, and in which order.
  * All clients also watch one node, and change it now and then.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { create, set } from '../../../bench/zookeeper-client.js';
+import type { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { type Packet, type Session, WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
-import { oneOf, type Random } from './random.js';
 import type { Received } from './watch-checker.js';
 
 export const WATCHED = '/watched';
@@ -54,7 +55,7 @@ export class CellClient {
   constructor(
     readonly name: string,
     private readonly shared: Shared,
-    private readonly chance: Random,
+    private readonly chance: SeededRandom,
     /** It also leaves gateways that are well: faults alone move few watches in a short run. */
     private readonly roams: boolean,
   ) {}
@@ -69,7 +70,7 @@ export class CellClient {
 
   async #visit(signal: AbortSignal): Promise<void> {
     const ports = this.shared.ports();
-    const client = new WireClient(ports.length > 0 ? oneOf(this.chance, ports) : 0);
+    const client = new WireClient(ports.length > 0 ? this.chance.pick(ports) : 0);
     try {
       const beganAt = performance.now();
       const session = this.#session;
@@ -101,8 +102,8 @@ export class CellClient {
       if (this.#writes % 5 < 4) await this.#write(client);
       else {
         await this.#syncAndWatch(client);
-        if (this.roams && this.chance() < 0.5) return;
-        if (this.chance() < 0.5) await this.#askOfWatched('change', set(client, WATCHED));
+        if (this.roams && this.chance.unit() < 0.5) return;
+        if (this.chance.unit() < 0.5) await this.#askOfWatched('change', set(client, WATCHED));
       }
     }
   }

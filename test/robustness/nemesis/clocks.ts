@@ -2,14 +2,15 @@
  * Clocks that err, by libfaketime: for some processes the wall clock is off, and steps while they run; for others both
  * clocks run too fast or too slow. Where libfaketime is not installed, all processes have the host's own clocks.
  */
+
 import { randomUUID } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { measureAhead } from './host-clock.js';
 import type { Between, ClockTask } from './messages.js';
-import { between, oneOf, type Random } from './random.js';
 
 const LIBRARIES = [
   process.env.LIBFAKETIME ?? '',
@@ -66,7 +67,7 @@ export class Clocks {
   }
 
   /** @param mayErrInRate false where claims are named by the time: that is coarse where the monotonic clock is faked */
-  async fake(slot: number, chance: Random, mayErrInRate: boolean): Promise<Fake> {
+  async fake(slot: number, chance: SeededRandom, mayErrInRate: boolean): Promise<Fake> {
     const clock = this.of(slot);
     if (clock.kind === 'true' || (clock.kind === 'rate' && !mayErrInRate)) return { env: {}, task: { by: 'hrtime' } };
     if (clock.kind === 'rate') {
@@ -84,9 +85,9 @@ export class Clocks {
   }
 
   /** Steps a wall clock: by about the length of a lease, or by hours, either way. @returns the offset, in s */
-  async step(slot: number, chance: Random): Promise<string> {
-    const reach = oneOf(chance, [1, 3, 60, 7200]);
-    const seconds = between(chance, -reach, reach).toFixed(3);
+  async step(slot: number, chance: SeededRandom): Promise<string> {
+    const reach = chance.pick([1, 3, 60, 7200]);
+    const seconds = chance.between(-reach, reach).toFixed(3);
     const offset = seconds.startsWith('-') ? seconds : `+${seconds}`;
     const file = this.#file(slot);
     // Whole at any moment; and of its own, for two steps may come at a time.

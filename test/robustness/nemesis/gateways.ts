@@ -3,10 +3,12 @@
  * land late or twice, while clients of ZooKeeper's protocol write and watch through them.
  * What the clients were promised is compared with what is there in the end.
  */
+
 import { randomBytes } from 'node:crypto';
 import type { GatewayReady, GatewayTask } from '../../../bench/gateway-program.js';
 import { create } from '../../../bench/zookeeper-client.js';
 import { anySignal } from '../../../lib/base/latch.js';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { createTable } from '../../../lib/dynamo/table.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
@@ -17,7 +19,6 @@ import { CellClient, judgeWrites, type Shared, WATCHED } from './cell-client.js'
 import { type Fake, sweep } from './clocks.js';
 import { Network } from './network.js';
 import { PokeNetwork } from './poke-network.js';
-import { random } from './random.js';
 import { strike } from './strike.js';
 import { judgeWatches } from './watch-checker.js';
 import type { WorkOptions } from './workforce.js';
@@ -51,9 +52,9 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
   const dynamo = engineClient(endpoint);
   await createTable({ client: dynamo, tableName, stream: false });
   dynamo.destroy();
-  const network = await Network.open(endpoint, processes, leaseMs, random(seed + 5));
+  const network = await Network.open(endpoint, processes, leaseMs, new SeededRandom(seed + 5));
   const pokes = await PokeNetwork.open(processes);
-  const chance = random(seed);
+  const chance = new SeededRandom(seed);
   const crew: Place[] = [];
   const ports = () => crew.flatMap(({ port }) => port ?? []);
   const shared: Shared = { ports, violations: [], writes: [], newest: 0 };
@@ -66,7 +67,7 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
   }
   const clients = Array.from(
     { length: CLIENTS },
-    (_, n) => new CellClient(`c${n + 1}`, shared, random(seed + 10 + n), n < ROAMING),
+    (_, n) => new CellClient(`c${n + 1}`, shared, new SeededRandom(seed + 10 + n), n < ROAMING),
   );
   const rest = new AbortController();
   try {
@@ -76,7 +77,7 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
     const struck = new AbortController();
     const [faults] = await Promise.all([
       strike(options, crew, network, chance).finally(() => struck.abort()),
-      pokes.strike(random(seed + 6), struck.signal),
+      pokes.strike(new SeededRandom(seed + 6), struck.signal),
     ]);
     signal.throwIfAborted();
     const { violations } = shared;

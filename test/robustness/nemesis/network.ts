@@ -2,9 +2,9 @@
  * The network between the processes and the engine: a fault proxy for each process, so that one can be cut off alone. It
  * harms single requests by chance, and all of one process's while that is cut off, one way or both ways.
  */
+import type { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { type FaultProxy, type SeenRequest, startProxy } from '../../support/fault-proxy.js';
 import type { Fault as Harm } from '../../support/faults.js';
-import { between, type Random } from './random.js';
 import { TO_REQUESTS } from './schedule.js';
 
 type Kind = (typeof TO_REQUESTS)[number];
@@ -39,14 +39,14 @@ export class Network {
   #calm = true;
 
   private constructor(
-    private readonly chance: Random,
+    private readonly chance: SeededRandom,
     private readonly leaseMs: number,
   ) {
     this.#emptying = setInterval(() => this.#emptyLogs(), EMPTIED_EVERY_MS);
   }
 
   /** @param target the engine's endpoint */
-  static async open(target: string, slots: number, leaseMs: number, chance: Random): Promise<Network> {
+  static async open(target: string, slots: number, leaseMs: number, chance: SeededRandom): Promise<Network> {
     const network = new Network(chance, leaseMs);
     for (let slot = 0; slot < slots; slot += 1) {
       const proxy = await startProxy({ target });
@@ -91,7 +91,7 @@ export class Network {
     if (cut === 'deaf') return { kind: 'lose-reply', by: 'hang' };
     if (cut === 'half-open') return { kind: 'hang' };
     const often = cut === 'storm' ? STORM : 1;
-    let left = this.chance();
+    let left = this.chance.unit();
     for (const kind of TO_REQUESTS) {
       left -= RATES[kind] * often;
       if (left >= 0) continue;
@@ -105,20 +105,20 @@ export class Network {
     const { chance, leaseMs } = this;
     switch (kind) {
       case 'lost reply':
-        return { kind: 'lose-reply', by: chance() < 0.5 ? 'reset' : 'hang' };
+        return { kind: 'lose-reply', by: chance.unit() < 0.5 ? 'reset' : 'hang' };
       case 'late landing':
         // Long after its sender has given up: within the lease, or beyond it.
-        return { kind: 'hold', release: after(between(chance, 0.2, 2.5) * leaseMs) };
+        return { kind: 'hold', release: after(chance.between(0.2, 2.5) * leaseMs) };
       case 'duplicate':
-        return { kind: 'duplicate', delayMs: between(chance, 0, 2) * leaseMs };
+        return { kind: 'duplicate', delayMs: chance.between(0, 2) * leaseMs };
       case 'reset':
         return { kind: 'reset' };
       case 'slow':
-        return { kind: 'delay', beforeMs: chance() * 0.2 * leaseMs, afterMs: chance() * 0.2 * leaseMs };
+        return { kind: 'delay', beforeMs: chance.unit() * 0.2 * leaseMs, afterMs: chance.unit() * 0.2 * leaseMs };
       case 'refused':
         // A 5xx may be of a write that was applied.
-        if (chance() < 0.4) return { kind: 'throttle' };
-        return { kind: 'error500', applied: op === 'UpdateItem' && chance() < 0.5 };
+        if (chance.unit() < 0.4) return { kind: 'throttle' };
+        return { kind: 'error500', applied: op === 'UpdateItem' && chance.unit() < 0.5 };
     }
   }
 

@@ -3,16 +3,17 @@
  * to "lost", as its users have to. Their terms have no numbers, so each is known by the instant at which it began. Their
  * writes are fenced by nothing but the question whether the lock is held.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deliveryhero } from '../../../bench/systems/deliveryhero.js';
 import { dynamodbLockClient } from '../../../bench/systems/dynamodb-lock-client.js';
 import type { Candidate, System } from '../../../bench/systems/system.js';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { ENDPOINT_VARIABLE } from '../../../lib/local/engine/client.js';
 import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 import { hostClock } from './host-clock.js';
 import { Journal } from './journal.js';
 import type { Order, PeerName, Report, Task } from './messages.js';
-import { between, random } from './random.js';
 import { block, crash, Witness } from './witness.js';
 
 const WRITE_EVERY_MS = 400;
@@ -27,7 +28,7 @@ const channel = new SupervisorChannel<readonly Report[], Order>();
 const { system, packages } = task.peer!;
 const { leaseMs, renewMs, requestTimeoutMs } = task.timings;
 const now = hostClock(task.clock);
-const chance = random(task.seed);
+const chance = new SeededRandom(task.seed);
 const journal = new Journal(task.tableName, 2 * requestTimeoutMs);
 const witness = new Witness(now, channel);
 
@@ -50,7 +51,7 @@ function stand(election: string): Candidate {
       const sentAt = now();
       const outcome = await journal.prepareUnfenced(election, mine)();
       witness.report({ is: 'wrote', election, term: mine, by: 'stamp', late: false, sentAt, outcome });
-      await sleep(between(chance, 0.5, 1.5) * WRITE_EVERY_MS);
+      await sleep(chance.between(0.5, 1.5) * WRITE_EVERY_MS);
     }
   };
   const settings = { system, id: task.id, name: election, tableName: task.tableName, leaseMs, heartbeatMs: renewMs };

@@ -1,8 +1,9 @@
 /** The network between gateways. Each one advertises a relay as its address, so its pokes can be dropped, both ways. */
+
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { between, type Random } from './random.js';
+import type { SeededRandom } from '../../../lib/base/seeded-random.js';
 
 const HOST = '127.0.0.1';
 
@@ -33,10 +34,10 @@ export class PokeNetwork {
   }
 
   /** Cuts off now these gateways and now those, whatever else strikes them, until it is stopped. */
-  async strike(chance: Random, signal: AbortSignal): Promise<void> {
+  async strike(chance: SeededRandom, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      this.#isCut = this.#relays.map(() => chance() < 1 / 3);
-      await sleep(between(chance, 300, 2_000), undefined, { signal }).catch(() => {});
+      this.#isCut = this.#relays.map(() => chance.unit() < 1 / 3);
+      await sleep(chance.between(300, 2_000), undefined, { signal }).catch(() => {});
     }
     this.#isCut = [];
   }

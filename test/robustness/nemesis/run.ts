@@ -1,5 +1,7 @@
 /** One run of the nemesis against one build: so many processes, elections and seconds, a quiet end, and what was found. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { hostMs } from '../../../lib/local/process/host-clock.js';
 import { guardiansLeft } from '../../support/guardians.js';
 import { Acts } from './acts.js';
@@ -10,7 +12,6 @@ import { Ledger } from './ledger.js';
 import type { Peer, Report } from './messages.js';
 import { Network } from './network.js';
 import { type Runner, Slot } from './process-slot.js';
-import { random } from './random.js';
 import { schedule, standsFor } from './schedule.js';
 import { timingsOf } from './timings.js';
 
@@ -106,7 +107,7 @@ class Run {
   #reading: Promise<void> | undefined;
 
   constructor(private readonly options: Options) {
-    this.#chance = random(options.seed + 2);
+    this.#chance = new SeededRandom(options.seed + 2);
     this.#elections = Array.from({ length: options.elections }, (_, n) => `office-${n + 1}`);
     options.signal.addEventListener('abort', () => this.#stopped.abort(), { once: true });
   }
@@ -172,7 +173,7 @@ class Run {
   async #open(): Promise<void> {
     const { endpoint, processes, seed, clocks, program, signal, leaseMs, peer } = this.options;
     this.#ledger = await Ledger.open(endpoint, this.#elections);
-    this.#network = await Network.open(endpoint, processes, leaseMs, random(seed + 3));
+    this.#network = await Network.open(endpoint, processes, leaseMs, new SeededRandom(seed + 3));
     const { tableName } = this.#ledger;
     for (let slot = 0; slot < processes; slot += 1) {
       const elections = this.#elections.filter((_, n) => standsFor(slot, n, processes));

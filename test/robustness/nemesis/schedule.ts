@@ -1,5 +1,5 @@
 /** What the nemesis will do, and when: drawn from the seed before the run begins, so that it can be repeated. */
-import { between, oneOf, type Random, random } from './random.js';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 
 /** Done to a whole process. */
 export const TO_PROCESSES = [
@@ -72,19 +72,19 @@ export function schedule(field: Field): Act[] {
 }
 
 function actsOnProcesses({ seed, seconds, processes, leaseMs, skewed }: Field): Act[] {
-  const chance = random(seed);
+  const chance = new SeededRandom(seed);
   const acts: Act[] = [];
   /** Until when each process is busy. */
   const busyUntil = Array.from({ length: processes }, () => 0);
   for (const { atMs, fault } of arrivals(chance, TO_PROCESSES_RATES, seconds)) {
-    const ms = between(chance, ...lengths(fault, leaseMs));
+    const ms = chance.between(...lengths(fault, leaseMs));
     if (fault === 'clock step') {
-      if (skewed.length > 0) acts.push({ atMs, fault, slot: oneOf(chance, skewed), ms });
+      if (skewed.length > 0) acts.push({ atMs, fault, slot: chance.pick(skewed), ms });
       continue;
     }
     const free = busyUntil.flatMap((until, slot) => (until <= atMs ? [slot] : []));
     if (free.length <= leftAlone(processes)) continue;
-    const slot = oneOf(chance, free);
+    const slot = chance.pick(free);
     // A moment of peace after each: a process that was just started has not shown yet what it would do.
     busyUntil[slot] = atMs + ms + 0.5 * leaseMs;
     acts.push({ atMs, fault, slot, ms });
@@ -93,12 +93,12 @@ function actsOnProcesses({ seed, seconds, processes, leaseMs, skewed }: Field): 
 }
 
 function actsOnLeaders({ seed, seconds, elections }: Field): Act[] {
-  const chance = random(seed + 1);
+  const chance = new SeededRandom(seed + 1);
   const rates = Object.fromEntries(
     Object.entries(TO_LEADERS_RATES).map(([fault, rate]) => [fault, rate * elections]),
   ) as typeof TO_LEADERS_RATES;
   return [...arrivals(chance, rates, seconds)].map(({ atMs, fault }) => {
-    return { atMs, fault, election: Math.floor(chance() * elections) };
+    return { atMs, fault, election: Math.floor(chance.unit() * elections) };
   });
 }
 
@@ -109,13 +109,13 @@ function lengths(fault: ToProcess, leaseMs: number): [number, number] {
 }
 
 /** Faults at random instants, each as often as its rate says. */
-function* arrivals<F extends string>(chance: Random, rates: Record<F, number>, seconds: number) {
+function* arrivals<F extends string>(chance: SeededRandom, rates: Record<F, number>, seconds: number) {
   const kinds = Object.keys(rates) as F[];
   const rate = kinds.reduce((sum, fault) => sum + rates[fault], 0);
   for (let atMs = 0; ; ) {
-    atMs += (-Math.log(1 - chance()) / rate) * 1000;
+    atMs += (-Math.log(1 - chance.unit()) / rate) * 1000;
     if (atMs >= seconds * 1000) return;
-    let left = chance() * rate;
+    let left = chance.unit() * rate;
     const fault = kinds.find((kind) => {
       left -= rates[kind];
       return left < 0;

@@ -1,9 +1,10 @@
 /** Injects faults into processes: the workers of a pool, or the gateways of a cell. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import type { Clocks } from './clocks.js';
 import type { Network } from './network.js';
-import { between, type Random } from './random.js';
 
 const FAULTS = ['kill', 'stop', 'partition', 'deaf', 'half-open', 'storm', 'clock step'] as const;
 type Fault = (typeof FAULTS)[number];
@@ -32,10 +33,10 @@ export async function strike(
   { leaseMs, clocks, each, signal }: StrikeOptions,
   crew: readonly Place[],
   network: Network,
-  chance: Random,
+  chance: SeededRandom,
 ): Promise<Record<string, number>> {
   const pause = (leases: number) => sleep(leases * leaseMs, undefined, { signal }).catch(() => {});
-  const pending = FAULTS.flatMap((fault) => Array.from({ length: each }, () => ({ fault, order: chance() })))
+  const pending = FAULTS.flatMap((fault) => Array.from({ length: each }, () => ({ fault, order: chance.unit() })))
     .sort((a, b) => a.order - b.order)
     .map(({ fault }) => fault);
   const injected: Record<string, number> = {};
@@ -48,19 +49,19 @@ export async function strike(
       place.start();
     } else if (fault === 'stop') {
       place.process.pause();
-      await pause(between(chance, 0.2, 2.5));
+      await pause(chance.between(0.2, 2.5));
       place.process.resume();
     } else if (fault === 'clock step') {
       await clocks.step(slot, chance);
     } else {
       network.cut(slot, fault);
-      await pause(between(chance, 0.2, 2.5));
+      await pause(chance.between(0.2, 2.5));
       network.cut(slot, undefined);
     }
   };
   const injectAll = async (slot: number) => {
     for (;;) {
-      await pause(between(chance, 0.2, 2));
+      await pause(chance.between(0.2, 2));
       const next = pending.findIndex((fault) => fault !== 'clock step' || clocks.of(slot).kind === 'skew');
       if (next < 0 || signal.aborted) return;
       await inject(slot, pending.splice(next, 1)[0]!);

@@ -2,9 +2,11 @@
  * Workers of a pool under real faults: killed, stopped, cut off, with wrong clocks and requests that land late or twice. Whatever
  * becomes of them, each task has one result, its effect happened once, and no stamped write went back.
  */
+
 import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { anySignal } from '../../../lib/base/latch.js';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { createTable } from '../../../lib/dynamo/table.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
@@ -13,7 +15,6 @@ import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import type { WorkerReport, WorkerTask } from '../../integration/workforce/worker-program.js';
 import { type Clocks, type Fake, sweep } from './clocks.js';
 import { Network } from './network.js';
-import { random } from './random.js';
 import { strike } from './strike.js';
 
 const CLUSTER = 'nemesis';
@@ -50,8 +51,8 @@ export async function unleashWorkers(options: WorkOptions): Promise<WorkOutcome>
   const tableName = `nemesis-${randomBytes(4).toString('hex')}`;
   const tasks = `${tableName}-work`;
   await Promise.all([createTable({ client, tableName }), createWorkTable({ client, tableName: tasks })]);
-  const network = await Network.open(endpoint, processes, leaseMs, random(seed + 3));
-  const chance = random(seed);
+  const network = await Network.open(endpoint, processes, leaseMs, new SeededRandom(seed + 3));
+  const chance = new SeededRandom(seed);
   const crew = await Promise.all(
     Array.from({ length: processes }, async (_, slot) => {
       const task = { id: `worker-${slot + 1}`, cluster: CLUSTER, leases: tableName, tasks, leaseMs, owns: false };

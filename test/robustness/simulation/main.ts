@@ -1,6 +1,7 @@
 /**
  * `npm run simulate` (any number of seeds, on all cores) and `npm run mutants` (every known-bad variant must be killed).
  */
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import '../../support/no-aws.js';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -20,7 +21,6 @@ import type { Violated } from '../../../lib/simulation/election/seeds.js';
 import { inThreads } from '../../../lib/simulation/election/threads.js';
 import type { Totals } from '../../../lib/simulation/election/totals.js';
 import { lineOf } from '../../../lib/simulation/kernel/event-log.js';
-import { SeededRandom } from '../../../lib/simulation/kernel/seeded-random.js';
 import { sideBySide } from '../../../spec/programs.js';
 import { bundle, joinPackages, type Packages } from '../../support/simulation/build.js';
 import { isCaughtBy } from '../mutants/mutant.js';

@@ -1,11 +1,11 @@
 /** What the simulated worlds of clusters, workforces, recipes and cells share: processes on the network of the elections, and time. */
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { Fault } from '../../../lib/simulation/election/faults.js';
 import { calm } from '../../../lib/simulation/election/settings.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import type { Machine } from '../../../lib/simulation/kernel/machine.js';
 import type { Link, Networked } from '../../../lib/simulation/kernel/network.js';
 import { World } from '../../../lib/simulation/kernel/scheduler.js';
-import { SeededRandom } from '../../../lib/simulation/kernel/seeded-random.js';
 
 /** One process, as the network sees it. */
 export interface Node {

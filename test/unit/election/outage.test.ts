@@ -2,14 +2,15 @@
  * The promise of section 5: an outage of the table that is shorter than `leaseMs - stepDownMs - renewMs - requestTimeoutMs`
  * loses no term, whatever its phase. In virtual time, for outages in which requests hang and such in which they fail at once.
  */
+
 import { describe, expect, test } from 'vitest';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { Election } from '../../../lib/election/election.js';
 import type { Leadership } from '../../../lib/election/term/leadership.js';
 import { SimulatedStore } from '../../../lib/simulation/election/store.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import { Machine } from '../../../lib/simulation/kernel/machine.js';
 import { World } from '../../../lib/simulation/kernel/scheduler.js';
-import { SeededRandom } from '../../../lib/simulation/kernel/seeded-random.js';
 import { CALM } from '../../support/simulation/election/scenarios.js';
 
 const TIMINGS = [

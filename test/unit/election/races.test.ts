@@ -1,13 +1,14 @@
 /** Calls that come at an awkward moment: within a listener, or while a request is under way. In virtual time. */
+
 import { expect, test, vi } from 'vitest';
 import { sleep } from '../../../lib/base/clock.js';
 import { anySet } from '../../../lib/base/latch.js';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { Election, type ElectionOptions } from '../../../lib/index.js';
 import { SimulatedStore } from '../../../lib/simulation/election/store.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import { Machine } from '../../../lib/simulation/kernel/machine.js';
 import { World } from '../../../lib/simulation/kernel/scheduler.js';
-import { SeededRandom } from '../../../lib/simulation/kernel/seeded-random.js';
 import { CALM } from '../../support/simulation/election/directed-world.js';
 
 function setUp() {

@@ -1,5 +1,7 @@
 /** Worlds whose table goes back, whose clocks jump, or whose outages a term must survive: what is still asked in them. */
+
 import { describe, expect, test } from 'vitest';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { Leadership } from '../../../lib/election/term/leadership.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import { type CandidateHistory, Checker } from '../../../lib/simulation/election/checker.js';
@@ -9,7 +11,6 @@ import { simulate } from '../../../lib/simulation/election/run.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import { Machine } from '../../../lib/simulation/kernel/machine.js';
 import { World } from '../../../lib/simulation/kernel/scheduler.js';
-import { SeededRandom } from '../../../lib/simulation/kernel/seeded-random.js';
 import { CALM } from '../../support/simulation/election/scenarios.js';
 
 const LEASE_MS = CALM.leaseMs;

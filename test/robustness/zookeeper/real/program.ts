@@ -1,5 +1,5 @@
 /** Programs of several clients, drawn from a seed. They depend on no answer, so that each part can be left out. */
-import { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
+import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { AclEntry, Request } from './requests.js';
 
 /** Requests leave together, and the next step begins when all are answered. */

@@ -1,5 +1,5 @@
 /** A cell under faults of all kinds, drawn from a seed. */
-import { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
+import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { mishapsOf } from '../cluster/mishaps.js';
 import type { Gateway } from './gateway.js';
 import { ledger } from './ledger.js';

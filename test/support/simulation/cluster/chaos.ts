@@ -1,5 +1,5 @@
 /** A cluster under faults of all kinds, drawn from a seed. */
-import { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
+import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { mishapsOf } from './mishaps.js';
 import { LEASE_MS } from './table.js';
 import { ClusterWorld, type Process } from './world.js';

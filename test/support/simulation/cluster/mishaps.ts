@@ -1,8 +1,8 @@
 /** What befalls a process or the table of a simulated cluster for a while: the same for members and for workers. */
+import type { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
 import type { World } from '../../../../lib/simulation/kernel/scheduler.js';
-import type { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
 import { LEASE_MS } from './table.js';
 
 interface Victim {

@@ -2,6 +2,7 @@
  * What directed scenarios are made of: a world without chance faults, a table, and the candidates that a scenario puts
  * in it.
  */
+import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { ExpiryTimer } from '../../../../lib/election/timers/expiry-timer.js';
 import { type DueNotice, heed } from '../../../../lib/serverless/watchdog.js';
 import { copyOf, makeNode, release, run } from '../../../../lib/simulation/election/candidates.js';
@@ -15,7 +16,6 @@ import { Table } from '../../../../lib/simulation/election/table.js';
 import { Traffic } from '../../../../lib/simulation/election/traffic.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import { World } from '../../../../lib/simulation/kernel/scheduler.js';
-import { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
 
 export interface Scenario {
   readonly title: string;

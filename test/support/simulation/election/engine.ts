@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, GetCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { show } from '../../../../lib/base/errors.js';
+import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { createTable } from '../../../../lib/dynamo/table.js';
 import { Fence } from '../../../../lib/election/fence.js';
 import { DynamoLeaseStore } from '../../../../lib/lease/dynamodb.js';
@@ -19,7 +20,6 @@ import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
 import { Table } from '../../../../lib/simulation/election/table.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import { World } from '../../../../lib/simulation/kernel/scheduler.js';
-import { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
 import { CALM } from './scenarios.js';
 
 /** How many elections take turns: each is a history of its own, and the engine serves them side by side. */

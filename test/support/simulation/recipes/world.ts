@@ -2,8 +2,10 @@
  * Recipes in a world of their own time: the code that ships, down to the expressions that it sends, on the simulated network of the
  * elections. After every event it is asked which process holds what.
  */
+
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { sleep } from '../../../../lib/base/clock.js';
+import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { Sender } from '../../../../lib/dynamo/client.js';
 import { toItem } from '../../../../lib/dynamo/item.js';
 import type { RecipeEffects } from '../../../../lib/recipes/context.js';
@@ -11,7 +13,6 @@ import type { FencedLease, Lease } from '../../../../lib/recipes/index.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
-import { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { NetworkWorld } from '../network-world.js';
 import { MemoryTable, requestsOf } from '../workforce/memory-table.js';

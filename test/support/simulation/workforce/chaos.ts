@@ -1,5 +1,5 @@
 /** A workforce under faults of all kinds, drawn from a seed. */
-import { SeededRandom } from '../../../../lib/simulation/kernel/seeded-random.js';
+import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { mishapsOf } from '../cluster/mishaps.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { type Duty, type Hand, WorkWorld } from './world.js';

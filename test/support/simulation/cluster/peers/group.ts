@@ -1,10 +1,10 @@
 /** Peers in a world of their own time, on a network that loses what it likes: the detector that ships, without sockets and seals. */
+import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { Detector } from '../../../../../lib/cluster/peers/detector.js';
 import type { Message, PeerKey } from '../../../../../lib/cluster/peers/message.js';
 import { SETTINGS, type Settings } from '../../../../../lib/cluster/peers/settings.js';
 import { Machine } from '../../../../../lib/simulation/kernel/machine.js';
 import { World } from '../../../../../lib/simulation/kernel/scheduler.js';
-import { SeededRandom } from '../../../../../lib/simulation/kernel/seeded-random.js';
 
 export interface SimulatedPeer {
   readonly key: PeerKey;
