@@ -5,11 +5,16 @@ export function exactMs(ms: number): string {
   return `${Math.round(ms).toLocaleString('en-US')} ms`;
 }
 
+/** Formats a duration in seconds with fixed decimals, for columns and countdowns: `7.2 s`. */
+export function showSeconds(ms: number, decimals = 1): string {
+  return `${(ms / 1000).toFixed(decimals)} s`;
+}
+
 /** In the unit that says enough: `850 ms`, `7.2 s`, `42 s`, `3 min 5 s`, `2 h 10 min`, `4 d 3 h`. */
 export function showMs(ms: number): string {
   if (ms < 0) return `-${showMs(-ms)}`;
   if (ms < 995) return `${Math.round(ms)} ms`;
-  if (ms < 9_950) return `${(ms / 1000).toFixed(1)} s`;
+  if (ms < 9_950) return showSeconds(ms);
   const seconds = Math.round(ms / 1000);
   if (seconds < 60) return `${seconds} s`;
   if (seconds < 3600) return inTwoUnits(seconds, 60, 'min', 's');

@@ -1,4 +1,5 @@
 /** The live view of an election as lines of text. Pure. */
+import { showSeconds } from '../../base/durations.js';
 import {
   bar,
   barWidth,
@@ -129,4 +130,4 @@ function row(status: string, ...numbers: (string | number)[]): string {
   return `${status.padEnd(14)}${pid.padStart(8)}${priority.padStart(9)}${reads.padStart(7)}${writes.padStart(7)}`;
 }
 
-const seconds = (duration: number) => `${(Math.max(0, duration) / 1000).toFixed(1)} s`;
+const seconds = (duration: number) => showSeconds(Math.max(0, duration));

@@ -1,5 +1,7 @@
 /** What the run says: each check as it is made, times as they are measured, a closing table, one line that counts. */
+
 import { inspect } from 'node:util';
+import { showSeconds } from '../../../lib/base/durations.js';
 
 /** One measured time, with its limit where one is promised. */
 interface Timed {
@@ -42,9 +44,9 @@ export class Report {
   /** Notes a time; with a limit, it counts as a check. */
   time(what: string, ms: number, limitMs?: number): void {
     this.#times.push({ what, ms, limitMs });
-    const limit = limitMs === undefined ? '' : ` (at most ${seconds(limitMs)})`;
-    if (limitMs === undefined) this.say(`  time    ${what}: ${seconds(ms)}`);
-    else this.check(`${what}: ${seconds(ms)}${limit}`, ms <= limitMs);
+    const limit = limitMs === undefined ? '' : ` (at most ${showSeconds(limitMs, 2)})`;
+    if (limitMs === undefined) this.say(`  time    ${what}: ${showSeconds(ms, 2)}`);
+    else this.check(`${what}: ${showSeconds(ms, 2)}${limit}`, ms <= limitMs);
   }
 
   /** Runs a scenario: what it throws fails it, and the others go on. */
@@ -67,16 +69,14 @@ export class Report {
       const width = Math.max(...this.#times.map(({ what }) => what.length));
       console.log(`\n${'time'.padEnd(width)}  measured     limit`);
       for (const { what, ms, limitMs } of this.#times) {
-        const limit = limitMs === undefined ? '' : seconds(limitMs).padStart(10);
-        console.log(`${what.padEnd(width)}  ${seconds(ms).padStart(8)}${limit}`);
+        const limit = limitMs === undefined ? '' : showSeconds(limitMs, 2).padStart(10);
+        console.log(`${what.padEnd(width)}  ${showSeconds(ms, 2).padStart(8)}${limit}`);
       }
     }
     if (this.#failed.length > 0) console.log(`\nfailed:\n${this.#failed.map((what) => `- ${what}`).join('\n')}`);
     console.log(`\n${this.#passed} passed, ${this.#failed.length} failed`);
   }
 }
-
-const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`;
 
 function show(value: unknown): string {
   return typeof value === 'string' ? value : inspect(value, { depth: 6, breakLength: 110 });

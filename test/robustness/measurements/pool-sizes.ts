@@ -2,6 +2,7 @@
  * `npm run sizes`: the largest clusters and pools, in worlds of their own time. It fails if a member is expired too soon, a task is
  * lost, or a task costs more than it should. docs/internals/verification.md has its figures.
  */
+import { showSeconds } from '../../../lib/base/durations.js';
 import '../../support/no-aws.js';
 import { parseArgs } from 'node:util';
 import { type Item, itemBytes } from '../../../lib/dynamo/item.js';
@@ -20,8 +21,6 @@ const { values } = parseArgs({
   },
 });
 
-const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
-
 /** A third of the members falls silent at once. */
 async function silence(members: number): Promise<void> {
   const world = new ClusterWorld(1);
@@ -30,7 +29,7 @@ async function silence(members: number): Promise<void> {
     if (n % 10 === 0) await world.pass(100); // their heartbeats are not in step
   }
   await world.until('all have joined', () => world.table.entries().filter(({ logged }) => logged).length === members);
-  console.log(`${members} members have joined, and are in the log, after ${seconds(world.world.now)}.`);
+  console.log(`${members} members have joined, and are in the log, after ${showSeconds(world.world.now)}.`);
   await world.pass(LEASE_MS);
   const began = world.world.now;
   const left = () => world.table.entries().filter(({ record }) => record.holder !== undefined).length;
@@ -38,12 +37,14 @@ async function silence(members: number): Promise<void> {
   world.table.mostExpiries = Math.floor(members / 5);
   for (const process of silent) world.kill(process);
   await world.until('the first is expired', () => left() < members);
-  console.log(`${silent.length} fell silent at once. The first was expired after ${seconds(world.world.now - began)},`);
+  console.log(
+    `${silent.length} fell silent at once. The first was expired after ${showSeconds(world.world.now - began)},`,
+  );
   await world.until('all are expired', () => left() === members - silent.length);
-  console.log(`the last after ${seconds(world.world.now - began)}, and never more than a fifth within a lease.`);
+  console.log(`the last after ${showSeconds(world.world.now - began)}, and never more than a fifth within a lease.`);
   // A fifth of the reads of a new slot are stale here: among so many watchers, one misses it five times in a row.
   await world.until('all know', () => world.agrees(), LEASE_MS);
-  console.log(`All watchers knew after ${seconds(world.world.now - began)}.`);
+  console.log(`All watchers knew after ${showSeconds(world.world.now - began)}.`);
 }
 
 /** Many tasks in a pool of many lanes. */
@@ -54,7 +55,7 @@ async function flood(tasks: number, lanes: number): Promise<void> {
   for (const id of ['a', 'b', 'c', 'd']) world.hire(id, { concurrency: 200 });
   const run = (ms: number) => world.world.runUntil(world.world.now + ms, () => {});
   while (!world.isOwned()) await run(1_000);
-  console.log(`${lanes} lanes are dealt to 4 workers after ${seconds(world.world.now)}.`);
+  console.log(`${lanes} lanes are dealt to 4 workers after ${showSeconds(world.world.now)}.`);
   const idle = { ...units };
   const began = world.world.now;
   const keys = world.hands[0]!.pool.scatter(Array.from({ length: tasks }, () => ({ payload: { isPlain: true } })));
@@ -72,7 +73,7 @@ async function flood(tasks: number, lanes: number): Promise<void> {
   }
   const [writes, reads] = [units.writes - idle.writes, units.reads - idle.reads].map((all) => all / tasks);
   console.log(
-    `${tasks} tasks were done in ${seconds(world.world.now - began)}, each once: ` +
+    `${tasks} tasks were done in ${showSeconds(world.world.now - began)}, each once: ` +
       `${writes!.toFixed(2)} write units and ${reads!.toFixed(2)} read units for each.`,
   );
   if (writes! > MOST_WRITE_UNITS) throw new Error(`That is more than ${MOST_WRITE_UNITS}.`);

@@ -1,4 +1,5 @@
 /** 3 and 4: the leader's process is killed. Its notice comes due; or, where notices and events are lost, the tick finds it. */
+import { showSeconds } from '../../../../lib/base/durations.js';
 import { until } from '../../../support/until.js';
 import type { Held, Sighting } from '../watch.js';
 import type { Deployed, World } from '../world.js';
@@ -45,7 +46,8 @@ async function kill(world: World, deployed: Deployed, dead: Held, what: string):
   }
   const last = watch.sightings.findLast(({ record }) => record.term === term && record.holder === holder) ?? dead;
   const vacancy = watch.sightings.find(({ record }) => record.term === term && record.holder === undefined);
-  const expired = vacancy === undefined ? 'without a vacancy' : `${seconds(vacancy.at - last.at)} to the vacancy`;
+  const expired =
+    vacancy === undefined ? 'without a vacancy' : `${showSeconds(vacancy.at - last.at, 2)} to the vacancy`;
   report.say(`  ${next.record.holder} leads term ${next.record.term}; from the last heartbeat ${expired}`);
   report.time(`${what}, from the kill`, next.at - killedAt);
   report.time(`${what}, from the last heartbeat seen`, next.at - last.at);
@@ -130,5 +132,3 @@ export async function tickRecovers(world: World, deployed: Deployed): Promise<vo
     await stack.switch(stack.vacancyRules, true);
   }
 }
-
-const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`;

@@ -1,6 +1,6 @@
 /** What simulated worlds have shown, in words. Pure: the same worlds give the same words. */
 
-import { showMs } from '../../../../base/durations.js';
+import { showMs, showSeconds } from '../../../../base/durations.js';
 import { resolveTimings } from '../../../../lease/timing.js';
 import type { Cause } from '../../../../simulation/election/failovers.js';
 import type { Plan, Settings } from '../../../../simulation/election/settings.js';
@@ -61,7 +61,7 @@ export function spreadLines(totals: Totals, inMs: boolean): string[] {
 }
 
 /** Timings are compared by these: to the hundredth of a second. */
-const preciseMs = (ms: number): string => (ms < 995 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(2)} s`);
+const preciseMs = (ms: number): string => (ms < 995 ? `${Math.round(ms)} ms` : showSeconds(ms, 2));
 
 export const RESTLESS = `S12: more than ${MOST_READS} reads a heartbeat and standby, though nothing happened`;
 
@@ -78,12 +78,11 @@ const COLOURS: Partial<Record<LogKind, 'yellow' | 'green' | 'red' | 'bold' | 'di
 export function timelineLines(timeline: readonly LogEntry[], style: Style): string[] {
   return timeline.map(({ atMs, kind, what }) => {
     const colour = COLOURS[kind];
-    return `${secondsOf(atMs).padStart(10)}  ${colour === undefined ? what : style[colour](what)}`;
+    return `${showSeconds(atMs, 3).padStart(10)}  ${colour === undefined ? what : style[colour](what)}`;
   });
 }
 
 /** Down to a thousandth: two candidates may act within one. */
-const secondsOf = (ms: number): string => `${(ms / 1000).toFixed(3)} s`;
 
 export function faultsOn({ faults }: Settings): string[] {
   const all = Object.entries(faults);
