@@ -1,7 +1,7 @@
 /**
- * Makes the reference from the docstrings of the package's entries: `node docs/reference/make.mjs` writes the pages
- * beside this file, `node docs/reference/make.mjs DIR` elsewhere (the test compares). TypeDoc reads TypeScript through the
- * compiler that is installed here, older than the project's own, which has no interface for such tools.
+ * Generates the API reference from the doc comments of the package's entry points. `node docs/reference/make.mjs [DIR]`
+ * writes the pages to DIR, or to `api/`. TypeDoc uses this workspace's older TypeScript, because the project's compiler
+ * has no API for it.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -11,11 +11,10 @@ import { pageOf } from './page.mjs';
 import { ENTRIES, sectionsOf } from './sections.mjs';
 import { firstSentence, nameWords } from './text.mjs';
 
-const INTRODUCTION = `# Reference
+const INTRODUCTION = `# API reference
 
-Made from the docstrings by \`npm run reference\`. Durations end in \`Ms\` and are milliseconds; times of a wall clock end in \`At\` and
-are epoch milliseconds. [The protocol](../protocol.md) has the exact rules, and [the concepts](../concepts.md)
-say what the words mean.`;
+Generated from the doc comments by \`npm run reference\`. Names that end in \`Ms\` are durations in milliseconds, and names that end in \`At\`
+are wall-clock times in epoch milliseconds. The [glossary](../../concepts/glossary.md) defines the terms.`;
 
 const here = fileURLToPath(new URL('./', import.meta.url));
 const root = resolve(here, '../..');
@@ -27,8 +26,8 @@ const app = await Application.bootstrap({
   tsconfig: join(here, 'tsconfig.json'),
   logLevel: 'Warn',
   readme: 'none',
-  skipErrorChecking: true, // the project's own compiler does that
-  excludeExternals: true, // what every construct of CDK inherits
+  skipErrorChecking: true, // the project's compiler checks types
+  excludeExternals: true, // omits the members that constructs inherit from the CDK
   excludeInternal: true,
   excludePrivate: true,
   disableSources: true,
@@ -36,7 +35,7 @@ const app = await Application.bootstrap({
   validation: { notExported: false, invalidLink: true, notDocumented: true },
   requiredToBeDocumented: ['Class', 'Interface', 'TypeAlias', 'Function', 'Variable', 'Method', 'Accessor'],
 });
-/** The words of a type that is made from others (`keyof typeof METRICS`): people want the words. In an order that stays. */
+/** The sorted members of each string literal union, including derived ones such as `keyof typeof METRICS`. */
 const words = new Map();
 app.converter.on(Converter.EVENT_CREATE_DECLARATION, (context, it) => {
   if (!it.kindOf(ReflectionKind.TypeAlias)) return;
@@ -45,7 +44,7 @@ app.converter.on(Converter.EVENT_CREATE_DECLARATION, (context, it) => {
   words.set(it, types.map(({ value }) => `'${value}'`).sort());
 });
 
-// A parameter that is taken apart has no name of its own, and docstrings call it so.
+// Destructured parameters have no name. Doc comments call them `options`.
 app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
   for (const signature of project.getReflectionsByKind(ReflectionKind.SomeSignature)) {
     for (const it of signature.parameters ?? []) {
@@ -73,7 +72,7 @@ const entries = ENTRIES.map((entry) => {
   const declared = module.children.filter((child) => !child.kindOf(ReflectionKind.Reference));
   return { ...entry, sections: sectionsOf(entry, declared) };
 });
-/** Which page and heading each exported name has. */
+/** The page of each export. */
 const places = new Map(
   entries.flatMap(({ page, sections }) => sections.flatMap(({ exports }) => exports.map((it) => [it, page]))),
 );
@@ -85,7 +84,7 @@ for (const entry of entries) writeFileSync(join(out, entry.page), pageOf(entry, 
 writeFileSync(join(out, 'README.md'), indexOf(entries));
 if (app.logger.hasErrors()) process.exit(1);
 
-/** The page that lists every name. */
+/** The index page, which lists every export. */
 function indexOf(entries) {
   const parts = entries.map(({ name, page, about, sections }) => {
     const lists = sections.map(({ title, exports }) => {

@@ -1,10 +1,10 @@
-/** One page of the reference: an entry's exports, section by section. */
+/** Renders the page of one entry point. */
 import { ReflectionKind } from 'typedoc';
 import { blocks, commentOf, mentioned, mentionedBy, prose, signatureText, table, typeText } from './text.mjs';
 
 /**
- * @param known.places the page of each exported name
- * @param known.words of a type that is a choice of words, the words
+ * @param known.places the page of each export
+ * @param known.words the members of each string literal union
  */
 export function pageOf({ name, page, about, sections }, { places, words }) {
   const link = (target) => addressOf(target, page, places);
@@ -20,7 +20,7 @@ export function pageOf({ name, page, about, sections }, { places, words }) {
   return `# ${name}\n\n${about}\n\n${contents}\n\n${body.join('\n\n')}\n`;
 }
 
-/** The heading that tells of a reflection: its own, or that of what it belongs to. */
+/** The link to a reflection's own heading, or to its parent's. */
 function addressOf(target, page, places) {
   const owner = [target, target?.parent, target?.parent?.parent].find((it) => places.has(it));
   if (owner === undefined) return undefined;
@@ -29,17 +29,17 @@ function addressOf(target, page, places) {
   return `${places.get(owner) === page ? '' : places.get(owner)}#${anchor}`;
 }
 
-/** What is longer is no help to anybody: the words beside it say what is in there. */
+/** Longer types are unreadable, and are shown as `object`. */
 const LONGEST_TYPE = 400;
-/** Longer rows become a list: a table is for what fits side by side. */
+/** Members with longer rows are rendered as a list instead of a table. */
 const WIDEST_ROW = 150;
 
 const joined = (...parts) => parts.filter((part) => part !== undefined && part !== '').join('\n\n');
-/** What is declared; examples, which are checked, are marked `ts`. */
+/** A declaration. Only examples are tagged `ts`, because the tests compile blocks with that tag. */
 const code = (text) => `\`\`\`typescript\n${text}\n\`\`\``;
 const summary = (it, link) => prose(commentOf(it)?.summary, link);
 
-/** A class that is exported as a type alone has the shape of an interface. */
+/** TypeDoc reports a class that is exported only as a type as an interface. */
 const isClass = (it) =>
   it.kindOf(ReflectionKind.Class) ||
   (it.kindOf(ReflectionKind.Interface) && methodsOf(it).some((method) => commentOf(method)?.blockTags.length > 0));
@@ -66,7 +66,7 @@ function exported(it, link, words) {
   );
 }
 
-/** What each of a choice of words means, where each has words of its own. */
+/** The doc comments of a union's members, if they have any. */
 function eachWord({ type }, link) {
   if (type.elementSummaries === undefined) return '';
   return type.types
@@ -74,7 +74,7 @@ function eachWord({ type }, link) {
     .join('\n');
 }
 
-/** The declaration of a type; of a long union, a line for each. */
+/** A type alias declaration. A long union gets one line per member. */
 function aliasText(it, words) {
   const parameters = it.typeParameters?.map(({ name }) => name).join(', ');
   const head = `type ${it.name}${parameters ? `<${parameters}>` : ''} =`;
@@ -102,7 +102,7 @@ function classText(it, link) {
   );
 }
 
-/** A function: its signature, what it does, what it takes, gives and throws, an example. */
+/** A function's signature, summary, parameters, result, errors and examples. */
 function callable(it, name, link) {
   const [signature] = it.signatures;
   const points = [
@@ -129,7 +129,7 @@ function parameterPoints(parameter, link) {
   return own === '' ? inner : [`- \`${parameter.name}\`: ${own}`, ...inner];
 }
 
-/** Links to the types that a piece of code speaks of. */
+/** Links to the given exported types. */
 function types(found, link) {
   const links = [...found]
     .filter((it) => !it.kindOf(ReflectionKind.TypeParameter))
@@ -138,7 +138,7 @@ function types(found, link) {
   return links.length === 0 ? '' : `Types: ${links.map(([it, to]) => `[${it.name}](${to})`).join(', ')}`;
 }
 
-/** The fields of a class or an interface, and an interface's methods, as a table. */
+/** The fields of a class or interface, and an interface's methods. */
 function members(it, link) {
   const shown = it.children?.filter(
     (child) =>
@@ -162,10 +162,10 @@ function members(it, link) {
   return rows.map(point).join('\n');
 }
 
-/** What `@throws` and `@returns` of an interface's method say, where it has no words besides. */
+/** The `@returns` and `@throws` text of an interface method that has no summary. */
 const wholeOf = (child, link) => [...blocks(child, '@returns', link), ...blocks(child, '@throws', link)].join(' ');
 
-/** A type in a table: a link where it is one exported name. */
+/** A type in a table cell, linked if it is a single export. */
 function typeCell(text, found, link) {
   const [only] = found;
   const to =
@@ -174,7 +174,7 @@ function typeCell(text, found, link) {
   return text.length > LONGEST_TYPE ? '`object`' : `\`${text}\``;
 }
 
-/** A constant of like parts, as a table: `METRICS`. */
+/** Renders a constant whose values share one shape, such as `METRICS`, as a table. */
 function constantTable(it) {
   const parts = it.type?.declaration?.children;
   const keys = parts?.[0]?.type?.declaration?.children?.map(({ name }) => name);

@@ -1,18 +1,18 @@
-/** In which order the pages of the reference tell of what is exported. What is new is given its place here. */
+/** The pages of the API reference, and the order of the exports on each. Add new exports here. */
 
-/** The package's entries: what is imported, the file that exports it, its page. */
+/** The package's entry points. */
 export const ENTRIES = [
   {
     name: 'tenure',
     file: 'lib/index.ts',
     module: 'index',
     page: 'tenure.md',
-    about: "An election, where its candidates run: `import { Election } from 'tenure'`.",
+    about: "Leader election: `import { Election } from 'tenure'`. See the [guide](../../guides/election.md).",
     sections: {
-      'Stand for office': ['Election', 'ElectionOptions', 'HealthCheck', 'YieldTo', 'Order', 'TryOptions', 'TryResult'],
-      Lead: ['Work', 'Leadership', 'Released', 'LostReason'],
-      'Fence what you write': ['Fence', 'FenceCheck', 'StampableInput', 'Stamped'],
-      'Know who leads': ['Office', 'Challenger', 'RosterMember', 'Revocation', 'ChallengeOptions'],
+      Campaigning: ['Election', 'ElectionOptions', 'HealthCheck', 'YieldTo', 'Order', 'TryOptions', 'TryResult'],
+      Leading: ['Work', 'Leadership', 'Released', 'LostReason'],
+      Fencing: ['Fence', 'FenceCheck', 'StampableInput', 'Stamped'],
+      'Observing and operating': ['LeaderStatus', 'Challenger', 'RosterMember', 'Revocation', 'ChallengeOptions'],
       'Events and errors': [
         'ElectionEvents',
         'EventName',
@@ -24,7 +24,7 @@ export const ENTRIES = [
         'isTenureError',
       ],
       'Table and client': ['createTable', 'leaseClientConfig', 'AnyDynamoDBClient', 'MAX_LEASE_MS'],
-      'Simulations and tests': ['Effects', 'Notice', 'Post', 'RosterStore', 'Member'],
+      'Simulations and tests': ['Effects', 'ExpiryTimer', 'ExpiryTimerSender', 'RosterStore', 'Member'],
     },
   },
   {
@@ -32,8 +32,7 @@ export const ENTRIES = [
     file: 'lib/serverless/index.ts',
     module: 'serverless',
     page: 'lambda.md',
-    about:
-      "Candidates that are Lambda functions: `import { leaderOnly } from 'tenure/lambda'`. [Functions](../functions.md) explains when to use which.",
+    about: "Lambda handlers: `import { leaderOnly } from 'tenure/lambda'`. See the [guide](../../guides/lambda.md).",
     sections: {
       Handlers: [
         'leaderOnly',
@@ -57,9 +56,9 @@ export const ENTRIES = [
     module: 'cloud',
     page: 'cloud.md',
     about:
-      "Constructs of the AWS CDK: `import { ServerlessElection } from 'tenure/cloud'`. How they fit together is in [deploying](../deploying.md).",
+      "AWS CDK constructs: `import { ServerlessElection } from 'tenure/cloud'`. See [Deploying](../../operating/deploy.md).",
     sections: {
-      'A whole election': [
+      Elections: [
         'ServerlessElection',
         'ServerlessElectionProps',
         'CandidateSettings',
@@ -68,7 +67,7 @@ export const ENTRIES = [
         'Connectable',
         'MultiRegion',
       ],
-      'A whole cluster': [
+      Clusters: [
         'TenureCluster',
         'TenureClusterProps',
         'WorkPool',
@@ -80,9 +79,9 @@ export const ENTRIES = [
         'ClusterMonitoringOptions',
         'ClusterAlarmName',
       ],
-      'The table': ['LeaseTable', 'LeaseTableProps', 'ILeaseTable', 'ExistingTableOptions'],
-      'Candidates that are functions': ['Heartbeater', 'HeartbeaterProps', 'HeartbeaterOptions', 'Mode', 'Work'],
-      'What wakes and what ends': [
+      Tables: ['LeaseTable', 'LeaseTableProps', 'ILeaseTable', 'ExistingTableOptions'],
+      'Lambda candidates': ['Heartbeater', 'HeartbeaterProps', 'HeartbeaterOptions', 'Mode', 'Work'],
+      'Failure detection and events': [
         'Watchdog',
         'WatchdogProps',
         'LeadershipEvents',
@@ -96,7 +95,7 @@ export const ENTRIES = [
         'StandbyCounter',
         'StandbyCounterProps',
       ],
-      'Other languages': ['LeaseApi', 'LeaseApiProps'],
+      'HTTP API': ['LeaseApi', 'LeaseApiProps'],
       Monitoring: [
         'Monitoring',
         'MonitoringProps',
@@ -116,13 +115,21 @@ export const ENTRIES = [
     module: 'cluster',
     page: 'cluster.md',
     about:
-      "Processes that know each other: `import { Cluster } from 'tenure/cluster'`. [Clusters](../cluster.md) explains what is promised.",
+      "Membership and discovery: `import { Cluster } from 'tenure/cluster'`. See the [guide](../../guides/cluster.md).",
     sections: {
       Cluster: ['Cluster', 'ClusterOptions', 'ClusterEvents', 'ClusterEventName'],
-      'Be a member': ['JoinOptions', 'MemberDetails', 'MemberStatus', 'Membership'],
-      'Know the members': ['Member', 'WatchOptions', 'MemberChange', 'Change', 'LeftWhy', 'DiscoverOptions', 'Target'],
-      Operate: ['Override', 'OverrideOptions'],
-      'Look after each other': ['PeersReport', 'DroppedDatagrams'],
+      Joining: ['JoinOptions', 'MemberDetails', 'MemberStatus', 'Membership'],
+      'Watching and discovery': [
+        'Member',
+        'WatchOptions',
+        'MemberChange',
+        'Change',
+        'LeftWhy',
+        'DiscoverOptions',
+        'Target',
+      ],
+      Overrides: ['Override', 'OverrideOptions'],
+      Peers: ['PeersReport', 'DroppedDatagrams'],
     },
   },
   {
@@ -130,12 +137,11 @@ export const ENTRIES = [
     file: 'lib/workforce/index.ts',
     module: 'workforce',
     page: 'workforce.md',
-    about:
-      "Work that the members of a cluster share: `import { Workforce } from 'tenure/workforce'`. [Workforce](../workforce.md) explains what is promised.",
+    about: "Worker pools: `import { Workforce } from 'tenure/workforce'`. See the [guide](../../guides/tasks.md).",
     sections: {
       Workforce: ['Workforce', 'WorkforceOptions', 'createWorkTable', 'listPools', 'LaneView'],
-      'Submit tasks': ['SubmitOptions', 'Submitted', 'Priority', 'TaskResult', 'TaskState', 'WaitOptions'],
-      Work: ['WorkOptions', 'Worker', 'Handler', 'Task', 'TaskFence', 'LaneWork', 'OwnedLane'],
+      Tasks: ['SubmitOptions', 'Submitted', 'Priority', 'TaskResult', 'TaskState', 'WaitOptions'],
+      Workers: ['WorkOptions', 'Worker', 'Handler', 'Task', 'TaskFence', 'LaneWork', 'OwnedLane'],
     },
   },
   {
@@ -144,12 +150,12 @@ export const ENTRIES = [
     module: 'recipes',
     page: 'recipes.md',
     about:
-      "Locks, a barrier, and values on which processes agree: `import { Mutex } from 'tenure/recipes'`. [Recipes](../recipes.md) explains what is promised.",
+      "Locks, barriers and shared values: `import { Mutex } from 'tenure/recipes'`. See the [guide](../../guides/recipes.md).",
     sections: {
       Locks: ['Mutex', 'Semaphore', 'SemaphoreOptions', 'ReadWriteLock', 'LockOptions', 'Lock'],
-      'Hold a lease': ['AcquireOptions', 'TryAcquireOptions', 'Lease', 'FencedLease'],
-      'Wait for each other': ['Barrier', 'BarrierOptions'],
-      'Share a value': ['Agreement', 'Configuration', 'ConfigurationValue', 'SetOptions', 'SetResult', 'RecipeOptions'],
+      Leases: ['AcquireOptions', 'TryAcquireOptions', 'Lease', 'FencedLease'],
+      Barriers: ['Barrier', 'BarrierOptions'],
+      'Shared values': ['Agreement', 'Configuration', 'ConfigurationValue', 'SetOptions', 'SetResult', 'RecipeOptions'],
     },
   },
   {
@@ -158,10 +164,10 @@ export const ENTRIES = [
     module: 'http',
     page: 'http.md',
     about:
-      "The lease API over HTTP: `import { startAgent } from 'tenure/http'`. Its requests and answers are in [http](../http.md).",
+      "The lease API over HTTP: `import { startAgent } from 'tenure/http'`. See the [guide](../../guides/other-languages.md).",
     sections: {
-      'An agent': ['startAgent', 'AgentOptions', 'Agent'],
-      'An app of your own': ['leaseApi', 'LeaseApiOptions', 'LeaseApi', 'openApiDocument'],
+      'Running an agent': ['startAgent', 'AgentOptions', 'Agent'],
+      'Embedding the API': ['leaseApi', 'LeaseApiOptions', 'LeaseApi', 'openApiDocument'],
     },
   },
   {
@@ -170,24 +176,30 @@ export const ENTRIES = [
     module: 'testing',
     page: 'testing.md',
     about:
-      "Elections in memory, for unit tests of your own code: `import { TestWorld } from 'tenure/testing'`. [Testing](../testing.md) shows how.",
+      "In-memory elections for unit tests: `import { TestWorld } from 'tenure/testing'`. See the [guide](../../guides/testing.md).",
     sections: {
-      'A world and its candidates': ['TestWorld', 'TestWorldOptions', 'TestCandidate', 'TestOptions'],
+      Simulation: ['TestWorld', 'TestWorldOptions', 'TestCandidate', 'TestOptions'],
     },
   },
 ];
 
-/** The sections of an entry with what it exports; what has no place yet comes last. */
+/** Groups an entry point's exports into sections. Unlisted exports come last, followed by deprecated ones. */
 export function sectionsOf({ name, sections }, children) {
   const byName = new Map(children.map((child) => [child.name, child]));
   const placed = Object.entries(sections).map(([title, names]) => ({
     title,
     exports: names.map((it) => {
       const child = byName.get(it);
-      if (child === undefined) throw new Error(`${name} exports no ${it}: take it out of docs/reference/sections.mjs.`);
+      if (child === undefined)
+        throw new Error(`${name} does not export ${it}. Remove it from docs/reference/sections.mjs.`);
       byName.delete(it);
       return child;
     }),
   }));
-  return byName.size === 0 ? placed : [...placed, { title: 'More', exports: [...byName.values()] }];
+  const unlisted = [...byName.values()];
+  return [
+    ...placed,
+    { title: 'Other exports', exports: unlisted.filter((it) => !it.isDeprecated()) },
+    { title: 'Deprecated', exports: unlisted.filter((it) => it.isDeprecated()) },
+  ].filter(({ exports }) => exports.length > 0);
 }

@@ -1,30 +1,22 @@
-/** Text of the reference: comments as Markdown, types as TypeScript, tables in line. */
+/** Renders doc comments and tables as Markdown, and types as TypeScript. */
 import { ReflectionKind } from 'typedoc';
 
-/** A table with its columns in line. */
 export function table(head, rows) {
   const cells = [head, ...rows].map((row) =>
     row.map((cell) => cell.replace(/\s*\n\s*/g, ' ').replace(/(?<!\\)\|/g, '\\|')),
   );
-  const widths = head.map((_, column) => Math.max(3, ...cells.map((row) => [...row[column]].length)));
-  const line = (row) =>
-    `| ${row.map((cell, column) => cell + ' '.repeat(widths[column] - [...cell].length)).join(' | ')} |`;
-  return [
-    line(cells[0]),
-    `| ${widths.map((width) => '-'.repeat(width)).join(' | ')} |`,
-    ...cells.slice(1).map(line),
-  ].join('\n');
+  return [cells[0], head.map(() => '---'), ...cells.slice(1)].map((row) => `| ${row.join(' | ')} |`).join('\n');
 }
 
-/** What a reflection says of itself: of a function, its signature does. */
+/** A reflection's doc comment. For a function or accessor, TypeDoc puts it on the signature. */
 export const commentOf = (it) => it?.comment ?? it?.signatures?.[0]?.comment ?? it?.getSignature?.comment;
 
-/** A comment's text as Markdown. `link(reflection)` gives the address of what is exported. */
+/** A doc comment as Markdown. `link(reflection)` returns the URL of an export. */
 export function prose(parts = [], link = () => undefined) {
   return parts
     .map((part) => {
       if (part.kind === 'text' || part.kind === 'code') return part.text;
-      // From any depth below lib/, the way to the root; the pages are two folders below it.
+      // Links in doc comments go through the repository's root, which is three folders above the pages.
       if (part.kind === 'relative-link') return part.text.replace(/^(\.\.\/)+/, '../../../');
       const label = `\`${part.text}\``;
       const to = typeof part.target === 'object' ? link(part.target) : undefined;
@@ -39,9 +31,7 @@ export const blocks = (it, tag, link) =>
   (commentOf(it)?.blockTags ?? []).filter((block) => block.tag === tag).map((block) => prose(block.content, link));
 
 export function firstSentence(it) {
-  const text = prose(commentOf(it)?.summary)
-    .replace(/\s+/g, ' ')
-    .replace(/\]\(\.\.\//g, '](../');
+  const text = prose(commentOf(it)?.summary).replace(/\s+/g, ' ');
   return /^.*?[.:](?= [A-Z`[]|$)/.exec(text)?.[0].replace(/:$/, '.') ?? text;
 }
 
@@ -61,7 +51,7 @@ const generics = (signature) => {
   return list.length === 0 ? '' : `<${list.join(', ')}>`;
 };
 
-/** A function or method as one would write its declaration. */
+/** A function or method declaration. */
 export function signatureText(signature, name, arrow = ':') {
   const result = signature.kind === ReflectionKind.ConstructorSignature ? '' : `${arrow} ${typeText(signature.type)}`;
   return `${name}${generics(signature)}(${parameters(signature)})${result}`;
@@ -73,7 +63,7 @@ const member = (it) => {
   return `${it.flags.isReadonly ? 'readonly ' : ''}${it.name}${optional}: ${typeText(it.type)}`;
 };
 
-/** The exported names of choices of words: the compiler gives some types by their words, people want the name. */
+/** The names of exported string literal unions. The compiler inlines some of them, but readers want the name. */
 const namesOfWords = new Map();
 const keyOfWords = (list) => [...list].sort().join(' ');
 export const nameWords = (name, list) => namesOfWords.set(keyOfWords(list), name);
@@ -108,14 +98,14 @@ export function typeText(type) {
   }
 }
 
-/** In parentheses where it would be read otherwise. */
+/** A type, parenthesised where precedence requires it. */
 function operand(type) {
   const text = typeText(type);
   const isFunction = type.type === 'reflection' && type.declaration.signatures?.length > 0;
   return isFunction || (type.type === 'union' && type.types.length > 1) ? `(${text})` : text;
 }
 
-/** The exported types that a type speaks of. */
+/** The exported types that a type refers to. */
 export function mentioned(type, found = new Set()) {
   if (type === undefined) return found;
   if (type.type === 'reference' && type.reflection) found.add(type.reflection);
@@ -127,7 +117,7 @@ export function mentioned(type, found = new Set()) {
   return found;
 }
 
-/** The exported types that a signature speaks of. */
+/** The exported types that a signature refers to. */
 export function mentionedBy(signature, found = new Set()) {
   for (const it of signature.parameters ?? []) mentioned(it.type, found);
   return mentioned(signature.type, found);

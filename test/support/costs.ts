@@ -1,6 +1,6 @@
-/** What deploying costs a month: the arithmetic of docs/operating/costs.md, and its tables as they stand there. */
+/** The cost model behind docs/operating/costs.md. Amounts are dollars per month, unless stated otherwise. */
 
-/** On demand, us-east-1, 2026, in dollars. The free tier is left out. */
+/** On-demand list prices in us-east-1 in 2026, without the free tier. */
 export const PRICES = {
   lambdaGbSecond: 0.0000133334, // ARM
   lambdaRequest: 0.2 / 1e6,
@@ -18,272 +18,218 @@ export const PRICES = {
   dashboard: 3,
   fargateCpuHour: 0.03238, // one vCPU, ARM
   fargateGbHour: 0.00356,
-  balancerHour: 0.0225, // a network load balancer, with one unit of capacity
-  balancerUnitHour: 0.006,
+  balancerHour: 0.0225, // a network load balancer
+  balancerUnitHour: 0.006, // one capacity unit
   smallServerHour: 0.0168, // t4g.small: 2 vCPU, 2 GB
-  diskGb: 0.08, // gp3, a month
+  diskGb: 0.08, // gp3, per month
 };
 
-/** A month of 730 hours. */
-const SECONDS = 730 * 3600;
-export const MINUTES = 730 * 60;
+const HOURS = 730;
+const MINUTES = HOURS * 60;
+const SECONDS = MINUTES * 60;
+const FREE_TICKS = 14e6;
 
-/** What is assumed where nothing is laid down; docs/operating/costs.md says so. */
+/** Durations and request counts that are estimates, not settings. */
 const ASSUMED = {
   tickS: 0.05,
   watchdogS: 0.02,
   publisherS: 0.05,
+  standbyCounterS: 0.05,
   relayEveryS: 720, // the first tick after 700 s
   relayOverlapS: 2,
-  relayWrites: 4, // the challenge, the hand over, the first renewal, the fence
+  relayWrites: 4, // challenge, handover, first renewal, fence
   relayReads: 15,
-  dutyWrites: 3, // the acquisition, the fence, the resignation
-  rollCallS: 0.05,
-  polls: 5 * 3, // five long polls of 20 s side by side, each minute
+  scheduledRunS: 2, // shorter than a heartbeat interval
+  scheduledWrites: 3, // acquisition, fence, release
+  pollsPerMinute: 5 * 3, // five concurrent long polls of 20 s
 };
 
-/** The defaults of a cluster, and about how large a member's item is. */
-const CLUSTER = { heartbeatS: 9, registrarBeatS: 3, pollS: 1, itemKb: 0.5, registrars: 5 };
+const ELECTION = { heartbeatS: 3, rosterS: 30, candidates: 3, memoryMb: 128 };
+const CLUSTER = { heartbeatS: 9, registrarHeartbeatS: 3, pollS: 1, memberKb: 0.5, registrars: 5 };
+const GATEWAY = { heartbeatS: 1, pollS: 0.25, cpu: 0.25, memoryGb: 0.5 };
 
-interface Setting {
-  readonly leaseMs: number;
-  readonly renewMs: number;
-  readonly candidates: number;
-  readonly memoryMb: number;
-  /** How long a duty takes, in seconds. */
-  readonly dutyS: number;
-}
+const sum = (items: Readonly<Record<string, number>>) => Object.values(items).reduce((total, item) => total + item, 0);
+export const dollars = (amount: number) => `$${amount.toFixed(2)}`;
 
-export const DEFAULT: Setting = { leaseMs: 10_000, renewMs: 3_000, candidates: 3, memoryMb: 128, dutyS: 2 };
+const compute = (seconds: number, memoryMb: number) => seconds * (memoryMb / 1024) * PRICES.lambdaGbSecond;
+const invocation = (seconds: number, memoryMb: number) => PRICES.lambdaRequest + compute(seconds, memoryMb);
 
-/** What a function costs that runs for so long. */
-const run = (seconds: number, memoryMb: number) => seconds * (memoryMb / 1024) * PRICES.lambdaGbSecond;
-const invocation = (seconds: number, memoryMb: number) => PRICES.lambdaRequest + run(seconds, memoryMb);
+const PER_EVENT = PRICES.event + invocation(ASSUMED.publisherS, 256);
+const TICKS =
+  MINUTES * ELECTION.candidates * (PRICES.tick + invocation(ASSUMED.tickS, ELECTION.memoryMb) + PRICES.read);
+const QUEUE_POLLING = MINUTES * ASSUMED.pollsPerMinute * PRICES.sqsRequest;
 
-/** One notice: sent, received, deleted; the watchdog looks at the record. */
-const notice = () => 3 * PRICES.sqsRequest + invocation(ASSUMED.watchdogS, 256) + PRICES.read;
-const published = () => PRICES.event + invocation(ASSUMED.publisherS, 256);
-/** Lambda asks the queue of notices whether or not there are any. */
-const polling = () => MINUTES * ASSUMED.polls * PRICES.sqsRequest;
-const ticks = ({ candidates, memoryMb }: Setting) =>
-  MINUTES * candidates * (PRICES.tick + invocation(ASSUMED.tickS, memoryMb) + PRICES.read);
+/** Each timer is sent, received and deleted, and makes the watchdog read the record. */
+const expiryTimers = (count: number) =>
+  count * (3 * PRICES.sqsRequest + invocation(ASSUMED.watchdogS, 256) + PRICES.read) + QUEUE_POLLING;
 
-/** How many functions EventBridge Scheduler wakes once a minute for nothing: an account's first 14 million a month are free. */
-export const freeTicks = (): number => Math.floor(14e6 / MINUTES);
-
-/** Somebody leads at all times. */
-export function always(setting: Setting) {
-  const { renewMs, memoryMb } = setting;
-  const beats = SECONDS / (renewMs / 1000);
-  const relay =
+function alwaysMode(heartbeatS = ELECTION.heartbeatS) {
+  const heartbeats = SECONDS / heartbeatS;
+  const perRelay =
     ASSUMED.relayWrites * PRICES.write +
     ASSUMED.relayReads * PRICES.read +
-    run(ASSUMED.relayOverlapS, memoryMb) +
-    published();
+    compute(ASSUMED.relayOverlapS, ELECTION.memoryMb) +
+    PER_EVENT;
   const items = {
-    leading: run(SECONDS, memoryMb),
-    heartbeats: beats * PRICES.write,
-    ticks: ticks(setting),
-    relays: (SECONDS / ASSUMED.relayEveryS) * relay,
+    compute: compute(SECONDS, ELECTION.memoryMb),
+    writes: heartbeats * PRICES.write,
+    ticks: TICKS,
+    'relays and events': (SECONDS / ASSUMED.relayEveryS) * perRelay,
   };
-  return { items, notices: beats * notice() + polling() };
+  return { items, timers: expiryTimers(heartbeats) };
 }
 
-/** What leading would cost elsewhere in Lambda: in the smallest MicroVM; and with a durable operation for each heartbeat. */
-export const elsewhere = ({ renewMs }: Setting) => ({
-  microVm: SECONDS * (0.25 * PRICES.microVmCpuSecond + 0.5 * PRICES.microVmGbSecond),
-  durable: (SECONDS / (renewMs / 1000)) * PRICES.durableOperation,
-});
-
-/** Once a minute somebody leads, works, and is done. */
-function duty(setting: Setting) {
-  const { renewMs, memoryMb, dutyS } = setting;
-  const beats = Math.floor((dutyS * 1000) / renewMs);
+function scheduledMode(): ReturnType<typeof alwaysMode> {
   const items = {
-    work: MINUTES * run(dutyS, memoryMb),
-    writes: MINUTES * ((ASSUMED.dutyWrites + beats) * PRICES.write + PRICES.read),
-    ticks: ticks(setting),
-    events: MINUTES * 2 * published(),
+    compute: MINUTES * compute(ASSUMED.scheduledRunS, ELECTION.memoryMb),
+    writes: MINUTES * (ASSUMED.scheduledWrites * PRICES.write + PRICES.read),
+    ticks: TICKS,
+    'relays and events': MINUTES * 2 * PER_EVENT,
   };
-  return { items, notices: MINUTES * (1 + beats) * notice() + polling() };
+  return { items, timers: expiryTimers(MINUTES) };
 }
 
-/** What CloudWatch costs, by kind. */
-export function cloudWatch(mode: 'always' | 'duty', notices: boolean, { renewMs, candidates, dutyS }: Setting) {
-  const perDuty = 1 + Math.floor((dutyS * 1000) / renewMs);
-  const noticed = !notices ? 0 : mode === 'always' ? SECONDS / (renewMs / 1000) : MINUTES * perDuty;
-  const ofTicks = MINUTES * candidates * 0.8; // KB: 0.4 of Lambda's own lines, 0.4 of metrics
-  const ofLeader = MINUTES * 0.6;
-  const ofChanges = mode === 'always' ? SECONDS / ASSUMED.relayEveryS : MINUTES * 2;
-  const kb = ofTicks + ofLeader + ofChanges + noticed * 0.4;
+/** The cost of an election in Lambda: in each mode, without and with expiry timers. */
+export const electionTotals = (): string[] =>
+  [alwaysMode(), scheduledMode()].flatMap(({ items, timers }) => [sum(items), sum(items) + timers]).map(dollars);
+
+function cloudWatch(mode: 'always' | 'scheduled') {
+  const always = mode === 'always';
+  const logKb = {
+    ticks: MINUTES * ELECTION.candidates * 0.8, // 0.4 of Lambda's own lines, 0.4 of metrics
+    leader: MINUTES * 0.6,
+    leaderChanges: always ? SECONDS / ASSUMED.relayEveryS : MINUTES * 2,
+    watchdog: (always ? SECONDS / ELECTION.heartbeatS : MINUTES) * 0.4,
+  };
   return {
-    metrics: (mode === 'always' ? 7 : 6) * PRICES.metric,
-    alarms: (mode === 'always' ? 7 : 6) * PRICES.alarm,
-    logs: (kb / 1e6) * PRICES.logGb,
+    metrics: (always ? 7 : 6) * PRICES.metric,
+    alarms: (always ? 7 : 6) * PRICES.alarm,
+    logs: (sum(logKb) / 1e6) * PRICES.logGb,
     dashboard: PRICES.dashboard,
   };
 }
 
-/** The roll of a line of succession, called once a minute: two reads, at 128 MB; its metric and 0.8 KB of logs. */
-export function rollCall(): Readonly<Record<'roll call' | 'metric' | 'logs', number>> {
-  return {
-    'roll call': MINUTES * (PRICES.tick + invocation(ASSUMED.rollCallS, 128) + 2 * PRICES.read),
-    metric: PRICES.metric,
-    logs: ((MINUTES * 0.8) / 1e6) * PRICES.logGb,
-  };
-}
+/** The demo stack's election, including expiry timers and CloudWatch. */
+export const DEMO_STACK = sum(alwaysMode().items) + alwaysMode().timers + sum(cloudWatch('always'));
 
-/** What the roster costs for each candidate: a sign of life and a look at the roster, every 30 s. */
-export const roster = (): number => (SECONDS / 30) * (PRICES.write + PRICES.read);
+const STANDBY_COUNTER = {
+  invocations: MINUTES * (PRICES.tick + invocation(ASSUMED.standbyCounterS, 128) + 2 * PRICES.read),
+  metric: PRICES.metric,
+  logs: ((MINUTES * 0.8) / 1e6) * PRICES.logGb,
+};
 
-/** A cluster of which every member watches, and five may be the registrar: by the default timings. */
+const memberReadUnits = (members: number) => Math.ceil((members * CLUSTER.memberKb) / 4);
+
+/** A cluster with the default timings, in which every member watches. */
 function cluster(members: number) {
-  const { heartbeatS, registrarBeatS, pollS, itemKb, registrars } = CLUSTER;
+  const { heartbeatS, registrarHeartbeatS, pollS, registrars } = CLUSTER;
   return {
     heartbeats: (SECONDS / heartbeatS) * members * PRICES.write,
-    watching: (SECONDS / pollS) * members * (PRICES.read / 2),
+    watches: (SECONDS / pollS) * members * (PRICES.read / 2),
     registrar:
-      (SECONDS / registrarBeatS) * (PRICES.write + (registrars - 1) * PRICES.read) +
-      (SECONDS / pollS) * (Math.ceil((members * itemKb) / 4) + 1 / 2) * PRICES.read,
+      (SECONDS / registrarHeartbeatS) * (PRICES.write + (registrars - 1) * PRICES.read) +
+      (SECONDS / pollS) * (memberReadUnits(members) + 1 / 2) * PRICES.read,
   };
 }
 
-/** What a cluster of 100 members with one pool costs besides on AWS, by the constructs; and a worker that is a function. */
-export function clusterOnAws() {
-  const [members, lanes, countedS, lookedS, memoryMb] = [100, 64, 0.3, 0.2, 256];
-  const ofLanes = (lanes / 2) * PRICES.read;
-  const ofDead = PRICES.read / 2;
-  const ofMembers = Math.ceil((members * CLUSTER.itemKb) / 4) * PRICES.read;
+/** The functions of `TenureCluster`, for 100 members and one pool of 64 lanes. */
+function clusterFunctions() {
+  const laneReads = (64 / 2) * PRICES.read;
+  const deadTaskReads = PRICES.read / 2;
+  const memberReads = 2 * memberReadUnits(100) * PRICES.read;
   return {
-    registrar: MINUTES * (PRICES.tick + invocation(countedS, 128) + 2 * ofMembers + ofLanes + ofDead),
-    metrics: 7 * PRICES.metric,
-    alarms: 5 * PRICES.alarm,
-    idle: MINUTES * (PRICES.tick + invocation(lookedS, memoryMb) + ofLanes),
-    /** For an hour of work. */
-    hour: run(3600, memoryMb),
-    /** Where no member is the registrar. */
-    instead: run(SECONDS, 128),
+    registrar: MINUTES * (PRICES.tick + invocation(0.3, 128) + memberReads + laneReads + deadTaskReads),
+    idleWorker: MINUTES * (PRICES.tick + invocation(0.2, 256) + laneReads),
   };
 }
 
-/** The table of docs/guides/cluster.md. */
-export const clusterTable = (): string =>
-  table(
-    ['members', 'heartbeats', 'watching', 'the registrar', 'all'],
-    [10, 100, 1000].map((members) => {
-      const items = cluster(members);
-      const { heartbeats, watching, registrar } = items;
-      return [members.toLocaleString('en-US'), ...[heartbeats, watching, registrar, sum(items)].map(dollars)];
-    }),
-    0,
-  );
+/** A cell's DynamoDB requests. Each write takes its own slot here, which is the upper bound. */
+const cell = (gateways: number, writesPerSecond: number) =>
+  SECONDS * (gateways * (PRICES.write / GATEWAY.heartbeatS + PRICES.read / 2 / GATEWAY.pollS)) +
+  SECONDS * writesPerSecond * PRICES.write;
 
-/** A gateway of a cell, by its defaults: how often it shows that it is there, and looks for what others have written. */
-const GATEWAY = { beatS: 1, pollS: 0.25, cpu: 0.25, memoryGb: 0.5 };
-const HOURS = SECONDS / 3600;
-
-/**
- * A cell with so many gateways. Each write has a slot of its own here, which is the most that it can cost.
- * @param load writes a second, and reads that wait for all writes before them (`sync`)
- */
-function cell(gateways: number, { writes = 0, syncs = 0 }: { writes?: number; syncs?: number } = {}) {
-  const { beatS, pollS } = GATEWAY;
-  return {
-    beats: (SECONDS / beatS) * gateways * PRICES.write,
-    looks: (SECONDS / pollS) * gateways * (PRICES.read / 2),
-    requests: SECONDS * (writes * PRICES.write + syncs * PRICES.read),
-  };
-}
-
-/** One strongly consistent read a second. */
-export const SYNC_A_SECOND = SECONDS * PRICES.read;
-
-/** What gateways on Fargate and their load balancer cost, whatever they do. */
-export const fargate = (gateways: number): number =>
+/** Two gateways on Fargate, and their load balancer. */
+const GATEWAY_SERVICE =
   HOURS *
-  (gateways * (GATEWAY.cpu * PRICES.fargateCpuHour + GATEWAY.memoryGb * PRICES.fargateGbHour) +
+  (2 * (GATEWAY.cpu * PRICES.fargateCpuHour + GATEWAY.memoryGb * PRICES.fargateGbHour) +
     PRICES.balancerHour +
     PRICES.balancerUnitHour);
 
-/** Three small servers of a ZooKeeper ensemble, each with a disk of 20 GB. */
-const ensemble = (): number => 3 * (HOURS * PRICES.smallServerHour + 20 * PRICES.diskGb);
+/** Three small ZooKeeper servers, each with a disk of 20 GB. */
+const ENSEMBLE = 3 * (HOURS * PRICES.smallServerHour + 20 * PRICES.diskGb);
 
-/** From so many writes a second on, all the time, an ensemble costs less than two gateways behind a load balancer. */
-export const cheaperFrom = (): number => Math.ceil((ensemble() - fargate(2) - sum(cell(2))) / (SECONDS * PRICES.write));
+/** The sustained writes per second from which an ensemble is cheaper than two gateways behind a load balancer. */
+export const BREAK_EVEN_WRITES = Math.ceil((ENSEMBLE - GATEWAY_SERVICE - cell(2, 0)) / (SECONDS * PRICES.write));
 
-/** The table of docs/cell-on-aws.md. */
-export const cellTable = (): string =>
-  table(
-    ['all the time', 'two gateways, load balancer', 'one sidecar', 'ten sidecars', 'three small servers'],
-    [0, 1, 10, 100].map((writes) => [
-      writes === 0 ? 'quiet' : `${writes} ${writes === 1 ? 'write' : 'writes'} a second`,
-      dollars(fargate(2) + sum(cell(2, { writes }))),
-      ...[1, 10].map((sidecars) => dollars(sum(cell(sidecars, { writes })))),
-      dollars(ensemble()),
-    ]),
-  );
-
-/** The demo's counter: a write every five seconds, or one for each duty. */
-export const demoWork = (mode: 'always' | 'duty') => (mode === 'always' ? SECONDS / 5 : MINUTES) * PRICES.write;
-
-const sum = (items: Readonly<Record<string, number>>): number =>
-  Object.values(items).reduce((total, one) => total + one, 0);
-export const dollars = (amount: number): string => `$${amount.toFixed(2)}`;
-
-/** A Markdown table without padding. Columns from `right` on are aligned to the right. */
-export function table(head: readonly string[], rows: readonly (readonly string[])[], right = 1): string {
-  const rule = head.map((_, at) => (at >= right ? '---:' : '---'));
-  return [head, rule, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+/** A Markdown table whose rows are a label and amounts. */
+function table(head: readonly string[], rows: readonly (readonly [string, ...number[]])[]): string {
+  const rule = head.map((_, column) => (column === 0 ? '---' : '---:'));
+  const body = rows.map(([label, ...amounts]) => [label, ...amounts.map(dollars)]);
+  return [head, rule, ...body].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
-const LEASES = [3, 5, 10, 30, 60, 300];
+/** One row per item, with a column for each of two modes. */
+const byMode = <Item extends string>(always: Record<Item, number>, scheduled: Record<Item, number>) =>
+  (Object.keys(always) as Item[]).map((item) => [item, always[item], scheduled[item]] as const);
 
-/** The tables of docs/operating/costs.md, by what they show. */
-export function tables(): Readonly<Record<string, string>> {
-  const one = always(DEFAULT);
-  const other = duty(DEFAULT);
-  const months = table(
-    ['a month of one election', 'without notices', 'with notices'],
-    [
-      ['always leading', dollars(sum(one.items)), dollars(sum(one.items) + one.notices)],
-      ['duty, 2 s a minute', dollars(sum(other.items)), dollars(sum(other.items) + other.notices)],
-    ],
-  );
-  const lines = (items: Readonly<Record<string, number>>, notices: number) =>
-    table(
-      ['item', 'a month'],
-      [...Object.entries(items), ['notices', notices] as const].map(([name, cost]) => [name, dollars(cost)]),
-    );
-  const watch = table(
-    ['CloudWatch, a month', 'always', 'duty'],
-    (['metrics', 'alarms', 'logs', 'dashboard'] as const).map((kind) => [
-      kind,
-      dollars(cloudWatch('always', true, DEFAULT)[kind]),
-      dollars(cloudWatch('duty', true, DEFAULT)[kind]),
-    ]),
-  );
-  const leases = table(
-    ['lease', 'heartbeat', 'heartbeats', 'notices', 'all else', 'without notices', 'with notices'],
-    LEASES.map((seconds) => {
-      const setting = { ...DEFAULT, leaseMs: seconds * 1000, renewMs: seconds * 300 };
-      const { items, notices } = always(setting);
-      const all = sum(items);
-      return [
-        `${seconds} s`,
-        `${setting.renewMs / 1000} s`,
-        dollars(items.heartbeats),
-        dollars(notices),
-        dollars(all - items.heartbeats),
-        dollars(all),
-        dollars(all + notices),
-      ];
+const withTotals = ({ items, timers }: ReturnType<typeof alwaysMode>) => ({
+  ...items,
+  '**total without expiry timers**': sum(items),
+  'expiry timers': timers,
+  '**total**': sum(items) + timers,
+});
+
+/** The tables of the page. */
+export const TABLES = {
+  modes: table(
+    ['item', '`always`', '`scheduled`, 2 s per run'],
+    byMode(withTotals(alwaysMode()), withTotals(scheduledMode())),
+  ),
+  leases: table(
+    ['lease', 'heartbeats', 'expiry timers', 'total without timers', 'total'],
+    [3, 5, 10, 30, 60, 300].map((leaseS) => {
+      const { items, timers } = alwaysMode((leaseS * 3) / 10);
+      return [`${leaseS} s`, items.writes, timers, sum(items), sum(items) + timers];
     }),
-  );
-  return {
-    months,
-    always: lines(one.items, one.notices),
-    duty: lines(other.items, other.notices),
-    watch,
-    leases,
-  };
-}
+  ),
+  cloudWatch: table(['item', '`always`', '`scheduled`'], byMode(cloudWatch('always'), cloudWatch('scheduled'))),
+  cluster: table(
+    ['members', 'heartbeats', 'watches', 'registrar', 'total'],
+    [10, 100, 1000].map((members) => {
+      const items = cluster(members);
+      return [members.toLocaleString('en-US'), items.heartbeats, items.watches, items.registrar, sum(items)];
+    }),
+  ),
+  cell: table(
+    ['writes per second', 'two gateways, load balancer', 'one sidecar', 'ten sidecars', 'three small servers'],
+    [0, 1, 10, 100].map((writes) => [
+      String(writes),
+      GATEWAY_SERVICE + cell(2, writes),
+      cell(1, writes),
+      cell(10, writes),
+      ENSEMBLE,
+    ]),
+  ),
+};
+
+/** The amounts in the page's prose, each with enough context to find it. */
+export const quotedAmounts = (metricCount: number): string[] => [
+  `the leader's writes cost ${dollars(alwaysMode().items.writes)}`,
+  `A roster adds ${dollars((SECONDS / ELECTION.rosterS) * (PRICES.write + PRICES.read))}`,
+  `At 256 MB it costs ${dollars(compute(SECONDS, 256))}`,
+  `enough for ${Math.floor(FREE_TICKS / MINUTES)} functions`,
+  `save ${dollars(ELECTION.candidates * MINUTES * PRICES.tick)}`,
+  `${dollars(QUEUE_POLLING)} for Lambda's polling`,
+  `0.5 GB) costs ${dollars(SECONDS * (0.25 * PRICES.microVmCpuSecond + 0.5 * PRICES.microVmGbSecond))}`,
+  `would add ${dollars((SECONDS / ELECTION.heartbeatS) * PRICES.durableOperation)}`,
+  `counter costs ${dollars((SECONDS / 5) * PRICES.write)}`,
+  `all of them would cost ${dollars(metricCount * PRICES.metric)}`,
+  `standby counter adds ${dollars(sum(STANDBY_COUNTER))}`,
+  `${dollars(clusterFunctions().registrar)} for its function`,
+  `${dollars(7 * PRICES.metric)} for metrics and ${dollars(5 * PRICES.alarm)} for alarms`,
+  `registrar, it costs ${dollars(compute(SECONDS, 128))}`,
+  `${dollars(clusterFunctions().idleWorker)} while idle, and ${dollars(compute(3600, 256))} per hour`,
+  `From ${BREAK_EVEN_WRITES} writes a second`,
+  `fixed cost is ${dollars(GATEWAY_SERVICE)}`,
+  `\`sync\`: ${dollars(SECONDS * PRICES.read)}`,
+];

@@ -1,8 +1,5 @@
-/**
- * The documentation as a site: the same Markdown files that are read in the repository, with search and a dark mode.
- * `npm run docs` builds and serves it. A link to a page that is not there fails the build.
- */
-import { cpSync, readdirSync } from 'node:fs';
+/** Builds the repository's Markdown files as a searchable site (`npm run docs`). A dead link fails the build. */
+import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { renderMermaidSVG } from 'beautiful-mermaid';
@@ -11,21 +8,30 @@ import { defineConfig } from 'vitepress';
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const BROWSER = fileURLToPath(new URL('../try/browser.ts', import.meta.url));
 
-/** As GitHub makes them: links to headings work in both places. */
+/** GitHub's algorithm, so that anchors work in both places. */
 const slugify = (heading: string): string =>
   heading
     .toLowerCase()
     .replace(/[^\p{L}\p{N} _-]/gu, '')
     .replaceAll(' ', '-');
 
-const pages = (names: Record<string, string>) =>
-  Object.entries(names).map(([text, page]) => ({ text, link: `/docs/${page}` }));
+/** One group per section of docs/README.md, with the first link of each list item. */
+const sidebar = readFileSync(join(ROOT, 'docs/README.md'), 'utf8')
+  .split('\n## ')
+  .slice(1)
+  .map((section) => ({
+    text: section.split('\n')[0]!,
+    items: [...section.matchAll(/^- \[(.*?)\]\((.*?)(?:README)?\.md\)/gm)].map(([, text, page]) => ({
+      text: text!,
+      link: `/docs/${page}`,
+    })),
+  }));
 
 export default defineConfig({
   title: 'Tenure',
-  description: 'Leader election without servers, on one DynamoDB table.',
+  description: 'Serverless leader election on DynamoDB.',
   lang: 'en',
-  // Pages link to the examples and to the README: all of them are pages here.
+  // The docs link to the README and the examples, so those are pages too.
   srcDir: ROOT,
   srcExclude: ['dist/**', 'test/**', 'spec/**', 'bench/**', 'lib/**', 'coverage/**', '.engines/**'],
   outDir: join(ROOT, 'docs/site/dist'),
@@ -34,7 +40,7 @@ export default defineConfig({
   markdown: {
     anchor: { slugify },
     config(md) {
-      // Before the pages are made: folders have an index here, and code is shown as text.
+      // Point links to READMEs at index pages, and links to source files at their plain-text copies.
       md.core.ruler.push('links', ({ tokens }) => {
         for (const link of tokens
           .flatMap(({ children }) => children ?? [])
@@ -50,12 +56,12 @@ export default defineConfig({
         if (info.trim() !== 'mermaid') return fence(tokens, at, ...more);
         const colours = { bg: 'var(--vp-c-bg)', fg: 'var(--vp-c-text-1)', accent: 'var(--vp-c-brand-1)' };
         const picture = renderMermaidSVG(content, { ...colours, transparent: true });
-        // The page has a font, and asks for nothing elsewhere.
+        // Use the site's font instead of loading one from another host.
         return `<div class="diagram" v-pre>${picture.replace(/@import url\([^)]*\);/, '').replaceAll("'Inter', ", '')}</div>`;
       };
     },
   },
-  /** What pages link to and is no page: code as text, and data. */
+  /** Copies the linked files that are not pages: source code, as plain text, and data. */
   buildEnd({ outDir }) {
     for (const file of readdirSync(join(ROOT, 'examples'), { recursive: true, encoding: 'utf8' })) {
       if (/\.(ts|py|sh)$|Dockerfile$/.test(file)) {
@@ -68,7 +74,7 @@ export default defineConfig({
   },
   vite: {
     resolve: {
-      // The page that runs elections runs the code that ships; what it needs of Node is there in small.
+      // The try page runs the real library, with stubs for Node and the SDK.
       alias: [
         {
           find: /^(node:(child_process|crypto|dgram|events|fs|http|https|net|os|path|process|util)|@aws-sdk\/(client|util)-dynamodb|#(dynamodb|sqs))$/,
@@ -81,86 +87,10 @@ export default defineConfig({
     search: { provider: 'local' },
     outline: [2, 3],
     nav: [
-      { text: 'Tutorial', link: '/docs/tutorial' },
+      { text: 'Tutorial', link: '/docs/start/election' },
       { text: 'Try it', link: '/try' },
-      { text: 'Reference', link: '/docs/reference/' },
+      { text: 'API', link: '/docs/reference/api/' },
     ],
-    sidebar: [
-      {
-        text: 'Learn',
-        items: [
-          ...pages({ Tutorial: 'tutorial', 'Tutorial: shared work': 'cluster-tutorial', Concepts: 'concepts' }),
-          { text: 'Try it in the browser', link: '/try' },
-          ...pages({ 'Coming from other systems': 'coming-from', 'ZooKeeper without ZooKeeper': 'zookeeper' }),
-        ],
-      },
-      {
-        text: 'How to',
-        items: pages({
-          'Run it anywhere': 'howto',
-          'Test your own code': 'testing',
-          'Choose the timings': 'timings',
-          'Use functions': 'functions',
-          'React to events': 'events',
-          'Know the members of a cluster': 'cluster',
-          'Let members look after each other': 'peers',
-          'Share work among them': 'workforce',
-          'Clusters on AWS': 'cluster-on-aws',
-          'Cells on AWS': 'cell-on-aws',
-          'Move from ZooKeeper': 'moving-from-zookeeper',
-        }),
-      },
-      {
-        text: 'Recipes',
-        items: pages({
-          'All recipes': 'recipes',
-          Mutex: 'mutex',
-          Semaphore: 'semaphore',
-          'Read-write lock': 'read-write-lock',
-          Barrier: 'barrier',
-          Agreement: 'agreement',
-          Configuration: 'configuration',
-        }),
-      },
-      { text: 'Command line', items: pages({ Commands: 'cli', Simulate: 'simulate', 'The console': 'console' }) },
-      { text: 'HTTP', items: pages({ 'The lease API': 'http' }) },
-      {
-        text: 'Operating',
-        items: pages({
-          Deploying: 'deploying',
-          Operating: 'operating',
-          Permissions: 'iam',
-          Security: 'security',
-          Compatibility: 'compatibility',
-          Costs: 'costs',
-          Clones: 'clones',
-          "The SDK's client": 'sdk-client',
-        }),
-      },
-      {
-        text: 'Reference',
-        items: pages({
-          'The API on one page': 'api',
-          tenure: 'reference/tenure',
-          'tenure/cluster': 'reference/cluster',
-          'tenure/workforce': 'reference/workforce',
-          'tenure/recipes': 'reference/recipes',
-          'tenure/testing': 'reference/testing',
-          'tenure/http': 'reference/http',
-          'tenure/cloud': 'reference/cloud',
-          "ZooKeeper's protocol": 'zookeeper-protocol',
-        }),
-      },
-      {
-        text: 'Why trust it',
-        items: pages({
-          Verification: 'verification',
-          Protocol: 'protocol',
-          'The cell': 'cell',
-          Models: 'models',
-          Pace: 'pace',
-        }),
-      },
-    ],
+    sidebar,
   },
 });

@@ -1,4 +1,4 @@
-/** One candidate as a lane: its terms as bars, and what has happened to it as marks. */
+/** The timeline of one candidate: a bar for each term, and a mark for each rejected write. */
 import type { TestCandidate } from '../../../lib/testing/index.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
@@ -16,8 +16,8 @@ export class Lane {
   readonly id: string;
   readonly #picture = document.createElementNS(SVG, 'svg');
   readonly #bars: Bar[] = [];
-  readonly #refused: number[] = [];
-  readonly #troubles = new Set<string>();
+  readonly #rejectedAt: number[] = [];
+  readonly #faults = new Set<string>();
   readonly #now: () => number;
   readonly #shownMs: number;
   readonly #label = document.createElement('span');
@@ -37,45 +37,45 @@ export class Lane {
     });
   }
 
-  /** Whether it works now: a process that is dead or stands still does not, whatever it believed. */
+  /** Whether the candidate is working. A killed or paused process is not, even if it believes that it leads. */
   get leads(): boolean {
     const bar = this.#bars.at(-1);
-    return bar !== undefined && bar.to === undefined && !this.#troubles.has('Kill') && !this.#troubles.has('Pause');
+    return bar !== undefined && bar.to === undefined && !this.#faults.has('Kill') && !this.#faults.has('Pause');
   }
 
   get term(): number {
     return this.#bars.at(-1)?.term ?? 0;
   }
 
-  refused(): void {
-    this.#refused.push(this.#now());
+  markRejectedWrite(): void {
+    this.#rejectedAt.push(this.#now());
   }
 
-  /** Something begins or ends that keeps it from its work; a process that does not run works no more. */
-  marked(what: string, isOn: boolean): void {
-    if (isOn) this.#troubles.add(what);
-    else this.#troubles.delete(what);
+  /** Starts or ends a fault. A kill or pause ends the current bar, but a partitioned leader keeps working. */
+  setFault(fault: string, isOn: boolean): void {
+    if (isOn) this.#faults.add(fault);
+    else this.#faults.delete(fault);
     const bar = this.#bars.at(-1);
-    if (isOn && what !== 'Cut off' && bar) bar.to ??= this.#now();
+    if (isOn && fault !== 'Cut off' && bar) bar.to ??= this.#now();
   }
 
   draw(): void {
-    const state = this.leads ? '★' : { Kill: '✝', Pause: 'Ⅱ', 'Cut off': '⊘' }[[...this.#troubles][0] ?? ''];
+    const state = this.leads ? '★' : { Kill: '✝', Pause: 'Ⅱ', 'Cut off': '⊘' }[[...this.#faults][0] ?? ''];
     this.#label.textContent = `${this.id} ${state ?? ''}`;
     const from = this.#now() - this.#shownMs;
     const x = (at: number) => Math.max(0, ((at - from) / this.#shownMs) * WIDTH);
     const shapes = this.#bars
       .filter(({ to }) => to === undefined || to > from)
-      .flatMap(({ term, from: began, to = this.#now() }) => [
-        shape('rect', { x: x(began), y: 6, width: Math.max(1, x(to) - x(began)), height: 22, rx: 4 }),
-        shape('text', { x: x(began) + 6, y: 22 }, x(to) - x(began) > 50 ? `term ${term}` : ''),
+      .flatMap(({ term, from: start, to = this.#now() }) => [
+        shape('rect', { x: x(start), y: 6, width: Math.max(1, x(to) - x(start)), height: 22, rx: 4 }),
+        shape('text', { x: x(start) + 6, y: 22 }, x(to) - x(start) > 50 ? `term ${term}` : ''),
       ]);
-    const marks = this.#refused
+    const marks = this.#rejectedAt
       .filter((at) => at > from)
       .map((at) => shape('text', { x: x(at) - 6, y: 23, class: 'refused' }, '✕'));
     this.#picture.replaceChildren(...shapes, ...marks);
-    const said = this.leads ? `leads term ${this.term}` : 'does not lead';
-    this.#picture.setAttribute('aria-label', `${this.id} ${said}`);
+    const status = this.leads ? `leads term ${this.term}` : 'does not lead';
+    this.#picture.setAttribute('aria-label', `${this.id} ${status}`);
   }
 }
 

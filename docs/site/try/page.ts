@@ -1,4 +1,4 @@
-/** Draws a world of `tenure/testing` as it goes on, with buttons for what may happen to its processes. */
+/** Animates a `tenure/testing` simulation, with buttons that inject faults. */
 import './browser.js';
 import { type TestCandidate, TestWorld } from '../../../lib/testing/index.js';
 import { Lane } from './lane.js';
@@ -6,12 +6,12 @@ import './page.css';
 
 const SHOWN_MS = 40_000;
 const FRAME_MS = 50;
-/** The world's time runs a little faster than ours: a lease of 6 s takes 3. */
+/** Simulated time per unit of real time. */
 const SPEED = 2;
 const LEASE_MS = 6_000;
 const WORK_MS = 400;
 
-/** One more item that leaders write: like DynamoDB, it refuses a term below the one that it has. */
+/** A stand-in for a stamped DynamoDB item, which rejects terms lower than the highest it has seen. */
 class FencedItem {
   #term = 0;
   write(term: number): boolean {
@@ -21,18 +21,23 @@ class FencedItem {
   }
 }
 
-/** Does the work of a leader: one fenced write after the other. */
-function stand({ election, wait }: TestCandidate, item: FencedItem, lane: Lane, say: (text: string) => void): void {
+/** Campaigns, and sends one fenced write after another while leading. */
+function campaign(
+  { election, wait }: TestCandidate,
+  item: FencedItem,
+  lane: Lane,
+  report: (text: string) => void,
+): void {
   void election.run(async ({ term, signal }) => {
-    say(`${election.id} leads term ${term}`);
+    report(`${election.id} leads term ${term}`);
     while (!signal.aborted) {
-      await wait(WORK_MS); // the write is ready, and on its way
+      await wait(WORK_MS); // the write is in flight
       if (item.write(term)) continue;
-      lane.refused();
-      say(`a write of ${election.id} is refused: it carries term ${term}`);
+      lane.markRejectedWrite();
+      report(`a write by ${election.id} is rejected: it carries term ${term}`);
     }
   });
-  election.on('lost', ({ term, reason }) => say(`${election.id} has lost term ${term}: ${reason}`));
+  election.on('lost', ({ term, reason }) => report(`${election.id} has lost term ${term}: ${reason}`));
 }
 
 const ACTIONS: readonly [string, (candidate: TestCandidate) => void, string?, ((candidate: TestCandidate) => void)?][] =
@@ -42,7 +47,7 @@ const ACTIONS: readonly [string, (candidate: TestCandidate) => void, string?, ((
     ['Cut off', (candidate) => candidate.cutOff(), 'Reconnect', (candidate) => candidate.reconnect()],
   ];
 
-/** @returns the way to end it */
+/** @returns a function that stops the animation */
 export function start(root: HTMLElement): () => void {
   const world = new TestWorld({ seed: Date.now() });
   const item = new FencedItem();
@@ -51,7 +56,7 @@ export function start(root: HTMLElement): () => void {
   headline.setAttribute('role', 'status');
   const lanes: Lane[] = [];
   const log = document.createElement('ol');
-  const say = (text: string) => {
+  const report = (text: string) => {
     log.prepend(
       Object.assign(document.createElement('li'), { textContent: `${(world.nowMs / 1000).toFixed(1)} s  ${text}` }),
     );
@@ -68,16 +73,16 @@ export function start(root: HTMLElement): () => void {
       button.onclick = () => {
         const isOn = button.textContent === name;
         (isOn ? act : undo!)(candidate);
-        say(`${id}: ${button.textContent!.toLowerCase()}`);
+        report(`${id}: ${button.textContent!.toLowerCase()}`);
         if (inverse !== undefined) button.textContent = isOn ? inverse : name;
         else for (const other of lane.buttons.querySelectorAll('button')) other.disabled = true;
         if (inverse === undefined)
           add(NAMES[lanes.length % NAMES.length]! + (lanes.length >= NAMES.length ? lanes.length : ''));
-        lane.marked(name, isOn);
+        lane.setFault(name, isOn);
       };
     }
     log.before(lane.element);
-    stand(candidate, item, lane, say);
+    campaign(candidate, item, lane, report);
   };
   root.append(log);
   for (const id of NAMES.slice(0, 3)) add(id);
@@ -87,7 +92,7 @@ export function start(root: HTMLElement): () => void {
     if (ended) return;
     await world.pass(FRAME_MS * SPEED);
     const leader = lanes.find((lane) => lane.leads);
-    headline.textContent = leader === undefined ? 'Nobody leads' : `${leader.id} leads term ${leader.term}`;
+    headline.textContent = leader === undefined ? 'No leader' : `${leader.id} leads term ${leader.term}`;
     for (const lane of lanes) lane.draw();
     setTimeout(frame, FRAME_MS);
   };

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
 import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
-import { always, cloudWatch, DEFAULT, dollars, PRICES } from '../../support/costs.js';
+import { DEMO_STACK, dollars, PRICES } from '../../support/costs.js';
 import { Cloud, type Context } from './cloud.js';
 import type { Report } from './report.js';
 import { chain } from './scenarios/chain.js';
@@ -84,9 +84,6 @@ async function announce(cloud: Cloud, context: Context, region: string): Promise
   const { Resources } = JSON.parse(readFileSync(template, 'utf8')) as { Resources: Record<string, { Type: string }> };
   const counts = new Map<string, number>();
   for (const { Type } of Object.values(Resources)) counts.set(Type, (counts.get(Type) ?? 0) + 1);
-  const { items, notices } = always(DEFAULT);
-  const parts = [...Object.values(items), notices, ...Object.values(cloudWatch('always', true, DEFAULT))];
-  const month = parts.reduce((sum, one) => sum + one, 0);
   const looks = 20 * 3600 * PRICES.read;
   console.log(`This makes the stack ${context.stackName} in account ${account}, ${region}, and removes it at the end:`);
   console.log([...counts].map(([type, count]) => `  ${String(count).padStart(2)} ${type}`).join('\n'));
@@ -94,7 +91,7 @@ async function announce(cloud: Cloud, context: Context, region: string): Promise
     'Beside it, for its time: a queue and a rule that hear its events. Bundles stay in the bucket of `cdk bootstrap`.',
   );
   console.log(
-    `It takes some ten minutes, and costs ${dollars(month / 730 + looks)} an hour at most. Left alone it would cost ${dollars(month)} a month.`,
+    `It takes some ten minutes, and costs ${dollars(DEMO_STACK / 730 + looks)} an hour at most. Left alone it would cost ${dollars(DEMO_STACK)} a month.`,
   );
   console.log('\nThese scenarios are left out:');
   for (const [name, why] of Object.entries(LEFT_OUT)) console.log(`  ${name}: ${why}`);

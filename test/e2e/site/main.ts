@@ -63,7 +63,7 @@ async function electionsRun(page: Page, url: string): Promise<void> {
     return now !== null && now[1] !== next[1];
   });
   await page.click(`${lane} >> text=Resume`);
-  await until('a refused write', async () => (await page.textContent('#world ol'))?.includes('is refused'));
+  await until('a refused write', async () => (await page.textContent('#world ol'))?.includes('is rejected'));
 }
 
 const program = findChromium();
@@ -93,7 +93,7 @@ if (program !== undefined) {
       await page.keyboard.press('Escape');
     });
     await check('diagrams are drawn', async () => {
-      await page.goto(`${site.url}/docs/concepts.html`);
+      await page.goto(`${site.url}/docs/concepts/elections.html`);
       await page.locator('.diagram svg').first().waitFor();
     });
     await check('elections run in the browser: a kill, a pause, a refused write', () => electionsRun(page, site.url));

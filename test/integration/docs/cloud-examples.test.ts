@@ -1,4 +1,4 @@
-/** Runs the examples of the cloud half: handlers on the engine, a server as a process, stacks synthesised. */
+/** Runs the AWS examples: invokes the handlers, starts the server as a process, and synthesises the stacks. */
 import { spawn } from 'node:child_process';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { App, Stack } from 'aws-cdk-lib';
@@ -44,7 +44,7 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-/** What `connect()` and the example's own stack would set. */
+/** The environment that `connect()` and the example's stack would set. */
 function environment(election: string, more: Record<string, string> = {}): Record<string, string> {
   return {
     ...engineEnv(table.endpoint),
@@ -71,7 +71,7 @@ function invocation(timeoutMs: number) {
 const TICK = { source: 'aws.events', 'detail-type': 'Scheduled Event', detail: {} };
 
 describe('functions', () => {
-  test('lambda.ts: one of two that are woken does it, and is kept in office for the next time', async () => {
+  test('lambda.ts: one of two functions runs the handler, and the lease stays reserved for it', async () => {
     within(environment('reminders', { TENURE_CANDIDATE: 'remind-us-east-1' }));
     const { handler } = await import('../../../examples/lambda.js');
     const event = { customers: ['c1', 'c2'] };
@@ -84,7 +84,7 @@ describe('functions', () => {
     expect(await item('c1')).toEqual({ id: 'c1', reminders: 2, 'fence:reminders': 2 });
   });
 
-  test('heartbeater-work.ts: works under its fence until the invocation ends, and gives the office back', async () => {
+  test('heartbeater-work.ts: makes fenced writes until the invocation ends, then releases the lease', async () => {
     within(environment('billing'));
     const { lead } = await import('../../../examples/heartbeater-work.js');
     const election = new Election({
@@ -100,7 +100,7 @@ describe('functions', () => {
     expect(await election.leader()).toMatchObject({ holder: undefined, reason: 'resigned' });
   });
 
-  test('own-function.ts: a newer build relieves the one that leads', async () => {
+  test('own-function.ts: a newer build takes over from the leader', async () => {
     const env = { TENURE_CANDIDATE: 'exports-own', TENURE_MODE: 'always', TENURE_LEASE_MS: '2000', BUILD: 'a1' };
     within(environment('exports', env));
     const older = await import('../../../examples/own-function.js');
@@ -114,7 +114,7 @@ describe('functions', () => {
     expect(await second).toEqual({ led: true, term: 2, reason: 'closed' });
   });
 
-  test('event-consumer.ts keeps the newest, in whatever order and however often events come', async () => {
+  test('event-consumer.ts: keeps the latest event despite reordering and duplicates', async () => {
     within(environment('any'));
     const { handler } = await import('../../../examples/event-consumer.js');
     const event = (type: string, term: number, beat: number, holder?: string) => ({
@@ -131,7 +131,7 @@ describe('functions', () => {
   });
 });
 
-test('ecs.ts: leads as its task, emits its metrics, and gives the office back on SIGTERM', async () => {
+test('ecs.ts: leads under its task id, emits metrics, and releases the lease on SIGTERM', async () => {
   const taskId = 'c13b4cb40f1f4fe4a2971f76ae5a47ad';
   const child = spawn(process.execPath, [built('examples/ecs.ts')], {
     env: {
@@ -173,7 +173,7 @@ describe('stacks', () => {
       ({ Properties }) => Properties.Environment?.Variables,
     );
 
-  test('cdk-app.ts: functions that lead, a task that stands, a consumer that hears of changes', () => {
+  test('cdk-app.ts: Lambda candidates, an ECS candidate and an event consumer', () => {
     const template = checkedTemplate(new BillingStack(app(), 'Billing', { env }));
     const candidates = electionsOf(template).map((variables) => variables?.TENURE_CANDIDATE);
     expect(candidates.filter(Boolean).sort()).toEqual(['billing-a', 'billing-b']);
@@ -183,10 +183,10 @@ describe('stacks', () => {
     expect(names).not.toContain('TENURE_CANDIDATE');
     const patterns = Object.values(template.findResources('AWS::Events::Rule')).map((r) => r.Properties.EventPattern);
     expect(patterns).toContainEqual({ source: ['tenure'], detail: { election: ['billing'] } });
-    expect(patterns.filter((pattern) => pattern?.source?.[0] === 'aws.ecs')).toHaveLength(1); // proof of death
+    expect(patterns.filter((pattern) => pattern?.source?.[0] === 'aws.ecs')).toHaveLength(1); // crash release
   });
 
-  test('cdk-app.ts: a function with a trigger of its own is woken by nothing else', () => {
+  test('cdk-app.ts: a function with its own trigger gets no tick', () => {
     const scope = stack();
     const work = new TableV2(scope, 'Work', { partitionKey: { name: 'id', type: AttributeType.STRING } });
     reminders(scope, work);
@@ -205,7 +205,7 @@ describe('stacks', () => {
     expect(own).toMatchObject({ TENURE_CANDIDATE: 'exports-own', TENURE_MODE: 'always', TENURE_ELECTION: 'exports' });
   });
 
-  test('cdk-app.ts: a task of another app joins, and the whole app keeps the rules', () => {
+  test('cdk-app.ts: a task from another app joins, and the app passes TenureRules', () => {
     const both = app();
     withRules(both);
     const [platform, team] = ['Platform', 'Team'].map((id) => new Stack(both, id, { env }));
@@ -217,7 +217,7 @@ describe('stacks', () => {
     expect(variables).toContain('TENURE_NOTICE_QUEUE_URL');
   });
 
-  test('cdk-app.ts: parts that were there, several elections, three Regions', () => {
+  test('cdk-app.ts: existing resources, several elections, three Regions', () => {
     const owned = stack();
     ownParts(owned, {
       bus: EventBus.fromEventBusName(owned, 'Bus', 'mine'),

@@ -1,4 +1,4 @@
-/** Runs the examples on the engine: what users copy works. */
+/** Runs the library's examples against a local DynamoDB. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
@@ -23,7 +23,7 @@ afterEach(() => {
   for (const child of children.splice(0)) child.kill('SIGKILL');
 });
 
-test('leader.ts leads, writes under its fence, and gives the office back on SIGTERM', async () => {
+test('leader.ts: leads, makes fenced writes, and releases the lease on SIGTERM', async () => {
   const child = spawn(process.execPath, [built('examples/leader.ts')], {
     env: { ...process.env, ...engineEnv(table.endpoint), TENURE_TABLE: table.tableName },
   });
@@ -50,7 +50,7 @@ test('leader.ts leads, writes under its fence, and gives the office back on SIGT
   expect(record?.reason?.S).toBe('resigned');
 });
 
-test('api.ts: leading by hand, fenced writes, following, operating', async () => {
+test('api.ts: campaign, fenced writes and observe', async () => {
   const { tableName, client } = table;
   const election = new Election({ name: 'by-hand', tableName, client, id: 'worker-1', leaseMs: 2000 });
   const stop = new AbortController();
@@ -58,7 +58,7 @@ test('api.ts: leading by hand, fenced writes, following, operating', async () =>
   const watching = following(new Election({ name: 'by-hand', tableName, client }), stop.signal, (line) =>
     lines.push(line),
   );
-  await until('the first sight', () => lines.length >= 2);
+  await until('the first observation', () => lines.length >= 2);
   let steps = 0;
   const { term, released } = await byHand(election, async (leadership) => {
     await fenced(leadership, documents, tableName);
@@ -66,7 +66,7 @@ test('api.ts: leading by hand, fenced writes, following, operating', async () =>
     if (steps === 2) void leadership.resign();
   });
   expect({ term, released }).toEqual({ term: 1, released: true });
-  await until('the end seen', () => lines.some((line) => line.includes('(resigned)')));
+  await until('the resignation is observed', () => lines.some((line) => line.includes('(resigned)')));
   expect(lines[0]).toBe('vacant: never held');
   stop.abort();
   await watching;
@@ -83,7 +83,7 @@ test('api.ts: an operator challenges, and revokes', async () => {
   await until('the leader has to stop', () => leadership.signal.aborted);
 });
 
-test('api.ts: a candidate with a guardian is listed with the address at which it can be woken', async () => {
+test('api.ts: a candidate with a guardian and wake-ups is on the roster while it runs', async () => {
   const { tableName, client } = table;
   await using outside = new Election({ name: 'billing', tableName, client, id: 'outside' });
   const stop = new AbortController();
@@ -95,7 +95,7 @@ test('api.ts: a candidate with a guardian is listed with the address at which it
   expect(await outside.roster()).toEqual([]);
 });
 
-test('api.ts: candidates stand in line', async () => {
+test('api.ts: the roster shows the order of succession', async () => {
   const { tableName, client } = table;
   const lines: string[] = [];
   await using outside = new Election({ name: 'billing', tableName, client, id: 'outside', leaseMs: 30_000 });

@@ -1,4 +1,4 @@
-/** The reference is what the docstrings give, and its examples compile. */
+/** The API reference is up to date, and its examples compile. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,15 +19,15 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-test('is what the docstrings give (else: npm run reference)', async () => {
+test('matches the doc comments (if not, run `npm run reference`)', async () => {
   const made = join(scratch, 'made');
   await run(process.execPath, [join(reference, '../make.mjs'), made]);
   expect(readdirSync(made).sort()).toEqual([...pages].sort());
   for (const page of pages) expect(read(made, page), `docs/reference/api/${page}`).toBe(read(reference, page));
 });
 
-/** What the examples take for granted: their reader knows what these are, and of what type. */
-const THEIRS =
+/** Variables that the examples use without declaring them. */
+const UNDECLARED =
   'chargeNextCustomer nextStep work pool invoice input dueInvoices charge sendInvoices error metrics flush workerRole table ' +
   'watchdog events deadLetterQueue deadLetters heartbeater cluster service candidate targets pager mail monitoring a b app leases noticeQueue ' +
   'web workers sums api print vpc container';
@@ -38,7 +38,7 @@ import type { Election as TheElection, Leadership } from 'tenure';
 declare global {
   const election: TheElection, leadership: Leadership, documents: DynamoDBDocumentClient;
   const stopping: AbortController, signal: AbortSignal, scope: Construct;
-  const ${THEIRS.replaceAll(' ', ': any, ')}: any;
+  const ${UNDECLARED.replaceAll(' ', ': any, ')}: any;
 }
 `;
 const IMPORTS: Record<string, string> = {

@@ -66,7 +66,7 @@ onEachEngine('recipes', (endpoint) => {
   });
 
   test('it costs what the page says', async () => {
-    const page = readFileSync(new URL('../../../docs/guides/recipes.md', import.meta.url), 'utf8').replace(/ +/g, ' ');
+    const page = readFileSync(new URL('../../../docs/operating/costs.md', import.meta.url), 'utf8').replace(/ +/g, ' ');
     const mutex = new Mutex(faulty());
     const barrier = new Barrier({ ...faulty(), parties: 2 });
     const uses: [string, () => Promise<unknown>][] = [

@@ -1,6 +1,6 @@
 /** `npm run peers`: measures the peers' failure detection in simulated clusters, and prints the results as Markdown. */
 import '../../support/no-aws.js';
-import { table } from '../../support/costs.js';
+import { table } from '../../../bench/table.js';
 import { measure, suspectedBesideSlow } from '../../support/simulation/cluster/peers/measure.js';
 
 const SIZES = [
@@ -29,7 +29,7 @@ for (const size of SIZES) {
     rows.push([size.members.toLocaleString('en'), `${100 * loss} %`, ...seconds, ...wrong, sent.toFixed(1)]);
   }
 }
-console.log(table(COLUMNS, rows, 0));
+console.log(table(COLUMNS, rows));
 
 const withSlowMember = [
   ['plain SWIM', (await suspectedBesideSlow(100, 200, false)).toFixed(1)],

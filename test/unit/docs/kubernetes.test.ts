@@ -1,11 +1,11 @@
-/** The manifest of the how-to is YAML of the right shape, and sets variables that the library reads. */
+/** The manifest in docs/guides/containers.md is consistent, and sets variables that the library reads. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
 import { optionsFromEnvironment } from '../../../lib/election/environment.js';
 import { resolveTimings } from '../../../lib/lease/timing.js';
 
-// TypeDoc brings a parser of YAML.
+// Borrows TypeDoc's YAML parser.
 const typedoc = createRequire(new URL('../../../docs/reference/package.json', import.meta.url)).resolve('typedoc');
 const { parseAllDocuments } = createRequire(typedoc)('yaml') as {
   parseAllDocuments(text: string): { errors: unknown[]; warnings: unknown[]; toJS(): Manifest }[];

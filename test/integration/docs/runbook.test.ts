@@ -1,19 +1,12 @@
-/** The commands of docs/operating/runbook.md do what the page says: each expression is run as it stands there. */
-import { readFileSync } from 'node:fs';
+/** The commands of docs/operating/runbook.md work as printed. */
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { ALARMS } from '../../../lib/cloud/election/monitoring/alarm-table.js';
 import { Election } from '../../../lib/index.js';
-import { METRICS } from '../../../lib/names/metrics.js';
+import { read } from '../../support/markdown.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 
-const text = readFileSync(new URL('../../../docs/operating/runbook.md', import.meta.url), 'utf8');
-
-test('every alarm has its section, and every metric is named', () => {
-  for (const name of Object.keys(ALARMS)) expect(text).toContain(`### ${name}\n`);
-  for (const name of Object.keys(METRICS)) expect(text).toContain(`\`${name}\``);
-});
+const text = read('docs/operating/runbook.md');
 
 /** The `aws dynamodb update-item` command under a heading, as a request. */
 function command(heading: string, tableName: string, election: string): UpdateItemCommand {
@@ -30,33 +23,33 @@ function command(heading: string, tableName: string, election: string): UpdateIt
   });
 }
 
-/** Long enough to be kept by a machine that is busy with other tests. */
-const standing = { leaseMs: 4_000 };
-const working = (leadership: { signal: AbortSignal }) =>
+/** Long enough to survive the load of other tests. */
+const timings = { leaseMs: 4_000 };
+const work = (leadership: { signal: AbortSignal }) =>
   new Promise<void>((resolve) => leadership.signal.addEventListener('abort', () => resolve()));
 
-describe.concurrent('by hand', () => {
+describe.concurrent('manual writes', () => {
   test('a challenge makes the leader yield, and another leads', async () => {
     const { client, tableName } = await freshTable();
-    const [a, b] = ['a', 'b'].map((id) => new Election({ name: 'asked', tableName, client, id, ...standing })) as [
+    const [a, b] = ['a', 'b'].map((id) => new Election({ name: 'asked', tableName, client, id, ...timings })) as [
       Election,
       Election,
     ];
-    void a.run(working);
+    void a.run(work);
     await until('a leads', () => a.state === 'leading');
-    void b.run(working);
+    void b.run(work);
     await client.send(command('## Change the leader', tableName, 'asked'));
     await until('b leads', async () => (await b.leader()).holder === 'b');
     expect(await b.leader()).toMatchObject({ term: 2, previous: 'a', reason: 'resigned' });
     await Promise.all([a.close(), b.close()]);
   });
 
-  test('a term that was raised by hand deposes the leader, and terms go on above it', async () => {
+  test('raising the term deposes the leader, and later terms continue above it', async () => {
     const { client, tableName } = await freshTable();
-    await using a = new Election({ name: 'rewound', tableName, client, id: 'a', ...standing });
+    await using a = new Election({ name: 'rewound', tableName, client, id: 'a', ...timings });
     const reasons: string[] = [];
     a.on('lost', ({ reason }) => reasons.push(reason));
-    void a.run(working);
+    void a.run(work);
     await until('a leads', () => a.state === 'leading');
     await client.send(command('## The term fell', tableName, 'rewound'));
     await until('a term above', async () => (await a.leader()).term === 4_712 && a.state === 'leading');
@@ -64,11 +57,11 @@ describe.concurrent('by hand', () => {
     await expect(client.send(command('## The term fell', tableName, 'rewound'))).rejects.toThrow(/conditional/);
   });
 
-  test('in a new table, a fence made by hand makes the first term go above it', async () => {
+  test('a fence in an empty table makes the first term start above it', async () => {
     const { client, tableName } = await freshTable();
-    await client.send(command('A table without the record', tableName, 'replaced'));
-    await using a = new Election({ name: 'replaced', tableName, client, id: 'a', ...standing });
-    void a.run(working);
+    await client.send(command('### An empty table', tableName, 'replaced'));
+    await using a = new Election({ name: 'replaced', tableName, client, id: 'a', ...timings });
+    void a.run(work);
     await until('a leads', () => a.state === 'leading');
     expect((await a.leader()).term).toBe(4_712);
   });

@@ -1,0 +1,35 @@
+/** Links in the docs, and references to the docs from the source, lead to existing files and headings. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { anchorsOf, filesIn, linksOf, PAGES, ROOT, read } from '../../support/markdown.js';
+
+function resolves(target: string, anchor?: string): boolean {
+  if (!existsSync(join(ROOT, target))) return false;
+  return anchor === undefined || !target.endsWith('.md') || anchorsOf(target).includes(anchor);
+}
+
+test('relative links in Markdown files resolve', () => {
+  const broken = PAGES.flatMap((page) =>
+    linksOf(page)
+      .filter(({ target, anchor }) => !resolves(target, anchor))
+      .map(({ target, anchor }) => `${page} -> ${target}${anchor ? `#${anchor}` : ''}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+test('pages that the source cites exist', () => {
+  const sources = ['lib', 'lambda', 'bin'].flatMap(filesIn).filter((path) => /\.(ts|m?js|html)$/.test(path));
+  const broken = sources.flatMap((source) =>
+    [...read(source).matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]
+      .filter(([, target, anchor]) => !resolves(target!, anchor))
+      .map(([citation]) => `${source} -> ${citation}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+test('the index links to every page of the manual', () => {
+  const listed = ['docs/README.md', ...linksOf('docs/README.md').map(({ target }) => target)];
+  const manual = PAGES.filter((page) => page.startsWith('docs/') && !page.startsWith('docs/reference/api/'));
+  expect(manual.filter((page) => !listed.includes(page))).toEqual([]);
+});

@@ -1,0 +1,30 @@
+/** The runbook covers every alarm and metric of the constructs. */
+import { expect, test } from 'vitest';
+import { CELL_ALARMS, GATEWAY_ALARMS } from '../../../lib/cloud/cell/alarm-table.js';
+import { CLUSTER_ALARMS, POOL_ALARMS } from '../../../lib/cloud/cluster/alarm-table.js';
+import { ALARMS } from '../../../lib/cloud/election/monitoring/alarm-table.js';
+import { CELL_METRICS } from '../../../lib/names/cell-metrics.js';
+import { CLUSTER_METRICS, POOL_METRICS } from '../../../lib/names/cluster-metrics.js';
+import { METRICS } from '../../../lib/names/metrics.js';
+import { sectionOf } from '../../support/markdown.js';
+
+const section = (heading: string) => sectionOf('docs/operating/runbook.md', heading);
+
+// The `runbook` option links each alarm to the heading of its name.
+test.each([
+  ['Election alarms', ALARMS],
+  ['Cluster alarms', { ...CLUSTER_ALARMS, ...POOL_ALARMS }],
+  ['Cell alarms', { ...CELL_ALARMS, ...GATEWAY_ALARMS }],
+])('%s: each has a heading', (heading, alarms) => {
+  expect(
+    section(heading)
+      .match(/(?<=^### ).*/gm)
+      ?.sort(),
+  ).toEqual(Object.keys(alarms).sort());
+});
+
+test('every metric is listed', () => {
+  for (const name of Object.keys({ ...METRICS, ...CLUSTER_METRICS, ...POOL_METRICS, ...CELL_METRICS })) {
+    expect(section('Metrics')).toContain(`\`${name}\``);
+  }
+});

@@ -1,0 +1,20 @@
+/** Every code block in the docs is a `#region` of an example, and the integration tests run the examples. */
+import { expect, test } from 'vitest';
+import { filesIn, PAGES, read } from '../../support/markdown.js';
+
+function dedent(text: string): string {
+  const lines = text.replace(/^\n+|\s+$/g, '').split('\n');
+  const indents = lines.filter((line) => line.trim() !== '').map((line) => line.length - line.trimStart().length);
+  return lines.map((line) => line.slice(Math.min(...indents))).join('\n');
+}
+
+const blocksIn = (path: string, pattern: RegExp) => [...read(path).matchAll(pattern)].map(([, body]) => dedent(body!));
+
+const regions = filesIn('examples')
+  .filter((path) => path.endsWith('.ts'))
+  .flatMap((path) => blocksIn(path, /\/\/ #region \S+\n([\s\S]*?)\n\s*\/\/ #endregion/g));
+
+// The API pages show code from docstrings, which reference.test.ts compiles.
+test.each(PAGES.filter((page) => !page.startsWith('docs/reference/api/')))('%s', (page) => {
+  expect(blocksIn(page, /```[jt]s\n([\s\S]*?)```/g).filter((block) => !regions.includes(block))).toEqual([]);
+});
