@@ -1,5 +1,3 @@
-/** One candidate of a test, and what a test can do to it. */
-
 import { sleep } from '../base/clock.js';
 import { Election } from '../election/election.js';
 import type { ElectionOptions } from '../election/options.js';
@@ -7,9 +5,9 @@ import { SimulatedStore } from '../simulation/election/store.js';
 import { Machine } from '../simulation/kernel/machine.js';
 import type { Link, Networked } from '../simulation/kernel/network.js';
 
-/** A process that stands for election on a machine of its own. Made by `world.candidate()`. */
+/** A simulated candidate process, and the faults that a test can inject into it. Create it with `world.candidate()`. */
 export class TestCandidate {
-  /** The election to pass to your code. It has the full interface, and the code that ships. */
+  /** The election to pass to your code. It is the real `Election`, on a simulated table and clock. */
   readonly election: Election;
   readonly #machine: Machine;
   readonly #link: Link = { sends: true, hears: true };
@@ -29,41 +27,41 @@ export class TestCandidate {
   }
 
   /**
-   * Waits on the test's clock. Pass it to your code in place of the `setTimeout` of `node:timers/promises`, whose time does
-   * not pass here.
+   * Waits on the virtual clock. Pass it to your code instead of `setTimeout` from `node:timers/promises`, which uses
+   * real time.
    *
-   * @param ms how long, in milliseconds
-   * @param signal ends the waiting early; the promise then resolves as well. Default: none
+   * @param ms how long to wait, in milliseconds
+   * @param signal resolves the promise early
    */
   readonly wait = async (ms: number, signal?: AbortSignal): Promise<void> =>
     sleep(this.#machine.clock, ms, ...(signal ? [signal] : []));
 
-  /** The process is gone, as by SIGKILL: it says nothing more, and its promises never settle. */
+  /** Kills the process, as SIGKILL does. It sends nothing more, and its promises never settle. */
   kill(): void {
     this.#machine.alive = false;
   }
 
-  /** The process stands still, as by SIGSTOP or in a long garbage collection, while its clock goes on. */
+  /** Pauses the process, as SIGSTOP or a long garbage collection does. Its clock keeps running. */
   pause(): void {
     this.#machine.freeze(false);
   }
 
-  /** The process goes on after {@link pause}, and does not know that it stood still. */
+  /** Resumes the process after {@link pause}. */
   resume(): void {
     this.#machine.thaw();
   }
 
-  /** The process runs on, but no request reaches the table. */
+  /** Partitions the process from the table. It keeps running. */
   cutOff(): void {
     Object.assign(this.#link, { sends: false, hears: false });
   }
 
-  /** The connection works again after {@link cutOff}. */
+  /** Ends the partition of {@link cutOff}. */
   reconnect(): void {
     Object.assign(this.#link, { sends: true, hears: true });
   }
 
-  /** The next write (an acquisition or a heartbeat) is carried out, but its reply is lost. */
+  /** Applies the next write, an acquisition or a heartbeat, but drops its reply. */
   loseReply(): void {
     this.#store.script = (kind) => {
       if (kind === 'read') return undefined;
@@ -73,8 +71,8 @@ export class TestCandidate {
   }
 
   /**
-   * Somebody sets the machine's wall clock.
-   * @param ms forward; back if negative
+   * Steps the machine's wall clock.
+   * @param ms the step; negative to set the clock back
    */
   stepClock(ms: number): void {
     this.#machine.stepWall(ms);

@@ -1,5 +1,5 @@
 /**
- * The entry `tenure/testing`: elections in memory, on a clock that tests move. For unit tests of code that leads.
+ * `tenure/testing`: in-memory elections on a virtual clock, for unit tests of your own code.
  * @module
  */
 

@@ -1,4 +1,4 @@
-/** A table in memory, and the clock that tests move. */
+/** An in-memory table with a virtual clock. */
 import { SeededRandom } from '../base/seeded-random.js';
 import type { ElectionOptions } from '../election/options.js';
 import { calm } from '../simulation/election/settings.js';
@@ -7,30 +7,29 @@ import type { Networked } from '../simulation/kernel/network.js';
 import { World } from '../simulation/kernel/scheduler.js';
 import { TestCandidate } from './candidate.js';
 
-/** How often a condition is looked at while time passes, in ms. */
+/** The interval at which `until()` checks its condition, in virtual ms. */
 const STEP_MS = 10;
 const USUAL_LEASE_MS = 10_000;
 
-/** What a {@link TestWorld} can be given. */
+/** The options of a {@link TestWorld}. */
 export interface TestWorldOptions {
-  /** Seeds what is random, such as which of two equal candidates wins: the same seed gives the same run. Default 1. */
+  /** Seeds random choices, such as which of two equal candidates wins. The same seed gives the same run. Default 1. */
   readonly seed?: number | undefined;
 }
 
-/** The options of a candidate; its table is the test's. */
+/** The options of a test candidate: those of an election, without its id and AWS resources. */
 export type TestOptions = Omit<Partial<ElectionOptions>, 'id' | 'tableName' | 'client' | 'noticeQueueUrl'>;
 
 /**
- * One election in memory, for unit tests: nothing is installed or started, and a failover of ten seconds takes
- * milliseconds. The candidates run the code that ships. Time passes only while {@link pass}, {@link until} or
- * {@link nextLeader} is awaited.
+ * One in-memory election for unit tests. The candidates run the real code, and a ten-second failover takes
+ * milliseconds. Virtual time advances only while you await {@link pass}, {@link until} or {@link nextLeader}.
  *
  * @example
  * const world = new TestWorld();
  * for (const id of ['ada', 'ben']) void sendInvoices(world.candidate(id).election);
  * const first = await world.nextLeader();
  * first.kill();
- * const second = await world.nextLeader(); // after the lease of the first
+ * const second = await world.nextLeader(); // after the first one's lease expires
  */
 export class TestWorld {
   readonly #world: World;
@@ -46,25 +45,25 @@ export class TestWorld {
     this.#network = { world: this.#world, table, settings, ceased: { faults: true }, injected: {} };
   }
 
-  /** The time that has passed in this world, in ms. */
+  /** The virtual time since the start, in ms. */
   get nowMs(): number {
     return this.#world.now;
   }
 
-  /** True while the table answers no candidate. */
+  /** Whether the table is unavailable to all candidates. */
   get outage(): boolean {
     return this.#network.table.outage;
   }
-  /** Whether it answers from now on. */
+  /** Starts or ends an outage. */
   set outage(isOn: boolean) {
     this.#network.table.outage = isOn;
   }
 
   /**
-   * Adds a candidate. It stands as soon as your code calls `run()`, `tryRun()` or `campaign()` of its `election`.
+   * Adds a candidate. It campaigns once your code calls `run()`, `tryRun()` or `campaign()` on its `election`.
    *
-   * @param id its id; must differ from the others
-   * @param options as of an `Election`. Default name: `test`
+   * @param id a unique id
+   * @param options the options of its `Election`. The default name is `test`
    * @throws TenureError `BadOption`
    */
   candidate(id: string, options: TestOptions = {}): TestCandidate {
@@ -76,34 +75,33 @@ export class TestWorld {
   }
 
   /**
-   * Lets time pass.
-   * @param ms how long, in milliseconds
+   * Advances virtual time.
+   * @param ms how far, in milliseconds
    */
   async pass(ms: number): Promise<void> {
     await this.#world.runUntil(this.#world.now + ms, () => {});
   }
 
   /**
-   * Lets time pass until something is so.
+   * Advances virtual time until a condition holds.
    *
-   * @param holds asked every 10 ms of this world
-   * @param limitMs gives up after so long in this world. Default 600 000
-   * @throws Error if it never is
+   * @param holds checked every 10 virtual ms
+   * @param limitMs the timeout, in virtual ms. Default 600 000
+   * @throws Error on timeout
    */
   async until(holds: () => boolean, limitMs = 600_000): Promise<void> {
     const end = this.#world.now + limitMs;
     while (!holds()) {
-      if (this.#world.now >= end)
-        throw new Error(`${limitMs} ms have passed in the test's world, and ${holds} is false.`);
+      if (this.#world.now >= end) throw new Error(`Timed out after ${limitMs} virtual ms: ${holds} is still false.`);
       await this.pass(STEP_MS);
     }
   }
 
   /**
-   * Lets time pass until a term has begun that this method has not returned yet.
+   * Advances virtual time until a term starts that this method has not returned yet.
    *
-   * @returns the candidate that leads it: the first call gives the first leader, the next call the one after it
-   * @throws Error if nobody is elected within ten minutes of this world
+   * @returns the term's leader: the first leader on the first call, its successor on the next, and so on
+   * @throws Error if no leader is elected within ten virtual minutes
    */
   async nextLeader(): Promise<TestCandidate> {
     await this.until(() => (this.#newest?.term ?? 0) > this.#term);

@@ -1,4 +1,4 @@
-/** The candidates of a simulated world: processes that run on, and functions that are woken and frozen. */
+/** Creates and runs the simulated candidates: long-running processes, and functions that are invoked and frozen. */
 
 import type { SeededRandom } from '../../base/seeded-random.js';
 import type { Effects } from '../../election/context.js';
@@ -18,36 +18,35 @@ import { SimulatedStore } from './store.js';
 import { Courtesy } from './succession-checker.js';
 import { steadyWork, work } from './work.js';
 
-/** What a node is made of. */
 interface Parts {
   readonly id: string;
   readonly index: number;
   readonly build?: string | undefined;
   readonly machine: Machine;
   readonly leaseMs: number;
-  /** It has a copy in step, or is one. */
+  /** Set for a process that will be cloned, and for its clone. */
   readonly lockstep?: Lockstep | undefined;
   readonly isCopy?: boolean;
 }
 
-/** Makes a node, whose candidate does not stand yet. */
+/** Creates a node whose candidate is not campaigning yet. */
 export function makeNode(simulation: Simulation, id: string, index: number, build?: string, lockstep?: Lockstep): Node {
   const { world, settings } = simulation;
   const { random } = world;
   const rate = rateOf(settings, random);
-  // Functions' clocks agree well, as a rule; hints of time are only hints, and a few seeds show it.
+  // Lambda's wall clocks usually agree. A few seeds skew them anyway, because timestamps must only be hints.
   const skewMs = build !== undefined && random.chance(0.8) ? 50 : 3_600_000;
   const machine = new Machine(world, rate, random.between(-skewMs, skewMs));
   const mixed = settings.faults['mixed leases'] > 0 ? random.pick([0.5, 1, 2]) : 1;
   return assembled(simulation, { id, index, build, machine, leaseMs: settings.leaseMs * mixed, lockstep });
 }
 
-/** A copy of a node that was just made, in step with it. */
+/** Creates the clone of a new node, running in lockstep with it. */
 export function copyOf(simulation: Simulation, { id, machine, leaseMs, lockstep }: Node, index: number): Node {
   return assembled(simulation, { id, index, machine: machine.copy(), leaseMs, lockstep, isCopy: true });
 }
 
-/** Lets a copy and its original go their own ways: until now, what happened to one has happened to both. */
+/** Ends the lockstep of a clone and its original. Until now, both have had the same history. */
 export function release({ checker }: Simulation, original: Node, copy: Node): void {
   const { lead, observed, courtesy, lockstep } = original;
   Object.assign(copy, { lead, observed });
@@ -88,7 +87,7 @@ function assembled(simulation: Simulation, parts: Parts): Node {
     },
     { clock: machine.clock, guardian, datagrams, ...effectsOf({ store, machine, post, lockstep, isCopy }) },
   );
-  /** Nothing of a copy is seen while it goes in step. */
+  /** A clone's events are ignored while it runs in lockstep. */
   const isSeen = () => !isCopy || lockstep!.released;
   const node: Node = {
     id,
@@ -119,7 +118,7 @@ function assembled(simulation: Simulation, parts: Parts): Node {
   });
   election.on('lost', ({ term, id, reason }) => {
     if (!isSeen()) return;
-    // What a copy has resigned ends a term here without a resignation of its own.
+    // A clone's term can end through the other process's resignation.
     courtesy.lost(term, lockstep === undefined && reason === 'resigned');
     checker.lost(node, { term, id, reason }, table);
     log('lost', () => `${id} has lost term ${term}: ${reason}`);
@@ -131,15 +130,15 @@ function assembled(simulation: Simulation, parts: Parts): Node {
   return node;
 }
 
-/** How fast a machine's clocks run: by all that they may err, or by any part of it. */
+/** The rate of a machine's clocks: at the limit of `drift`, or anywhere within it. */
 function rateOf({ bias, drift, faults }: Settings, random: SeededRandom): number {
   if (bias === 'clocks at the margin') return random.pick([1 - drift, 1 + drift]);
   return faults['clock drift'] > 0 ? 1 + random.between(-drift, drift) * 0.99 : 1;
 }
 
 /**
- * Lets a node's candidate run on, and observe. Two in lockstep observe from the clone on: what an observer draws and asks
- * comes between what the candidate does, and a microtask decides which is first.
+ * Starts a node's candidate and observer. A pair in lockstep observes only once cloned: the observer's requests and
+ * random draws would interleave with the candidate's in an order that microtasks decide.
  */
 export function run(simulation: Simulation, node: Node): void {
   const observe = async () => {
@@ -159,7 +158,7 @@ interface Wiring {
   readonly isCopy: boolean;
 }
 
-/** What an election is given of the world: as it is, remembered for its copy, or as its original has it. */
+/** An election's effects: direct, recorded for its clone, or replayed from its original. */
 function effectsOf({ store, machine, post, lockstep, isCopy }: Wiring): Partial<Effects> {
   const { chance } = machine;
   if (lockstep === undefined) return { store, roster: store.roster, chance, post };
@@ -175,7 +174,7 @@ function effectsOf({ store, machine, post, lockstep, isCopy }: Wiring): Partial<
   };
 }
 
-/** One invocation of a function: leads if nobody does, for so long at most. */
+/** One invocation of a function: leads if there is no leader, for at most `timeoutMs`. */
 export async function invoke(simulation: Simulation, node: Node, timeoutMs: number): Promise<void> {
   const end = new AbortController();
   const cancel = node.machine.clock.after(timeoutMs * 0.9, () => end.abort());
@@ -185,7 +184,7 @@ export async function invoke(simulation: Simulation, node: Node, timeoutMs: numb
       relayAfterMs: Math.floor(timeoutMs / 3),
     });
   } catch {
-    // The table could not be read, or this environment is busy: the next tick tries again.
+    // The table was unreachable, or this environment is busy. The next tick retries.
   }
   cancel();
 }

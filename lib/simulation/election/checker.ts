@@ -1,6 +1,6 @@
 /**
- * Asks, after every event, whether the invariants of docs/internals/election.md still hold. It knows real time, sees the table
- * itself, and asks each leadership as its own work would.
+ * Checks the election's guarantees after every event. The checker knows the true time, sees the table directly, and
+ * queries each leadership as its work would.
  */
 
 import { isTenureError } from '../../base/errors.js';
@@ -17,12 +17,12 @@ import { Rewinds } from './rewinds.js';
 import { hasOnly, type Settings } from './settings.js';
 import { raisedTo, type Table } from './table.js';
 
-/** A process as the checker follows it: `elected` and `lost` alternate (S9), observed terms fall only if that is reported (S8). */
+/** The events of one process so far, for checking timely step-down and monotonic observers. */
 export interface CandidateHistory {
   readonly id: string;
   lead: 'elected' | 'lost' | undefined;
   observed: { term: number; beat: number };
-  /** It has reported that the table went back, and not yet observed it. */
+  /** It has reported a rewind, and has not yet observed the older version. */
   rewindReported: boolean;
 }
 
@@ -38,16 +38,16 @@ export class Checker {
   readonly violations: string[] = [];
   elections = 0;
   relays = 0;
-  /** The highest term whose work has begun. */
+  /** The highest term whose work has started. */
   begunTerm = 0;
   #newest: LeaseRecord | undefined;
   readonly #attempts = new Map<number, string>();
   readonly #revoked = new Map<number, string>();
   readonly failovers: Failovers;
-  /** How the table went back, and what that excuses. */
+  /** The table's rewinds, and the violations that they excuse. */
   readonly rewinds: Rewinds;
   #led: ObservedLeadership[] = [];
-  /** Which processes were copied, and what that excuses. */
+  /** The cloned processes, and the violations that they excuse. */
   readonly clones: Clones;
 
   constructor(
@@ -65,7 +65,7 @@ export class Checker {
     this.log('violation', () => `VIOLATION ${what}`);
   }
 
-  /** Every write that the table has applied. */
+  /** Called for every write that the table applies. */
   changed(was: LeaseRecord | undefined, is: LeaseRecord): void {
     if (was !== undefined && is.challenger === was.challenger && compareVersions(is, was) <= 0) {
       this.wrong(`S3/S7: version ${was.term}.${was.beat} was followed by ${is.term}.${is.beat}`);
@@ -78,7 +78,7 @@ export class Checker {
     this.#askWork(was, is);
     this.#newest = is;
     const known = this.#attempts.get(is.term);
-    if (known !== undefined && known !== is.attempt) this.wrong(`S3: term ${is.term} has two attempts`);
+    if (known !== undefined && known !== is.attempt) this.wrong(`S3: term ${is.term} has two owner tokens`);
     this.#attempts.set(is.term, is.attempt);
     if (was?.attempt !== is.attempt) this.rewinds.acquired(is.term, is.attempt);
     if (was !== undefined && is.term === was.term && is.holder !== was.holder && is.holder !== undefined) {
@@ -92,13 +92,13 @@ export class Checker {
       this.#revoked.set(is.term, is.previous);
     }
     if (is.transition !== undefined && is.transition !== was?.transition) {
-      const shows = is.holder === undefined ? `vacant (${is.reason})` : `of ${is.holder}`;
+      const shows = is.holder === undefined ? `vacant (${is.reason})` : `led by ${is.holder}`;
       this.log('record', () => `the record: term ${is.term} is ${shows}`);
     }
     this.failovers.changed(is);
   }
 
-  /** The table went back under everybody: what is asked from here on is said in `rewinds.ts`. */
+  /** The table was restored or the record deleted. `rewinds.ts` says what still holds. */
   rewound(was: LeaseRecord | undefined, { record, fence }: Table, withFence: boolean): void {
     this.rewinds.happened(was !== undefined && (record?.term ?? 0) < was.term, withFence);
     this.#newest = record;
@@ -106,14 +106,14 @@ export class Checker {
     if (withFence) this.begunTerm = fence?.term ?? 0;
   }
 
-  /** TermFell or RecordVanished. */
+  /** A candidate emitted `TermFell` or `RecordVanished`. */
   rewindReported(node: CandidateHistory, code: string): void {
     if (this.rewinds.count === 0) this.wrong(`S8: ${node.id} reported ${code}, but the table never went back`);
     node.rewindReported = true;
     this.rewinds.reported();
   }
 
-  /** What can be said only when all is over. */
+  /** The checks that need the whole run. */
   end(): void {
     if (!hasOnly(this.settings, REWINDS) || this.settings.functions > 0) return;
     for (const at of this.rewinds.unreported()) {
@@ -121,16 +121,16 @@ export class Checker {
     }
   }
 
-  /** The office is given back after the work has ended, or on the work's own word (section 6, the end of work). */
+  /** A leader may release its lease only after its work has ended or has asked to resign. */
   #askWork(was: LeaseRecord | undefined, is: LeaseRecord): void {
-    // Only a holder leaves a mark of its own: an expiry by others says nothing of its work.
+    // Only the holder changes the write nonce. An expiry by another process says nothing about the holder's work.
     const byHolder = is.transition === 'expired' && is.holder === undefined && is.mark !== was?.mark;
     const givenBack = is.transition === 'resigned' || byHolder || (is.reason === 'yielded' && was?.term !== is.term);
     if (!givenBack || was === undefined) return;
     for (const entry of this.#led) {
       const { id, attempt, working } = entry;
       if (working && attempt === was.attempt && id === was.holder && !this.clones.excuses(entry)) {
-        this.wrong(`section 6: ${id} gave back term ${was.term} while its work went on`);
+        this.wrong(`${id} released term ${was.term} while its work went on`);
       }
     }
   }
@@ -144,7 +144,7 @@ export class Checker {
   }
 
   lost(node: CandidateHistory, { term, id, reason }: Loss, { record }: Table): void {
-    // L4: what a refusal shows of oneself is no loss.
+    // A rejected write that shows the candidate's own term must not end that term.
     const holds = record?.term === term && record.holder === id;
     if (reason === 'superseded' && holds && !this.rewinds.isRecent) {
       this.wrong(`L4: ${node.id} gave up term ${term}, which the record says it holds`);
@@ -153,12 +153,12 @@ export class Checker {
       this.wrong(`L4: ${node.id} lost term ${term} (${reason}) to an outage that a term must survive`);
     }
     if (reason === 'cloned' && this.rewinds.count + this.clones.count === 0)
-      this.wrong(`L4: ${id} takes itself for a copy, but never was one`);
+      this.wrong(`L4: ${id} reported a clone, but none exists`);
     if (node.lead !== 'elected') this.wrong(`S9: ${node.id} lost without elected`);
     node.lead = 'lost';
   }
 
-  /** Whether its work was already stopping for another reason, from when on no heartbeats are sent. */
+  /** Whether its work was already stopping for another reason, after which it sends no heartbeats. */
   #wasGivingUp(term: number, id: string): boolean {
     const entry = this.#led.find((one) => one.leadership.term === term && one.id === id);
     const why: unknown = entry?.leadership.signal.reason;
@@ -175,30 +175,29 @@ export class Checker {
     node.observed = { term: office.term, beat: office.beat };
   }
 
-  /** Work begins. */
+  /** A term's work starts. */
   led(entry: ObservedLeadership, table: Table): void {
     const { term } = entry.leadership;
     if (!table.raised.has(raisedTo({ term, attempt: entry.attempt }))) {
-      this.wrong(`section 6: ${entry.id} began the work of term ${term}, to which it never raised the fence`);
+      this.wrong(`${entry.id} began the work of term ${term}, to which it never raised the fence`);
     }
-    if (this.clones.beganBefore(entry))
-      this.wrong(`section 6: ${entry.id} began the work of term ${term} a second time`);
-    // A fence that went back between its raising and now protects from nothing that came before this term.
+    if (this.clones.beganBefore(entry)) this.wrong(`${entry.id} began the work of term ${term} a second time`);
+    // If the fence was rewound after it was raised, it no longer rejects earlier terms.
     if ((table.fence?.term ?? 0) >= term) this.begunTerm = Math.max(this.begunTerm, term);
     this.#led.push(entry);
   }
 
-  /** A process was copied: what both lead goes on in both. */
+  /** A process was cloned, so its leaderships now exist twice. */
   cloned(original: Machine, raised: FenceRecord | undefined): void {
     this.#led.push(...this.clones.happened(original, raised, this.#led));
   }
 
-  /** What the work of that term was given. */
+  /** The leadership that was passed to this term's work. */
   leading(term: number): Leadership | undefined {
     return this.#led.find(({ leadership }) => leadership.term === term)?.leadership;
   }
 
-  /** S1, S2, S10: as the work of every leadership would ask at this very moment. */
+  /** Checks that there is one leader, that it is on record, and that no resigned term has revived. */
   ask(table: Table): void {
     this.clones.lookInStep();
     let passing: ObservedLeadership | undefined;
@@ -226,7 +225,7 @@ export class Checker {
     if (stale) this.#led = this.#led.filter((entry) => entry.machine.alive && !this.#isPast(entry));
   }
 
-  /** Two of two ages, while the older one's lease may still run. */
+  /** Two leaders are excused after a clone, or across a rewind while the older lease can still be running. */
   #excuses(one: ObservedLeadership, other: ObservedLeadership): boolean {
     if (this.clones.excuses(one) || this.clones.excuses(other)) return true;
     const [a, b] = [this.#ageOf(one), this.#ageOf(other)];
@@ -238,8 +237,8 @@ export class Checker {
   }
 
   /**
-   * As its work would find out. `assertHeld()` throws, which takes longer than all else: of one that is over, `remainingMs()`
-   * is asked each time, and now and then whether both say the same.
+   * Whether the leadership is held, as its work would see it. `assertHeld()` is slow when it throws, so an ended
+   * leadership is checked with `remainingMs()`, and the two are compared only occasionally.
    */
   #holds(entry: ObservedLeadership): boolean {
     const { machine, leadership, id } = entry;
@@ -265,7 +264,7 @@ export class Checker {
     return false;
   }
 
-  /** A term that is over is asked about for as long as a late answer could revive it (S10). */
+  /** An ended term is checked for as long as a late reply could revive it. */
   #isPast({ overAt = this.world.now }: ObservedLeadership): boolean {
     return this.world.now - overAt > 6 * this.settings.leaseMs;
   }
@@ -277,11 +276,13 @@ export class Checker {
     const holds = record?.term === term && record.holder === id;
     if (holds || (record?.term === term && this.#revoked.get(term) === id)) return;
     if (this.rewinds.excuses(this.#ageOf(entry)) || this.clones.excuses(entry)) return;
-    this.wrong(`S2: ${id} passes in term ${term}, but the record says ${record?.term} ${record?.holder ?? 'vacant'}`);
+    this.wrong(
+      `S2: ${id} leads term ${term}, but the record has term ${record?.term} and holder ${record?.holder ?? 'none'}`,
+    );
   }
 }
 
-/** What `assertHeld()` says, as a yes or no. */
+/** Whether `assertHeld()` passes. */
 export function passes(leadership: Leadership): boolean {
   try {
     leadership.assertHeld();

@@ -1,11 +1,11 @@
 /**
- * What is still promised where a process was copied while it ran, and both go on with the same memory.
+ * The guarantees that remain when a running process is cloned with its memory.
  *
- * Where it led, both lead. The one that renews first keeps the term. The other finds out by its next answered write, or its
- * lease ends. A heartbeat that was under way may still land for both, and be answered to both: so nothing need stop it for a
- * lease from the clone on, whatever the record shows by then. The same holds in a term that was won already and whose work had
- * not begun: both take the raised fence for their own. From the end of that lease on everything is asked as ever; and of two
- * copies of a candidate that stood by, only one ever begins the work of a term.
+ * If it was leading, both copies lead. The first to renew keeps the term, and the other finds out from its next write
+ * or when its lease ends. A heartbeat that was in flight can be acknowledged to both, so both may lead for one lease
+ * after the clone. The same applies to a term that was won but whose work had not started, because both recognise the
+ * raised fence as theirs. After that lease all guarantees hold again. Of two copies of a standby, only one ever starts
+ * the work of a term.
  */
 import type { FenceRecord } from '../../lease/record.js';
 import type { Machine } from '../kernel/machine.js';
@@ -14,37 +14,41 @@ import type { ObservedLeadership } from './observed-leadership.js';
 import { raisedTo } from './table.js';
 
 export class Clones {
-  /** How many processes were copied. */
+  /** How many processes were cloned. */
   count = 0;
-  /** Of copies that still go in step with their originals: looked at as those are, for a look has consequences. */
+  /**
+   * The leaderships of clones that are still in lockstep. They are queried like the originals', because a query has
+   * side effects.
+   */
   readonly #inStep: ObservedLeadership[] = [];
   readonly #begun = new Set<string>();
-  /** Terms whose fence was raised, or was being raised, and whose work had not begun, when a process was copied. */
+  /** Terms whose fence had been raised, or was being raised, but whose work had not started at the time of a clone. */
   readonly #raisedTwice = new Set<string>();
 
-  /** @param drift by what part of a lease clocks may err */
+  /** @param drift the maximum error of a clock's rate */
   constructor(
     private readonly world: World,
     private readonly drift: number,
   ) {}
 
-  /** Work begins in a copy that goes in step with its original: nobody else can distinguish them yet. */
+  /** Work starts in a clone that is still in lockstep, and so is indistinguishable from its original. */
   ledInStep(entry: ObservedLeadership): void {
     this.#inStep.push(entry);
   }
 
-  /** Looks at what copies lead, as the checker looks at what their originals do. */
+  /** Queries the clones' leaderships, as the checker queries the originals'. */
   lookInStep(): void {
     for (const { machine, leadership } of this.#inStep) {
-      // A timer of both rings on the original first: what a look ends then must end on the copy after its own timer.
+      // A shared timer fires on the original first. A query must not end the clone's term before its own timer has
+      // fired.
       if (machine.isInStep && !leadership.signal.aborted) leadership.remainingMs();
     }
   }
 
   /**
-   * A process was copied.
-   * @param raised what it has last sent to the fence
-   * @returns what its copy leads from now on
+   * Records that a process was cloned.
+   * @param raised its last write to the fence
+   * @returns the leaderships that the clone has from now on
    */
   happened(
     original: Machine,
@@ -61,7 +65,7 @@ export class Clones {
     return copied;
   }
 
-  /** Whether another has begun the work of that term before, and should not have. */
+  /** Whether another process has already started this term's work, without an excuse. */
   beganBefore(entry: ObservedLeadership): boolean {
     const term = raisedTo({ term: entry.leadership.term, attempt: entry.attempt });
     const isKnown = this.#begun.has(term);
@@ -71,7 +75,7 @@ export class Clones {
     return false;
   }
 
-  /** Whether nothing could have stopped it yet. */
+  /** Whether it cannot have found out about its clone yet. */
   excuses({ excusedUntil }: ObservedLeadership): boolean {
     return this.world.now <= excusedUntil;
   }

@@ -1,11 +1,11 @@
-/** Datagrams between the candidates of a simulated world: lost, doubled, late, and forged. */
+/** Simulated wake-up datagrams, which can be lost, duplicated, late or forged. */
 import type { Datagrams } from '../../election/wake/datagrams.js';
 import type { Hint } from '../../election/wake/hint.js';
 import type { Machine } from '../kernel/machine.js';
 import type { Link, Networked } from '../kernel/network.js';
 import { count, type DatagramFault } from './faults.js';
 
-/** Those that listen, by their addresses, in each world. */
+/** The listeners of each simulation, by address. */
 const listening = new WeakMap<object, Map<string, (hint: Hint) => void>>();
 
 export class SimulatedDatagrams implements Datagrams {
@@ -40,7 +40,7 @@ export class SimulatedDatagrams implements Datagrams {
         come(hint, this.#happens('datagram late') ? world.random.between(0, 5) * settings.leaseMs : 0);
       }
       if (this.#happens('datagram doubled')) come(hint, world.random.between(0, settings.leaseMs));
-      // Anyone who can reach the port can say anything, and often.
+      // Anyone who can reach the port can send anything, at any rate.
       if (this.#happens('datagram forged')) {
         for (let n = 1; n <= 100; n += 1) {
           come({ ...hint, term: hint.term + n }, world.random.between(0, settings.leaseMs));
@@ -51,7 +51,7 @@ export class SimulatedDatagrams implements Datagrams {
   }
 
   close(): void {
-    // The address is not given to another: what comes late finds nobody.
+    // The address is never reused, so a late datagram reaches nobody.
     if (this.address !== undefined) this.#all.set(this.address, () => {});
     this.address = undefined;
   }

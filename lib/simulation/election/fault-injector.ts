@@ -1,10 +1,10 @@
-/** When an incident strikes in a simulated world, which one, and which candidate: one after the other until faults cease. */
+/** Chooses the time, kind and victim of each incident, until faults stop. */
 import { count, type Fault, INCIDENTS, type Incident } from './faults.js';
 import { INCIDENT, type Population, SENTENCES, survivableMs } from './incidents.js';
 import type { Node } from './node.js';
 import type { Simulation } from './simulation.js';
 
-/** All but the faults of the table, and the clone itself. */
+/** The incidents that affect a single process. */
 const STRIKES_ONE: ReadonlySet<Incident> = new Set(
   INCIDENTS.filter((kind) => !['outage', 'short outage', 'table restored', 'record deleted', 'clone'].includes(kind)),
 );
@@ -51,7 +51,7 @@ export class FaultInjector {
     world.after(this.#pauseMs() + this.#recoveryMs(kind), () => this.#next());
   }
 
-  /** Undefined for one that goes in step with a copy, which would have to be struck in the very same way. */
+  /** Returns undefined if the incident would affect only one process of a pair in lockstep. */
   #pick({ lockstep }: Node): Incident | undefined {
     const { bias } = this.simulation.settings;
     const drawn = this.simulation.world.random.pick(this.#on);
@@ -61,7 +61,7 @@ export class FaultInjector {
     return bias === 'clocks at the margin' ? 'partition' : drawn;
   }
 
-  /** Two short outages in a row are a long one, if no heartbeat lands between them. */
+  /** Two short outages add up to a long one unless a heartbeat is applied between them. */
   #recoveryMs(kind: Incident | undefined): number {
     const { settings } = this.simulation;
     return kind === 'short outage' ? survivableMs(settings) + settings.leaseMs : 0;

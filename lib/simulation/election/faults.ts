@@ -1,6 +1,6 @@
-/** The faults of a simulated world, by where they strike. */
+/** The simulated faults, grouped by what they affect. `tenure simulate --fault` takes these names. */
 
-/** Faults of single requests: probabilities. */
+/** Faults of single requests, each with a probability. */
 const NETWORK_FAULTS = [
   'request lost',
   'reply lost',
@@ -12,7 +12,7 @@ const NETWORK_FAULTS = [
   'slow',
 ] as const;
 
-/** Faults that happen to a candidate, the table or the queue, now and then. */
+/** Occasional faults of a candidate, its clocks or the table. */
 export const INCIDENTS = [
   'kill',
   'freeze',
@@ -36,7 +36,7 @@ export const INCIDENTS = [
   'pipe closed',
 ] as const;
 
-/** Faults of the queue of notices and of the ticks. */
+/** Faults of the expiry timers and the ticks. */
 export const QUEUE_FAULTS = [
   'notice lost',
   'notice doubled',
@@ -46,18 +46,18 @@ export const QUEUE_FAULTS = [
   'notice forged',
 ] as const;
 
-/** Faults of the datagrams that wake standbys. */
+/** Faults of the wake-up datagrams. */
 export const DATAGRAM_FAULTS = ['datagram lost', 'datagram doubled', 'datagram late', 'datagram forged'] as const;
 
-/** What makes a world harder from its beginning to its end. */
+/** Conditions that last for a whole run. */
 const CONDITIONS = ['clock drift', 'mixed leases', 'slow work', 'resigning work', 'failing health'] as const;
 
 export const FAULTS = [...NETWORK_FAULTS, ...INCIDENTS, ...QUEUE_FAULTS, ...DATAGRAM_FAULTS, ...CONDITIONS] as const;
 
-/** Those that take the table back. What is still promised then: `rewinds.ts`. */
+/** The faults that rewind the table. `rewinds.ts` says what still holds after one. */
 export const REWINDS: readonly Fault[] = ['table restored', 'record deleted'];
 
-/** Counts that it has happened. */
+/** Counts one injected fault. */
 export function count(injected: Record<string, number>, kind: string): void {
   injected[kind] = (injected[kind] ?? 0) + 1;
 }

@@ -1,9 +1,9 @@
-/** A candidate that is a function: woken by ticks, in environments that are kept warm, and frozen in between. */
+/** A candidate that is a Lambda function. Ticks invoke it, and its warm environments are frozen between invocations. */
 import { invoke, makeNode } from './candidates.js';
 import type { Node } from './node.js';
 import type { Simulation } from './simulation.js';
 
-/** A function's time-out and its ticks, in leases. */
+/** The function's timeout and its tick period, in leases. */
 const TIMEOUT_LEASES = 9;
 const TICK_LEASES = 1.7;
 
@@ -30,12 +30,12 @@ export class FunctionCandidate {
     node.machine.thaw();
     node.machine.touch();
     const cutOff = world.after(TIMEOUT_LEASES * leaseMs, () => {
-      node.machine.alive = false; // Lambda ends what takes longer
+      node.machine.alive = false; // Lambda kills an invocation at its timeout
     });
     void invoke(this.simulation, node, TIMEOUT_LEASES * leaseMs).finally(() => {
       cutOff();
       this.#busy.delete(node);
-      // Between two invocations an environment stands still, and its monotonic clock may stand still with it.
+      // A frozen environment's monotonic clock may stop too.
       node.machine.freeze(world.now - node.setBackAt > 3 * leaseMs && random.chance(0.5));
       node.suspendedAt = Number.POSITIVE_INFINITY;
     });

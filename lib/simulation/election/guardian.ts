@@ -1,6 +1,6 @@
 /**
- * The guardian of a simulated process: it runs beside it, on the same host and by the same network, and writes when the
- * process has died. What the shipping one does with pipes and pids is tried with real processes.
+ * A simulated guardian. It shares its parent's host and network, and releases the lease when the parent dies. The real
+ * guardian's pipes and process ids are tested with real processes.
  */
 
 import { sleep } from '../../base/clock.js';
@@ -17,10 +17,10 @@ const FIRST_PAUSE_MS = 25;
 
 export class SimulatedGuardian implements Guardian {
   #will: BuryWrite | undefined;
-  /** Their addresses. */
+  /** The standbys' addresses. */
   #standbys: readonly string[] = [];
 
-  /** @param parent the machine of the process that it looks after */
+  /** @param parent the machine of the guarded process */
   constructor(
     private readonly network: Networked,
     private readonly parent: Machine,
@@ -41,12 +41,12 @@ export class SimulatedGuardian implements Guardian {
     this.#will = undefined;
   }
 
-  /** It is killed, or the election is closed. The next heartbeat starts another one. */
+  /** The guardian was killed, or the election closed. The next heartbeat starts a new one. */
   close(): void {
     this.#will = undefined;
   }
 
-  /** Its pipe has ended, or it is time: only the death of its parent makes it write. */
+  /** Called when its pipe closes or its timer fires. It writes only if the parent is dead. */
   look(): void {
     if (this.parent.alive) return;
     const will = this.#will;

@@ -1,24 +1,24 @@
-/** What each incident does to a candidate, the table or the clocks of a simulated world, and how it ends. */
+/** The effect of each incident on a candidate, its clocks or the table, and how it ends. */
 import { resolveTimings } from '../../lease/timing.js';
 import type { Incident } from './faults.js';
 import type { Node } from './node.js';
 import type { Settings } from './settings.js';
 import type { Simulation } from './simulation.js';
 
-/** The candidates of a world. */
+/** The candidates of a simulation. */
 export interface Population {
-  /** Every node that was made and is not replaced. */
+  /** Every node that has not been replaced. */
   all(): readonly Node[];
-  /** Makes a new process in place of this one, where it is a process. */
+  /** Replaces this node with a new process. Does nothing for a function. */
   restart(node: Node): void;
   isProcess(node: Node): boolean;
-  /** A process with this id runs: also one that another has replaced under its old name. */
+  /** Whether a process with this id is running, including one that has been replaced under the same id. */
   lives(id: string): boolean;
-  /** Lets a process that has a copy in step, and that copy, go their own ways. */
+  /** Ends the lockstep of the process that has a clone. */
   clone(): void;
 }
 
-/** One incident: its world, its victim, and after how long it ends. */
+/** One incident: its victim and its duration. */
 export interface Strike {
   readonly simulation: Simulation;
   readonly population: Population;
@@ -26,7 +26,7 @@ export interface Strike {
   readonly backMs: number;
 }
 
-/** Two clocks of one machine are not both wrong within so many leases, for then neither would be right. */
+/** A machine's two clocks never both fail within this many leases. The guarantees need one of them to be correct. */
 const APART_LEASES = 3;
 const FAR_APART_LEASES = 6;
 
@@ -47,7 +47,7 @@ export const INCIDENT: Readonly<Record<Incident, (strike: Strike) => void>> = {
   close({ simulation, population, node, backMs }) {
     node.stop.abort();
     void node.election.close().then(() => {
-      // A function whose election is closed is of no use to a tick.
+      // A function whose election is closed cannot serve another tick.
       if (!population.isProcess(node)) node.machine.alive = false;
       simulation.world.after(backMs, () => population.restart(node));
     });
@@ -66,8 +66,8 @@ export const INCIDENT: Readonly<Record<Incident, (strike: Strike) => void>> = {
   'clock step'({ simulation, node }) {
     const { world, settings } = simulation;
     const { machine } = node;
-    // What section 9 assumes: a stop of the monotonic clock meets no wall clock that is set back in the same lease, and
-    // one that ran ahead meets none that is set forward.
+    // The protocol assumes that a stopped monotonic clock never coincides with a wall clock that is set back, nor one
+    // that ran ahead with a wall clock that is set forward.
     const mayGoBack = !machine.frozen && world.now - node.suspendedAt > APART_LEASES * settings.leaseMs;
     const mayGoForth = world.now - node.aheadAt > FAR_APART_LEASES * settings.leaseMs;
     const step = world.random.between(mayGoBack ? -2 : 0, mayGoForth ? 2 : 0) * settings.leaseMs;
@@ -108,13 +108,13 @@ export const INCIDENT: Readonly<Record<Incident, (strike: Strike) => void>> = {
     simulation.world.after(backMs, () => population.restart(node));
   },
   'guardian killed': ({ node }) => node.guardian.close(),
-  'pipe closed': () => {}, // the guardian looks after every incident
+  'pipe closed': () => {}, // the guardian checks its parent after every incident
   'short outage'({ simulation }) {
     outage(simulation, simulation.world.random.between(0.8, 1) * survivableMs(simulation.settings));
   },
 };
 
-/** An outage below this loses no term by itself. */
+/** A leader must survive any outage shorter than this. */
 export function survivableMs({ leaseMs, renewMs, drift }: Pick<Settings, 'leaseMs' | 'renewMs' | 'drift'>): number {
   const timings = resolveTimings({ leaseMs, renewMs, drift });
   return leaseMs - timings.stepDownMs - timings.renewMs - timings.requestTimeoutMs;
@@ -133,7 +133,7 @@ function standStill({ simulation, node, backMs }: Strike, suspended: boolean): v
   const { machine } = node;
   machine.freeze(suspended);
   world.after(backMs, () => {
-    if (machine.alive) log('relief', () => `${node.id} goes on`);
+    if (machine.alive) log('relief', () => `${node.id} resumes`);
     machine.thaw();
     if (suspended) node.suspendedAt = world.now;
   });
@@ -151,7 +151,7 @@ function cutOff({ simulation, node, backMs }: Strike, sends: boolean): void {
   });
 }
 
-/** One that stood still goes on while another runs under its id; later it dies. */
+/** Pauses a process, starts another with the same id, and then lets the first one run for one more lease. */
 function twin({ simulation, population, node, backMs }: Strike): void {
   const { world, settings, ceased, log } = simulation;
   const { machine } = node;
@@ -161,7 +161,7 @@ function twin({ simulation, population, node, backMs }: Strike): void {
   world.after(backMs, () => {
     if (ceased.faults) machine.alive = false;
     if (!machine.alive) return;
-    log('relief', () => `the first ${node.id} goes on`);
+    log('relief', () => `the first ${node.id} resumes`);
     machine.thaw();
     world.after(settings.leaseMs, () => {
       log('fault', () => `the first ${node.id} is gone`);
@@ -171,24 +171,24 @@ function twin({ simulation, population, node, backMs }: Strike): void {
 }
 
 export const SENTENCES: Readonly<Record<Incident, (name: string) => string>> = {
-  kill: (name) => `the machine of ${name} is gone without a word`,
-  freeze: (name) => `${name} stands still`,
+  kill: (name) => `the machine of ${name} is lost`,
+  freeze: (name) => `${name} is paused`,
   suspend: (name) => `the machine of ${name} is suspended`,
   partition: (name) => `${name} is cut off`,
   'one-way partition': (name) => `${name} gets no answers`,
-  outage: () => 'the table answers nobody',
+  outage: () => 'the table is unavailable',
   close: (name) => `${name} is asked to close`,
-  challenge: (name) => `from where ${name} runs, an operator asks for the office`,
-  revoke: (name) => `from where ${name} runs, an operator revokes the leader`,
+  challenge: (name) => `an operator on the host of ${name} challenges the leader`,
+  revoke: (name) => `an operator on the host of ${name} revokes the leader`,
   'clock step': (name) => `the wall clock of ${name} jumps`,
-  wake: (name) => `${name} is woken for nothing, or its health changes`,
-  twin: (name) => `${name} stands still, and another is started under its name`,
-  'table restored': () => 'the table goes back to an earlier state',
+  wake: (name) => `${name} gets a spurious wake-up, or its health changes`,
+  twin: (name) => `${name} is paused, and another process starts with the same id`,
+  'table restored': () => 'the table is restored to an earlier state',
   'record deleted': () => 'the record is deleted',
   'monotonic ahead': (name) => `the monotonic clock of ${name} runs ahead`,
-  crash: (name) => `${name} dies, and its guardian lives`,
+  crash: (name) => `${name} crashes, and its guardian survives`,
   'guardian killed': (name) => `the guardian of ${name} is killed`,
   'pipe closed': (name) => `${name} closes the pipe to its guardian`,
-  clone: () => 'a process with a copy in step is copied: both go on',
-  'short outage': () => 'the table answers nobody, for less than a term can survive',
+  clone: () => 'a running process is cloned',
+  'short outage': () => 'the table is unavailable, briefly enough for the leader to survive',
 };

@@ -1,9 +1,10 @@
 /**
- * A process that is copied while it runs, as a virtual machine is that is restored from a snapshot. No copy can be made of
- * the objects of an election that runs; so a second election runs beside the first from the start, in lockstep: on the same
- * clock, with the same chance, and with the very answers that the first one's requests get. It sends nothing. At the moment
- * of the clone both know the same, down to what is under way. From then on the copy has a machine, chance and requests of
- * its own. What it had under way breaks off: connections are not copied. What the original had under way goes on.
+ * Simulates cloning a running process, as when a virtual machine is restored from a snapshot.
+ *
+ * A running election's objects cannot be copied. So a second election runs in lockstep from the start: it has the same
+ * clock, random numbers and replies as the first, and sends nothing. At the moment of the clone both have the same
+ * state, including requests in flight. From then on the clone has its own machine, random source and requests. Its
+ * requests in flight fail, because connections are not cloned; the original's continue.
  */
 
 import { TenureError } from '../../base/errors.js';
@@ -21,8 +22,8 @@ type Method = (...args: unknown[]) => Promise<unknown>;
 
 export class Lockstep {
   /**
-   * The copy has asked for something else than the original, or a moment before it: their timers have run apart by a rounding
-   * error, once in thousands of worlds. It is no copy then, and such a world has no clone.
+   * The clone made a different call than the original, or made it first. Rounding errors in timers cause this about
+   * once in thousands of runs, which then have no clone.
    */
   broken = false;
   #released = false;
@@ -32,7 +33,7 @@ export class Lockstep {
   #redrawn = 0;
   readonly #waiting: (() => void)[] = [];
 
-  /** Both go their own ways. */
+  /** Ends the lockstep. */
   release(): void {
     this.#released = true;
     for (const run of this.#waiting.splice(0)) run();
@@ -47,7 +48,7 @@ export class Lockstep {
     else this.#waiting.push(run);
   }
 
-  /** The original's store: each of its calls is remembered. */
+  /** Wraps the original's store, and records its calls. */
   recording<T extends object>(store: T): T {
     return withMethods(store, (name, method) => (...args) => {
       const answer = method(...args);
@@ -56,12 +57,12 @@ export class Lockstep {
     });
   }
 
-  /** What the original has last sent to the fence: its copy knows the mark, and takes it for its own. */
+  /** The original's last write to the fence. The clone knows its nonce, and recognises it as its own. */
   get raised(): RaiseWrite | undefined {
     return this.#calls.findLast(({ name }) => name === 'raise')?.args[0] as RaiseWrite | undefined;
   }
 
-  /** The copy's store: gives what the original's calls were answered, then goes its own way. */
+  /** Wraps the clone's store: replays the original's replies until the lockstep ends. */
   repeating<T extends object>(store: T, machine: Machine): T {
     return withMethods(store, (name, method) => (...args) => {
       if (this.#released) return method(...args);
@@ -69,7 +70,7 @@ export class Lockstep {
       this.#repeated += 1;
       if (call?.name === name) return this.#untilReleased(call.answer, machine);
       this.broken = true;
-      return Promise.reject(new TenureError('RequestFailed', 'The copy is not in step with its original.'));
+      return Promise.reject(new TenureError('RequestFailed', 'The clone is out of step with its original.'));
     });
   }
 
@@ -87,12 +88,12 @@ export class Lockstep {
         (result) => answered(() => resolve(result)),
         (error) => answered(() => reject(error)),
       );
-      const breaksOff = () => settle(() => reject(new TenureError('RequestFailed', 'The connection was not copied.')));
+      const breaksOff = () => settle(() => reject(new TenureError('RequestFailed', 'The connection was not cloned.')));
       this.#waiting.push(() => void machine.clock.after(1, breaksOff));
     });
   }
 
-  /** The original's chance: what it draws is remembered. */
+  /** Wraps the original's random source, and records its values. */
   drawing(chance: Chance): Chance {
     const drawn = <T extends number | string>(value: T): T => {
       if (!this.#released) this.#draws.push(value);
@@ -101,7 +102,7 @@ export class Lockstep {
     return { unit: () => drawn(chance.unit()), attempt: () => drawn(chance.attempt()) };
   }
 
-  /** The copy's chance: draws what the original drew, then its own. */
+  /** Wraps the clone's random source: replays the original's values until the lockstep ends. */
   redrawing(chance: Chance): Chance {
     const again = <T extends number | string>(kind: 'number' | 'string', draw: () => T): T => {
       if (this.#released) return draw();
@@ -115,7 +116,7 @@ export class Lockstep {
   }
 }
 
-/** The same object, with each of its methods replaced. */
+/** A proxy of the object with every method replaced. */
 function withMethods<T extends object>(object: T, replace: (name: PropertyKey, method: Method) => Method): T {
   return new Proxy(object, {
     get(target, name) {

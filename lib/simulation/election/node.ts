@@ -1,4 +1,3 @@
-/** A machine of a simulated world with the candidate that it runs, and what is known of both. */
 import type { Election } from '../../election/election.js';
 import type { Machine } from '../kernel/machine.js';
 import type { Link } from '../kernel/network.js';
@@ -8,7 +7,7 @@ import type { Lockstep } from './lockstep.js';
 import type { SimulatedStore } from './store.js';
 import type { Courtesy } from './succession-checker.js';
 
-/** A machine that runs one candidate. */
+/** A simulated machine, the candidate that it runs, and the checker's knowledge of both. */
 export interface Node extends CandidateHistory {
   readonly leaseMs: number;
   readonly lockstep: Lockstep | undefined;
@@ -20,12 +19,17 @@ export interface Node extends CandidateHistory {
   readonly courtesy: Courtesy;
   readonly election: Election;
   readonly stop: AbortController;
-  /** Since when its health check fails. */
+  /** When its health check started to fail. */
   sickSince: number | undefined;
-  /** When its wall clock was last set back, and when its monotonic clock last stood still: never both in one lease. */
+  /**
+   * When its wall clock was last set back, and when its monotonic clock last stopped. These never happen within one
+   * lease.
+   */
   setBackAt: number;
   suspendedAt: number;
-  /** When its wall clock was last set forward, and when its monotonic clock last ran ahead: never both in one watch. */
+  /**
+   * When its wall clock was last set forward, and when its monotonic clock last jumped ahead. These are kept apart too.
+   */
   setForthAt: number;
   aheadAt: number;
 }

@@ -1,31 +1,32 @@
-/** A leadership as the checker follows it, from its work's beginning on. */
 import type { Leadership } from '../../election/term/leadership.js';
 import type { Machine } from '../kernel/machine.js';
 
-/** One leadership that was given to work, and what is known of that work. */
+/** A leadership whose work has started, with the checker's knowledge of it. */
 export interface ObservedLeadership {
-  /** The candidate's: a copy of a process goes on under another than its machine began with. */
+  /** The candidate's id, which changes when a process finds that it was cloned. */
   readonly id: string;
   readonly machine: Machine;
   readonly leadership: Leadership;
-  /** The lease of its candidate. */
+  /** The candidate's lease. */
   readonly leaseMs: number;
-  /** The attempt that its term belongs to. */
+  /** The term's owner token. */
   readonly attempt: string;
-  /** The work has neither ended nor said that it has. */
+  /** The work has neither ended nor resigned. */
   working: boolean;
-  /** resign() has settled (S10). */
+  /** `resign()` has settled. */
   settled: boolean;
-  /** A copy of its process has led this term too: until then nothing can stop the one that loses. */
+  /** If its process was cloned in this term: until when it may not have found out. */
   excusedUntil: number;
-  /** What its machine had done and heard when it was last seen to hold: far from its lease's end, more must come to change that. */
+  /**
+   * The machine's `turns` when the leadership was last held. Until `heldUntil`, only a new turn can change the answer.
+   */
   heldTurns: number;
   heldUntil: number;
-  /** When it was first seen to be over. */
+  /** When it was first seen to have ended. */
   overAt: number | undefined;
-  /** What its machine had done and heard when it was last seen to be over: until more is, time alone gives nothing back. */
+  /** The machine's `turns` when it was last seen to have ended. Time alone cannot revive it. */
   overTurns: number;
-  /** Of one that is over: `assertHeld()` is not asked again before. */
+  /** Once it has ended, `assertHeld()` is not called again before this time. */
   throwsUntil: number;
 }
 
@@ -47,7 +48,7 @@ export function observed(machine: Machine, leadership: Leadership, leaseMs: numb
   };
 }
 
-/** As its fenced writes carry it. */
+/** Reads the owner token from the fence's condition. */
 function attemptOf({ fence }: Leadership): string {
   return fence.check().ConditionCheck.ExpressionAttributeValues[':attempt'] as string;
 }

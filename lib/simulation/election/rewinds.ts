@@ -1,21 +1,18 @@
 /**
- * What is still promised where the table went back under everybody: restored to an earlier state, with its fence or
- * without, or its record deleted.
+ * The guarantees that remain after a rewind: the table is restored to an earlier state, with or without its fence, or
+ * the record is deleted.
  *
- * Nothing can stop a leader from before the rewind until its own lease has run out: the record that would refuse its
- * heartbeat is gone, and the one that is there may be free at once. So for the longest lease after a rewind, a term that
- * was acquired before it may stand beside one that was acquired after it, and beside a record that does not show it.
- * What is asked all the same:
+ * Nothing can stop a leader from before the rewind until its lease ends, because the record that would reject its
+ * heartbeat is gone. So for one lease, a term from before the rewind may overlap a term from after it. The checker
+ * still requires:
  *
- * - S1, S2 of all that was acquired since the rewind, at once; of everybody, one longest lease after it.
- * - S3, S4, S7: from the restored state on, as ever.
- * - S5: where the fence survived, as ever. Work begins only in a term that the fence was raised to, and a fence that
- *   survived is raised to no term twice: so no fencing token is used by a second attempt.
- * - S6: as ever. The users' own items were not restored.
- * - S8: an observer goes back only after it has reported `TermFell` or `RecordVanished`, once for each time; and nobody
- *   reports that while the table has never gone back.
- * - Where nothing else happens and all candidates run on, each rewind that takes away a term that had stood for a lease is
- *   reported by somebody within two leases.
+ * - One leader, on record: immediately among terms acquired since the rewind, and among all terms one lease later.
+ * - Increasing terms and a linearizable record, from the restored state on.
+ * - No late write by `check()`, if the fence survived: it is never raised to the same term twice.
+ * - No late write by `stamp()`, because users' items were not restored.
+ * - An observer goes back only after reporting `TermFell` or `RecordVanished`, and never reports those without a
+ *   rewind.
+ * - Without other faults, a rewind that removes a term older than one lease is reported within two leases.
  */
 
 import type { World } from '../kernel/scheduler.js';
@@ -25,7 +22,7 @@ const REPORTED_WITHIN_LEASES = 2;
 
 interface Rewind {
   readonly at: number;
-  /** It took a term away that had stood for a lease: every standby had seen it, and can report the rewind. */
+  /** It removed a term older than one lease, which every standby had seen. */
   readonly fell: boolean;
   readonly withFence: boolean;
 }
@@ -33,17 +30,17 @@ interface Rewind {
 export class Rewinds {
   readonly #all: Rewind[] = [];
   readonly #reports: number[] = [];
-  /** In which age each term was acquired: how often the table had gone back by then. */
+  /** The epoch of each term: the number of rewinds before it was acquired. */
   readonly #ages = new Map<string, number>();
   #acquiredAt = 0;
 
-  /** @param longestLeaseMs of all candidates */
+  /** @param longestLeaseMs the longest lease of any candidate */
   constructor(
     private readonly world: World,
     private readonly longestLeaseMs: number,
   ) {}
 
-  /** How often the table went back. */
+  /** The number of rewinds. */
   get count(): number {
     return this.#all.length;
   }
@@ -53,7 +50,7 @@ export class Rewinds {
     this.#all.push({ at: this.world.now, fell: fell && hadStood, withFence });
   }
 
-  /** An acquisition that lands a second time, on a record that is gone, is of the age of its first landing. */
+  /** A duplicated acquisition that is applied again after a rewind keeps its first epoch. */
   acquired(term: number, attempt: string): void {
     const key = raisedTo({ term, attempt });
     this.#ages.set(key, this.#ages.get(key) ?? this.count);
@@ -68,23 +65,23 @@ export class Rewinds {
     return this.#ages.get(raisedTo({ term, attempt })) ?? 0;
   }
 
-  /** Whether a lease from before the last rewind may still run. */
+  /** Whether a lease from before the last rewind can still be running. */
   get isRecent(): boolean {
     const last = this.#all.at(-1);
     return last !== undefined && this.world.now - last.at <= this.longestLeaseMs;
   }
 
-  /** Whether the fence went back so lately that a raise that was applied may be undone. */
+  /** Whether the fence was rewound so recently that an applied raise may have been undone. */
   get tookFence(): boolean {
     return this.isRecent && this.#all.at(-1)!.withFence;
   }
 
-  /** Whether a term of that age may stand beside what the record shows now. */
+  /** Whether a term of this epoch may still disagree with the record. */
   excuses(age: number): boolean {
     return age < this.count && this.isRecent;
   }
 
-  /** The moments of rewinds that nobody has reported, though there was the time. */
+  /** The times of rewinds that no candidate reported in time. */
   unreported(): readonly number[] {
     const withinMs = REPORTED_WITHIN_LEASES * this.longestLeaseMs;
     const due = this.#all.filter(({ at, fell }) => fell && at + withinMs < this.world.now);

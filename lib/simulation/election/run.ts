@@ -1,6 +1,6 @@
 /**
- * One run of the shipping election, from one seed: candidates that run on or are woken, on machines of their own, with
- * faults and operators, until faults cease and somebody must lead.
+ * One simulation run of the shipping election, from one seed. Faults are injected for a while, then stop, and a leader
+ * must emerge.
  */
 
 import { SeededRandom } from '../../base/seeded-random.js';
@@ -28,22 +28,22 @@ export interface Outcome {
   readonly events: number;
   readonly injected: Readonly<Record<string, number>>;
   readonly settings: Settings;
-  /** What happened, if that was asked for. */
+  /** The events, if `timeline` was set. */
   readonly timeline: readonly LogEntry[];
   readonly failovers: readonly Failover[];
   readonly refusedStamps: number;
-  /** What was asked of the table while nothing happened: nothing in a world with faults. */
+  /** The requests during the idle phase. Zero in a run with faults. */
   readonly rest: Rest;
 }
 
 export interface SimulationOptions extends Constraints {
-  /** Writes down what happened, so that people can read a failure. */
+  /** Records the events, for reading a failure. */
   readonly timeline?: boolean;
 }
 
-/** How long faults go on, in leases; after that the world is quiet. */
+/** How long faults are injected, in leases. */
 const STORMY_LEASES = 14;
-/** And at least so many incidents happen. */
+/** With a fixed interval between incidents, faults last for at least this many intervals. */
 const STORMY_PACES = 5;
 
 export async function simulate(
@@ -122,7 +122,7 @@ export async function simulate(
       const index = nodes.indexOf(node);
       if (index < 0) return;
       replaced.push(node);
-      log('relief', () => `${node.id} is started again`);
+      log('relief', () => `${node.id} is restarted`);
       start(index);
     },
   });
@@ -131,9 +131,9 @@ export async function simulate(
   await world.runUntil(Math.max(STORMY_LEASES * leaseMs, STORMY_PACES * paceMs), ask);
   const { rest } = traffic;
 
-  // Quiet: faults cease, and somebody must lead (L1, L5), for good (L3).
+  // Faults stop. A leader must now emerge.
   ceased.faults = true;
-  log('relief', () => 'from here on nothing goes wrong');
+  log('relief', () => 'faults stop');
   table.outage = false;
   await world.runUntil(world.now + 3 * leaseMs, ask);
   for (const node of all()) {
@@ -145,10 +145,10 @@ export async function simulate(
   for (const [index, node] of nodes.entries()) {
     if (!node.machine.alive || node.stop.signal.aborted) start(index);
   }
-  // The longest hold-off of a candidate that resigned again and again, and two of the longest leases.
+  // The longest hold-off after repeated resignations, plus two of the longest leases.
   const led = () => all().some(({ machine, election }) => machine.alive && election.state === 'leading');
   await untilLed(world, led, 26 * leaseMs, ask);
-  if (!led()) checker.wrong('L1: nobody leads though all is quiet');
+  if (!led()) checker.wrong('L1: there is no leader although faults have stopped');
   checker.end();
   for (const node of all()) node.machine.alive = false;
   return {

@@ -1,27 +1,27 @@
-/** Runs the seeds of one thread, and reports its progress now and then. */
+/** Runs one thread's share of the seeds, and reports its progress periodically. */
 import { setFlagsFromString } from 'node:v8';
 import { noSums } from '../sums.js';
 import type { Failover } from './failovers.js';
 import { type Outcome, type SimulationOptions, simulate } from './run.js';
 import { added, type Rest } from './traffic.js';
 
-/** Which seeds: `from`, `from + step`, ... below `end`. */
+/** The seeds `from`, `from + step`, ... below `end`. */
 export interface Task {
   readonly from: number;
   readonly end: number;
   readonly step: number;
   readonly options?: SimulationOptions;
-  /** Ends at the first violation. */
+  /** Stops at the first violation. */
   readonly untilViolated?: boolean;
 }
 
-/** A seed, or a scenario's name, with what was violated. */
+/** A seed or a scenario's name, with its violations. */
 export interface Violated {
   readonly seed: number | string;
   readonly violations: readonly string[];
 }
 
-/** What has happened since the last report. */
+/** The totals since the previous report. */
 export interface Progress {
   seeds: number;
   elections: number;
@@ -31,10 +31,10 @@ export interface Progress {
   refusedStamps: number;
   rest: Rest;
   injected: Record<string, number>;
-  /** Each with its length in leases as well: over many seeds, leases differ. */
+  /** Each also has its length in leases, because the lease varies between seeds. */
   failovers: (Failover & { readonly leases: number })[];
   violated: Violated[];
-  /** All of it, where a timeline was asked for. */
+  /** The whole outcome, if a timeline was requested. */
   outcome?: Outcome;
   done: boolean;
 }
@@ -50,9 +50,7 @@ export const freshProgress = (): Progress => ({
   done: false,
 });
 
-/**
- * @param report called with what has happened since the last call; the last time with `done`
- */
+/** @param report receives the progress since its previous call; the last call has `done` */
 export async function runSeeds(task: Task, report: (progress: Progress) => void): Promise<void> {
   const { from, end, step, options, untilViolated } = task;
   let progress = freshProgress();
@@ -71,7 +69,7 @@ export async function runSeeds(task: Task, report: (progress: Progress) => void)
   report({ ...progress, done: true });
 }
 
-/** A run that breaks is violated: what throws out of the background is a bug of its own. */
+/** An exception during a run counts as a violation. */
 async function runSeed(
   seed: number,
   options: SimulationOptions | undefined,
@@ -81,7 +79,7 @@ async function runSeed(
     const outcome = await simulate(seed, options);
     progress.elections += outcome.elections;
     progress.relays += outcome.relays;
-    // Whole, so that the sum does not depend on the order in which threads report it.
+    // Integers, so that the sum does not depend on the order in which threads report.
     progress.simulatedMs += Math.round(outcome.simulatedMs);
     progress.events += outcome.events;
     progress.refusedStamps += outcome.refusedStamps;
@@ -100,16 +98,15 @@ async function runSeed(
   }
 }
 
-export const brokenBy = (error: unknown): string => `it broke: ${error instanceof Error ? error.message : error}`;
+export const brokenBy = (error: unknown): string => `exception: ${error instanceof Error ? error.message : error}`;
 
-/** What a thread that simulates needs, before all else. */
+/** Configures the current thread for simulation. Call it first. */
 export function preparedThread(): void {
-  // Thousands of errors are made for simulated failures, and nobody reads where. Without a limit no stack is looked at, which
-  // takes half the time of a limit of 0.
+  // Simulated failures create thousands of errors whose stacks are never read. An undefined limit skips capturing them,
+  // which is twice as fast as a limit of 0.
   Object.assign(Error, { stackTraceLimit: undefined });
-  // A third of the first seconds goes into optimising code. With less inlined into each function they are shorter by a sixth, and
-  // what comes out is as quick.
+  // Less inlining shortens the JIT's warm-up by a sixth, and the resulting code is as fast.
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=300');
-  // What a promise of the simulated world rejects with after its world has ended is nobody's business.
+  // Promises of a finished run may still reject.
   process.on('unhandledRejection', () => {});
 }

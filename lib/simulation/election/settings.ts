@@ -1,10 +1,13 @@
-/** What a seed's world is like: timings, candidates, and which faults it has, each switched on or off, rarely or often. */
+/** Derives a run's timings, candidates and faults from its seed. */
 import type { SeededRandom } from '../../base/seeded-random.js';
 import { resolveTimings, type Timings } from '../../lease/timing.js';
 import { ORDERS, type Order } from '../../names/succession.js';
 import { DATAGRAM_FAULTS, FAULTS, type Fault, QUEUE_FAULTS } from './faults.js';
 
-/** Came later, and are drawn aside: what other seeds had before, they have still. In so many seeds they are on. */
+/**
+ * Faults that are drawn from a forked random source, so that they do not change a seed's other settings, with the share
+ * of seeds that enable each.
+ */
 const LATER: ReadonlyMap<Fault, number> = new Map([
   ['twin', 0.25],
   ['table restored', 0.06],
@@ -15,55 +18,54 @@ const LATER: ReadonlyMap<Fault, number> = new Map([
   ['notice forged', 0.2],
 ]);
 
-/** Came later still, and are drawn last. Processes that crash have a guardian; where only machines die, it is of no use. */
+/** The share of seeds with guardians and datagrams. These are drawn last, for the same reason. */
 const GUARDED_WORLDS = 0.12;
 const GUARDED: readonly Fault[] = ['crash', 'guardian killed', 'pipe closed', ...DATAGRAM_FAULTS];
 
-/** In so many seeds a short outage is all that happens: no term may be lost by it. */
+/** The share of seeds whose only fault is a short outage, which must not cost a term. */
 const SHORT_OUTAGE_WORLDS = 0.04;
 
-/** In so many seeds clocks err by all that they may, and leaders are cut off. Drawn aside, too. */
+/** The share of seeds whose clocks drift by the maximum while leaders are partitioned. */
 const MARGIN_WORLDS = 0.06;
 
-/** Where plain schedules find too little, a share of the seeds leans that way. */
+/** Schedules that uniform randomness rarely produces. A share of the seeds is biased towards each. */
 const BIASES = ['late hand-overs', 'late acquires', 'late heartbeats', 'one-way partitions of the leader'] as const;
 
 type Bias = (typeof BIASES)[number] | 'clocks at the margin';
 
-/** Of all clocks in a world that has none of its own: the library's default. */
+/** The library's default, used unless a run sets its own. */
 export const DRIFT = resolveTimings({}).drift;
 
 /** The settings of one seed. */
 export interface Settings {
   readonly leaseMs: number;
-  /** The heartbeat period; what the library makes of the lease if undefined. */
+  /** The heartbeat period. Undefined means the library's default for the lease. */
   readonly renewMs: number | undefined;
-  /** Of every candidate; no clock errs by more. */
+  /** Every candidate's `drift`, and the limit of every clock's error. */
   readonly drift: number;
-  /** Probabilities of the network's and the queue's faults; those of incidents are 1 where it is on. */
+  /** The probability of each request fault and queue fault. An incident is enabled by any value above 0. */
   readonly faults: Readonly<Record<Fault, number>>;
   readonly bias: Bias | undefined;
-  /** The longest that a request, or an answer, is under way where nothing is wrong. */
+  /** The maximum one-way latency without faults. */
   readonly maxDelayMs: number;
-  /** The mean time from one incident to the next; drawn in leases if undefined. */
+  /** The mean interval between incidents. Undefined means a random number of leases. */
   readonly paceMs: number | undefined;
   readonly priorities: readonly number[];
   readonly yieldTo: 'priority' | 'operator';
-  /** How many candidates are processes that run on, and how many are functions that are woken. */
+  /** The numbers of long-running candidates and of Lambda functions. */
   readonly processes: number;
   readonly functions: number;
   readonly notices: boolean;
-  /** In which order a vacancy passes on, where there is a roster. */
+  /** The order of succession, if there is a roster. */
   readonly succession: Order | undefined;
   readonly quiet: boolean;
-  /** Candidates wake each other by datagrams. */
+  /** Whether candidates send wake-up datagrams. */
   readonly wakes: boolean;
 }
 
 /**
- * What somebody plans to deploy, in place of what the seed would draw: candidates are processes that run on, all with
- * these timings. Functions are left out, for their ticks would have to be planned too; so are ranks and orders of
- * succession, by which candidates stand back for others.
+ * A user's planned deployment, which replaces the random settings: long-running processes with the same timings. It has
+ * no functions, priorities or succession order.
  */
 export interface Plan {
   readonly timings: Timings;
@@ -72,7 +74,7 @@ export interface Plan {
   readonly paceMs: number;
 }
 
-/** A world in which nothing happens by chance: for scenarios that are written down, and for tests. */
+/** Settings without random faults, for directed scenarios and tests. */
 export const calm = (leaseMs: number): Settings => ({
   leaseMs,
   renewMs: undefined,
@@ -91,17 +93,17 @@ export const calm = (leaseMs: number): Settings => ({
   wakes: false,
 });
 
-/** Faults that no planned world has. */
+/** Faults that do not apply to a planned deployment. */
 export const NEVER_PLANNED: readonly Fault[] = ['mixed leases', 'tick lost'];
 
 export interface Constraints {
-  /** These faults are on, and no others; none at all makes the world quiet. Drawn by default. */
+  /** Enables exactly these faults. By default they are chosen at random. */
   readonly only?: readonly Fault[];
   readonly plan?: Plan;
 }
 
 export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {}): Settings {
-  // Everything is drawn, wanted or not, and always in this order: what is asked for changes nothing else.
+  // Every value is drawn, needed or not, and in this order, so that a constraint does not change the other settings.
   const leaseMs = random.pick([1_000, 3_000, 10_000]);
   const drawnQuiet = random.chance(0.08);
   const quiet = only === undefined ? drawnQuiet : only.length === 0;
@@ -148,21 +150,21 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
   const wakes =
     DATAGRAM_FAULTS.some((fault) => faults[fault] > 0) || (drawnQuiet && only === undefined && aside.chance(0.5));
   if (hasOnly({ faults }, ['short outage'])) {
-    // A network so slow that answers come too late by themselves is another fault.
+    // A network so slow that replies time out would be a second fault.
     return { ...settings, faults, bias: undefined, maxDelayMs: leaseMs / 50, ...(plan && planned(plan)) };
   }
   return { ...settings, faults, notices, wakes, ...(plan && planned(plan)), ...(atMargin && margin(aside)) };
 }
 
-/** How likely a fault is where it is on. */
+/** The range of an enabled fault's probability. */
 const RATES = [0.005, 0.12] as const;
 
-/** Leases so long, and a network so quick, that half of the margin is more than all that delays a takeover. */
+/** Leases are so long and the network so fast that half the drift margin exceeds every other delay of a takeover. */
 function margin(random: SeededRandom): Partial<Settings> {
   return { bias: 'clocks at the margin', leaseMs: random.pick([10_000, 30_000]), maxDelayMs: 2 };
 }
 
-/** True where these faults are on, or some of them, and no others. */
+/** Whether at least one fault is enabled, and all enabled faults are in `some`. */
 export function hasOnly({ faults }: Pick<Settings, 'faults'>, some: readonly Fault[]): boolean {
   const on = FAULTS.filter((fault) => faults[fault] > 0);
   return on.length > 0 && on.every((fault) => some.includes(fault));

@@ -1,4 +1,4 @@
-/** What all parts of one simulated world share. */
+/** The state shared by all parts of one run. */
 import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
 import type { Log } from '../kernel/event-log.js';
 import type { Machine } from '../kernel/machine.js';
@@ -10,13 +10,13 @@ import type { Traffic } from './traffic.js';
 export interface Simulation extends Networked {
   readonly checker: Checker;
   readonly traffic: Traffic;
-  /** All that stand, or may. */
+  /** All candidates. */
   readonly all: () => readonly Standing[];
-  /** Set once faults have ceased. */
+  /** Set once faults have stopped. */
   readonly ceased: { faults: boolean };
   readonly log: Log;
-  /** How a machine mails its notices, in a world with a queue. */
+  /** Returns a machine's sender of expiry timers, in a run that has a queue. */
   readonly post: ((machine: Machine) => ExpiryTimerSender) | undefined;
-  /** The users' data: what a stamped item carries. */
+  /** The user's stamped item: its term, and the number of rejected writes. */
   readonly journal: { stamped: number; refused: number };
 }

@@ -1,4 +1,4 @@
-/** What one machine sees of the table: every call of the election's store, by way of the network. */
+/** One machine's `LeaseStore`: every call goes over the simulated network to the simulated table. */
 
 import type { CallOptions } from '../../base/call-options.js';
 import type { RosterStore } from '../../election/roster/roster-store.js';
@@ -23,9 +23,9 @@ import { Connection, type Kind, type Link, type Networked, type Script } from '.
 import type { Courtesy } from './succession-checker.js';
 import type { Table } from './table.js';
 
-/** What is reported about a candidate's own requests. */
+/** Hooks through which the checkers see a candidate's requests. */
 export interface StoreWatch {
-  /** Of each request: what S12 counts. */
+  /** Called for each request. */
   asked(kind: Kind): void;
   readonly courtesy: Pick<Courtesy, 'shown' | 'acquires' | 'challenges' | 'renews'>;
 }
@@ -114,7 +114,7 @@ export class SimulatedStore implements LeaseStore {
     remove: (member, options) => this.#call('other', options, () => this.#table.remove(member, options?.left ?? false)),
   };
 
-  /** For the user's own fenced writes: the same network, another condition. */
+  /** Sends a fenced write of the user's over the same network. */
   send<T>(serve: () => T): Promise<T> {
     return this.#connection.request('other', undefined, serve);
   }

@@ -1,7 +1,7 @@
 /**
- * What candidates owe each other beyond safety (section 6), asked when one sends a request: a vacancy that is reserved is
- * left alone for a while, a candidate that has resigned lets others go first, and one whose health check fails neither
- * challenges nor goes on leading. An acquire out of turn is valid, so no invariant would show it.
+ * Checks the rules of succession, whose violation would not break a safety guarantee. A lease reserved for a successor
+ * is left alone for a while, a candidate that resigned lets others go first, and an unhealthy one neither challenges
+ * nor keeps leading.
  */
 import type { CandidateState } from '../../election/events.js';
 import { type LeaseRecord, versionKey } from '../../lease/record.js';
@@ -9,15 +9,14 @@ import type { ChallengeWrite } from '../../lease/store.js';
 import { type Timings, waitMs } from '../../lease/timing.js';
 import type { Machine } from '../kernel/machine.js';
 
-/** A candidate as others see it. */
+/** A candidate, as the checker sees it. */
 export interface Standing {
   readonly machine: Machine;
   readonly election: { readonly id: string; readonly state: CandidateState };
-  /** Since when its health check fails: real time. */
+  /** When its health check started to fail, in true time. */
   readonly sickSince: number | undefined;
 }
 
-/** What the courtesy of one candidate is asked with. */
 export interface CourtesyOf {
   readonly timings: Timings;
   readonly now: () => number;
@@ -25,14 +24,14 @@ export interface CourtesyOf {
   readonly wrong: (what: string) => void;
 }
 
-/** Challenges of relays and operators have higher ranks, and are not the candidate's own wish. */
+/** Ranks above this belong to relays and operators, whose challenges do not depend on health. */
 const HIGHEST_PRIORITY = 99_999_999;
-/** A verdict on the health is as old as a period at most; the rest is for timers and tries. */
+/** A health result is at most one period old. The rest allows for timers and retries. */
 const PERIODS_UNTIL_NOTICED = 1.5;
 const VERSIONS_KEPT = 100;
 
 export class Courtesy {
-  /** When each version was first shown to this candidate, by its own monotonic clock. */
+  /** When this candidate first saw each version, by its monotonic clock. */
   readonly #shown = new Map<string, number>();
   #resigned: { readonly term: number; readonly at: number } | undefined;
   #leadsSince = Number.POSITIVE_INFINITY;
@@ -42,16 +41,16 @@ export class Courtesy {
     private readonly context: CourtesyOf,
   ) {}
 
-  /** This candidate's process is a copy: it remembers what the other one has seen. */
+  /** Copies the original's memory into its clone. */
   takeOver(of: Courtesy): void {
     for (const [version, at] of of.#shown) this.#shown.set(version, at);
     this.#resigned = of.#resigned;
     this.#leadsSince = of.#leadsSince;
   }
 
-  /** An answer has shown this record. */
+  /** A reply contained this record. */
   shown(record: LeaseRecord | undefined): void {
-    // A later term lifts the hold-off, also where the table goes back afterwards.
+    // A later term lifts the hold-off, even if the table is rewound afterwards.
     if (record !== undefined && record.term > (this.#resigned?.term ?? Number.POSITIVE_INFINITY))
       this.#resigned = undefined;
     if (record === undefined || record.holder !== undefined) return;
@@ -70,7 +69,7 @@ export class Courtesy {
     if (resigned) this.#resigned = { term, at: this.#mono() };
   }
 
-  /** It tries to take this version. */
+  /** The candidate tries to acquire this version. */
   acquires(seen: LeaseRecord): void {
     if (seen.holder !== undefined) return;
     const { id } = this.me().election;
@@ -78,16 +77,16 @@ export class Courtesy {
     this.#askHoldOff(seen, id);
   }
 
-  /** It challenges the leader. */
+  /** The candidate challenges the leader. */
   challenges({ challenger }: ChallengeWrite): void {
     if (challenger.rank > HIGHEST_PRIORITY || !this.#isLongSick(Number.NEGATIVE_INFINITY)) return;
-    this.context.wrong(`section 6: ${challenger.id} sent a challenge although its health check fails`);
+    this.context.wrong(`${challenger.id} sent a challenge although its health check fails`);
   }
 
-  /** It sends a heartbeat. */
+  /** The candidate sends a heartbeat. */
   renews(): void {
     if (!this.#isLongSick(this.#leadsSince)) return;
-    this.context.wrong(`section 6: ${this.me().election.id} went on leading although its health check fails`);
+    this.context.wrong(`${this.me().election.id} went on leading although its health check fails`);
   }
 
   #askReserved(seen: LeaseRecord, id: string): void {
@@ -98,7 +97,7 @@ export class Courtesy {
     const waitedMs = this.#mono() - at;
     if (waitedMs >= reservedMs || !this.#others().some((one) => one.election.id === successor)) return;
     this.context.wrong(
-      `section 6: ${id} took the vacancy of term ${seen.term}, reserved for ${successor}, after ${Math.round(waitedMs)} ms`,
+      `${id} took the reserved lease of term ${seen.term} from ${successor}, after ${Math.round(waitedMs)} ms`,
     );
   }
 
@@ -109,11 +108,11 @@ export class Courtesy {
     const waitedMs = this.#mono() - mine.at;
     if (waitedMs >= this.context.timings.leaseMs || this.#others().length === 0) return;
     this.context.wrong(
-      `section 6: ${id} took the vacancy that it left by resigning term ${seen.term} after ${Math.round(waitedMs)} ms`,
+      `${id} reacquired the lease that it resigned in term ${seen.term}, after ${Math.round(waitedMs)} ms`,
     );
   }
 
-  /** Those that stand for office, and are well. */
+  /** The other healthy, running standbys. */
   #others(): readonly Standing[] {
     const me = this.me();
     return this.context

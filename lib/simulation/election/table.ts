@@ -1,6 +1,7 @@
 /**
- * A table that does what DynamoDB does to one election's items: conditional writes that return the item, and reads that
- * may be stale. Written from the protocol, not from `dynamodb.ts`: where the two differ, one of them is wrong.
+ * A model of DynamoDB for one election's items: conditional writes that return the item, and reads that can be stale.
+ * It is written from the protocol, independently of `lease/dynamodb.ts`, so that comparing the two finds bugs in
+ * either.
  */
 
 import type { Member } from '../../election/roster/roster-store.js';
@@ -38,15 +39,15 @@ export const raisedTo = ({ term, attempt }: FenceRecord): string => `${term} ${a
 export class Table {
   record: LeaseRecord | undefined;
   fence: FenceRecord | undefined;
-  /** The last state of the record before the present one: what an eventually consistent read may still show. */
+  /** The record's previous state, which an eventually consistent read can still return. */
   #before: { record: LeaseRecord | undefined; until: number } = { record: undefined, until: 0 };
   outage = false;
-  /** Where work may have begun: every term and attempt that the fence was raised to. */
+  /** Every term and owner token that the fence was raised to. */
   readonly raised = new Set<string>();
-  /** Earlier states, the oldest first: what it may be restored to. */
+  /** Earlier states that it can be restored to, oldest first. */
   readonly #past: State[] = [];
   readonly roster = new Map<string, Member>();
-  /** The last number that was drawn. */
+  /** The last roster sequence number. */
   drawn = 0;
 
   constructor(
@@ -79,7 +80,7 @@ export class Table {
     return this.#past.length;
   }
 
-  /** Goes back by so many writes of the record: all of it, or the record alone. What came after is lost for good. */
+  /** Undoes this many writes of the record, and optionally restores the fence too. */
   restore(writes: number, withFence: boolean): void {
     const state = this.#past.splice(this.#past.length - writes)[0];
     if (state === undefined) return;
@@ -196,7 +197,7 @@ export class Table {
     return this.updateFence((f) => (f === undefined || f.term < fence.term ? { ...fence } : undefined));
   }
 
-  /** The next number of the roster. */
+  /** Allocates the next roster sequence number. */
   draw(): number {
     this.drawn += 1;
     return this.drawn;
@@ -208,7 +209,7 @@ export class Table {
   }
 }
 
-/** With the same names in the same order, whichever write has made it: records are read at every event. */
+/** Gives every record the same hidden class, because the checker reads it after every event. */
 const ofOneShape = (record: LeaseRecord): Required<LeaseRecord> => ({
   term: record.term,
   beat: record.beat,

@@ -1,4 +1,4 @@
-/** Runs seeds side by side: one thread for each core, and the seeds dealt out in turn. */
+/** Runs seeds in parallel, round-robin over one thread for each core. */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
 import { programBeside, startThread } from '../../base/thread.js';
@@ -9,13 +9,13 @@ export const WORKER = programBeside(import.meta.url, 'worker');
 
 export const CORES = availableParallelism();
 
-/** Room for what worlds leave behind: with Node's 48 MB it is looked through more often, and a world takes a tenth longer. */
+/** With Node's default of 48 MB, more frequent collections make a run a tenth slower. */
 const resourceLimits = { maxYoungGenerationSizeMb: 96 };
 
 /**
  * @param file the thread's program: {@link WORKER}, or a bundle of it
- * @param report called with what has happened since the last call
- * @returns when all threads have ended; rejects if one breaks
+ * @param report receives the progress since its previous call
+ * @returns when all threads have exited; rejects if one fails
  */
 export async function inThreads<T extends Task>(
   file: string,
@@ -37,7 +37,7 @@ export async function inThreads<T extends Task>(
         const over = progress.done || (task.untilViolated && progress.violated.length > 0);
         if (!over) return;
         if (task.untilViolated && progress.violated.length > 0) void stop();
-        else void worker.terminate(); // a simulated world leaves promises behind that nobody settles
+        else void worker.terminate(); // a finished run leaves promises that never settle
       });
     });
   try {

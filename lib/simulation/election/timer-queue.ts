@@ -1,4 +1,4 @@
-/** The queue of post-dated notices and its watchdog, in a simulated world: notices are lost, doubled, late, early, and forged. */
+/** The simulated queue of expiry timers, and its watchdog. Timers can be lost, duplicated, late, early or forged. */
 import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
 import { type DueNotice, heed } from '../../serverless/watchdog.js';
 import { Machine } from '../kernel/machine.js';
@@ -6,13 +6,13 @@ import { count, type QueueFault } from './faults.js';
 import type { Simulation } from './simulation.js';
 import { SimulatedStore } from './store.js';
 
-/** A notice in the queue, and when it was sent by the queue's clock. */
+/** A timer in the queue, and when it was sent by the queue's clock. */
 interface Sent {
   readonly notice: DueNotice['notice'];
   readonly at: number;
 }
 
-/** Makes the queue of a simulation, and returns how a machine mails to it. */
+/** Creates the queue, and returns a factory of each machine's sender. */
 export function queueOf(simulation: Simulation): (machine: Machine) => ExpiryTimerSender {
   const { world, ceased, injected, settings } = simulation;
   const { random } = world;
@@ -33,10 +33,10 @@ export function queueOf(simulation: Simulation): (machine: Machine) => ExpiryTim
       (outcome) => {
         if (outcome === 'expired') simulation.log('record', () => `the watchdog has expired term ${term}`);
       },
-      () => {}, // the queue would deliver it again; another notice, or the tick, comes too
+      () => {}, // a real queue would redeliver it; here a later timer or the tick recovers
     );
   };
-  /** Made up of what can be read, and whatever time passed in the queue. */
+  /** Forges a timer from the record's readable fields, and claims that its delay has passed. */
   const forge = (notice: DueNotice['notice']) => {
     const { mark, attempt, challenger } = simulation.table.record ?? {};
     const key = random.pick([undefined, mark, attempt, challenger?.attempt]);
@@ -47,7 +47,7 @@ export function queueOf(simulation: Simulation): (machine: Machine) => ExpiryTim
     world.after(delayMs + late, () => deliver(sent));
     if (happens('notice doubled'))
       world.after(delayMs + late + random.between(0, settings.leaseMs), () => deliver(sent));
-    // Without its delay: the queue's own two times show it.
+    // An early delivery, which the queue's timestamps reveal.
     if (happens('notice early')) world.after(random.between(0, 50), () => deliver({ ...sent, at: world.now }));
     if (happens('notice forged')) world.after(random.between(0, settings.leaseMs), () => forge(sent.notice));
   };

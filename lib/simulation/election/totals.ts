@@ -1,11 +1,11 @@
-/** What many seeds came to. The same whatever the order in which threads reported it. */
+/** Aggregates the results of many seeds, independently of the order in which threads report. */
 
 import { noSums } from '../sums.js';
 import { CAUSES, type Cause } from './failovers.js';
 import type { Progress, Violated } from './seeds.js';
 import { added, type Rest } from './traffic.js';
 
-/** How long nobody led, over all failovers of one cause: in leases, and in ms, which says something where leases are the same. */
+/** The time without a leader over all failovers of one cause, in leases and in ms. */
 export interface Spread {
   readonly cause: Cause;
   readonly times: number;
@@ -19,7 +19,7 @@ interface Quantiles {
   readonly max: number;
 }
 
-/** What section 9 promises of reads at rest, for the library's own timings. */
+/** The bounded-traffic limit of reads per heartbeat and standby, for the default timings. */
 export const MOST_READS = 1.2;
 const ENOUGH_SEEN = 5_000;
 
@@ -63,18 +63,18 @@ export class Totals {
     });
   }
 
-  /** S12 is broken, over so many heartbeats that chance has no part in it. */
+  /** Whether idle standbys read too often, in a sample large enough to rule out noise. */
   get restless(): boolean {
     return this.rest.seen >= ENOUGH_SEEN && this.readsAtRest! > MOST_READS;
   }
 
-  /** Reads a heartbeat and standby while nothing happened; undefined where that was not seen. */
+  /** Idle reads per heartbeat and standby. Undefined without a sample. */
   get readsAtRest(): number | undefined {
     return this.rest.seen === 0 ? undefined : this.rest.reads / this.rest.seen;
   }
 }
 
-/** By nearest rank: each is a value that was measured. */
+/** Percentiles by nearest rank. */
 function quantilesOf(values: readonly number[]): Quantiles {
   const sorted = Float64Array.from(values).sort();
   const rank = (part: number) => sorted[Math.max(0, Math.ceil(part * sorted.length) - 1)]!;

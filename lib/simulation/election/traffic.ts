@@ -1,14 +1,14 @@
-/** What candidates ask of the table (S12): never a storm, whatever has happened; and little while nothing happens. */
+/** Checks bounded traffic: no request storm after any fault, and few requests while idle. */
 import type { Kind } from '../kernel/network.js';
 import type { World } from '../kernel/scheduler.js';
 import type { Settings } from './settings.js';
 
-/** What candidates asked for while nothing happened: for the share of reads, which one seed is too short to judge. */
+/** Request counts while idle. One seed is too short to judge the read rate, so they are summed over many. */
 export interface Rest {
   readonly heartbeats: number;
-  /** By standbys. */
+  /** The standbys' reads. */
   readonly reads: number;
-  /** Heartbeats, each counted once for every standby that was there to see it. */
+  /** Heartbeats multiplied by the number of standbys. */
   readonly seen: number;
 }
 
@@ -18,29 +18,32 @@ export const added = (a: Rest, b: Rest): Rest => ({
   seen: a.seen + b.seen,
 });
 
-/** Requests of one candidate at any time, whatever it does: an election, a fence, a release, a look at each. */
+/** The burst that one candidate may send: an acquisition, a fence, a release, and reads for each. */
 const AT_ONCE = 30;
-/** And besides, one every so often: a challenger that stands looks every 100 ms, and a look that fails is tried again. */
+/** The sustained rate, as the interval between requests. A challenger polls every 100 ms, and retries failed reads. */
 const PACE_MS = 50;
-/** In an outage each heartbeat is sent again after a quarter of its time limit: so often until the next one (section 5). */
+/** During an outage, a heartbeat is retried every quarter of its timeout until the next one is due. */
 const TRIES_PER_HEARTBEAT = 9;
-/** And no sooner than this. */
+/** The minimum delay between those retries. */
 const LEAST_PAUSE_MS = 25;
-/** So many heartbeats a lease have room in {@link AT_ONCE}; shorter periods have more, and a look at each. */
+/**
+ * The heartbeats per lease that {@link AT_ONCE} allows for. A shorter period adds a write and a read for each extra
+ * one.
+ */
 const USUAL_HEARTBEATS = 4;
-/** After so many leases a standby has learned when heartbeats land. */
+/** After this many leases, a standby's polls have settled. */
 const SETTLED_LEASES = 6;
 
 export class Traffic {
   #heartbeats = 0;
   #reads = 0;
-  /** Of each candidate: how often it has asked, and when within the last lease. */
+  /** Each candidate's total, and the times of its requests in the last lease. */
   readonly #asked = new Map<object, { total: number; readonly recent: number[] }>();
 
   readonly #leaseMs: number;
   readonly #renewMs: number | undefined;
 
-  /** @param standbys how many of the candidates do not lead, in a world without faults; undefined in any other */
+  /** @param standbys the number of standbys in a run without faults; otherwise undefined */
   constructor(
     private readonly world: World,
     { leaseMs, renewMs }: Pick<Settings, 'leaseMs' | 'renewMs'>,
@@ -51,7 +54,7 @@ export class Traffic {
     this.#renewMs = renewMs;
   }
 
-  /** One request by a candidate's own election. */
+  /** Counts one request of a candidate's election. */
   asked(candidate: { readonly id: string; readonly leaseMs: number }, kind: Kind): void {
     const { now } = this.world;
     const asked = this.#asked.get(candidate) ?? { total: 0, recent: [] };
@@ -69,7 +72,7 @@ export class Traffic {
     if (kind === 'read') this.#reads += 1;
   }
 
-  /** Where leases are mixed, a candidate of a shorter one has more heartbeats in a lease of the world. */
+  /** With mixed leases, a candidate with a shorter lease sends more heartbeats in the run's lease. */
   #most(ownLeaseMs: number): number {
     const heartbeats = this.#leaseMs / (this.#renewMs ?? ownLeaseMs / USUAL_HEARTBEATS);
     const tries = Math.min(this.#leaseMs / LEAST_PAUSE_MS, heartbeats * TRIES_PER_HEARTBEAT);
@@ -77,7 +80,7 @@ export class Traffic {
     return AT_ONCE + inARow + 2 * Math.max(0, heartbeats - USUAL_HEARTBEATS);
   }
 
-  /** All that one candidate has asked for. */
+  /** The number of requests that a candidate has sent. */
   total(candidate: object): number {
     return this.#asked.get(candidate)?.total ?? 0;
   }

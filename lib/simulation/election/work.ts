@@ -1,4 +1,4 @@
-/** What a leader does with its leadership in a simulated world: fenced writes, proclamations, resignations. */
+/** A simulated leader's work: fenced writes, proclamations and resignations. */
 
 import { sleep } from '../../base/clock.js';
 import { anySet } from '../../base/latch.js';
@@ -8,7 +8,7 @@ import { type ObservedLeadership, observed } from './observed-leadership.js';
 import type { Simulation } from './simulation.js';
 import type { SimulatedStore } from './store.js';
 
-/** Works until its time is up, its signal is aborted, or it resigns by itself. */
+/** Works until its time is up, its signal aborts, or it resigns. */
 export async function work(simulation: Simulation, node: Node, leadership: Leadership): Promise<void> {
   const entry = observed(node.machine, leadership, node.leaseMs);
   simulation.checker.led(entry, simulation.table);
@@ -23,7 +23,7 @@ async function lead(simulation: Simulation, node: Node, entry: ObservedLeadershi
   const { leaseMs, faults } = settings;
   const resigns = !simulation.ceased.faults && faults['resigning work'] > 0;
   const ends = resigns && random.chance(0.2) ? random.between(0, 5 * leaseMs) : Number.POSITIVE_INFINITY;
-  // Elsewhere a step of the work that has begun is finished first. A run with a set pace measures what the election takes.
+  // Work normally finishes its current step. A planned deployment stops at once, to measure only the election's delay.
   const isPrompt = settings.paceMs !== undefined;
   const began = world.now;
   while (!leadership.signal.aborted && world.now - began < ends) {
@@ -40,7 +40,7 @@ async function lead(simulation: Simulation, node: Node, entry: ObservedLeadershi
   }
 }
 
-/** What has resolved stands in the record, while that shows this leader in office. */
+/** Once `proclaim()` resolves, the value must be in the record for as long as this leader is. */
 async function proclaim({ world, table, checker }: Simulation, leadership: Leadership): Promise<void> {
   const value = { at: world.now };
   const { count } = checker.rewinds;
@@ -53,10 +53,10 @@ async function proclaim({ world, table, checker }: Simulation, leadership: Leade
   const shows = (record?.value as typeof value | undefined)?.at === value.at;
   if (checker.rewinds.count > count) return;
   if (shows || record?.term !== leadership.term || record.holder !== leadership.id) return;
-  checker.wrong(`section 3: proclaim() of term ${leadership.term} resolved, but the record does not show the value`);
+  checker.wrong(`proclaim() of term ${leadership.term} resolved, but the record does not show the value`);
 }
 
-/** What the leader does to the world: one write under check(), one under stamp(). */
+/** Makes one write fenced by `check()` and one by `stamp()`. */
 async function effects(
   { table, checker, journal, settings }: Simulation,
   store: SimulatedStore,
@@ -81,7 +81,7 @@ async function effects(
   }
 }
 
-/** As any user's client would, it stops waiting at some time; the write may land all the same. */
+/** Like a real client, stops waiting after a timeout. The write can still be applied later. */
 function answered(store: SimulatedStore, write: () => void, mostMs: number): Promise<void> {
   return new Promise((resolve) => {
     const cancel = store.machine.clock.after(mostMs, resolve);
@@ -93,7 +93,7 @@ function answered(store: SimulatedStore, write: () => void, mostMs: number): Pro
   });
 }
 
-/** The work of a process that has a copy, and of the copy: it ends when its signal aborts, in both at the same moment. */
+/** The work of a pair in lockstep. It ends only when its signal aborts, which happens in both at the same moment. */
 export async function steadyWork(simulation: Simulation, node: Node, leadership: Leadership): Promise<void> {
   const { lockstep, isCopy, machine } = node;
   const { checker, table, world, settings } = simulation;

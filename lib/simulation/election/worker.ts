@@ -1,4 +1,4 @@
-/** Runs seeds in a thread of its own. A program, never imported. */
+/** The entry point of a simulation thread. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { preparedThread, runSeeds, type Task } from './seeds.js';
 

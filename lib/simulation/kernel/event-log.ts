@@ -1,20 +1,20 @@
-/** What happened in a simulated world, for people to read. */
+/** The human-readable timeline of a run. */
 import type { World } from './scheduler.js';
 
-/** A fault, its end, a change of the record, a candidate's own news, a failover, a broken promise. */
+/** `relief` is the end of a fault, and `record` a change of the record. */
 export type LogKind = 'fault' | 'relief' | 'record' | 'elected' | 'lost' | 'failover' | 'violation';
 
 export interface LogEntry {
-  /** Since the world began. */
+  /** Since the start of the run. */
   readonly atMs: number;
   readonly kind: LogKind;
   readonly what: string;
 }
 
-/** The sentence is made only where somebody will read it. */
+/** The message is built only if the log is kept. */
 export type Log = (kind: LogKind, what: () => string) => void;
 
-/** A log that writes to `entries`; one that makes no sentence without them. */
+/** Returns a log that appends to `entries`, or does nothing without them. */
 export function logTo(entries: LogEntry[] | undefined, world: World): Log {
   if (entries === undefined) return () => {};
   return (kind, what) => {

@@ -1,13 +1,11 @@
-/** A machine of a simulated world: its clocks err, it may stand still, and it may die. */
-
 import type { Clock } from '../../base/clock.js';
 import type { Chance } from '../../base/random.js';
 import type { World } from './scheduler.js';
 
-/** A machine with clocks of its own, that may stand still or die. */
+/** A simulated machine. It has its own inaccurate clocks, and can pause or die. */
 export class Machine {
   alive = true;
-  /** Signals `SIGSTOP` and a blocked event loop look alike: nothing runs, the clocks go on. */
+  /** Models both `SIGSTOP` and a blocked event loop: nothing runs, but the clocks advance. */
   #frozen = false;
   #deferred: (() => void)[] = [];
   #monoBase = 0;
@@ -17,12 +15,12 @@ export class Machine {
   #original: Machine | undefined;
   #timers = 0;
   #news = 0;
-  /** When it last went on after a standstill. */
+  /** When it last resumed from a pause. */
   thawedAt = Number.NEGATIVE_INFINITY;
   readonly clock: Clock;
   readonly chance: Chance;
 
-  /** @param rate how fast both clocks run, against real time */
+  /** @param rate the speed of both clocks relative to true time */
   constructor(
     private readonly world: World,
     private readonly rate: number,
@@ -37,7 +35,7 @@ export class Machine {
     };
     this.chance = {
       unit: () => world.random.unit(),
-      // Small integers: others take many times as long to become text.
+      // Small integers convert to text many times faster than fractions.
       attempt: () =>
         Math.floor(world.random.unit() * 2 ** 30).toString(36) + Math.floor(world.random.unit() * 2 ** 30).toString(36),
     };
@@ -47,22 +45,22 @@ export class Machine {
     return this.#frozen;
   }
 
-  /** Rises with whatever may change what its candidate knows, but for time that goes by. */
+  /** Increases with every event that can change its candidate's state, other than the passing of time. */
   get turns(): number {
     return this.#news + this.#timers + this.world.runs;
   }
 
-  /** As many timers have run as on the machine that it is a copy of. */
+  /** Whether a clone has run as many timers as its original. */
   get isInStep(): boolean {
     return this.#original === undefined || this.#original.#timers === this.#timers;
   }
 
-  /** Something is done to it from outside. */
+  /** Records an outside action on the machine. */
   touch(): void {
     this.#news += 1;
   }
 
-  /** Runs what comes from outside: now, when the machine goes on, or never. */
+  /** Delivers an outside event: now, when the machine resumes, or never if it is dead. */
   run(what: () => void): void {
     if (!this.alive) return;
     if (this.#frozen) {
@@ -82,7 +80,7 @@ export class Machine {
     what();
   }
 
-  /** @param suspended a virtual machine is frozen: its monotonic clock stands still as well */
+  /** @param suspended also stops the monotonic clock, as in a suspended virtual machine */
   freeze(suspended: boolean): void {
     if (this.#frozen) return;
     this.#frozen = true;
@@ -100,7 +98,7 @@ export class Machine {
       this.#monoStopped = false;
       this.#monoFrom = this.world.now;
     }
-    // One event each, as an event loop does: between two of them the world may look.
+    // One event each, as in an event loop, so that the checker runs between them.
     for (const run of this.#deferred.splice(0)) this.world.after(0, () => this.run(run));
   }
 
@@ -109,7 +107,7 @@ export class Machine {
     this.#wallOffset += ms;
   }
 
-  /** Another machine whose clocks show the same, and run as fast. */
+  /** Returns a machine with the same clock readings and rate. */
   copy(): Machine {
     const copy = new Machine(this.world, this.rate, 0);
     copy.#monoBase = this.#mono();
@@ -119,7 +117,7 @@ export class Machine {
     return copy;
   }
 
-  /** The monotonic clock alone runs ahead, in one step. */
+  /** Makes only the monotonic clock jump ahead. */
   stepMono(ms: number): void {
     this.touch();
     this.#monoBase += ms;

@@ -1,6 +1,6 @@
 /**
- * The way from one machine to the table and back: requests and answers are lost, late, repeated and out of order, and
- * each request is sent once.
+ * The simulated network between a machine and the table. Requests and replies can be lost, late, duplicated or
+ * reordered.
  */
 import { TenureError } from '../../base/errors.js';
 import type { Once } from '../../base/latch.js';
@@ -10,33 +10,33 @@ import type { Table } from '../election/table.js';
 import type { Machine } from './machine.js';
 import type { World } from './scheduler.js';
 
-/** What a request is, for faults that lean towards some. */
+/** The type of a request, for faults that are biased towards one type. */
 export type Kind = 'read' | 'acquire' | 'renew' | 'hand over' | 'resign' | 'other';
 
-/** How one machine is connected: whether what it sends arrives, and whether it hears the answers. */
+/** Whether a machine's requests arrive, and whether it receives the replies. */
 export interface Link {
   sends: boolean;
   hears: boolean;
 }
 
-/** What a directed scenario does to one request; without an answer, the caller's limit ends it. */
+/** A directed scenario's fault for one request. Without a reply, the caller times out. */
 export interface Script {
   readonly landsAfterMs?: number;
   readonly answers: boolean;
-  /** The answer is so long on its way. Default 1. */
+  /** The reply's latency. Default 1. */
   readonly answersAfterMs?: number;
-  /** The connection breaks after so long. */
+  /** The connection breaks after this long. */
   readonly breaksAfterMs?: number;
 }
 
-/** What all connections of a world share. */
+/** The state shared by all connections of a run. */
 export interface Networked {
   readonly world: World;
   readonly table: Table;
   readonly settings: Settings;
-  /** True once faults have ceased. */
+  /** True once faults have stopped. */
   readonly ceased: { readonly faults: boolean };
-  /** How often each fault has struck. */
+  /** How often each fault was injected. */
   readonly injected: Record<string, number>;
 }
 
@@ -59,14 +59,14 @@ export class Connection {
     this.injected = injected;
   }
 
-  /** Asked about every request before all faults: for directed scenarios. */
+  /** Lets a directed scenario decide each request's fate, before any random fault. */
   script: (kind: Kind) => Script | undefined = () => undefined;
 
-  /** One request, sent once: the network may lose it, repeat it, or deliver it long after. */
+  /** Sends one request once. The network may lose it, duplicate it, or deliver it much later. */
   request<T>(kind: Kind, cutOff: Once | undefined, serve: () => T, heard?: (result: T) => void): Promise<T> {
     return new Promise((resolve, reject) => {
       let settled = false;
-      /** Runs what the caller gets: once, and not after it was cut off. The request may land all the same. */
+      /** Settles the caller's promise once, unless the caller has given up. The request can still be applied. */
       const settle = (how: () => void) =>
         this.machine.run(() => {
           if (settled || cutOff?.isSet) return;
@@ -94,7 +94,7 @@ export class Connection {
     else if (leans || this.happens('late landing')) {
       if (leans) count(this.injected, bias);
       this.world.afterInertly(random.between(0.05, 2) * leaseMs, serve);
-      if (random.chance(0.5)) this.#break(mostMs, failed); // otherwise silence: the call's own limit ends it
+      if (random.chance(0.5)) this.#break(mostMs, failed); // otherwise no reply comes, and the call times out
     } else if (this.happens('error 500')) {
       if (random.chance(0.5)) this.#land(mostMs, serve, () => this.#break(mostMs, failed));
       else this.#break(mostMs, failed);
@@ -114,7 +114,7 @@ export class Connection {
     return this.world.random.between(0.1, mostMs);
   }
 
-  /** The connection breaks, and the caller finds out. */
+  /** Breaks the connection, and reports that to the caller. */
   #break(mostMs: number, failed: () => void): void {
     this.world.after(this.#delay(mostMs) * 2, failed);
   }
@@ -146,7 +146,7 @@ export class Connection {
   }
 }
 
-/** One for all: a hundred are needed in a world. */
+/** Shared, because a run needs about a hundred. */
 const LOST = new TenureError('RequestFailed', 'simulated failure');
 
 const LEANS: Partial<Record<Kind, Settings['bias']>> = {

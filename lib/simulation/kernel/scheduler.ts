@@ -1,6 +1,6 @@
 /**
- * A world of its own time: a queue of events, and a seeded source of chance. Nothing in it waits for real time, and the
- * same seed gives the same run.
+ * The discrete-event scheduler: virtual time, an event queue and a seeded random source. The same seed gives the same
+ * run.
  */
 
 import { nextTick } from 'node:process';
@@ -10,18 +10,18 @@ interface Event {
   readonly at: number;
   readonly order: number;
   run: (() => void) | undefined;
-  /** It runs no asynchronous code: nothing is to be waited for. */
+  /** The event runs no asynchronous code, so no microtasks need draining. */
   readonly inert: boolean;
 }
 
-/** No more happens at one instant; what does is a loop without end. */
+/** More events than this at one instant mean an endless loop. */
 const MOST_AT_ONCE = 10_000;
 
-/** Real time, in ms, and what is to happen in it. */
+/** The simulation's true time, in ms, and its pending events. */
 export class World {
   now = 0;
   events = 0;
-  /** How often it was set going: in between, anybody may have done anything. */
+  /** The number of calls to {@link runUntil}. Between two calls, the test may have changed anything. */
   runs = 0;
   #order = 0;
   #atOnce = 0;
@@ -36,7 +36,7 @@ export class World {
     };
   }
 
-  /** For what happens on the way and in the table alone: it touches no candidate and settles no promise. */
+  /** Schedules an event in the network or the table, which touches no candidate and settles no promise. */
   afterInertly(ms: number, run: () => void): void {
     this.#schedule(ms, run, true);
   }
@@ -48,12 +48,12 @@ export class World {
     return event;
   }
 
-  /** Runs everything up to `time`; after each event the asynchronous code is drained, then `check` is asked. */
+  /** Runs all events up to `time`. After each one, it drains the microtasks and calls `check`. */
   runUntil(time: number, check: () => void): Promise<void> {
     this.runs += 1;
     return new Promise((resolve, reject) => {
-      // Callbacks and no promises: there are thousands of events in a world. What is to run at the next tick waits until no
-      // microtask is left, if it is a microtask that asks for it.
+      // Callbacks instead of promises, because a run has thousands of events. A `nextTick` callback that is queued from
+      // a microtask runs only once the microtask queue is empty.
       const safely = (run: () => void) => () => {
         try {
           run();
@@ -66,7 +66,7 @@ export class World {
         goOn();
       });
       const afterMicrotasks = () => nextTick(drained);
-      const settled = Promise.resolve(); // `queueMicrotask()` would keep an asynchronous context for each
+      const settled = Promise.resolve(); // `queueMicrotask()` would allocate an async context each time
       const goOn = () => {
         for (let event = this.#next(time); event !== undefined; event = this.#next(time)) {
           event.run!();
@@ -84,13 +84,14 @@ export class World {
     });
   }
 
-  /** Takes the next event up to `time`, and sets the time to it. */
+  /** Removes the next event up to `time`, and advances the clock to it. */
   #next(time: number): Event | undefined {
     for (let next = this.#heap[0]; next !== undefined && next.at <= time; next = this.#heap[0]) {
       this.#pop();
       if (next.run === undefined) continue;
       this.#atOnce = next.at > this.now ? 0 : this.#atOnce + 1;
-      if (this.#atOnce > MOST_AT_ONCE) throw new Error(`Time stands still at ${this.now}: something spins.`);
+      if (this.#atOnce > MOST_AT_ONCE)
+        throw new Error(`Virtual time is stuck at ${this.now}: the code is in an endless loop.`);
       this.now = next.at;
       this.events += 1;
       return next;
@@ -129,5 +130,5 @@ export class World {
 
 const before = (a: Event, b: Event): boolean => a.at < b.at || (a.at === b.at && a.order < b.order);
 
-/** A turn of the real event loop now and then: garbage is collected, and this process answers others. */
+/** Yields to the real event loop this often, so that garbage is collected and messages are handled. */
 const TURN_EVERY = 5_000;

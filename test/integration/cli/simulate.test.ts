@@ -22,10 +22,10 @@ describe('one world', () => {
     const { code, out, err } = await simulate('--seed 3 --lease 10s --heartbeat 3s --fault kill');
     expect(err).toBe('');
     expect(out).toContain('timings        lease 10 s, heartbeat 3.0 s, drift 0.01');
-    expect(out).toMatch(/kill: the machine of p\d, the leader, is gone without a word/);
-    expect(out).toMatch(/p\d is started again/);
+    expect(out).toMatch(/kill: the machine of p\d, the leader, is lost/);
+    expect(out).toMatch(/p\d is restarted/);
     expect(out).toMatch(/p\d leads term 2/);
-    expect(out).toMatch(/nobody led for [\d,]+ ms \(crash\)/);
+    expect(out).toMatch(/no leader for [\d,]+ ms \(crash\)/);
     expect(out).toMatch(/a crash +\d+ +[\d.]+ s/);
     expect(out).toMatch(/Every invariant held, asked after each of [\d,]+ events\.$/m);
     expect(code).toBe(0);

@@ -15,7 +15,6 @@ const view = at('lib/election/view.ts');
 
 export const WORLD_MUTANTS: readonly Mutant[] = [
   {
-    // Not seen before: no clocks erred by all they may, and networks were so slow that half of the margin never decided.
     number: 57,
     name: 'a standby waits the bare lease, without its half of the margin',
     breaks: 'S2',
@@ -30,7 +29,6 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     by: { seeds: 1_000 },
   },
   {
-    // Not seen before: no table went back, so that no fence was ever ahead of its record.
     number: 58,
     name: 'an acquisition ignores how far the fence is',
     breaks: 'S12',
@@ -38,7 +36,6 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     by: { scenario: 'a fence far ahead of a restored record' },
   },
   {
-    // Not seen before: as 58.
     number: 59,
     name: 'work begins although the fence was refused',
     breaks: 'to which it never raised the fence',
@@ -46,7 +43,6 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     by: { seeds: 200 },
   },
   {
-    // Not seen before: monotonic clocks stood still at times, and none ran ahead.
     number: 60,
     name: 'a watch goes on although its monotonic clock ran ahead',
     breaks: 'S2',
@@ -54,23 +50,20 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     by: { seeds: 1_000 },
   },
   {
-    // Not seen before: an acquire out of turn is valid, so no invariant shows it, and nobody asked for the courtesy.
     number: 61,
     name: 'a vacancy that is reserved for another is taken at once',
-    breaks: 'took the vacancy of term',
+    breaks: 'took the reserved lease',
     patches: [plan('record.successor === undefined ? 0 :', 'record.successor !== me.id ? 0 :')],
     by: { seeds: 200 },
   },
   {
-    // Not seen before: as 61.
     number: 62,
     name: 'a candidate that resigned takes the vacancy at once',
-    breaks: 'took the vacancy that it left by resigning term',
+    breaks: 'reacquired the lease that it resigned',
     patches: [holdOff('this.#until = this.clock.now().mono +', 'this.#until = 0 *')],
     by: { seeds: 200 },
   },
   {
-    // Not seen before: health checks failed, and the checker did not know whose; leaders alone were followed.
     number: 63,
     name: 'a candidate challenges although its health check fails',
     breaks: 'sent a challenge although its health check fails',

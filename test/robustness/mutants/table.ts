@@ -94,7 +94,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 11,
     name: 'observation stamped when the read was sent',
-    breaks: 'took the vacancy of term',
+    breaks: 'took the reserved lease',
     patches: [watcher('return this.#seen(record, sent, clock.now());', 'return this.#seen(record, sent, sent);')],
     by: { scenario: 'a vacancy that a slow read shows' },
   },

@@ -105,7 +105,7 @@ describe('a leader from before a rewind', () => {
   test('and no longer', async () => {
     const violations = await overlapped(LEASE_MS + 1);
     expect(violations.join()).toMatch(/S1: .*at once/);
-    expect(violations.join()).toMatch(/S2: a passes in term 1, but the record says 2 b/);
+    expect(violations.join()).toMatch(/S2: a leads term 1, but the record has term 2 and holder b/);
   });
 });
 
