@@ -3,6 +3,7 @@ import type { Socket } from 'node:dgram';
 import { subscribe } from 'node:diagnostics_channel';
 import { startGateway } from '../lib/gateway/gateway.js';
 import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
+import { zookeeperProtocol } from '../lib/zookeeper/protocol.js';
 
 export interface GatewayTask {
   /** Default: in memory. */
@@ -26,9 +27,9 @@ let udp: Socket | undefined;
 subscribe('udp.socket', (made) => {
   udp = (made as { socket: Socket }).socket;
 });
-const gateway = await startGateway({
+const gateway = await startGateway(zookeeperProtocol, {
   ...(tableName && { table: { tableName } }),
-  ...(advertise && { pokes: { advertise } }),
+  ...(advertise && { notifications: { advertise } }),
   leaseMs,
   zookeeper: { port: 0 },
 });

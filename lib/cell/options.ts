@@ -21,6 +21,8 @@ import type { CellListener } from './types.js';
 /** How many slots the log of a new cell has. */
 const RING = 65_536;
 
+export const DEFAULT_LEASE_MS = 3_000;
+
 /** What the gateways of a cell must agree on, and how often this one looks. */
 export interface CellOptions {
   /** The name of the cell: 1 to 64 letters, digits, `.`, `_`, `-`. */
@@ -178,7 +180,7 @@ function contextOf<S, C, R, E>(
   return { ...effects, title: titleOf(name), machine, timings, report, pokes };
 }
 
-function checked({ name, leaseMs = 3_000, pollMs = 250 }: CellOptions) {
+function checked({ name, leaseMs = DEFAULT_LEASE_MS, pollMs = 250 }: CellOptions) {
   if (typeof name !== 'string' || !/^[A-Za-z0-9._-]{1,64}$/.test(name)) {
     throw bad('name', '1 to 64 letters, digits, `.`, `_` or `-`', name);
   }

@@ -1,10 +1,12 @@
 /** The console of one cell: a page that shows it, and no buttons. */
 import type { CellTable } from '../cell/options.js';
+import type { AnyProtocol } from '../gateway/protocol.js';
 import { type Console, startConsole } from './console.js';
 import { type ConsoleSource, ImpossibleAction } from './console-source.js';
 import { WatchedCell, type WatchesAt } from './watched-cell.js';
 
 export interface CellSourceOptions extends CellTable {
+  readonly protocol: AnyProtocol;
   readonly cell: string;
   /** For the page's head. Default: the table's name. */
   readonly title?: string;
@@ -23,13 +25,14 @@ export async function openCellConsole({
 }
 
 function cellSource({
+  protocol,
   cell,
   tableName,
   client,
   watchesAt,
   title = `table ${tableName}`,
 }: CellSourceOptions): ConsoleSource {
-  const watched = new WatchedCell({ name: cell, tableName, client }, watchesAt);
+  const watched = new WatchedCell(protocol, { name: cell, tableName, client }, watchesAt);
   return {
     title,
     actions: [],

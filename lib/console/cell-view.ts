@@ -1,10 +1,9 @@
 /** What the console tells the page of a cell. */
-import type { NodeKind } from '../zookeeper/machine/types.js';
 
 export interface NodeView {
   /** The last part of its path; `/` for the root. */
   readonly name: string;
-  readonly kind: NodeKind;
+  readonly kind: string;
   /** The session that keeps it; 0 for none. */
   readonly session: number;
   /** How often its data was changed. */

@@ -1,31 +1,51 @@
-/** What operators and monitors ask a gateway over HTTP: ZooKeeper's commands, its metrics for Prometheus, and whether it serves. */
+/** Health and metrics of a gateway: over HTTP for load balancers and Prometheus, and per interval for CloudWatch. */
 import { Hono } from 'hono';
-import { ADMIN_COMMANDS, answerCommand } from '../zookeeper/server/admin.js';
-import type { Context } from '../zookeeper/server/context.js';
-import { COUNTERS, metrics } from '../zookeeper/server/statistics.js';
+import type { CellView } from '../cell/types.js';
+import type { CellMetricName } from '../names/cell-metrics.js';
+import type { Inspector, ProtocolServer, Sample } from './protocol.js';
 
-/** @param isClosing whether this gateway is about to end: a load balancer sends it no more clients then */
-export function adminApp(head: Context, isClosing: () => boolean): Hono {
+export type CellMetrics = Readonly<Record<CellMetricName, number>>;
+
+type Monitored<State> = Pick<CellView<State, never, never>, 'state' | 'isServing'>;
+
+/** @param isClosing fails the health check during shutdown, so that a load balancer sends no new clients */
+export function adminApp(cell: Monitored<unknown>, server: ProtocolServer<unknown>, isClosing: () => boolean): Hono {
   const app = new Hono();
   app.get('/health', (c) => {
-    const isServing = head.cell.isServing && !isClosing();
+    const isServing = cell.isServing && !isClosing();
     return c.json({ serving: isServing }, isServing ? 200 : 503);
   });
-  app.get('/metrics', (c) => c.text(prometheusText(head)));
-  app.get('/commands', (c) => c.json({ commands: ADMIN_COMMANDS.map(([name]) => name) }));
-  app.get('/commands/:name', (c) => {
-    const answer = answerCommand(c.req.param('name'), head);
-    if (answer === undefined) return c.json({ error: 'There is no such command; /commands lists them.' }, 404);
-    return c.json(answer.body, answer.isServing ? 200 : 503);
+  app.get('/metrics', (c) => {
+    const serving: Sample = { name: 'serving', type: 'gauge', value: Number(cell.isServing) };
+    return c.text([serving, ...server.metrics()].map(prometheusText).join(''));
   });
+  server.addAdminRoutes?.(app);
   return app;
 }
 
-/** By the names under which ZooKeeper gives them to Prometheus, so that its dashboards work. */
-function prometheusText(head: Context): string {
-  const figures = Object.entries({ serving: Number(head.cell.isServing), ...metrics(head) });
-  const lines = figures.flatMap(([name, value]) =>
-    typeof value === 'number' ? [`# TYPE ${name} ${COUNTERS.has(name) ? 'counter' : 'gauge'}`, `${name} ${value}`] : [],
-  );
-  return `${lines.join('\n')}\n`;
+const prometheusText = ({ name, type, value }: Sample): string => `# TYPE ${name} ${type}\n${name} ${value}\n`;
+
+/** Each call of the returned function covers the time since the previous call. */
+export function createMeter<State>(
+  cell: Monitored<State>,
+  server: ProtocolServer<unknown>,
+  inspector: Inspector<State>,
+): () => CellMetrics {
+  let previous = { responses: 0, totalMs: 0 };
+  return () => {
+    const load = server.load();
+    const responses = load.responses - previous.responses;
+    const totalMs = load.totalMs - previous.totalMs;
+    previous = load;
+    const { nodes, bytes } = inspector.size(cell.state);
+    return {
+      Gateways: Number(cell.isServing),
+      Clients: load.clients,
+      Answers: responses,
+      MeanLatency: totalMs / Math.max(1, responses),
+      Outstanding: load.outstanding,
+      Nodes: nodes,
+      StateSize: bytes,
+    };
+  };
 }

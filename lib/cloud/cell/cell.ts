@@ -14,18 +14,21 @@ import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import { Duration, type RemovalPolicy, Validations } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
-import { checkName, checkWhole } from '../shared/errors.js';
+import { DEFAULT_PROTOCOL, PROTOCOLS, type ProtocolDescription, type ProtocolName } from '../../names/protocols.js';
+import { checkName, checkWhole, refusal } from '../shared/errors.js';
 import { letLogsUseKey } from '../shared/function.js';
 import { problemsOfCellTable } from '../shared/table-rules.js';
 import { grantCell, makeCellTable } from './cell-table.js';
 import { gatewayImage } from './gateway-image.js';
-import { ADMIN_PORT, Gateways, ZOOKEEPER_PORT } from './gateways.js';
+import { ADMIN_PORT, Gateways } from './gateways.js';
 import { CellMonitoring, type CellMonitoringOptions } from './monitoring.js';
 
 /** How a {@link Cell} is made. Only `cell` is needed. */
 export interface CellProps {
   /** Its name: 1 to 64 letters, digits, `.`, `_`, `-`. */
   readonly cell: string;
+  /** The protocol that the gateways serve. It cannot change once the cell exists. Default `'zookeeper'`. */
+  readonly protocol?: ProtocolName;
   /**
    * The network in which gateways run, behind a load balancer that only this network reaches. It must let them reach DynamoDB, best by a
    * gateway endpoint, which is free. Default: none run by themselves. Add one to each of your tasks by `addSidecar()`.
@@ -86,6 +89,7 @@ export class Cell extends Construct implements IConnectable {
   /** The alarms and the dashboard; `undefined` if there are none. */
   readonly monitoring: CellMonitoring | undefined;
   readonly #props: CellProps;
+  readonly #protocol: ProtocolDescription;
   readonly #leaseMs: number;
   #image: ContainerImage | undefined;
 
@@ -93,6 +97,8 @@ export class Cell extends Construct implements IConnectable {
     super(scope, id);
     const { cell, vpc, gateways: count = 2, leaseMs = 3_000, monitoring } = props;
     this.cell = checkName(this, 'a cell', cell);
+    this.#protocol = checkProtocol(this, props.protocol ?? DEFAULT_PROTOCOL);
+    const { ports } = this.#protocol;
     this.#props = props;
     this.#image = props.image;
     this.#leaseMs = checkWhole(this, 'leaseMs', leaseMs, 500, 60_000);
@@ -103,10 +109,10 @@ export class Cell extends Construct implements IConnectable {
       const { vpcSubnets, cluster, cpu = 256, memoryLimitMiB = 512 } = props;
       const size = { count, cpu, memoryLimitMiB };
       const addGateway = (task: TaskDefinition) => this.#addGateway(task, '0.0.0.0');
-      this.gateways = new Gateways(this, 'Gateways', { vpc, vpcSubnets, cluster, ...size, addGateway });
+      this.gateways = new Gateways(this, 'Gateways', { vpc, vpcSubnets, cluster, ports, ...size, addGateway });
     }
     const { securityGroups } = this.gateways?.loadBalancer.connections ?? {};
-    this.connections = new Connections({ securityGroups, defaultPort: Port.tcp(ZOOKEEPER_PORT) });
+    this.connections = new Connections({ securityGroups, defaultPort: Port.tcp(ports[0].port) });
     if (monitoring === false) return;
     this.monitoring = new CellMonitoring(this, 'Monitoring', {
       ...monitoring,
@@ -118,7 +124,7 @@ export class Cell extends Construct implements IConnectable {
 
   /** What clients are given as their servers, e.g. `name.elb.eu-west-1.amazonaws.com:2181`; `undefined` without `vpc`. */
   get connectString(): string | undefined {
-    return this.gateways && `${this.gateways.loadBalancer.loadBalancerDnsName}:${ZOOKEEPER_PORT}`;
+    return this.gateways && `${this.gateways.loadBalancer.loadBalancerDnsName}:${this.#protocol.ports[0].port}`;
   }
 
   /**
@@ -138,6 +144,7 @@ export class Cell extends Construct implements IConnectable {
 
   #addGateway(task: TaskDefinition, host: string): ContainerDefinition {
     const { cell, table } = this;
+    const { ports } = this.#protocol;
     this.grantGateway(task.taskRole);
     Validations.of(task.obtainExecutionRole()).acknowledge(SIGN_IN);
     const options = {
@@ -145,7 +152,7 @@ export class Cell extends Construct implements IConnectable {
       cell,
       lease: `${this.#leaseMs}ms`,
       host,
-      zookeeper: `${ZOOKEEPER_PORT}`,
+      ...Object.fromEntries(ports.map(({ flag, port }) => [flag, `${port}`])),
       admin: `${ADMIN_PORT}`,
     };
     const url = `http://127.0.0.1:${ADMIN_PORT}/health`;
@@ -155,7 +162,7 @@ export class Cell extends Construct implements IConnectable {
       command: ['serve', '--emf', ...Object.entries(options).flatMap(([name, value]) => [`--${name}`, value])],
       essential: true,
       readonlyRootFilesystem: true,
-      portMappings: [ZOOKEEPER_PORT, ADMIN_PORT].map((containerPort) => ({ containerPort })),
+      portMappings: [...ports.map(({ port }) => port), ADMIN_PORT].map((containerPort) => ({ containerPort })),
       healthCheck: {
         command: ['CMD', 'node', '-e', isHealthy],
         interval: Duration.seconds(10),
@@ -166,7 +173,7 @@ export class Cell extends Construct implements IConnectable {
   }
 
   #gatewayImage(): ContainerImage {
-    this.#image ??= ContainerImage.fromDockerImageAsset(gatewayImage(this));
+    this.#image ??= ContainerImage.fromDockerImageAsset(gatewayImage(this, this.#protocol));
     return this.#image;
   }
 
@@ -177,4 +184,10 @@ export class Cell extends Construct implements IConnectable {
     if (encryptionKey) letLogsUseKey(this, encryptionKey);
     return new LogGroup(this, 'Logs', { retention: logRetention, removalPolicy, encryptionKey });
   }
+}
+
+function checkProtocol(scope: Construct, name: ProtocolName): ProtocolDescription {
+  if (Object.hasOwn(PROTOCOLS, name)) return PROTOCOLS[name];
+  const expected = Object.keys(PROTOCOLS).join(', ');
+  throw refusal(scope, `\`protocol\` must be one of ${expected}, but is ${JSON.stringify(name)}.`);
 }

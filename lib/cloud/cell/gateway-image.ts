@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { DockerImageAsset, Platform } from 'aws-cdk-lib/aws-ecr-assets';
 import { Stack } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
+import type { ProtocolDescription } from '../../names/protocols.js';
 import { refusal } from '../shared/errors.js';
 
 /** No step runs anything, so any machine can build it for any processor. */
@@ -20,12 +21,12 @@ ENTRYPOINT ["node", "/tenure.mjs"]
 const REQUIRE = "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);";
 
 /** Makes the image from this package, as it is installed here. */
-export function gatewayImage(scope: Construct): DockerImageAsset {
+export function gatewayImage(scope: Construct, protocol: ProtocolDescription): DockerImageAsset {
   const folder = mkdtempSync(join(tmpdir(), 'tenure-gateway-'));
   try {
     writeFileSync(join(folder, 'Dockerfile'), DOCKERFILE);
     // Not for `cdk list` and the like, which build nothing.
-    if (Stack.of(scope).bundlingRequired) bundle(scope, folder);
+    if (Stack.of(scope).bundlingRequired) bundle(scope, protocol, folder);
     return new DockerImageAsset(scope, 'Image', { directory: folder, platform: Platform.LINUX_ARM64 });
   } finally {
     rmSync(folder, { recursive: true, force: true }); // CDK has copied it
@@ -40,9 +41,9 @@ function moduleOf(scope: Construct, path: string): string {
   return entry;
 }
 
-function bundle(scope: Construct, outdir: string): void {
+function bundle(scope: Construct, protocol: ProtocolDescription, outdir: string): void {
   esbuildOf(scope).buildSync({
-    entryPoints: ['bin/tenure', 'lib/zookeeper/snapshot-program'].map((path) => moduleOf(scope, path)),
+    entryPoints: ['bin/tenure', protocol.snapshotProgram].map((path) => moduleOf(scope, path)),
     outdir,
     entryNames: '[name]',
     outExtension: { '.js': '.mjs' },

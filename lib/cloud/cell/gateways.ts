@@ -14,9 +14,8 @@ import {
 import { NetworkLoadBalancer, type NetworkTargetGroup, Protocol } from 'aws-cdk-lib/aws-elasticloadbalancingv2';
 import { Duration, Validations } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
+import type { ProtocolDescription, ProtocolPort } from '../../names/protocols.js';
 
-/** ZooKeeper's own. */
-export const ZOOKEEPER_PORT = 2181;
 /** Where a gateway says whether it serves. */
 export const ADMIN_PORT = 8080;
 
@@ -24,6 +23,7 @@ interface GatewaysProps {
   readonly vpc: IVpc;
   readonly vpcSubnets?: SubnetSelection;
   readonly cluster?: ICluster;
+  readonly ports: ProtocolDescription['ports'];
   readonly count: number;
   readonly cpu: number;
   readonly memoryLimitMiB: number;
@@ -38,6 +38,7 @@ export class Gateways extends Construct {
   readonly service: FargateService;
   readonly taskDefinition: FargateTaskDefinition;
   readonly loadBalancer: NetworkLoadBalancer;
+  /** The target group of the protocol's default port. */
   readonly targets: NetworkTargetGroup;
 
   /** @internal */
@@ -66,16 +67,20 @@ export class Gateways extends Construct {
       crossZoneEnabled: true,
       securityGroups: [new SecurityGroup(this, 'Clients', { vpc, description: 'Who may connect to the cell' })],
     });
-    this.targets = this.#listen(containerName);
+    this.targets = props.ports.map((port) => this.#listen(containerName, port))[0]!;
+    const { connections } = this.service;
+    connections.allowInternally(Port.allUdp(), 'Gateways tell each other that they have written');
+    for (const port of [...props.ports.map(({ port }) => port), ADMIN_PORT])
+      connections.allowFrom(this.loadBalancer, Port.tcp(port));
     this.#acknowledge();
   }
 
-  #listen(containerName: string): NetworkTargetGroup {
+  #listen(containerName: string, { id, port }: ProtocolPort): NetworkTargetGroup {
     const { service, loadBalancer } = this;
-    const listener = loadBalancer.addListener('ZooKeeper', { port: ZOOKEEPER_PORT });
-    const targets = listener.addTargets('Gateways', {
-      port: ZOOKEEPER_PORT,
-      targets: [service.loadBalancerTarget({ containerName, containerPort: ZOOKEEPER_PORT })],
+    const listener = loadBalancer.addListener(id, { port });
+    return listener.addTargets('Gateways', {
+      port,
+      targets: [service.loadBalancerTarget({ containerName, containerPort: port })],
       // ZooKeeper's access by address looks at the client's own.
       preserveClientIp: true,
       deregistrationDelay: Duration.seconds(10),
@@ -89,9 +94,6 @@ export class Gateways extends Construct {
         unhealthyThresholdCount: 2,
       },
     });
-    service.connections.allowInternally(Port.allUdp(), 'Gateways tell each other that they have written');
-    for (const port of [ZOOKEEPER_PORT, ADMIN_PORT]) service.connections.allowFrom(loadBalancer, Port.tcp(port));
-    return targets;
   }
 
   #acknowledge(): void {

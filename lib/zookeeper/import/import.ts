@@ -6,13 +6,14 @@ import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { every, realClock } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
+import type { OpenCell } from '../../cell/options.js';
 import type { SessionHandle, Then } from '../../cell/types.js';
-import type { GatewayOptions } from '../../gateway/options.js';
-import { openTree, type TreeCell } from '../cell.js';
+import { type JoinOptions, joinCell } from '../../gateway/join.js';
 import { CONFIG, ROOT } from '../machine/paths.js';
 import { read } from '../machine/reads.js';
 import type { Tree } from '../machine/tree.js';
-import type { Access, CopiedNode, Copy, Identity } from '../machine/types.js';
+import type { Access, AnyCommand, CopiedNode, Copy, Identity, Result, TreeEvent } from '../machine/types.js';
+import { zookeeperProtocol } from '../protocol.js';
 import { isStopped, Source, type SourceAddress, type SourceNode } from './source.js';
 
 /** So many nodes are read at a time, and written by one command. */
@@ -41,14 +42,14 @@ export class Import {
   /**
    * Connects to both ends. Until the cut-over, nobody else may write to the cell: what the source does not have is removed.
    *
-   * @throws TenureError `BadOption` if the source does not answer; what {@link startGateway} throws for a cell
+   * @throws TenureError `BadOption` if the source does not answer; what {@link joinCell} throws for a cell
    * @example
    * const moving = await Import.open({ host: 'zk1', port: 2181 }, { name: 'shop', table: { tableName: 'cells' } });
    * await moving.copy();
    * console.log(await moving.cutOver());
    * await moving.close();
    */
-  static async open(from: SourceAddress, to: Omit<GatewayOptions, 'zookeeper' | 'admin'>): Promise<Import> {
+  static async open(from: SourceAddress, to: JoinOptions): Promise<Import> {
     const source = await Source.connect(from);
     let hangUp = () => {};
     const lost = new Promise<never>((_, reject) => {
@@ -57,7 +58,11 @@ export class Import {
     });
     lost.catch(() => {}); // It is reported where a write is awaited.
     try {
-      const cell = await openTree(to, { events: () => {}, sessionLost: () => hangUp(), hangUp: () => hangUp() });
+      const cell = await joinCell(zookeeperProtocol, to, {
+        events: () => {},
+        sessionLost: () => hangUp(),
+        hangUp: () => hangUp(),
+      });
       return new Import(source, cell, lost);
     } catch (error) {
       source.close();
@@ -67,7 +72,7 @@ export class Import {
 
   private constructor(
     private readonly source: Source,
-    private readonly opened: TreeCell,
+    private readonly opened: OpenCell<Tree, AnyCommand, Result, TreeEvent>,
     lost: Promise<never>,
   ) {
     this.#lost = lost;

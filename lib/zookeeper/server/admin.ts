@@ -1,5 +1,6 @@
 /** What ZooKeeper's `AdminServer` answers as JSON below `/commands/`, as far as it means something here. */
 
+import type { Hono } from 'hono';
 import type { Context, Peer } from './context.js';
 import { conf, metrics, NOT_SERVING, VERSION } from './statistics.js';
 
@@ -32,23 +33,15 @@ const COMMANDS: readonly AdminCommand[] = [
   },
 ];
 
-/** The names of all commands: the first of each is the one to show. */
-export const ADMIN_COMMANDS: readonly (readonly string[])[] = COMMANDS.map(({ names }) => names);
-
-/** An answer, as ZooKeeper gives it: `error` is null if there is none. */
-export interface AdminAnswer {
-  readonly isServing: boolean;
-  readonly body: { readonly command: string; readonly error: string | null };
-}
-
-/** Undefined for a name that is no command. */
-export function answerCommand(name: string, context: Context): AdminAnswer | undefined {
-  const command = COMMANDS.find(({ names }) => names.includes(name));
-  if (command === undefined) return undefined;
-  const title = command.names[0]!;
-  const isServing = command.always === true || context.cell.isServing;
-  if (!isServing) return { isServing, body: { command: title, error: NOT_SERVING } };
-  return { isServing, body: { ...command.answer(context), command: title, error: null } };
+export function addCommandRoutes(app: Hono, context: Context): void {
+  app.get('/commands', (c) => c.json({ commands: COMMANDS.map(({ names }) => names[0]) }));
+  app.get('/commands/:name', (c) => {
+    const found = COMMANDS.find(({ names }) => names.includes(c.req.param('name')));
+    if (found === undefined) return c.json({ error: 'There is no such command; /commands lists them.' }, 404);
+    const command = found.names[0];
+    if (!found.always && !context.cell.isServing) return c.json({ command, error: NOT_SERVING }, 503);
+    return c.json({ ...found.answer(context), command, error: null });
+  });
 }
 
 function serverStats(context: Context): object {

@@ -3,24 +3,10 @@
 import type { Clock } from '../../base/clock.js';
 import type { CellView } from '../../cell/types.js';
 import type { AnyCommand, Result, ZooKeeperMachine } from '../machine/types.js';
+import type { ZooKeeperSettings } from '../options.js';
 import type { Backlog } from './backlog.js';
 import type { Traffic } from './traffic.js';
 import type { Watches } from './watches.js';
-
-export interface ZooKeeperSettings {
-  /** ZooKeeper's unit of time: sessions have a time-out of 2 to 20 of it, unless the next two say otherwise. */
-  readonly tickTimeMs: number;
-  readonly minSessionTimeoutMs: number;
-  readonly maxSessionTimeoutMs: number;
-  /** Of one request: ZooKeeper's `jute.maxbuffer`. A client that sends more is hung up on. */
-  readonly maxPacketBytes: number;
-  readonly maxConnections: number;
-  /** How long a connection stays open without a session. */
-  readonly sessionlessMs: number;
-  readonly maxWatches: number;
-  /** The user that may do everything: `super:` and the hash of `super:password`, as ZooKeeper's `superDigest`. */
-  readonly superDigest?: string | undefined;
-}
 
 /** A connection, as others see it. */
 export interface Peer {

@@ -1,66 +1,71 @@
-/** ZooKeeper's protocol on a cell: its connections, and the watches that they left. */
+/** The ZooKeeper server of one gateway: its listeners, connections and watches. */
 import type { Socket } from 'node:net';
-import type { Clock } from '../../base/clock.js';
-import type { CellListener, CellView } from '../../cell/types.js';
+import type { Hono } from 'hono';
+import { type Clock, every } from '../../base/clock.js';
+import type { CellView } from '../../cell/types.js';
+import { type Listener, listenPlain, listenTls } from '../../gateway/listeners.js';
+import type { Host, ProtocolServer, Sample, ServerLoad } from '../../gateway/protocol.js';
 import type { AnyCommand, Result, TreeEvent, ZooKeeperMachine } from '../machine/types.js';
+import type { ZooKeeperSettings } from '../options.js';
+import { addCommandRoutes } from './admin.js';
 import { Backlog } from './backlog.js';
 import { Connection } from './connection.js';
-import type { Context, Peer, ZooKeeperSettings } from './context.js';
+import type { Context, Peer } from './context.js';
+import { outstandingOf, samples } from './statistics.js';
 import { Traffic } from './traffic.js';
 import { Watches } from './watches.js';
 
-/** At a time: ZooKeeper removes 10,000 a minute. */
-const MOST_TIDIED = 10_000;
+/** Per check. ZooKeeper deletes at most 10,000 a minute. */
+const MAX_REAPED = 10_000;
 
-export class ZooKeeperHead implements Context, CellListener<TreeEvent> {
-  readonly cell: CellView<unknown, AnyCommand, Result>;
-  readonly machine: ZooKeeperMachine;
-  readonly settings: ZooKeeperSettings;
+export class ZooKeeperServer implements Context, ProtocolServer<TreeEvent> {
   readonly clock: Clock;
   readonly report: (error: unknown) => void;
   readonly watches: Watches;
   readonly backlog = new Backlog();
   readonly traffic = new Traffic();
   readonly peers = new Set<Peer>();
-  /** The connection of each session that lives here. */
-  readonly #sessions = new Map<number, Peer>();
+  readonly #bindAddress: string;
+  readonly #bySession = new Map<number, Peer>();
+  #plain: Listener | undefined;
+  #tls: Listener | undefined;
+  #stopReaping = () => {};
 
-  constructor({
-    cell,
-    machine,
-    settings,
-    clock,
-    report,
-  }: Pick<Context, 'cell' | 'machine' | 'settings' | 'clock' | 'report'>) {
-    this.cell = cell;
-    this.machine = machine;
-    this.settings = settings;
-    this.clock = clock;
-    this.report = report;
+  constructor(
+    readonly cell: CellView<unknown, AnyCommand, Result>,
+    readonly machine: ZooKeeperMachine,
+    readonly settings: ZooKeeperSettings,
+    host: Host,
+  ) {
+    this.clock = host.clock;
+    this.report = host.report;
     this.watches = new Watches(settings.maxWatches);
+    this.#bindAddress = host.address;
   }
 
-  /** Serves a client from now on. */
-  accept(socket: Socket): void {
-    if (this.peers.size < this.settings.maxConnections) this.peers.add(new Connection(socket, this));
-    else socket.destroy();
+  async listen(): Promise<Record<string, string>> {
+    const { port, tls, sessionlessMs, containerCheckMs } = this.settings;
+    const accept = (socket: Socket) => this.#accept(socket);
+    this.#stopReaping = every(this.clock, containerCheckMs, () => this.#reap());
+    if (port !== undefined) this.#plain = await listenPlain(this.#bindAddress, port, accept);
+    if (tls !== undefined) this.#tls = await listenTls(this.#bindAddress, tls, sessionlessMs, accept);
+    return { zookeeper: (this.#plain ?? this.#tls)!.address, ...(this.#tls && { tls: this.#tls.address }) };
   }
 
-  /** Removes containers and `ttl` nodes whose time is over. Every gateway may: what another one was quicker to remove is left alone. */
-  tidy(): void {
-    const { cell, machine, clock } = this;
-    if (!cell.isServing) return;
-    for (const reap of machine.reapable(cell.state, clock.now().wall, MOST_TIDIED)) cell.write(0, reap, () => {});
+  close(): void {
+    this.#stopReaping();
+    this.#plain?.close();
+    this.#tls?.close();
   }
 
   enter(peer: Peer): void {
-    this.#sessions.get(peer.session)?.hangUp();
-    this.#sessions.set(peer.session, peer);
+    this.#bySession.get(peer.session)?.hangUp();
+    this.#bySession.set(peer.session, peer);
   }
 
   leave(peer: Peer): void {
     this.peers.delete(peer);
-    if (this.#sessions.get(peer.session) === peer) this.#sessions.delete(peer.session);
+    if (this.#bySession.get(peer.session) === peer) this.#bySession.delete(peer.session);
   }
 
   events(events: readonly TreeEvent[], index: number): void {
@@ -68,10 +73,35 @@ export class ZooKeeperHead implements Context, CellListener<TreeEvent> {
   }
 
   sessionLost(session: number): void {
-    this.#sessions.get(session)?.hangUp();
+    this.#bySession.get(session)?.hangUp();
   }
 
   hangUp(): void {
     for (const peer of [...this.peers]) peer.hangUp();
+  }
+
+  load(): ServerLoad {
+    const { answers, totalMs } = this.traffic;
+    return { clients: this.peers.size, outstanding: outstandingOf(this), responses: answers, totalMs };
+  }
+
+  metrics(): Sample[] {
+    return samples(this);
+  }
+
+  addAdminRoutes(app: Hono): void {
+    addCommandRoutes(app, this);
+  }
+
+  #accept(socket: Socket): void {
+    if (this.peers.size < this.settings.maxConnections) this.peers.add(new Connection(socket, this));
+    else socket.destroy();
+  }
+
+  /** Deletes expired container and TTL nodes. Every gateway does so; the command is conditional, so duplicates have no effect. */
+  #reap(): void {
+    const { cell, machine, clock } = this;
+    if (!cell.isServing) return;
+    for (const reap of machine.reapable(cell.state, clock.now().wall, MAX_REAPED)) cell.write(0, reap, () => {});
   }
 }

@@ -1,5 +1,7 @@
 /** What a server says of itself, under ZooKeeper's own names: monitors and dashboards look for them. */
-import type { Context, ZooKeeperSettings } from './context.js';
+import type { Sample } from '../../gateway/protocol.js';
+import type { ZooKeeperSettings } from '../options.js';
+import type { Context } from './context.js';
 
 /** The release whose answers these are, and when it was built, in the form that the Go client can read. */
 export const VERSION = '3.9.5-tenure, built on 02/11/2026 20:18 UTC';
@@ -19,7 +21,7 @@ export function conf(settings: ZooKeeperSettings): Record<string, number> {
 }
 
 /** A figure that only grows while the server runs; all others go up and down. */
-export const COUNTERS: ReadonlySet<string> = new Set(['packets_received', 'packets_sent']);
+const COUNTERS: ReadonlySet<string> = new Set(['packets_received', 'packets_sent']);
 
 /** The figures of `mntr`, which are those of ZooKeeper that mean something here. */
 export function metrics(context: Context): Record<string, string | number> {
@@ -41,6 +43,13 @@ export function metrics(context: Context): Record<string, string | number> {
     ephemerals_count: ephemerals,
     approximate_data_size: bytes,
   };
+}
+
+/** The numeric metrics, under the names that ZooKeeper exports to Prometheus. */
+export function samples(context: Context): Sample[] {
+  return Object.entries(metrics(context)).flatMap(([name, value]): Sample[] =>
+    typeof value === 'number' ? [{ name, type: COUNTERS.has(name) ? 'counter' : 'gauge', value }] : [],
+  );
 }
 
 /** In ms, as ZooKeeper rounds them. */

@@ -6,6 +6,7 @@ import { expect, onTestFinished } from 'vitest';
 import { findHead } from '../../../lib/cell/dynamodb.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { freshTable } from '../../support/table.js';
@@ -16,7 +17,7 @@ const LEASE = ['--lease', '20s'];
 /** An elections table that no other test uses, a ZooKeeper to import from, and the command line with TENURE_TABLE. */
 async function setUp(cli: Cli) {
   const { client, tableName, endpoint } = await freshTable();
-  const source = await startGateway({ leaseMs: 20_000, zookeeper: { port: 0 } });
+  const source = await startGateway(zookeeperProtocol, { leaseMs: 20_000, zookeeper: { port: 0 } });
   onTestFinished(() => source.close());
   const env = { ...engineEnv(endpoint), TENURE_TABLE: tableName };
   const run = (...args: string[]) => cli.run(args, { env });

@@ -4,6 +4,7 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { openCell } from '../../../lib/cell/options.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { zookeeper } from '../../../lib/zookeeper/machine/machine.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
@@ -24,7 +25,12 @@ const cell = (words: string, { tableName, endpoint } = table) =>
 const failure = (words: string) => ({ code: 2, err: expect.stringContaining(words) });
 
 async function serve(name: string, { tableName, client } = table): Promise<number> {
-  const gateway = await startGateway({ name, leaseMs, table: { tableName, client }, zookeeper: { port: 0 } });
+  const gateway = await startGateway(zookeeperProtocol, {
+    name,
+    leaseMs,
+    table: { tableName, client },
+    zookeeper: { port: 0 },
+  });
   onTestFinished(() => gateway.close());
   return gateway.port;
 }
@@ -37,7 +43,12 @@ const create = (client: WireClient, path: string, mode = 0, data = '') =>
 test('upgrade waits for the last older gateway, and keeps it out afterwards', async () => {
   expect(await cell('upgrade --cell old')).toMatchObject(failure('There is no cell "old"'));
   const listener = { events() {}, sessionLost() {}, hangUp() {} };
-  const use = { machine: { ...zookeeper, version: 1 }, listener, report() {}, pokes: { address: 'old:1', send() {} } };
+  const use = {
+    machine: { ...zookeeper, version: 1 },
+    listener,
+    report() {},
+    pokes: { address: 'old:1', send() {} },
+  };
   const open = () => openCell({ name: 'old', leaseMs, tableName: table.tableName, client: table.client }, use);
   const old = await open();
   onTestFinished(old.close);

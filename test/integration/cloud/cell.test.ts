@@ -19,6 +19,7 @@ import { isAllowed } from '../../../lib/cloud/rules/policies.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { zookeeper } from '../../../lib/zookeeper/machine/machine.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
@@ -41,7 +42,11 @@ async function requestsOfGateway(): Promise<SeenRequest[]> {
   const seen: SeenRequest[] = [];
   const { endpoint, tableName } = await freshTable();
   const client = noteRequests(engineClient(endpoint), (request) => seen.push(request));
-  const gateway = await startGateway({ name: 'shop', table: { tableName, client }, zookeeper: { port: 0 } });
+  const gateway = await startGateway(zookeeperProtocol, {
+    name: 'shop',
+    table: { tableName, client },
+    zookeeper: { port: 0 },
+  });
   await gateway.close();
   let ids = 0;
   const snapshots = new DynamoSnapshots({ client, tableName, name: 'shop' }, 16, () => `${ids++}`);

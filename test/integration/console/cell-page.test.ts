@@ -7,6 +7,7 @@ import { openCellConsole } from '../../../lib/console/cell-source.js';
 import type { Console } from '../../../lib/console/console.js';
 import { countWatches } from '../../../lib/demo/cell/watch-count.js';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { complaints } from './axe.js';
@@ -33,11 +34,16 @@ describe.skipIf(chromium === undefined)('the page of a cell', () => {
   beforeAll(async () => {
     table = await freshTable();
     const { tableName, client: dynamodb } = table;
-    gateway = await startGateway({ name: CELL, table: { tableName, client: dynamodb }, zookeeper: { port: 0 } });
+    gateway = await startGateway(zookeeperProtocol, {
+      name: CELL,
+      table: { tableName, client: dynamodb },
+      zookeeper: { port: 0 },
+    });
     client = createClient(gateway.address, { sessionTimeout: 10_000 });
     client.connect();
     await create('/shop', CreateMode.PERSISTENT);
     shown = await openCellConsole({
+      protocol: zookeeperProtocol,
       cell: CELL,
       tableName,
       client: dynamodb,
@@ -111,7 +117,7 @@ describe.skipIf(chromium === undefined)('the page of a cell', () => {
 
   test('a cell that is not there is no error of the console', async () => {
     const { tableName, client: dynamodb } = table;
-    const other = await openCellConsole({ cell: 'none', tableName, client: dynamodb });
+    const other = await openCellConsole({ protocol: zookeeperProtocol, cell: 'none', tableName, client: dynamodb });
     try {
       const answer = await fetch(other.url.replace('cell.html', 'cell'));
       expect(await answer.json()).toMatchObject({ trouble: expect.stringContaining('there is no cell "none"') });

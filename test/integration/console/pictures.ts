@@ -15,6 +15,7 @@ import { startGateway } from '../../../lib/gateway/gateway.js';
 import { resolveTimings } from '../../../lib/lease/timing.js';
 import { LineProcess } from '../../../lib/local/process/line-process.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { until } from '../../support/until.js';
 import { findChromium, NO_CHROMIUM, openBrowser } from './browser.js';
 import { startTestGroup } from './test-group.js';
@@ -111,8 +112,16 @@ async function cluster(): Promise<void> {
 async function cell(): Promise<void> {
   const { client, tableName } = local;
   const [name, table] = ['shop', { tableName, client }];
-  const gateways = await Promise.all([1, 2, 3].map(() => startGateway({ name, table, zookeeper: { port: 0 } })));
-  const seen = await openCellConsole({ cell: name, tableName, client, title: 'dynoxide on this machine' });
+  const gateways = await Promise.all(
+    [1, 2, 3].map(() => startGateway(zookeeperProtocol, { name, table, zookeeper: { port: 0 } })),
+  );
+  const seen = await openCellConsole({
+    protocol: zookeeperProtocol,
+    cell: name,
+    tableName,
+    client,
+    title: 'dynoxide on this machine',
+  });
   const candidates: LineProcess[] = [];
   try {
     const page = await browser.newPage({ viewport: { width: 1280, height: 1040 }, colorScheme: 'light' });

@@ -6,12 +6,14 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
 import { cellInMemory } from '../../../lib/cell/options.js';
-import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
-import type { GatewayOptions } from '../../../lib/gateway/options.js';
+import { type Gateway, type GatewayOptions, startGateway } from '../../../lib/gateway/gateway.js';
+import { type ZooKeeperProtocolOptions, zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
 import { until } from '../../support/until.js';
+
+type Options = GatewayOptions & ZooKeeperProtocolOptions;
 
 const OPEN = [[31, 'world', 'anyone']] as const;
 const EPHEMERAL = 1;
@@ -22,8 +24,8 @@ afterEach(async () => {
   await Promise.all(gateways.splice(0).map((gateway) => gateway.close()));
 });
 
-async function start({ zookeeper, ...options }: GatewayOptions = {}): Promise<Gateway> {
-  const gateway = await startGateway({ ...options, zookeeper: { port: 0, ...zookeeper } });
+async function start({ zookeeper, ...options }: Options = {}): Promise<Gateway> {
+  const gateway = await startGateway(zookeeperProtocol, { ...options, zookeeper: { port: 0, ...zookeeper } });
   gateways.push(gateway);
   return gateway;
 }
@@ -80,7 +82,7 @@ test('once a client has connected again, nothing that it had sent before takes e
 });
 
 test('a gateway tells the others of a write: a watcher there hears of it long before they would look', async () => {
-  const shared = { memory: cellInMemory(), pokes: {}, pollMs: 60_000, leaseMs: 60_000 };
+  const shared = { memory: cellInMemory(), notifications: {}, pollMs: 60_000, leaseMs: 60_000 };
   const zookeeper = { tickTimeMs: 60_000 };
   const [first, second] = [await start({ ...shared, zookeeper }), await start({ ...shared, zookeeper })];
   const watcher = await WireClient.connect(second.port);
@@ -126,7 +128,7 @@ function certificate(): { key: string; cert: string } {
 test('with TLS it serves clients whose certificate it trusts, and no others', async () => {
   const [server, known, stranger] = [certificate(), certificate(), certificate()];
   const gateway = await start({ zookeeper: { tls: { port: 0, ...server, ca: known.cert } } });
-  const port = Number(gateway.tlsAddress!.split(':').at(-1));
+  const port = Number(gateway.addresses.tls!.split(':').at(-1));
   /** What it answers to `ruok`. */
   const answerTo = (client: { key?: string; cert?: string }) =>
     new Promise<string>((resolve) => {
@@ -146,11 +148,11 @@ test('with TLS it serves clients whose certificate it trusts, and no others', as
 
 test('a client that connects to the port for TLS and says nothing does not keep its place', async () => {
   const gateway = await start({ zookeeper: { sessionlessMs: 100, tls: { port: 0, ...certificate() } } });
-  const silent = createConnection(Number(gateway.tlsAddress!.split(':').at(-1)), '127.0.0.1').resume();
+  const silent = createConnection(Number(gateway.addresses.tls!.split(':').at(-1)), '127.0.0.1').resume();
   await until('the gateway hangs up', () => silent.destroyed);
 });
 
-test.each<[string, GatewayOptions, RegExp]>([
+test.each<[string, Options, RegExp]>([
   ['a taken port', {}, /port \d+: it is taken/],
   ['a key that is none', { zookeeper: { port: 0, tls: { port: 0, key: 'x', cert: 'y' } } }, /key and the certificate/],
   ['a time-out below the lease', { zookeeper: { minSessionTimeoutMs: 1_000 } }, /`minSessionTimeoutMs`/],
@@ -158,5 +160,5 @@ test.each<[string, GatewayOptions, RegExp]>([
 ])('%s is refused with a clear error', async (_, options, message) => {
   const { port } = await start();
   const given = { ...options, zookeeper: { port, ...options.zookeeper } };
-  await expect(startGateway(given)).rejects.toThrow(message);
+  await expect(startGateway(zookeeperProtocol, given)).rejects.toThrow(message);
 });

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
 import { Import } from '../../../lib/zookeeper/import/import.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Names, type Request, readAnswer, writeRequest } from '../../robustness/zookeeper/real/requests.js';
@@ -72,7 +73,7 @@ describe.skipIf(missing !== undefined)('a move out of a real ZooKeeper', () => {
 
   beforeAll(async () => {
     real = await startZooKeeper({ config: { tickTime: 500, maxSessionTimeout: 10_000 } });
-    gateway = await startGateway({ memory, zookeeper: { port: 0 } });
+    gateway = await startGateway(zookeeperProtocol, { memory, zookeeper: { port: 0 } });
     [old, now] = [await WireClient.connect(real.port), await WireClient.connect(gateway.port)];
     pinging = setInterval(() => [old, now].map((client) => client!.request(OPERATION.ping).catch(() => {})), 500);
   });

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { type Session, WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
@@ -85,7 +86,9 @@ async function write(port: number, chance: SeededRandom): Promise<void> {
 
 test(`WATCHES_SEED=${SEED}: each knows the last state in the end, wherever it was connected`, async () => {
   const memory = cellInMemory();
-  const gateways = await Promise.all([1, 2].map(() => startGateway({ memory, zookeeper: { port: 0 } })));
+  const gateways = await Promise.all(
+    [1, 2].map(() => startGateway(zookeeperProtocol, { memory, zookeeper: { port: 0 } })),
+  );
   const ports = gateways.map(({ port }) => port);
   const end = new AbortController();
   const watchers = Array.from({ length: 4 }, (_, n) => new Watcher(ports, new SeededRandom(SEED + n)));

@@ -1,6 +1,7 @@
 /** What a connection promises beyond single answers: their order, and what a client may send. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { type Packet, WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import type { JuteWriter } from '../../../lib/zookeeper/wire/jute.js';
@@ -13,7 +14,7 @@ let gateway: Gateway;
 beforeAll(async () => {
   // The password of the super user is `test`.
   const superDigest = 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=';
-  gateway = await startGateway({
+  gateway = await startGateway(zookeeperProtocol, {
     zookeeper: { port: 0, maxPacketBytes: MOST_BYTES, containerCheckMs: 50, superDigest },
   });
 });

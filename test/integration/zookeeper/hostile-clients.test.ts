@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TenureError } from '../../../lib/base/errors.js';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { writeLastPart } from '../../../lib/zookeeper/server/writes.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
@@ -14,7 +15,7 @@ import { until } from '../../support/until.js';
 let gateway: Gateway;
 beforeAll(async () => {
   // A busy machine may stand still for longer than a short lease: then clients are hung up on for that.
-  gateway = await startGateway({ leaseMs: 30_000, zookeeper: { port: 0, sessionlessMs: 200 } });
+  gateway = await startGateway(zookeeperProtocol, { leaseMs: 30_000, zookeeper: { port: 0, sessionlessMs: 200 } });
 });
 afterAll(() => gateway.close());
 
@@ -99,7 +100,7 @@ test('clients that try again and again while the table is out of reach leave no 
   const put = memory.log.put.bind(memory.log);
   memory.log.put = (slot) =>
     isDown ? Promise.reject(new TenureError('RequestFailed', 'The table is out of reach.')) : put(slot);
-  const cut = await startGateway({ leaseMs: 500, memory, zookeeper: { port: 0 } });
+  const cut = await startGateway(zookeeperProtocol, { leaseMs: 500, memory, zookeeper: { port: 0 } });
   try {
     const first = await WireClient.connect(cut.port);
     isDown = true;
@@ -127,7 +128,7 @@ test('while a client writes as much as it can, the gateway has time for others b
     mostInOneTurn = Math.max(mostInOneTurn, inThisTurn);
     return put(slot);
   };
-  const busy = await startGateway({ memory, zookeeper: { port: 0 } });
+  const busy = await startGateway(zookeeperProtocol, { memory, zookeeper: { port: 0 } });
   let isOver = false;
   const count = () => {
     turns += 1;

@@ -1,6 +1,7 @@
 /** Small requests with large answers: their client gets them, and the others do not pay for it. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { writeLastPart } from '../../../lib/zookeeper/server/writes.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
@@ -13,7 +14,7 @@ let client: WireClient;
 beforeEach(async () => {
   // Nobody is hung up on here for a lease or a time-out.
   const zookeeper = { port: 0, minSessionTimeoutMs: 600_000 };
-  gateway = await startGateway({ leaseMs: 30_000, zookeeper, admin: { port: 0 } });
+  gateway = await startGateway(zookeeperProtocol, { leaseMs: 30_000, zookeeper, admin: { port: 0 } });
   client = await WireClient.connect(gateway.port);
   await set(Buffer.alloc(MB));
 });

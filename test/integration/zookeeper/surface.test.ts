@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, type ErrorName, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 
@@ -20,7 +21,7 @@ function listed(beginning: string): string[] {
 
 let gateway: Gateway;
 beforeAll(async () => {
-  gateway = await startGateway({ zookeeper: { port: 0 }, admin: { port: 0 } });
+  gateway = await startGateway(zookeeperProtocol, { zookeeper: { port: 0 }, admin: { port: 0 } });
 });
 afterAll(() => gateway.close());
 

@@ -11,8 +11,8 @@ import { makeSnapshot } from '../../../lib/cell/snapshots.js';
 import { createTable } from '../../../lib/dynamo/table.js';
 import { engineClient, startEngine } from '../../../lib/local/engine/engine.js';
 import { runnable } from '../../../lib/local/process/runnable.js';
-import { SNAPSHOT_PROGRAM } from '../../../lib/zookeeper/cell.js';
 import { zookeeper } from '../../../lib/zookeeper/machine/machine.js';
+import { SNAPSHOT_PROGRAM } from '../../../lib/zookeeper/protocol.js';
 
 const NODES = 34_000;
 const AT_A_TIME = 1_000;

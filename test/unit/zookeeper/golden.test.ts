@@ -5,6 +5,7 @@ import type { Parcel } from '../../../lib/cell/batch.js';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import type { Slot } from '../../../lib/log/store.js';
+import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
@@ -19,7 +20,7 @@ const commandsIn = (slots: readonly Slot[]) =>
 
 test("a client's requests become the commands of the golden log", async () => {
   const memory = cellInMemory();
-  const gateway = await startGateway({ memory, zookeeper: { port: 0 } });
+  const gateway = await startGateway(zookeeperProtocol, { memory, zookeeper: { port: 0 } });
   try {
     const client = await WireClient.connect(gateway.port);
     for (const request of GOLDEN.requests) {

@@ -1,97 +1,47 @@
-/** `tenure cell import`: moves the tree of a running ZooKeeper into a cell. */
-import { type Command, Option } from 'commander';
-import { show } from '../../../base/errors.js';
-import type { Imported } from '../../../zookeeper/import/import.js';
-import type { CommandCall, ToAction } from '../../command.js';
-import { EXIT, usage } from '../../failure.js';
-import { parseDurationMs } from '../../option-values.js';
-import { terminationSignal } from '../../process/termination.js';
-import { registerUpkeep } from './maintenance.js';
-import { checkCellTable } from './misplaced-cell.js';
-
-interface ImportFlags {
-  readonly cell: string;
-  readonly user?: string;
-  readonly lease?: string;
-  readonly cutOver?: boolean;
-  readonly undo?: boolean;
-}
+/** `tenure cell`: the maintenance commands that every cell has, and those of each protocol. */
+import type { Command } from 'commander';
+import type { MaintenanceOptions } from '../../../gateway/maintenance.js';
+import type { ToAction } from '../../command.js';
+import { parseCount } from '../../option-values.js';
+import { addMaintenanceCommand } from './protocol-cli.js';
+import { PROTOCOL_CLIS, type ProtocolFlags, protocolOption } from './protocols.js';
 
 export function registerCell(program: Command, toAction: ToAction): void {
   const cell = program
     .command('cell')
-    .summary('the trees that gateways serve')
-    .description('The trees that gateways serve.');
-  cell
-    .command('import <host:port>')
-    .summary('move the tree of a running ZooKeeper into a cell')
-    .description(
-      'Copies the tree of a running ZooKeeper (3.6 or later) into a cell, and then what changes, until Ctrl-C. With --cut-over it ' +
-        'stops all writes there, copies the rest, and ends: no write is lost. Then let the clients connect to the gateways. With ' +
-        '--undo they can write at the old place again.\n\nUntil the cut-over, nobody else may write to the cell.',
+    .summary('import into and maintain a cell')
+    .description('Imports into and maintains a cell: the replicated store that gateways serve.');
+  for (const protocol of Object.values(PROTOCOL_CLIS)) protocol.addCommands?.(cell, toAction);
+  addMaintenanceCommand(cell, toAction, {
+    name: 'upgrade',
+    summary: 'switch to the latest state machine version, once all gateways support it',
+    run: upgrade,
+    format: ({ version }) => `The cell is at version ${version}.`,
+  }).addOption(protocolOption());
+  addMaintenanceCommand(cell, toAction, {
+    name: 'restore',
+    summary: 'after restoring a backup: end all sessions, and skip the numbers issued since the backup',
+    run: restore,
+    format: ({ zxid }) => `All sessions have ended, and zxids go on from ${zxid}. Start the gateways.`,
+  })
+    .option(
+      '--skip <n>',
+      'more than the number of commands since the backup',
+      parseCount(1, 2 ** 31 - 1),
+      1_000_000_000,
     )
-    .requiredOption('--cell <name>', 'the cell, which is made if it is not there')
-    .option('--cut-over', 'stop the writes there, copy the rest, and end')
-    .option('--undo', 'let clients write there again, after a cut-over')
-    .option('--lease <duration>', 'as the gateways of the cell have it (default: 3s)')
-    .addOption(
-      new Option(
-        '--user <name:password>',
-        'a user that may read everything there, and change access lists: `super`, as a rule',
-      ).env('TENURE_IMPORT_USER'),
-    )
-    .addHelpText(
-      'after',
-      '\nExamples:\n  $ tenure cell import zk1:2181 --cell shop\n  $ tenure cell import zk1:2181 --cell shop --cut-over',
-    )
-    .action(toAction(importTree));
-  registerUpkeep(cell, toAction);
+    .addOption(protocolOption());
 }
 
-async function importTree(call: CommandCall<ImportFlags>): Promise<number> {
-  const { words, options, connection, print, json } = call;
-  const { cell: name, user, lease, cutOver, undo } = options;
-  if (cutOver && undo) throw usage('--cut-over and --undo exclude each other.');
-  const [, host, port] = /^(.+):(\d{1,5})$/.exec(words[0]!) ?? [];
-  if (host === undefined) throw usage(`Expected a host and a port, such as zk1:2181, but found ${words[0]}.`);
-  const { client, tableName } = connection;
-  const leaseMs = lease === undefined ? undefined : parseDurationMs('--lease', lease);
-  await checkCellTable(call, name, 'refuse'); // an import removes the nodes that the source lacks
-  if (undo) await requireCell(call, name);
-  const { Import } = await import('../../../zookeeper/import/import.js'); // no other command has use for it
-  const moving = await Import.open({ host, port: Number(port), user }, { name, leaseMs, table: { tableName, client } });
-  const say = (imported: Imported, state: string) => {
-    if (options.json) json({ ...imported, state });
-    else print(`${imported.nodes} nodes, ${imported.copied} copied and ${imported.removed} removed: ${state}.`);
-  };
-  try {
-    if (undo) {
-      const restored = await moving.undo();
-      if (options.json) json({ restored });
-      else print(`Clients can write at ${words[0]} again: ${restored} nodes have their access lists back.`);
-    } else if (cutOver) say(await moving.cutOver(), 'all is in the cell, and nobody writes there any more');
-    else {
-      let last: Imported | undefined;
-      await moving.follow(terminationSignal(), (imported) => {
-        if (last === undefined) say(imported, 'the cell is alike. What changes is copied, until Ctrl-C');
-        last = imported;
-      });
-      say(last!, 'the cell was alike just now');
-    }
-  } finally {
-    await moving.close();
-  }
-  return EXIT.done;
+async function upgrade(options: MaintenanceOptions, { protocol }: ProtocolFlags): Promise<{ version: number }> {
+  const { machine } = await PROTOCOL_CLIS[protocol].load();
+  return (await import('../../../gateway/maintenance.js')).upgrade(machine, options);
 }
 
-/** An undo copies the access lists back from the cell. Those of a new, empty cell would open the source's root to everyone. */
-async function requireCell(
-  { connection: { client, tableName } }: CommandCall<ImportFlags>,
-  name: string,
-): Promise<void> {
-  const { cellExists } = await import('../../../gateway/upkeep.js');
-  if (await cellExists({ client, tableName, name })) return;
-  throw usage(
-    `There is no cell ${show(name)} in table ${show(tableName)}. --undo needs the --cell and --table of the cut-over.`,
-  );
+async function restore(
+  options: MaintenanceOptions,
+  { protocol, skip }: ProtocolFlags & { readonly skip: number },
+): Promise<{ zxid: number }> {
+  const { machine } = await PROTOCOL_CLIS[protocol].load();
+  return (await import('../../../gateway/maintenance.js')).restore(machine, options, skip);
 }

@@ -5,9 +5,10 @@ import { EXIT, usage } from '../../failure.js';
 import { parsePort } from '../../option-values.js';
 import { untilTerminated } from '../../process/termination.js';
 import { checkCellTable } from '../cell/misplaced-cell.js';
+import { PROTOCOL_CLIS, type ProtocolFlags, protocolOption } from '../cell/protocols.js';
 import { electionNames } from '../election/table-scan.js';
 
-interface ConsoleFlags {
+interface ConsoleFlags extends ProtocolFlags {
   readonly port: number;
   readonly cell?: string;
 }
@@ -24,6 +25,7 @@ export function registerConsole(program: Command, toAction: ToAction): void {
     .argument('[election...]', 'the names of elections; all if left out')
     .option('--port <number>', 'where it listens on 127.0.0.1; 0 for a free one', parsePort, 7655)
     .option('--cell <name>', 'show this cell instead: its tree, sessions and gateways')
+    .addOption(protocolOption())
     .addHelpText('after', '\nExamples:\n  $ tenure console billing\n  $ tenure console --cell shop')
     .action(toAction(serve));
 }
@@ -53,7 +55,8 @@ async function serveCell(call: CommandCall<ConsoleFlags>, cell: string): Promise
   const { client, tableName } = connection;
   await checkCellTable(call, cell);
   const { openCellConsole } = await import('../../../console/cell-source.js');
-  const { url, close } = await openCellConsole({ cell, tableName, client, port: options.port });
+  const protocol = await PROTOCOL_CLIS[options.protocol].load();
+  const { url, close } = await openCellConsole({ protocol, cell, tableName, client, port: options.port });
   if (options.json) json({ url });
   else print(url);
   await untilTerminated();

@@ -2,6 +2,7 @@
 import '../../../support/no-aws.js';
 import { parseArgs } from 'node:util';
 import { startGateway } from '../../../../lib/gateway/gateway.js';
+import { zookeeperProtocol } from '../../../../lib/zookeeper/protocol.js';
 import { compare } from './compare.js';
 import { startZooKeeper } from './server.js';
 
@@ -20,7 +21,7 @@ async function main(): Promise<number> {
     number,
     number,
   ];
-  const [real, ours] = [await startZooKeeper(), await startGateway({ zookeeper: { port: 0 } })];
+  const [real, ours] = [await startZooKeeper(), await startGateway(zookeeperProtocol, { zookeeper: { port: 0 } })];
   let differing = 0;
   try {
     for (let at = seed; at < seed + seeds; at++) {

@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { startGateway } from '../../../../lib/gateway/gateway.js';
+import { zookeeperProtocol } from '../../../../lib/zookeeper/protocol.js';
 import { compare } from './compare.js';
 import { missingHere, startZooKeeper } from './server.js';
 
@@ -13,7 +14,7 @@ if (missing !== undefined) console.log(`[zookeeper] nothing is compared with a r
 
 test.skipIf(missing !== undefined)('what clients see is what a real ZooKeeper shows them', async () => {
   const seed = randomInt(1_000_000);
-  const [real, ours] = [await startZooKeeper(), await startGateway({ zookeeper: { port: 0 } })];
+  const [real, ours] = [await startZooKeeper(), await startGateway(zookeeperProtocol, { zookeeper: { port: 0 } })];
   try {
     for (let at = seed; at < seed + SEEDS; at++) {
       const difference = await compare(at, OPERATIONS, { real: real.port, ours: ours.port });

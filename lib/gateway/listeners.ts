@@ -1,22 +1,30 @@
 /** Where clients connect: a port for plain connections, and one for TLS. */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { TenureError } from '../../base/errors.js';
-import type { TlsOptions } from '../../gateway/options.js';
+import { TenureError } from '../base/errors.js';
 
 /** So many clients may connect at the same moment: all of a gateway that has just gone. */
 const BACKLOG = 4_096;
 
-export interface Listening {
+export interface TlsOptions {
+  /** 0 for a free port. */
+  readonly port: number;
+  /** The server's private key and certificate chain, in PEM format. */
+  readonly key: string | Buffer;
+  readonly cert: string | Buffer;
+  /** The CA of client certificates. If set, every client must present one. */
+  readonly ca?: string | Buffer | undefined;
+}
+
+export interface Listener {
   /** `127.0.0.1:2181` */
   readonly address: string;
-  readonly port: number;
   /** Takes no more clients. Those that are connected stay. */
   close(): void;
 }
 
 /** @throws TenureError `BadOption` if it cannot listen there */
-export const listenPlain = (host: string, port: number, accept: (socket: Socket) => void): Promise<Listening> =>
+export const listenPlain = (host: string, port: number, accept: (socket: Socket) => void): Promise<Listener> =>
   listen(createServer({ noDelay: true }, accept), host, port);
 
 /**
@@ -28,7 +36,7 @@ export function listenTls(
   options: TlsOptions,
   handshakeMs: number,
   accept: (socket: Socket) => void,
-): Promise<Listening> {
+): Promise<Listener> {
   const { port, key, cert, ca } = options;
   const asksClients = ca !== undefined;
   try {
@@ -42,7 +50,7 @@ export function listenTls(
   }
 }
 
-function listen(server: Server, host: string, port: number): Promise<Listening> {
+function listen(server: Server, host: string, port: number): Promise<Listener> {
   return new Promise((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
       const why = cause.code === 'EADDRINUSE' ? 'it is taken: choose another, or 0 for a free one' : cause.message;
@@ -51,7 +59,7 @@ function listen(server: Server, host: string, port: number): Promise<Listening> 
     server.listen({ host, port, backlog: BACKLOG }, () => {
       const bound = (server.address() as AddressInfo).port;
       const address = `${host.includes(':') ? `[${host}]` : host}:${bound}`;
-      resolve({ address, port: bound, close: () => server.close() });
+      resolve({ address, close: () => server.close() });
     });
   });
 }

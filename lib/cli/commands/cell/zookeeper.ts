@@ -1,0 +1,151 @@
+/** ZooKeeper in the CLI: its flags of `tenure serve`, `tenure cell import` and `tenure cell quota`. */
+import { readFile } from 'node:fs/promises';
+import { type Command, Option } from 'commander';
+import { show } from '../../../base/errors.js';
+import type { TlsOptions } from '../../../gateway/listeners.js';
+import type { MaintenanceOptions } from '../../../gateway/maintenance.js';
+import type { Imported } from '../../../zookeeper/import/import.js';
+import type { ZooKeeperProtocolOptions } from '../../../zookeeper/protocol.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT, usage } from '../../failure.js';
+import { parseCount, parseDurationMs, parsePort } from '../../option-values.js';
+import { terminationSignal } from '../../process/termination.js';
+import { checkCellTable } from './misplaced-cell.js';
+import { addMaintenanceCommand, type ProtocolCli } from './protocol-cli.js';
+
+const MB = 1_000_000;
+
+interface ServeFlags {
+  readonly zookeeper?: number;
+  readonly tls?: number;
+  readonly tlsKey?: string;
+  readonly tlsCert?: string;
+  readonly tlsCa?: string;
+  readonly superDigest?: string;
+}
+
+interface ImportFlags {
+  readonly cell: string;
+  readonly user?: string;
+  readonly lease?: string;
+  readonly cutOver?: boolean;
+  readonly undo?: boolean;
+}
+
+export const zookeeperCli: ProtocolCli = {
+  load: async () => (await import('../../../zookeeper/protocol.js')).zookeeperProtocol,
+  serveFlags: () => [
+    new Option('--zookeeper <port>', 'the port for ZooKeeper clients; 0 for a free port (default: 2181)')
+      .argParser(parsePort)
+      .implies({ protocol: 'zookeeper' }),
+    new Option('--tls <port>', 'the port for TLS clients; without --zookeeper, the only client port').argParser(
+      parsePort,
+    ),
+    new Option('--tls-key <file>', "the server's private key, in PEM format"),
+    new Option('--tls-cert <file>', "the server's certificate chain, in PEM format"),
+    new Option('--tls-ca <file>', 'require client certificates signed by this CA'),
+    new Option(
+      '--super-digest <user:hash>',
+      "the superuser: `super:` and the password hash, as in ZooKeeper's superDigest",
+    ).env('TENURE_SUPER_DIGEST'),
+  ],
+  async serveOptions(flags: ServeFlags): Promise<ZooKeeperProtocolOptions> {
+    return { zookeeper: { port: flags.zookeeper, tls: await tlsOf(flags), superDigest: flags.superDigest } };
+  },
+  addCommands,
+};
+
+async function tlsOf({ tls: port, tlsKey, tlsCert, tlsCa }: ServeFlags): Promise<TlsOptions | undefined> {
+  if (port === undefined) return undefined;
+  if (tlsKey === undefined || tlsCert === undefined) throw usage('--tls needs --tls-key and --tls-cert, two files.');
+  const [key, cert, ca] = await Promise.all([tlsKey, tlsCert, tlsCa].map(contentOf));
+  return { port, key: key!, cert: cert!, ca };
+}
+
+async function contentOf(file: string | undefined): Promise<Buffer | undefined> {
+  if (file === undefined) return undefined;
+  return readFile(file).catch((error: Error) => {
+    throw usage(`A file for TLS cannot be read: ${error.message}.`);
+  });
+}
+
+function addCommands(cell: Command, toAction: ToAction): void {
+  cell
+    .command('import <host:port>')
+    .summary('move the tree of a running ZooKeeper into a cell')
+    .description(
+      'Copies the tree of a running ZooKeeper (3.6 or later) into a cell, and then what changes, until Ctrl-C. With --cut-over it ' +
+        'stops all writes there, copies the rest, and ends: no write is lost. Then let the clients connect to the gateways. With ' +
+        '--undo they can write at the old place again.\n\nUntil the cut-over, nobody else may write to the cell.',
+    )
+    .requiredOption('--cell <name>', 'the cell, which is made if it is not there')
+    .option('--cut-over', 'stop the writes there, copy the rest, and end')
+    .option('--undo', 'let clients write there again, after a cut-over')
+    .option('--lease <duration>', 'as the gateways of the cell have it (default: 3s)')
+    .addOption(
+      new Option(
+        '--user <name:password>',
+        'a user that may read everything there, and change access lists: `super`, as a rule',
+      ).env('TENURE_IMPORT_USER'),
+    )
+    .addHelpText(
+      'after',
+      '\nExamples:\n  $ tenure cell import zk1:2181 --cell shop\n  $ tenure cell import zk1:2181 --cell shop --cut-over',
+    )
+    .action(toAction(importTree));
+  addMaintenanceCommand(cell, toAction, {
+    name: 'quota',
+    summary: 'show or set the size limit of the tree',
+    run: async (options: MaintenanceOptions, { mb }: { readonly mb?: number }) =>
+      (await import('../../../zookeeper/quota.js')).quota(options, mb && mb * MB),
+    format: ({ usedBytes, quotaBytes }) => `The tree takes ${(usedBytes / MB).toFixed(1)} of ${quotaBytes / MB} MB.`,
+  }).option('--mb <n>', 'the new quota', parseCount(1, 100_000));
+}
+
+async function importTree(call: CommandCall<ImportFlags>): Promise<number> {
+  const { words, options, connection, print, json } = call;
+  const { cell: name, user, lease, cutOver, undo } = options;
+  if (cutOver && undo) throw usage('--cut-over and --undo exclude each other.');
+  const [, host, port] = /^(.+):(\d{1,5})$/.exec(words[0]!) ?? [];
+  if (host === undefined) throw usage(`Expected a host and a port, such as zk1:2181, but found ${words[0]}.`);
+  const { client, tableName } = connection;
+  const leaseMs = lease === undefined ? undefined : parseDurationMs('--lease', lease);
+  await checkCellTable(call, name, 'refuse'); // an import removes the nodes that the source lacks
+  if (undo) await requireCell(call, name);
+  const { Import } = await import('../../../zookeeper/import/import.js'); // no other command has use for it
+  const moving = await Import.open({ host, port: Number(port), user }, { name, leaseMs, table: { tableName, client } });
+  const say = (imported: Imported, state: string) => {
+    if (options.json) json({ ...imported, state });
+    else print(`${imported.nodes} nodes, ${imported.copied} copied and ${imported.removed} removed: ${state}.`);
+  };
+  try {
+    if (undo) {
+      const restored = await moving.undo();
+      if (options.json) json({ restored });
+      else print(`Clients can write at ${words[0]} again: ${restored} nodes have their access lists back.`);
+    } else if (cutOver) say(await moving.cutOver(), 'all is in the cell, and nobody writes there any more');
+    else {
+      let last: Imported | undefined;
+      await moving.follow(terminationSignal(), (imported) => {
+        if (last === undefined) say(imported, 'the cell is alike. What changes is copied, until Ctrl-C');
+        last = imported;
+      });
+      say(last!, 'the cell was alike just now');
+    }
+  } finally {
+    await moving.close();
+  }
+  return EXIT.done;
+}
+
+/** An undo copies the access lists back from the cell. Those of a new, empty cell would open the source's root to everyone. */
+async function requireCell(
+  { connection: { client, tableName } }: CommandCall<ImportFlags>,
+  name: string,
+): Promise<void> {
+  const { cellExists } = await import('../../../gateway/maintenance.js');
+  if (await cellExists({ client, tableName, name })) return;
+  throw usage(
+    `There is no cell ${show(name)} in table ${show(tableName)}. --undo needs the --cell and --table of the cut-over.`,
+  );
+}

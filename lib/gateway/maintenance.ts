@@ -1,0 +1,73 @@
+/** Operator commands on a cell. Each joins the cell briefly, as a gateway without clients. */
+
+import { show, TenureError } from '../base/errors.js';
+import type { Entry } from '../cell/batch.js';
+import { type CellPlace, findHead, titleOf } from '../cell/dynamodb.js';
+import type { Machine } from '../cell/machine.js';
+import { type CellOptions, type CellTable, type OpenCell, observeCell, openCell } from '../cell/options.js';
+
+export interface MaintenanceOptions extends CellOptions, CellTable {
+  /** Receives errors of requests that are retried. */
+  readonly report: (error: TenureError) => void;
+}
+
+type AnyMachine = Machine<unknown, unknown, unknown, unknown>;
+type Submit<Command> = <T>(entry: Entry<Command>) => Promise<T>;
+
+/** Checks for a cell without creating it, as opening would. */
+export async function cellExists(place: CellPlace): Promise<boolean> {
+  return (await findHead(place)) !== undefined;
+}
+
+/**
+ * Upgrades the cell to the highest version that the machine supports.
+ * @throws TenureError `BadOption` while an older gateway is a member
+ */
+export function upgrade(machine: AnyMachine, options: MaintenanceOptions): Promise<{ version: number }> {
+  return withCell(machine, options, async ({ fold }, submit) => {
+    const { version } = machine;
+    if (fold.version < version && fold.behind(version).length === 0) await submit({ do: 'upgrade', version });
+    if (fold.version === version) return { version };
+    const older = fold.behind(version).map(({ pokedAt }) => pokedAt ?? 'one without an address');
+    throw new TenureError(
+      'BadOption',
+      `Some gateways do not know version ${version}: ${older.join(', ')}. Update them first.`,
+    );
+  });
+}
+
+/**
+ * Prepares a cell that was restored from a backup: ends all sessions, and advances all counters by `skip`.
+ * @throws TenureError `BadOption` if a sequence number would overflow
+ */
+export function restore(machine: AnyMachine, options: MaintenanceOptions, skip: number): Promise<{ zxid: number }> {
+  return withCell(machine, options, async ({ fold }, submit) => {
+    if (await submit({ do: 'restore', skip })) return { zxid: fold.index };
+    throw new TenureError(
+      'BadOption',
+      `Sequence numbers end at 2147483647, and one cannot skip ${skip}. Nothing was changed. Choose a smaller --skip.`,
+    );
+  });
+}
+
+/** Joins an existing cell for the duration of `work`. */
+export async function withCell<S, C, R, E, T>(
+  machine: Machine<S, C, R, E>,
+  options: MaintenanceOptions,
+  work: (cell: OpenCell<S, C, R, E>['cell'], submit: Submit<C>) => Promise<T>,
+): Promise<T> {
+  const { name, tableName, report } = options;
+  const existing = await observeCell(options, machine); // opening would create a cell under a mistyped name
+  if (!existing) throw new TenureError('BadOption', `There is no ${titleOf(name)} in table ${show(tableName)}.`);
+  existing.close();
+  let onLost = () => {};
+  const listener = { events: () => {}, sessionLost: () => {}, hangUp: () => onLost() };
+  const { cell, close } = await openCell(options, { machine, listener, report });
+  const submit: Submit<C> = (entry) =>
+    new Promise((resolve, reject) => {
+      const message = 'The command was cut off from the cell, and may have taken effect. Run it again.';
+      onLost = () => reject(new TenureError('RequestFailed', message));
+      cell.order<never>(entry, (outcome) => (outcome.ok ? resolve(outcome.value) : onLost()));
+    });
+  return work(cell, submit).finally(close);
+}

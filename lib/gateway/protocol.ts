@@ -1,0 +1,84 @@
+/** The interface between the gateway and a wire protocol. A protocol supplies a state machine and a server; the gateway does the rest. */
+import type { Hono } from 'hono';
+import type { Clock } from '../base/clock.js';
+import type { Machine } from '../cell/machine.js';
+import type { CellListener, CellView } from '../cell/types.js';
+
+export interface Protocol<State, Command, Result, Event, Options = unknown> {
+  readonly machine: Machine<State, Command, Result, Event>;
+  /** The path of a program that calls `runSnapshotThread(machine)`. Default: the serving thread takes snapshots. */
+  readonly snapshotProgram?: string;
+  readonly inspector: Inspector<State>;
+  /**
+   * Validates the protocol's options before anything is opened.
+   * @returns the factory of the server, which is called once the cell is open
+   * @throws TenureError `BadOption`
+   */
+  configure(options: Options, host: Host): (cell: CellView<State, Command, Result>) => ProtocolServer<Event>;
+}
+
+/** For code that passes a protocol's state and commands along without reading them. */
+// biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
+export type AnyProtocol = Protocol<any, any, any, any>;
+
+/** The gateway's settings and effects, as a protocol needs them. */
+export interface Host {
+  /** The address to bind to. */
+  readonly address: string;
+  /** The lease of the cell. No session timeout may be shorter. */
+  readonly leaseMs: number;
+  readonly clock: Clock;
+  /** Reports an unexpected error in a request. The server keeps running. */
+  readonly report: (cause: unknown) => void;
+}
+
+/** Serves the clients of one gateway, and receives the cell's events for them. */
+export interface ProtocolServer<Event> extends CellListener<Event> {
+  /**
+   * Binds the client ports. If it fails, the gateway calls {@link close}.
+   * @returns `host:port` by endpoint name, the main endpoint first
+   * @throws TenureError `BadOption`
+   */
+  listen(): Promise<Readonly<Record<string, string>>>;
+  /** Stops accepting clients. Open connections end later, with `hangUp`. */
+  close(): void;
+  load(): ServerLoad;
+  /** The samples for `/metrics`, under the names that the protocol's own dashboards expect. */
+  metrics(): readonly Sample[];
+  /** Adds the protocol's own routes to the admin endpoint. */
+  addAdminRoutes?(app: Hono): void;
+}
+
+export interface ServerLoad {
+  readonly clients: number;
+  /** Requests in flight. */
+  readonly outstanding: number;
+  /** Responses since the start. */
+  readonly responses: number;
+  /** The sum of their latencies. */
+  readonly totalMs: number;
+}
+
+export interface Sample {
+  readonly name: string;
+  readonly type: 'counter' | 'gauge';
+  readonly value: number;
+}
+
+/** Presents a machine's state as a tree of `/`-separated paths, for metrics and the console. */
+export interface Inspector<State> {
+  size(state: State): { readonly nodes: number; readonly bytes: number };
+  node(state: State, path: string): InspectedNode | undefined;
+  /** Counts the nodes that are deleted when the session ends. */
+  ownedBy(state: State, session: number): number;
+}
+
+export interface InspectedNode {
+  /** The protocol's own term, such as `ephemeral`. */
+  readonly kind: string;
+  /** The owning session, or 0. */
+  readonly session: number;
+  readonly version: number;
+  readonly bytes: number;
+  readonly children: ReadonlySet<string> | undefined;
+}

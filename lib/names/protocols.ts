@@ -1,0 +1,31 @@
+/** The protocols that a gateway can serve, as plain data: the CLI and the `Cell` construct read it without loading a server. */
+
+export interface ProtocolPort {
+  /** The construct id of its load balancer listener. */
+  readonly id: string;
+  /** The flag of `tenure serve` that sets the port and selects the protocol. */
+  readonly flag: string;
+  readonly port: number;
+}
+
+export interface ProtocolDescription {
+  /** The protocol's name in messages. */
+  readonly title: string;
+  /** The client ports. The first is the default port. */
+  readonly ports: readonly [ProtocolPort, ...ProtocolPort[]];
+  /** The entry point of the snapshot thread, relative to the package root and without an extension. */
+  readonly snapshotProgram: string;
+}
+
+/** A protocol that the gateways of a cell can serve. */
+export type ProtocolName = 'zookeeper';
+
+export const DEFAULT_PROTOCOL: ProtocolName = 'zookeeper';
+
+export const PROTOCOLS: Readonly<Record<ProtocolName, ProtocolDescription>> = {
+  zookeeper: {
+    title: 'ZooKeeper',
+    ports: [{ id: 'ZooKeeper', flag: 'zookeeper', port: 2181 }],
+    snapshotProgram: 'lib/zookeeper/snapshot-program',
+  },
+};

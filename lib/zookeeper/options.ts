@@ -1,0 +1,69 @@
+/** The options of the ZooKeeper server, their defaults and their validation. */
+
+import { TenureError } from '../base/errors.js';
+import { wholeMs, wholeNumber } from '../base/option-checks.js';
+import type { TlsOptions } from '../gateway/listeners.js';
+
+/** The names in parentheses are ZooKeeper's own. Times are in milliseconds. */
+export interface ZooKeeperOptions {
+  /** The plaintext port (`clientPort`); 0 for a free one. Default 2181, or none if only `tls` is given. */
+  readonly port?: number | undefined;
+  /** The TLS listener (`secureClientPort`). */
+  readonly tls?: TlsOptions | undefined;
+  /** The unit of the default session timeouts (`tickTime`). Default 2,000. */
+  readonly tickTimeMs?: number | undefined;
+  /** The shortest session timeout. Default: 2 ticks. Never shorter than the lease of the cell. */
+  readonly minSessionTimeoutMs?: number | undefined;
+  /** The longest session timeout. Default: 20 ticks. */
+  readonly maxSessionTimeoutMs?: number | undefined;
+  /** The largest request (`jute.maxbuffer`). A client that sends more is disconnected. Default 1,048,575. */
+  readonly maxPacketBytes?: number | undefined;
+  /** The connection limit (`maxCnxns`). Default 20,000. */
+  readonly maxConnections?: number | undefined;
+  /** How long a connection may stay open without a session (`zookeeper.nio.sessionlessCnxnTimeout`). Default 10,000. */
+  readonly sessionlessMs?: number | undefined;
+  /** The limit on the watches of all clients together. Default 1,000,000. */
+  readonly maxWatches?: number | undefined;
+  /** How often expired container and TTL nodes are deleted (`znode.container.checkIntervalMs`). Default 60,000. */
+  readonly containerCheckMs?: number | undefined;
+  /** The superuser: `super:` and the hash of `super:password` (`superDigest`). Default: none. */
+  readonly superDigest?: string | undefined;
+}
+
+type WithoutDefault = 'port' | 'tls' | 'superDigest';
+
+/** Validated options, with the defaults filled in. */
+export type ZooKeeperSettings = Pick<ZooKeeperOptions, WithoutDefault> &
+  Readonly<Record<Exclude<keyof ZooKeeperOptions, WithoutDefault>, number>>;
+
+const MAX_MS = 86_400_000;
+
+/** @throws TenureError `BadOption` */
+export function resolveSettings(options: ZooKeeperOptions, leaseMs: number): ZooKeeperSettings {
+  const { tls, port = tls === undefined ? 2181 : undefined } = options;
+  const tickTimeMs = wholeMs('tickTimeMs', options.tickTimeMs ?? 2_000, 1, MAX_MS);
+  const shortest = options.minSessionTimeoutMs ?? Math.max(leaseMs, 2 * tickTimeMs);
+  const minSessionTimeoutMs = wholeMs('minSessionTimeoutMs', shortest, leaseMs, MAX_MS);
+  const longest = options.maxSessionTimeoutMs ?? Math.max(minSessionTimeoutMs, 20 * tickTimeMs);
+  return {
+    port,
+    tls,
+    tickTimeMs,
+    minSessionTimeoutMs,
+    maxSessionTimeoutMs: wholeMs('maxSessionTimeoutMs', longest, minSessionTimeoutMs, MAX_MS),
+    maxPacketBytes: wholeNumber('maxPacketBytes', options.maxPacketBytes ?? 0xf_ffff, 1_024, 64 << 20),
+    maxConnections: wholeNumber('maxConnections', options.maxConnections ?? 20_000, 1, 1_000_000),
+    sessionlessMs: wholeMs('sessionlessMs', options.sessionlessMs ?? 10_000, 1, MAX_MS),
+    maxWatches: wholeNumber('maxWatches', options.maxWatches ?? 1_000_000, 0, 100_000_000),
+    superDigest: checkDigest(options.superDigest),
+    containerCheckMs: wholeMs('containerCheckMs', options.containerCheckMs ?? 60_000, 1, MAX_MS),
+  };
+}
+
+function checkDigest(value: unknown): string | undefined {
+  if (value === undefined || (typeof value === 'string' && /^[^:]+:[^:]+$/.test(value))) return value;
+  throw new TenureError(
+    'BadOption',
+    '`superDigest` must be a name, a colon and the hash of its password: `super:D/In...`.',
+  );
+}
