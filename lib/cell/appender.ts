@@ -12,7 +12,7 @@ import { bytesOf, type Entry, Packing, type Parcel } from './batch.js';
 import type { CellContext } from './context.js';
 import { OutOfStep, type Replica, reportPassing } from './replica.js';
 import type { Ran } from './replicated-state.js';
-import type { Snapshotter } from './snapshotter.js';
+import type { Snapshotter } from './snapshot/snapshotter.js';
 import type { Then } from './types.js';
 import { restMs } from './write-fairness.js';
 

@@ -6,7 +6,7 @@ import type { Once } from '../base/latch.js';
 import type { Chance } from '../base/random.js';
 import type { LogStore } from '../log/store.js';
 import type { Machine } from './machine.js';
-import type { Pointer, SnapshotStore } from './snapshot-store.js';
+import type { Pointer, SnapshotStore } from './snapshot/store.js';
 
 /** How long things last in a cell. All in ms. */
 export interface CellTimings {

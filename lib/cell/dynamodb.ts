@@ -16,7 +16,7 @@ import { itemsWithPrefix } from '../dynamo/paging.js';
 import { type Attributes, must, parse, text, whole } from '../dynamo/schema.js';
 import { DynamoLogStore } from '../log/dynamodb.js';
 import type { CellEffects } from './context.js';
-import type { Pointer, SnapshotStore } from './snapshot-store.js';
+import type { Pointer, SnapshotStore } from './snapshot/store.js';
 
 /** The format of all items that this version reads and writes. */
 const FORMAT = 1;

@@ -1,6 +1,6 @@
 /** Snapshots in memory: for a cell that lives as long as its process, for tests, and for simulations. */
 import { TenureError } from '../base/errors.js';
-import type { Pointer, SnapshotStore } from './snapshot-store.js';
+import type { Pointer, SnapshotStore } from './snapshot/store.js';
 
 export class MemorySnapshots implements SnapshotStore {
   /** @param covered called with the last slot that is in the present snapshot */

@@ -15,7 +15,7 @@ import type { Machine } from './machine.js';
 import { MemorySnapshots } from './memory.js';
 import { CellObserver } from './observer.js';
 import type { Ran } from './replicated-state.js';
-import { inThread } from './snapshot-thread.js';
+import { inThread } from './snapshot/thread.js';
 import type { CellListener } from './types.js';
 
 /** How many slots the log of a new cell has. */

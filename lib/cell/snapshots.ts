@@ -5,7 +5,7 @@
 import { sleep } from '../base/clock.js';
 import type { CellContext } from './context.js';
 import { Fold } from './replicated-state.js';
-import type { Pointer } from './snapshot-store.js';
+import type { Pointer } from './snapshot/store.js';
 
 type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'log' | 'snapshots' | 'clock'>;
 

@@ -1,11 +1,11 @@
 /** ZooKeeper's tree as a state machine: what version 3.9 does, command by command. */
 import type { Applied, Moment } from '../../cell/machine.js';
-import { allows, OPEN } from './access.js';
-import { copy } from './copying.js';
+import { allows, OPEN } from './acl.js';
+import { copy } from './copy.js';
 import { drop, newNode, type Run, run } from './operations.js';
 import { CONFIG, OWN } from './paths.js';
 import { read, reapable } from './reads.js';
-import { restore, save } from './saved.js';
+import { restore, save } from './snapshot.js';
 import { Tree } from './tree.js';
 import {
   type AnyCommand,

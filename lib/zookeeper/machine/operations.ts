@@ -3,7 +3,7 @@
  * the tree.
  */
 import type { Moment } from '../../cell/machine.js';
-import { accessFor, allows, OPEN } from './access.js';
+import { accessFor, allows, OPEN } from './acl.js';
 import { isValid, OWN, parentOf, sequenceSuffix } from './paths.js';
 import { charge, exceedsQuota, measure } from './quotas.js';
 import { byteLength, type Node, statOf, type Tree } from './tree.js';

@@ -1,5 +1,5 @@
 /** What is read of a gateway's own state. */
-import { allows, withoutHashes } from './access.js';
+import { allows, withoutHashes } from './acl.js';
 import { statOf, type Tree } from './tree.js';
 import { type Found, type Identity, PERMISSION, type Query, type Reap, type Refused } from './types.js';
 

@@ -2,7 +2,7 @@
  * What nodes count towards the quota of the whole tree: about the bytes that they take in memory. These numbers are rules of version 2, and
  * other numbers need another version.
  */
-import { OPEN } from './access.js';
+import { OPEN } from './acl.js';
 import type { Access } from './types.js';
 
 export const DEFAULT_QUOTA = 64_000_000;

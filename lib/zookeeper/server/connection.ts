@@ -5,7 +5,7 @@ import type { Outcome, SessionHandle } from '../../cell/types.js';
 import type { Found, Identity, Query, Stat, TreeEvent } from '../machine/types.js';
 import { ERROR, type ErrorName, OPERATION, RequestError } from '../wire/codes.js';
 import { JuteReader, JuteWriter, MalformedPacket } from '../wire/jute.js';
-import { PacketSocket } from '../wire/packet-socket.js';
+import { PacketSocket } from './packet-socket.js';
 import { authenticated, plainAddress } from './authentication.js';
 import type { Context, Peer } from './context.js';
 import { answerWord } from './four-letter-words.js';

@@ -1,5 +1,5 @@
 /** The program of the thread that makes a snapshot of the tests' own machine. */
-import { runSnapshotThread } from '../../../lib/cell/snapshot-thread.js';
+import { runSnapshotThread } from '../../../lib/cell/snapshot/thread.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
 
 await runSnapshotThread(ledger);

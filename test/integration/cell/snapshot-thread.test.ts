@@ -5,7 +5,7 @@ import { Latch } from '../../../lib/base/latch.js';
 import { programBeside } from '../../../lib/base/thread.js';
 import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
-import { inThread } from '../../../lib/cell/snapshot-thread.js';
+import { inThread } from '../../../lib/cell/snapshot/thread.js';
 import { runnable } from '../../../lib/local/process/runnable.js';
 import { gate, type Scene, test } from '../../support/scene.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';

@@ -6,7 +6,7 @@ import '../../support/no-aws.js';
 import { Latch } from '../../../lib/base/latch.js';
 import { Cell } from '../../../lib/cell/cell.js';
 import { effectsOf } from '../../../lib/cell/dynamodb.js';
-import { inThread } from '../../../lib/cell/snapshot-thread.js';
+import { inThread } from '../../../lib/cell/snapshot/thread.js';
 import { makeSnapshot } from '../../../lib/cell/snapshots.js';
 import { createTable } from '../../../lib/dynamo/table.js';
 import { engineClient, startEngine } from '../../../lib/local/engine/engine.js';

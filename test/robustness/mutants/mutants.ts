@@ -19,7 +19,7 @@ import { PEERS_MUTANTS } from './peers.js';
 import { RECIPE_MUTANTS } from './recipes.js';
 import { SESSION_MUTANTS } from './sessions.js';
 import { TABLE_MUTANTS } from './table.js';
-import { UPKEEP_MUTANTS } from './upkeep.js';
+import { UPKEEP_MUTANTS } from './cell-maintenance.js';
 import { WORKFORCE_MUTANTS } from './workforce.js';
 
 export type { Mutant } from './mutant.js';

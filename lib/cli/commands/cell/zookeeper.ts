@@ -97,7 +97,7 @@ function addCommands(cell: Command, toAction: ToAction): void {
     name: 'quota',
     summary: 'show or set the size limit of the tree',
     run: async (options: MaintenanceOptions, { mb }: { readonly mb?: number }) =>
-      (await import('../../../zookeeper/quota.js')).quota(options, mb && mb * MB),
+      (await import('../../../zookeeper/maintenance.js')).quota(options, mb && mb * MB),
     format: ({ usedBytes, quotaBytes }) => `The tree takes ${(usedBytes / MB).toFixed(1)} of ${quotaBytes / MB} MB.`,
   }).option('--mb <n>', 'the new quota', parseCount(1, 100_000));
 }

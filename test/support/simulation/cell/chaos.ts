@@ -3,7 +3,7 @@ import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { mishapsOf } from '../cluster/mishaps.js';
 import type { Gateway } from './gateway.js';
 import { ledger } from './ledger.js';
-import { CellWorld, LEASE_MS } from './world.js';
+import { CellWorld, LEASE_MS } from './simulation.js';
 
 /** How often requests suffer what. */
 export const RATES = {

@@ -3,7 +3,7 @@ import type { SessionHandle } from '../../../../lib/cell/types.js';
 import { Connection, type Gateway } from './gateway.js';
 import type { LedgerCommand } from './ledger.js';
 import { SLOT_BYTES } from './stores.js';
-import type { CellWorld } from './world.js';
+import type { CellWorld } from './simulation.js';
 
 export class Client {
   session: SessionHandle | undefined;

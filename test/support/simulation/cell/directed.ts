@@ -2,7 +2,7 @@
 import type { Outcome, SessionHandle, Then } from '../../../../lib/cell/types.js';
 import type { Script } from '../../../../lib/simulation/kernel/network.js';
 import type { Gateway, LedgerCell } from './gateway.js';
-import { type CellWorld, LEASE_MS } from './world.js';
+import { type CellWorld, LEASE_MS } from './simulation.js';
 
 export const SECRET = Buffer.from('secret');
 export const TTL_MS = 20 * LEASE_MS;

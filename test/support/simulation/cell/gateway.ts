@@ -5,7 +5,7 @@ import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
 import type { World } from '../../../../lib/simulation/kernel/scheduler.js';
 import type { LedgerCommand, LedgerEvent, LedgerState } from './ledger.js';
-import type { Truth } from './truth.js';
+import type { Truth } from './checker.js';
 
 export type LedgerCell = Cell<LedgerState, LedgerCommand, number, LedgerEvent>;
 

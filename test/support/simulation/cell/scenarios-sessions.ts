@@ -3,7 +3,7 @@ import type { SessionHandle, Then } from '../../../../lib/cell/types.js';
 import { MAX_LEASE_MS } from '../../../../lib/lease/timing.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { answer, SECRET, served, session, TTL_MS, write } from './directed.js';
-import { CellWorld, LEASE_MS } from './world.js';
+import { CellWorld, LEASE_MS } from './simulation.js';
 
 export const SESSION_SCENARIOS = [
   scenario('a client that is heard within its time-out keeps its session, by the fastest clock', async () => {

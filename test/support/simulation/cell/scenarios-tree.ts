@@ -2,7 +2,7 @@
 
 import type { Entry } from '../../../../lib/cell/batch.js';
 import { Fold } from '../../../../lib/cell/replicated-state.js';
-import { OPEN } from '../../../../lib/zookeeper/machine/access.js';
+import { OPEN } from '../../../../lib/zookeeper/machine/acl.js';
 import { zookeeper } from '../../../../lib/zookeeper/machine/machine.js';
 import type { AnyCommand, Create, Multi, Operation } from '../../../../lib/zookeeper/machine/types.js';
 import { must, scenario } from '../cluster/scenarios.js';

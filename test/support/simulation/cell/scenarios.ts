@@ -8,9 +8,9 @@ import { chaos, chaosWithPokes } from './chaos.js';
 import { answer, SECRET, served, session, TTL_MS, write, writeOn } from './directed.js';
 import { SESSION_SCENARIOS } from './scenarios-sessions.js';
 import { TREE_SCENARIOS } from './scenarios-tree.js';
-import { UPKEEP_SCENARIOS } from './scenarios-upkeep.js';
+import { UPKEEP_SCENARIOS } from './scenarios-maintenance.js';
 import { SLOT_BYTES } from './stores.js';
-import { CellWorld, LEASE_MS } from './world.js';
+import { CellWorld, LEASE_MS } from './simulation.js';
 
 const SCENARIOS = [
   scenario('cells under faults of all kinds', () => firstWorlds('cell', 150, chaos)),

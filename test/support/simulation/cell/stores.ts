@@ -2,7 +2,7 @@
 
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { CellEffects } from '../../../../lib/cell/context.js';
-import type { Pointer } from '../../../../lib/cell/snapshot-store.js';
+import type { Pointer } from '../../../../lib/cell/snapshot/store.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
 import type { Appended, Following, Slot } from '../../../../lib/log/store.js';
 

@@ -12,7 +12,7 @@ import { Client } from './client.js';
 import { Gateway } from './gateway.js';
 import { ledger } from './ledger.js';
 import { CellTable, type Send, storesOf } from './stores.js';
-import { Truth } from './truth.js';
+import { Truth } from './checker.js';
 
 export const LEASE_MS = 3_000;
 const TIMINGS: CellTimings = { leaseMs: LEASE_MS, drift: 0.01, pollMs: 250 };

@@ -3,7 +3,7 @@ import { must, scenario } from '../cluster/scenarios.js';
 import { RATES, settled } from './chaos.js';
 import { answer, served, session, write, writeOn } from './directed.js';
 import type { Gateway } from './gateway.js';
-import { CellWorld, LEASE_MS } from './world.js';
+import { CellWorld, LEASE_MS } from './simulation.js';
 
 /** Resolves with the version of the cell after it. */
 async function upgrade(on: CellWorld, { cell }: Gateway, version = 2): Promise<number> {

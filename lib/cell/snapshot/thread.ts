@@ -5,16 +5,16 @@
 import { once } from 'node:events';
 import { MessageChannel, type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { DeleteItemCommand, GetItemCommand, PutItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
-import { show, TenureError } from '../base/errors.js';
-import type { Once } from '../base/latch.js';
-import { startThread } from '../base/thread.js';
-import type { Sender } from '../dynamo/client.js';
-import type { Item } from '../dynamo/item.js';
-import type { SnapshotThread } from './context.js';
-import { type CellPlace, effectsOf, type Head, titleOf } from './dynamodb.js';
-import type { Machine } from './machine.js';
-import type { Pointer } from './snapshot-store.js';
-import { makeSnapshot } from './snapshots.js';
+import { show, TenureError } from '../../base/errors.js';
+import type { Once } from '../../base/latch.js';
+import { startThread } from '../../base/thread.js';
+import type { Sender } from '../../dynamo/client.js';
+import type { Item } from '../../dynamo/item.js';
+import type { SnapshotThread } from '../context.js';
+import { type CellPlace, effectsOf, type Head, titleOf } from '../dynamodb.js';
+import type { Machine } from '../machine.js';
+import type { Pointer } from './store.js';
+import { makeSnapshot } from '../snapshots.js';
 
 const COMMANDS: readonly (new (input: never) => object)[] = [
   GetItemCommand,

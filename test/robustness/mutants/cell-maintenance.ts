@@ -55,7 +55,7 @@ export const UPKEEP_MUTANTS: readonly Mutant[] = [
     number: 359,
     name: 'a snapshot is without the quota',
     breaks: 'a snapshot leads to the same',
-    patches: [at('lib/zookeeper/machine/saved.ts')('yield { quota: tree.quota };', ';')],
+    patches: [at('lib/zookeeper/machine/snapshot.ts')('yield { quota: tree.quota };', ';')],
     by: FULL,
   },
   {

@@ -1,5 +1,5 @@
 /** Where snapshots are kept, as an interface: `dynamodb.ts` is the one that ships, `memory.ts` is for cells in memory. */
-import type { CallOptions } from '../base/call-options.js';
+import type { CallOptions } from '../../base/call-options.js';
 
 /** Which snapshot is the present one. */
 export interface Pointer {

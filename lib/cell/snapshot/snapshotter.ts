@@ -1,11 +1,11 @@
 /** When this gateway makes a snapshot: before the log has grown long for a gateway that starts, and before it has no room left. */
-import { sleep } from '../base/clock.js';
-import type { Once } from '../base/latch.js';
-import type { CellContext } from './context.js';
-import type { Replica } from './replica.js';
-import { reportPassing } from './replica.js';
-import type { Pointer } from './snapshot-store.js';
-import { makeSnapshot } from './snapshots.js';
+import { sleep } from '../../base/clock.js';
+import type { Once } from '../../base/latch.js';
+import type { CellContext } from '../context.js';
+import type { Replica } from '../replica.js';
+import { reportPassing } from '../replica.js';
+import type { Pointer } from './store.js';
+import { makeSnapshot } from '../snapshots.js';
 
 /** A log that is shorter than this is not worth a snapshot. */
 const LEAST_BYTES = 1_000_000;

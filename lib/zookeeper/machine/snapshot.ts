@@ -1,5 +1,5 @@
 /** The tree as JSON, for snapshots: one row for each node, sorted by path, so that equal trees give equal text. */
-import { OPEN, shared } from './access.js';
+import { OPEN, shared } from './acl.js';
 import type { Node, Tree } from './tree.js';
 import type { Access, NodeKind } from './types.js';
 import { DEFAULT_QUOTA } from './weight.js';

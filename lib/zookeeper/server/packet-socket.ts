@@ -1,9 +1,9 @@
 /** A socket that carries packets, and goes no faster than both ends can. */
 import type { Socket } from 'node:net';
 import type { Clock } from '../../base/clock.js';
-import type { Backlog } from '../server/backlog.js';
-import type { Context } from '../server/context.js';
-import { BadLength, PacketSplitter } from './packet-splitter.js';
+import type { Backlog } from './backlog.js';
+import type { Context } from './context.js';
+import { BadLength, PacketSplitter } from '../wire/packet-splitter.js';
 
 /** So much may wait for a client to read it: then no more of its requests are taken. */
 const FULL_BYTES = 1 << 20;

@@ -1,6 +1,6 @@
 /** Nodes that come from another server, with the versions and the counters that they have there. */
 import type { Moment } from '../../cell/machine.js';
-import { shared } from './access.js';
+import { shared } from './acl.js';
 import { drop, event, newNode } from './operations.js';
 import { OWN, parentOf, quotaKeptAt, usageOf } from './paths.js';
 import { charge, measure } from './quotas.js';
