@@ -7,7 +7,7 @@
 export { isTenureError, TenureError, type TenureErrorCode } from './base/errors.js';
 export { type AnyDynamoDBClient, leaseClientConfig } from './dynamo/client.js';
 export { createTable } from './dynamo/table.js';
-export type { TryOptions, TryResult } from './election/campaign/try.js';
+export type { TryOptions, TryResult } from './election/campaign/try-run.js';
 export type { Effects, GivenEffects } from './election/context.js';
 export { Election } from './election/election.js';
 export type { CampaignOptions, Challenged, UntilOptions } from './election/election-calls.js';

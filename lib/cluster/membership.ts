@@ -9,7 +9,7 @@ import { itemBytes, toItem } from '../dynamo/item.js';
 import { checkId, ownId } from '../election/candidate-id.js';
 import { fargateId } from '../election/environment.js';
 import type { WakeOptions } from '../election/options.js';
-import { resolveWake } from '../election/resolved-options.js';
+import { resolveWake } from '../election/options.js';
 import { copyValue, hasReservedKey } from '../lease/value.js';
 import type { ClusterContext } from './context.js';
 import { type GivenDetails, isTexts, type MemberDetails } from './member.js';

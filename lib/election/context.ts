@@ -11,7 +11,7 @@ import type { LeaseStore } from '../lease/store.js';
 import { Emitter } from './events.js';
 import { type Guardian, ProcessGuardian } from './guardian/guardian.js';
 import type { ElectionOptions } from './options.js';
-import { type ResolvedOptions, resolveOptions } from './resolved-options.js';
+import { type ResolvedOptions, resolveOptions } from './options.js';
 import { DynamoRosterStore, type RosterStore } from './roster/roster-store.js';
 import { type ExpiryTimerSender, Notices } from './timers/expiry-timer.js';
 import { sqsPost } from './timers/sqs-queue.js';

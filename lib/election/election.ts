@@ -1,22 +1,25 @@
 /** The face of Tenure: one election, as users call it. It checks what comes in; its parts do the work. */
 import { TenureError } from '../base/errors.js';
+import { anySet, firstOf, Latch, type Once } from '../base/latch.js';
 import { bad, checkFlag, givenOf } from '../base/option-checks.js';
-import type { LeaseRecord } from '../lease/record.js';
+import type { LeaseRecord, Version } from '../lease/record.js';
+import { Candidate } from './campaign/candidate.js';
 import { OPERATOR_RANK } from './campaign/challenge-rules.js';
-import { resolveTrying, type TryOptions, type TryResult } from './campaign/try.js';
+import { resolveTrying, type TryOptions, type TryResult } from './campaign/try-run.js';
 import { type AcceptedEffects, type Context, contextOf, type GivenEffects } from './context.js';
 import { type CampaignOptions, type Challenged, checkSignal, type UntilOptions } from './election-calls.js';
 import { optionsFromEnvironment } from './environment.js';
 import type { CandidateState, EventName, Listener } from './events.js';
 import { type LeaderStatus, officeOf } from './leader-status.js';
-import { Lifecycle } from './lifecycle.js';
+import { Observer } from './observer.js';
 import { type ChallengeOptions, challenge, type Revocation, resolveChallenge, revoke } from './operator.js';
 import type { ElectionOptions } from './options.js';
 import { readNow } from './request.js';
-import { listRoster } from './roster/roster.js';
+import { listRoster, Roster } from './roster/roster.js';
 import type { RosterMember } from './roster/succession.js';
 import type { Leadership } from './term/leadership.js';
 import type { Work } from './term/work.js';
+import { Waker } from './wake/waker.js';
 
 /**
  * One candidate in one election. Making it sends nothing; it observes when asked, and stands by {@link run}, {@link tryRun} or
@@ -32,7 +35,13 @@ export class Election implements AsyncDisposable {
   /** The election's name. */
   readonly name: string;
   readonly #context: Context;
-  readonly #lifecycle: Lifecycle;
+  readonly #roster: Roster | undefined;
+  readonly #candidate: Candidate;
+  readonly #observer: Observer;
+  readonly #closed = new Latch();
+  /** Set when the current call of `run`, `tryRun` or `campaign` ends; undefined if there is none. */
+  #campaignEnded: Once | undefined;
+  #closing: Promise<void> | undefined;
 
   /**
    * @param options see {@link ElectionOptions}
@@ -40,9 +49,21 @@ export class Election implements AsyncDisposable {
    * @throws TenureError `BadOption` or `RecordTooLarge`: what was expected, what came, what to do
    */
   constructor(options: ElectionOptions, effects: GivenEffects | AcceptedEffects = {}) {
-    this.#context = contextOf(options, effects);
-    this.#lifecycle = new Lifecycle(this.#context);
-    this.name = this.#context.election;
+    const context = contextOf(options, effects);
+    const { rosterStore, succession, wake, emitter } = context;
+    this.#context = context;
+    this.name = context.election;
+    const isListed = succession !== undefined || wake !== undefined;
+    this.#roster = isListed && rosterStore ? new Roster(context, rosterStore, succession) : undefined;
+    if (wake !== undefined && this.#roster !== undefined) {
+      const waker = new Waker(context, this.#roster, (named) => this.#wake(named));
+      this.#roster.listen = () => waker.listen();
+    }
+    this.#candidate = new Candidate(context, this.#roster);
+    this.#observer = new Observer(context, () => this.#isInformed(), this.#closed);
+    emitter.on('state', () => {
+      if (!this.#isInformed()) this.#observer.wake();
+    });
   }
 
   /**
@@ -68,7 +89,7 @@ export class Election implements AsyncDisposable {
 
   /** Where this candidate is in its life; `idle` while it does not stand. */
   get state(): CandidateState {
-    return this.#lifecycle.candidate.state;
+    return this.#candidate.state;
   }
 
   /**
@@ -92,12 +113,14 @@ export class Election implements AsyncDisposable {
   async run(work: Work, options: UntilOptions = {}): Promise<void> {
     if (typeof work !== 'function') throw bad('The work of run()', 'a function that is given the leadership', work);
     const signal = checkSignal('run()', options, ['signal']);
-    const { candidate, roster } = this.#lifecycle;
-    await this.#lifecycle.stand(async (stop) => {
-      const leave = roster?.enter();
-      await candidate.run(work, stop).finally(leave);
-      await roster?.left(); // a process that ends now leaves nothing behind
-    }, signal);
+    const { stop, finish } = this.#startCampaign(signal);
+    try {
+      const leaveRoster = this.#roster?.enter();
+      await this.#candidate.run(work, stop).finally(leaveRoster);
+      await this.#roster?.left(); // so that a process that exits now leaves no roster entry behind
+    } finally {
+      finish();
+    }
   }
 
   /**
@@ -121,7 +144,8 @@ export class Election implements AsyncDisposable {
     if (typeof work !== 'function') throw bad('The work of tryRun()', 'a function that is given the leadership', work);
     const trying = resolveTrying(options);
     const signal = checkSignal('tryRun()', options);
-    const tried = await this.#lifecycle.stand((stop) => this.#lifecycle.candidate.tryRun(work, stop, trying), signal);
+    const { stop, finish } = this.#startCampaign(signal);
+    const tried = await this.#candidate.tryRun(work, stop, trying).finally(finish);
     await this.#context.notices.settled(); // a function that has returned is frozen
     if ('why' in tried) {
       const { why, cause } = tried;
@@ -144,7 +168,27 @@ export class Election implements AsyncDisposable {
   async campaign(options: CampaignOptions = {}): Promise<Leadership> {
     const signal = checkSignal('campaign()', options, ['signal', 'keepTrying']);
     const keepTrying = checkFlag('keepTrying', options.keepTrying);
-    return this.#lifecycle.campaign(keepTrying, signal);
+    const { stop, finish } = this.#startCampaign(signal);
+    let leaveRoster: (() => void) | undefined;
+    try {
+      leaveRoster = this.#roster?.enter();
+      const led = await this.#candidate.elect({ stop, keepTrying });
+      if (led === undefined) {
+        const why = signal?.aborted ? signal.reason : closedError(this.name, this.id);
+        throw notElected(this.name, why, this.#candidate.failure);
+      }
+      // The candidate stays on the roster until the term is over.
+      led.term.ended.onceSet(() => {
+        this.#candidate.idle();
+        leaveRoster?.();
+      });
+      return led.leadership;
+    } catch (error) {
+      leaveRoster?.();
+      throw error;
+    } finally {
+      finish();
+    }
   }
 
   /**
@@ -178,7 +222,7 @@ export class Election implements AsyncDisposable {
    * for await (const office of election.observe({ signal })) console.log(office.term, office.holder ?? 'vacant');
    */
   observe(options: UntilOptions = {}): AsyncGenerator<LeaderStatus, void, undefined> {
-    return this.#lifecycle.observer.observe(checkSignal('observe()', options, ['signal']));
+    return this.#observer.observe(checkSignal('observe()', options, ['signal']));
   }
 
   /**
@@ -195,16 +239,16 @@ export class Election implements AsyncDisposable {
    */
   async challenge(options: ChallengeOptions = {}): Promise<Challenged> {
     const { why, to } = resolveChallenge(options);
-    if (this.#lifecycle.leads) {
+    if (this.#leads) {
       throw new TenureError(
         'BadOption',
         `${this.id} itself leads election "${this.name}": call leadership.resign({ to }) instead of challenge().`,
       );
     }
     const { applied, record } = await challenge(this.#context, to, (seen) =>
-      this.#lifecycle.leads // it has won during the read
+      this.#leads // it has won during the read
         ? Promise.resolve({ applied: false, record: seen })
-        : this.#lifecycle.candidate.challenge(seen, OPERATOR_RANK, why, to),
+        : this.#candidate.challenge(seen, OPERATOR_RANK, why, to),
     );
     const office = this.#office(record);
     return { challenged: applied, office, standing: applied ? undefined : office.challenger };
@@ -227,7 +271,7 @@ export class Election implements AsyncDisposable {
 
   /** For a vacancy that is known by other means (an event, a message): look now instead of at the next heartbeat's place. */
   wake(): void {
-    this.#lifecycle.wake();
+    this.#wake();
   }
 
   /**
@@ -260,8 +304,8 @@ export class Election implements AsyncDisposable {
    */
   resumed(): void {
     this.#context.lent?.dropIdle();
-    this.#lifecycle.candidate.becomeAnother();
-    this.#lifecycle.observer.forget();
+    this.#candidate.becomeAnother();
+    this.#observer.forget();
   }
 
   /**
@@ -270,7 +314,8 @@ export class Election implements AsyncDisposable {
    * that the work has ended. Idempotent; never throws.
    */
   close(): Promise<void> {
-    return this.#lifecycle.close();
+    this.#closing ??= this.#close();
+    return this.#closing;
   }
 
   /** The same as {@link close}, for `await using`. */
@@ -278,7 +323,78 @@ export class Election implements AsyncDisposable {
     return this.close();
   }
 
+  get #leads(): boolean {
+    const { term } = this.#candidate;
+    return term !== undefined && term.over === undefined;
+  }
+
+  /**
+   * Admits one campaign at a time. A leadership that `campaign()` returned counts until it is over.
+   * @returns `stop`, which is set when `signal` aborts or the election closes, and `finish`, which the caller must call
+   */
+  #startCampaign(signal: AbortSignal | undefined): { stop: Once; finish: () => void } {
+    if (this.#closed.isSet) throw closedError(this.name, this.id);
+    if (this.#campaignEnded !== undefined || this.#leads) throw busyError(this.name, this.id);
+    this.#context.guardian?.start();
+    const stop = firstOf(signal, this.#closed);
+    const ended = new Latch();
+    this.#campaignEnded = ended;
+    const finish = () => {
+      this.#campaignEnded = undefined;
+      stop.release();
+      ended.set();
+    };
+    return { stop, finish };
+  }
+
+  /** @param named the version that a datagram has named, if one did */
+  #wake(named?: Version): void {
+    this.#candidate.wake(named);
+    this.#observer.wake();
+  }
+
+  async #close(): Promise<void> {
+    this.#closed.set();
+    await this.#candidate.close();
+    await (this.#campaignEnded && anySet(this.#campaignEnded));
+    await this.#candidate.close(); // a leadership that began while its campaign was being stopped
+    this.#candidate.idle('closed');
+    await this.#roster?.left();
+    this.#context.guardian?.close();
+    this.#context.lent?.release();
+  }
+
+  /** A candidate that stands reads the record anyway: the observer need not. */
+  #isInformed(): boolean {
+    return ['standby', 'contending', 'leading'].includes(this.#candidate.state);
+  }
+
   #office(record: LeaseRecord | undefined): LeaderStatus {
     return officeOf(this.name, record, this.#context.clock.now().wall);
   }
 }
+
+/**
+ * The cause is on the error that ends a wait.
+ * @param ended why the wait has ended: the signal's reason, or that the election was closed
+ * @param failure the last failure of a request, if there was one
+ */
+function notElected(election: string, ended: unknown, failure: TenureError | undefined): unknown {
+  if (failure === undefined) return ended;
+  const how = ended instanceof Error ? `${ended.name}: ${ended.message}` : String(ended);
+  return new TenureError(
+    failure.code,
+    `campaign() of election "${election}" has ended before the office was won (${how}). The last failure: ${failure.message}`,
+    { cause: failure, details: { ...failure.details, reason: ended } },
+  );
+}
+
+const closedError = (election: string, id: string): TenureError =>
+  new TenureError('Closed', `Election "${election}" of candidate ${id} is closed: make a new Election.`);
+
+const busyError = (election: string, id: string): TenureError =>
+  new TenureError(
+    'Busy',
+    `Candidate ${id} stands for election "${election}" already: one run() or campaign() at a time. Wait for it, ` +
+      'resign its leadership, or make another Election with an id of its own.',
+  );

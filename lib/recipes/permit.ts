@@ -2,7 +2,7 @@
 
 import { Latch } from '../base/latch.js';
 import { Candidate } from '../election/campaign/candidate.js';
-import { patienceMs } from '../election/campaign/wake-verdict.js';
+import { patienceMs } from '../election/campaign/try-run.js';
 import { type Context, contextOf } from '../election/context.js';
 import { readNow } from '../election/request.js';
 import { isFree } from '../election/takeover-plan.js';

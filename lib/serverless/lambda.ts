@@ -1,7 +1,7 @@
 /** What the functions need of AWS Lambda: the remaining time of an invocation, and when it has failed. */
 
 import { realClock } from '../base/clock.js';
-import type { TryResult } from '../election/campaign/try.js';
+import type { TryResult } from '../election/campaign/try-run.js';
 import { END_MARGIN_MS } from '../names/limits.js';
 
 /** The part of a function's context that is needed. */

@@ -2,24 +2,23 @@
  * From standby to office (section 6). A standby polls; at a vacancy or an expiry it waits by courtesy, then reads, then
  * writes. Winning is a write of one's own that was applied, nothing else.
  */
-import { sleep } from '../../base/clock.js';
+import { type Clock, type Instant, sleep } from '../../base/clock.js';
 import { isTenureError, type TenureError } from '../../base/errors.js';
-import type { Once } from '../../base/latch.js';
+import { anySet, Latch, type Once } from '../../base/latch.js';
 import { refusedUnchanged, showsMine, wasNotApplied } from '../../lease/outcome.js';
 import { type LeaseRecord, sameVersion, type Version } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
+import { backoffMs } from '../../base/retry.js';
 import { FREE_REASONS } from '../../names/reasons.js';
 import type { Context } from '../context.js';
 import { RecordWatcher, type Sighting } from '../record-watcher.js';
 import { asTenureError, call } from '../request.js';
 import type { Roster } from '../roster/roster.js';
+import { MARKS_NAMED } from '../term/term-writes.js';
 import { Challenges } from './challenges.js';
-import { renewUnread, sendBid } from './claim-sending.js';
-import { type Bid, type Claim, Claims, mayStillLand, type Won } from './claims.js';
-import { FailedTries } from './failed-tries.js';
+import { type Bid, type Claim, Claims, mayStillLand, newAttempt, type Won } from './claims.js';
 import type { HoldOff } from './hold-off.js';
-import { Pause } from './pause.js';
-import { type Considered, isTaken, judgeWoken, newAttempt, type Woken } from './wake-verdict.js';
+import { type Considered, isTaken, judgeWoken, type Woken } from './try-run.js';
 
 /** How often a candidate that leaves looks for claims whose answer was lost. */
 const LAST_LOOKS = 3;
@@ -39,8 +38,10 @@ export class Acquisition {
   readonly challenges: Challenges;
   /** The version for which the courtesy is over. */
   #courteousFor: string | undefined;
-  readonly #failed: FailedTries;
   readonly #pause: Pause;
+  /** Failed writes in a row. */
+  #failures = 0;
+  #lastFailure: TenureError | undefined;
   #fenceTerm = 0;
   #value: unknown;
 
@@ -53,7 +54,6 @@ export class Acquisition {
     private readonly isCloned: () => void,
   ) {
     this.#watcher = new RecordWatcher(context);
-    this.#failed = new FailedTries(context);
     this.#pause = new Pause(context.clock);
     this.challenges = new Challenges(context, this.#claims, () => this.wake());
     this.#value = context.value;
@@ -61,12 +61,12 @@ export class Acquisition {
 
   /** The last failure since a read and a write went through. */
   get failure(): TenureError | undefined {
-    return this.#watcher.failure ?? this.#failed.last;
+    return this.#watcher.failure ?? this.#lastFailure;
   }
 
   /** What has failed before is not why this time nothing was won. */
   forgetFailure(): void {
-    this.#failed.forgetLast();
+    this.#lastFailure = undefined;
   }
 
   /** Look now instead of at the next heartbeat's place; for the version that a datagram has named, if one did. */
@@ -125,7 +125,7 @@ export class Acquisition {
       if (won !== undefined) return won;
       // 3. A candidate that would rather not run leaves when somebody leads.
       if (since !== undefined && this.#isTaken(seen, since)) {
-        this.#failed.forgetLast();
+        this.#lastFailure = undefined;
         break;
       }
       // 4. Free, or expired: the electing write.
@@ -141,7 +141,7 @@ export class Acquisition {
       }
       // 5. Held: ask for it by priority, and look again at the next heartbeat's place.
       this.tell('standby');
-      this.#failed.forgetLast();
+      this.#lastFailure = undefined;
       const outranks = seen.record !== undefined && this.context.priority > seen.record.priority;
       if (outranks && !stop.isSet) await this.challenges.byPriority(seen.record!, this.holdOff.mayChallenge);
       await this.#pause.until(Math.min(plan?.until ?? 0, this.#watcher.nextAt, this.challenges.nextLookAt), stop);
@@ -163,12 +163,17 @@ export class Acquisition {
     try {
       const above = record === undefined ? await this.#survivingFence() : this.#fenceTerm;
       if (stop.isSet) return undefined;
-      const { id } = context;
+      const { id, store } = context;
       const claim = this.#claims.bid(record, () => newAttempt(context));
       bid = claim;
       sentBefore = claim.stamp !== undefined;
       const term = Math.max(record?.term ?? 0, above) + 1;
-      const reply = await sendBid(context, claim, record, { term, value: this.#value, freeAfter });
+      const prepare = this.#preparer(claim, { term, beat: 0 });
+      const reply = await call(context, record === undefined ? 'create' : 'acquire', (options, sent) =>
+        record === undefined
+          ? store.create(prepare(sent), options)
+          : store.acquire({ ...prepare(sent), seen: record, freeAfter }, options),
+      );
       if (freeAfter === undefined && reply.record !== undefined && sameVersion(reply.record, record)) {
         throw refusedUnchanged(`Acquiring election "${context.election}"`, reply.record);
       }
@@ -179,7 +184,7 @@ export class Acquisition {
       if (bid !== undefined && !sentBefore && wasNotApplied(cause)) this.#claims.drop(bid); // nothing to look for
       // Better a leader that proclaims nothing than none.
       if (isTenureError(cause, 'RequestInvalid')) this.#value = undefined;
-      await this.#failed.add(asTenureError(cause, `Acquiring election "${context.election}"`), stop);
+      await this.#backOff(asTenureError(cause, `Acquiring election "${context.election}"`), stop);
     }
     return undefined;
   }
@@ -192,13 +197,37 @@ export class Acquisition {
       const vacancy = this.#watcher.named(named, this.holdOff.untilFor(this.#watcher.sighting?.record));
       return vacancy && this.#acquire(vacancy, stop, FREE_REASONS);
     }
-    const { id } = context;
+    const { id, store } = context;
+    const prepare = this.#preparer(asked, { term: asked.term + 1, beat: 1 });
     try {
-      return this.#answered(await renewUnread(context, asked, this.#value), id, asked);
+      const reply = await call(context, 'renew', (options, sent) => {
+        const { mark, ...write } = prepare(sent);
+        return store.renew({ ...write, beat: 1, marks: { known: [], next: mark }, unread: true }, options);
+      });
+      return this.#answered(reply, id, asked);
     } catch (cause) {
-      await this.#failed.add(asTenureError(cause, `Taking up election "${context.election}"`), stop);
+      await this.#backOff(asTenureError(cause, `Taking up election "${context.election}"`), stop);
       return undefined;
     }
+  }
+
+  /**
+   * Returns the function to call at the moment a write that may win the lease is sent. It records the send time and the
+   * write nonce in the claim, sends the expiry timer, arms the guardian, and returns the fields of the write.
+   * @param version the version that the write leaves in the record
+   */
+  #preparer(claim: Claim, version: Version) {
+    const { notices, guardian, id, priority, timings } = this.context;
+    const office = { term: version.term, attempt: claim.attempt, holder: id };
+    const declare = { leaseMs: timings.leaseMs, renewMs: timings.renewMs, priority, value: this.#value };
+    return (sent: Instant) => {
+      claim.stamp ??= sent; // after a retry, the lease still counts from the first try
+      const mark = notices.mail({ ...version, attempt: claim.attempt });
+      const at = Math.round(sent.wall);
+      claim.marks.push(mark);
+      guardian?.keep({ office, marks: { known: claim.marks.slice(-MARKS_NAMED) }, at });
+      return { office, mark, declare, at };
+    };
   }
 
   /** What the answer to a claim means. A refusal is a look as well. */
@@ -209,7 +238,7 @@ export class Acquisition {
       context.view.see(record);
       return applied ? this.#won({ record, stamp, handedOver: false }) : this.#recognise(record);
     }
-    this.#failed.clear();
+    this.#resetFailures();
     context.guardian?.forget();
     this.#watcher.refused(record);
     return undefined;
@@ -238,7 +267,7 @@ export class Acquisition {
   }
 
   #won(won: Won): Won {
-    this.#failed.clear();
+    this.#resetFailures();
     this.#claims.clear(); // all of them were for terms up to this one
     this.#courteousFor = undefined;
     this.holdOff.lift();
@@ -286,6 +315,22 @@ export class Acquisition {
     return this.#watcher.plan({ place, isWoken: this.#pause.isWoken, holdOffUntil: this.holdOff.untilFor(record) });
   }
 
+  /** Reports a failed write, and resolves when it is time for the next try. */
+  async #backOff(failure: TenureError, stop: Once): Promise<void> {
+    const { clock, chance, emitter, timings } = this.context;
+    emitter.emit('error', failure);
+    this.#lastFailure = failure;
+    this.#failures += 1;
+    // After the first lost reply, read the record at once: the write may have won.
+    const isLost = isTenureError(failure, 'RequestFailed') && this.#failures === 1;
+    if (!isLost) await sleep(clock, backoffMs(this.#failures, timings.renewMs, chance.unit()), stop);
+  }
+
+  #resetFailures(): void {
+    this.#lastFailure = undefined;
+    this.#failures = 0;
+  }
+
   /** A permanent failure ends the standing, or is said once where nobody listens. */
   #fatal(keepTrying: boolean): TenureError | undefined {
     const { failure } = this;
@@ -293,5 +338,50 @@ export class Acquisition {
     if (!keepTrying) return failure;
     this.context.emitter.warnUnheard(failure);
     return undefined;
+  }
+}
+
+/** A standby's sleep between two polls. Waking the candidate ends it early. */
+class Pause {
+  #wake = new Latch();
+  #isWoken = false;
+  #named: Version | undefined;
+  #isNamed = new Latch();
+
+  constructor(private readonly clock: Clock) {}
+
+  /** The last one ended because the candidate was woken, not because it was time to look. */
+  get isWoken(): boolean {
+    return this.#isWoken;
+  }
+
+  /**
+   * Ends this one, or the next.
+   * @param named the version that a datagram has named, if one did
+   */
+  end(named?: Version): void {
+    this.#named = named ?? this.#named;
+    if (named !== undefined) this.#isNamed.set();
+    this.#wake.set();
+  }
+
+  /** The version that was named since this was last asked. */
+  named(): Version | undefined {
+    const named = this.#named;
+    this.#named = undefined;
+    this.#isNamed = new Latch();
+    return named;
+  }
+
+  /** What a look shows. Undefined if a datagram names a version before: that need not wait for the answer. */
+  unlessNamed<T>(look: Promise<T>): Promise<T | undefined> {
+    return Promise.race([look, anySet(this.#isNamed).then(() => undefined)]);
+  }
+
+  /** @param mono monotonic ms */
+  async until(mono: number, stop: Once): Promise<void> {
+    await sleep(this.clock, mono - this.clock.now().mono, stop, this.#wake);
+    this.#isWoken = this.#wake.isSet;
+    if (this.#isWoken) this.#wake = new Latch();
   }
 }

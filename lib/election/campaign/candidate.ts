@@ -25,14 +25,7 @@ import { Acquisition, type Standing } from './acquisition.js';
 import { RELAY_RANK } from './challenge-rules.js';
 import type { Won } from './claims.js';
 import { HoldOff } from './hold-off.js';
-import { type Considered, patienceMs, type Woken } from './wake-verdict.js';
-
-/** How one try to lead is made; see `Election.tryRun`. */
-export interface Trying extends Pick<Woken, 'relayAfterMs' | 'reservedMs'> {
-  /** The candidate that the vacancy at the end is reserved for. */
-  readonly successor: string | undefined;
-  readonly keepTrying: boolean;
-}
+import { type Considered, patienceMs, type Trying, type Woken } from './try-run.js';
 
 /** What came of it: the term that was led, or why none was, and the last failure if requests have failed. */
 export type Tried = { readonly term: Term } | { readonly why: string; readonly cause?: TenureError | undefined };

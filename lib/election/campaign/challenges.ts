@@ -7,8 +7,7 @@ import type { Context } from '../context.js';
 import { asTenureError, call } from '../request.js';
 import { Health } from '../term/health.js';
 import { OPERATOR_RANK, STANDING_MS } from './challenge-rules.js';
-import type { Claims } from './claims.js';
-import { newAttempt } from './wake-verdict.js';
+import { type Claims, newAttempt } from './claims.js';
 
 /** What a challenger says about itself. */
 export type Asking = Pick<Challenger, 'why' | 'stands' | 'to'>;

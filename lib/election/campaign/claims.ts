@@ -5,6 +5,7 @@
  * nothing about what the first may bring.
  */
 import type { Instant } from '../../base/clock.js';
+import type { Chance } from '../../base/random.js';
 import { showsMine } from '../../lease/outcome.js';
 import { type LeaseRecord, type Version, versionKey } from '../../lease/record.js';
 import { REFUSED_AFTER_BEATS } from './challenge-rules.js';
@@ -152,4 +153,22 @@ function mayBeGranted(mine: Challenge, record: LeaseRecord | undefined): boolean
     !isReplaced &&
     record.beat < mine.beat + REFUSED_AFTER_BEATS
   );
+}
+
+/** Separates an attempt from the build that made it: no base64url text holds one. */
+const MARK = '.';
+
+/** An attempt that tells which build of the program made it: nothing else in the record has room or reason to. */
+export function withBuild(attempt: string, build: string | undefined): string {
+  return build === undefined ? attempt : `${attempt}${MARK}${build}`;
+}
+
+/** A fresh attempt of this candidate. */
+export const newAttempt = ({ chance, build }: { chance: Chance; build: string | undefined }): string =>
+  withBuild(chance.attempt(), build);
+
+/** The build that made an attempt; undefined if it does not say. */
+export function buildOf(attempt: string): string | undefined {
+  const at = attempt.lastIndexOf(MARK);
+  return at < 0 ? undefined : attempt.slice(at + 1);
 }

@@ -2,28 +2,31 @@
  * One term, from its holder's side (sections 4 to 6): the lease counted from the stamp, the work that is asked to stop, and
  * the end. It is demoted by the clock and by refused writes, never by silence of the table; once it is over, it is for good.
  */
+
+import { setMaxListeners } from 'node:events';
 import { type Instant, sleep } from '../../base/clock.js';
-import type { TenureError } from '../../base/errors.js';
+import { TenureError } from '../../base/errors.js';
 import { anySet, Latch, type Once } from '../../base/latch.js';
 import type { LostReason } from '../../lease/outcome.js';
 import type { Challenger, LeaseRecord } from '../../lease/record.js';
 import type { Tenancy } from '../../lease/store.js';
 import { leftOfLease } from '../../lease/timing.js';
 import { checkFits, copyValue } from '../../lease/value.js';
+import { LOST_REASONS, type ReasonText } from '../../names/reasons.js';
 import { judge } from '../campaign/challenge-rules.js';
 import type { Won } from '../campaign/claims.js';
 import type { Context } from '../context.js';
 import { shownChallenger } from '../leader-status.js';
-import { lostError, vanishedError } from './ended-errors.js';
 import { Proclamation } from './proclamation.js';
 import { type Quit, type Released, releaseOffice } from './release.js';
 import { Renewals, type Renewed } from './renewals.js';
-import { StopSignal } from './stop-signal.js';
 import { TermPhase } from './term-phase.js';
 import { TermWrites } from './term-writes.js';
 
 /** How long before the heartbeat's place a timed close asks the work to stop (section 6). */
 const TIMED_CLOSE_MS = 250;
+
+const REASONS: Readonly<Record<LostReason, ReasonText>> = LOST_REASONS;
 
 export class Term implements Renewed {
   readonly office: Tenancy;
@@ -34,7 +37,8 @@ export class Term implements Renewed {
   readonly #workEnded = new Latch();
   readonly #hurry = new Latch();
   readonly #judged = new Set<string>();
-  readonly #signal = new StopSignal(this.stopped, () => this.lostError('The work has to stop'));
+  /** Created on first use: many work functions never read the signal. */
+  #abort: AbortController | undefined;
   #stamp: Instant | undefined;
   #latest: LeaseRecord;
   #begun = false;
@@ -82,7 +86,13 @@ export class Term implements Renewed {
   /** Aborts when the work must stop; looks at the clock itself, so that a blocked loop cannot hide the deadline (S9). */
   get signal(): AbortSignal {
     this.#look();
-    return this.#signal.signal;
+    if (this.#abort === undefined) {
+      const abort = new AbortController();
+      setMaxListeners(0, abort.signal); // the work may pass it to any number of requests
+      this.#abort = abort;
+      this.stopped.onceSet(() => abort.abort(this.lostError('The work has to stop')));
+    }
+    return this.#abort.signal;
   }
 
   /** Set when the work must stop, and no heartbeat is sent any more. */
@@ -178,7 +188,15 @@ export class Term implements Renewed {
 
   /** The error for a use of this leadership after its end. */
   lostError(what: string): TenureError {
-    return lostError(what, this.context.election, this.term, this.#reason ?? this.#quit?.reason ?? 'expired');
+    const { election } = this.context;
+    const { term } = this;
+    const reason = this.#reason ?? this.#quit?.reason ?? 'expired';
+    return new TenureError(
+      'LeadershipLost',
+      `${what}: term ${term} of election "${election}" is over for this candidate; ${REASONS[reason].sentence}. ` +
+        'Stop the work of this term.',
+      { details: { election, term, reason } },
+    );
   }
 
   /** A heartbeat may be sent: the work has not been asked to stop. */
@@ -298,3 +316,12 @@ export class Term implements Renewed {
     this.end(fate.is === 'over' ? fate.reason : reason, fate.is !== 'unclear');
   }
 }
+
+/** The record is not there any more, under a leader. */
+const vanishedError = (election: string, term: number): TenureError =>
+  new TenureError(
+    'RecordVanished',
+    `The record of election "${election}" is gone: term ${term} ends. The table was replaced or the item deleted, and ` +
+      'fencing tokens may repeat unless the fence survived.',
+    { details: { term } },
+  );

@@ -3,7 +3,6 @@ import { at, type Mutant, seeds } from './mutant.js';
 
 const candidate = at('lib/election/campaign/candidate.ts');
 const acquisition = at('lib/election/campaign/acquisition.ts');
-const failedTries = at('lib/election/campaign/failed-tries.ts');
 const challenges = at('lib/election/campaign/challenges.ts');
 const claims = at('lib/election/campaign/claims.ts');
 const fence = at('lib/election/term/fence-raising.ts');
@@ -207,7 +206,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     number: 91,
     name: 'a failed acquisition is tried again without a pause',
     breaks: 'S12',
-    patches: [failedTries('    if (!isLost) await sleep(', '    if (isLost && !isLost) await sleep(')],
+    patches: [acquisition('    if (!isLost) await sleep(', '    if (isLost && !isLost) await sleep(')],
     by: { scenario: 'an acquisition that the table refuses though nothing has changed' },
   },
 ];

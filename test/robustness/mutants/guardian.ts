@@ -173,8 +173,8 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     breaks: 'S11',
     patches: [
       acquisition(
-        'return this.#answered(await renewUnread(context, asked, this.#value), id, asked);',
-        'const record = { ...context.view.latest!, ...named, holder: id, attempt: asked.attempt };\n      return this.#won({ record, stamp: undefined, handedOver: true });',
+        "const reply = await call(context, 'renew',",
+        "const record = { ...context.view.latest!, ...named, holder: id, attempt: asked.attempt };\n      if (named) return this.#won({ record, stamp: undefined, handedOver: true });\n      const reply = await call(context, 'renew',",
       ),
     ],
     by: { scenario: 'a datagram that names a hand-over, while the leader works on' },

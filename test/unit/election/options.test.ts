@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { checkName } from '../../../lib/base/option-checks.js';
 import { checkId } from '../../../lib/election/candidate-id.js';
 import type { ElectionOptions } from '../../../lib/election/options.js';
-import { resolveOptions } from '../../../lib/election/resolved-options.js';
+import { resolveOptions } from '../../../lib/election/options.js';
 
 const LEAST = { name: 'billing', tableName: 'tenure' };
 const resolve = (options: object) => resolveOptions({ ...LEAST, ...options } as ElectionOptions);

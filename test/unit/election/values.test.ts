@@ -2,7 +2,7 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test as plain } from 'vitest';
 import { checkId } from '../../../lib/election/candidate-id.js';
-import { resolveOptions } from '../../../lib/election/resolved-options.js';
+import { resolveOptions } from '../../../lib/election/options.js';
 import { copyValue } from '../../../lib/lease/value.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';

@@ -1,12 +1,7 @@
 /** What a woken candidate does about the record it finds (section 8): a table. Wall clocks are hints here, nothing more. */
 import { describe, expect, test } from 'vitest';
-import {
-  buildOf,
-  judgeWoken,
-  type Verdict,
-  type Woken,
-  withBuild,
-} from '../../../lib/election/campaign/wake-verdict.js';
+import { buildOf, withBuild } from '../../../lib/election/campaign/claims.js';
+import { judgeWoken, type Verdict, type Woken } from '../../../lib/election/campaign/try-run.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 
 const NOW = 1_800_000_000_000;

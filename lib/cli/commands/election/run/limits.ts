@@ -2,7 +2,7 @@
 
 import { realClock } from '../../../../base/clock.js';
 import { showMs } from '../../../../base/durations.js';
-import { patienceMs } from '../../../../election/campaign/wake-verdict.js';
+import { patienceMs } from '../../../../election/campaign/try-run.js';
 import type { Election, LeaderStatus } from '../../../../index.js';
 import type { Timings } from '../../../../lease/timing.js';
 import { EXIT } from '../../../failure.js';

@@ -3,10 +3,74 @@
  * (section 8). Pure. It goes by wall clocks, which are hints: they only decide whether it is worth while to stand. A
  * candidate that stands watches the record by its own monotonic clock, as every standby does, before it takes anything.
  */
-import type { Chance } from '../../base/random.js';
+
+import type { TenureError } from '../../base/errors.js';
+import { checkFlag, warnOfUnknownKeys } from '../../base/option-checks.js';
+import type { LostReason } from '../../lease/outcome.js';
 import type { LeaseRecord } from '../../lease/record.js';
-import { MAX_LEASE_MS, type Timings, waitMs } from '../../lease/timing.js';
+import { MAX_LEASE_MS, type Timings, waitMs, wholeMs } from '../../lease/timing.js';
+import { checkId } from '../candidate-id.js';
+import type { LeaderStatus } from '../leader-status.js';
 import type { Sighting } from '../record-watcher.js';
+import { buildOf } from './claims.js';
+
+/** The longest hint of a time, in ms: a day. */
+const MAX_HINT_MS = 86_400_000;
+
+/** How one try to lead is made; see `Election.tryRun`. */
+export interface TryOptions {
+  /** Ends the try, or the term: the work has to stop at once, and the office is vacated when it has. */
+  readonly signal?: AbortSignal | undefined;
+  /** The candidate that the vacancy at the end is reserved for. Its own id keeps the office with this candidate, from one call to the next. */
+  readonly successor?: string | undefined;
+  /**
+   * How long a vacancy that is reserved for another is left alone, in ms, by the wall clock (a hint). Default: it is
+   * watched for two heartbeats.
+   */
+  readonly reservedMs?: number | undefined;
+  /**
+   * Declares a relay: this process is a later runner of the same candidate id. A runner that has led for longer than this,
+   * in ms (by the wall clock, a hint), or that is of another `build`, is asked to hand over, and does so in one write.
+   */
+  readonly relayAfterMs?: number | undefined;
+  /**
+   * Go on where a failure is permanent (no such table, access denied, no credentials), until `signal` aborts or the patience
+   * of a try is over. Default `false`: such a failure is thrown at once.
+   */
+  readonly keepTrying?: boolean | undefined;
+}
+
+/**
+ * What came of a try: the term that was led and how it ended, or why none was (`why` in words, for logs), the office as it
+ * was last seen, and the last failure if requests have failed (`cause`).
+ */
+export type TryResult =
+  | { readonly led: true; readonly term: number; readonly reason: LostReason }
+  | {
+      readonly led: false;
+      readonly why: string;
+      readonly office: LeaderStatus;
+      readonly cause?: TenureError | undefined;
+    };
+
+/** How one try to lead is made; see `Election.tryRun`. */
+export interface Trying extends Pick<Woken, 'relayAfterMs' | 'reservedMs'> {
+  /** The candidate that the vacancy at the end is reserved for. */
+  readonly successor: string | undefined;
+  readonly keepTrying: boolean;
+}
+
+/** Checks the options of a try. */
+export function resolveTrying(options: TryOptions): Trying {
+  warnOfUnknownKeys('tryRun()', options, ['signal', 'successor', 'reservedMs', 'relayAfterMs', 'keepTrying']);
+  const { successor, reservedMs, relayAfterMs, keepTrying } = options;
+  return {
+    keepTrying: checkFlag('keepTrying', keepTrying),
+    successor: successor === undefined ? undefined : checkId('successor', successor),
+    reservedMs: reservedMs === undefined ? undefined : wholeMs('reservedMs', reservedMs, 0, MAX_HINT_MS),
+    relayAfterMs: relayAfterMs === undefined ? undefined : wholeMs('relayAfterMs', relayAfterMs, 0, MAX_HINT_MS),
+  };
+}
 
 /** A candidate that was woken, and how patient it is. */
 export interface Woken {
@@ -82,22 +146,4 @@ function isReserved(record: LeaseRecord, wall: number, me: Pick<Woken, 'id' | 'r
 /** The lease looks run out, or its time cannot be true: more than a lease ahead of one's own clock. */
 function isStale(record: LeaseRecord, wall: number): boolean {
   return Math.abs(wall - record.renewedAt) > Math.min(record.leaseMs, MAX_LEASE_MS);
-}
-
-/** Separates an attempt from the build that made it: no base64url text holds one. */
-const MARK = '.';
-
-/** An attempt that tells which build of the program made it: nothing else in the record has room or reason to. */
-export function withBuild(attempt: string, build: string | undefined): string {
-  return build === undefined ? attempt : `${attempt}${MARK}${build}`;
-}
-
-/** A fresh attempt of this candidate. */
-export const newAttempt = ({ chance, build }: { chance: Chance; build: string | undefined }): string =>
-  withBuild(chance.attempt(), build);
-
-/** The build that made an attempt; undefined if it does not say. */
-export function buildOf(attempt: string): string | undefined {
-  const at = attempt.lastIndexOf(MARK);
-  return at < 0 ? undefined : attempt.slice(at + 1);
 }
