@@ -36,6 +36,13 @@ export class Limiter {
     this.#admit(priority);
   }
 
+  /** Takes one permit if it is free and no operation of this priority is queued. Never queues. */
+  tryEnter(priority: Priority): boolean {
+    const isFree = this.#queues[priority].length === 0 && this.#hasRoom(priority, 1);
+    if (isFree) this.#inUse[priority] += 1;
+    return isFree;
+  }
+
   leave(priority: Priority, permits = 1): void {
     this.#inUse[priority] -= permits;
     this.#admit('leader');

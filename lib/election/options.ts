@@ -1,10 +1,18 @@
 /** The options of an election, with their validation and defaults. */
 
 import { show } from '../base/errors.js';
-import { bad, checkFlag, checkKeys, checkName, warnOfUnknownKeys } from '../base/option-checks.js';
+import {
+  bad,
+  checkFlag,
+  checkKeys,
+  checkName,
+  warnOfUnknownKeys,
+  wholeMs,
+  wholeNumber,
+} from '../base/option-checks.js';
 import { warnOnce } from '../base/warnings.js';
 import type { AnyDynamoDBClient } from '../dynamo/client.js';
-import { resolveTimings, type Timings, wholeMs, wholeNumber } from '../lease/timing.js';
+import { resolveTimings, type Timings } from '../lease/timing.js';
 import { copyValue } from '../lease/value.js';
 import { ORDERS, type Order } from '../names/succession.js';
 import { checkId, ownId } from './candidate-id.js';

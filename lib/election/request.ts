@@ -44,62 +44,49 @@ export function call<T>(
   send: (options: CallOptions, sent: Instant) => Promise<T>,
   limitMs: number = tryLimitMs(context.timings.requestTimeoutMs),
 ): Promise<T> {
-  const { gate } = context;
-  const { turn, tries } = OPERATIONS[operation];
+  const { gate, clock, emitter } = context;
+  const { kind, turn, tries } = OPERATIONS[operation];
+  const timeoutMs = Math.max(1, limitMs);
   return new Promise((resolve, reject) => {
-    let left = tries;
-    const answered = (answer: T) => {
-      gate.leave(turn);
-      resolve(answer);
-    };
-    const failed = (error: TenureError) => {
-      gate.leave(turn);
-      left -= 1;
-      if (left > 0 && isTenureError(error, 'RequestFailed')) gate.enter(turn, go);
-      else reject(error);
-    };
-    const go = () => tryOnce(context, operation, send, Math.max(1, limitMs), answered, failed);
-    gate.enter(turn, go);
-  });
-}
+    let triesLeft = tries;
 
-/** One try. Settles once: by its answer, or by its limit. */
-function tryOnce<T>(
-  { clock, emitter }: Context,
-  operation: Operation,
-  send: (options: CallOptions, sent: Instant) => Promise<T>,
-  limitMs: number,
-  resolve: (answer: T) => void,
-  reject: (error: TenureError) => void,
-): void {
-  const sent = clock.now();
-  const cutOff = new CutOff();
-  const end = (outcome: 'applied' | 'refused' | 'unknown') => {
-    cancel();
-    const latencyMs = clock.now().mono - sent.mono;
-    emitter.emit('request', { operation, kind: OPERATIONS[operation].kind, outcome, latencyMs });
-  };
-  const answered = (answer: T) => {
-    if (cutOff.isSet) return;
-    end(isRefused(answer) ? 'refused' : 'applied');
-    resolve(answer);
-  };
-  const failed = (error: unknown) => {
-    if (cutOff.isSet) return;
-    end('unknown');
-    reject(asTenureError(error, `\`${operation}\``));
-  };
-  const cancel = clock.after(limitMs, () => {
-    cutOff.set(); // before the next try is sent
-    end('unknown');
-    reject(unanswered(operation, limitMs));
+    const tryOnce = () => {
+      const sent = clock.now();
+      const cutOff = new CutOff();
+      const finish = (outcome: 'applied' | 'refused' | 'unknown') => {
+        cancelTimeout();
+        emitter.emit('request', { operation, kind, outcome, latencyMs: clock.now().mono - sent.mono });
+        gate.leave(turn);
+      };
+      const retryOrReject = (error: TenureError) => {
+        finish('unknown');
+        triesLeft -= 1;
+        if (triesLeft > 0 && isTenureError(error, 'RequestFailed')) gate.enter(turn, tryOnce);
+        else reject(error);
+      };
+      const onReply = (reply: T) => {
+        if (cutOff.isSet) return;
+        finish(isRefused(reply) ? 'refused' : 'applied');
+        resolve(reply);
+      };
+      const onError = (error: unknown) => {
+        if (!cutOff.isSet) retryOrReject(asTenureError(error, `\`${operation}\``));
+      };
+      const cancelTimeout = clock.after(timeoutMs, () => {
+        cutOff.set(); // before the next try is sent
+        retryOrReject(unanswered(operation, timeoutMs));
+      });
+      try {
+        Promise.resolve(send(cutOff, sent)).then(onReply, onError);
+      } catch (error) {
+        // Handled later, like a rejection, so that the permit is not returned while the limiter is still granting it.
+        queueMicrotask(() => onError(error));
+      }
+    };
+
+    if (gate.tryEnter(turn)) tryOnce();
+    else gate.enter(turn, tryOnce);
   });
-  try {
-    Promise.resolve(send(cutOff, sent)).then(answered, failed);
-  } catch (error) {
-    // What throws instead of returning a promise is a failure like any other: its turn does not end while it begins.
-    queueMicrotask(() => failed(error));
-  }
 }
 
 const unanswered = (operation: Operation, limitMs: number) =>

@@ -70,7 +70,13 @@ export class DynamoLeaseStore implements LeaseStore {
   async raise(write: write.RaiseWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
     const { fenceSk } = this.place;
     if (fenceSk === undefined) return { applied: true, record: write }; // nothing stands in its way
-    return this.#send(fenceSk, parseFence, writes.raise(write), options);
+    const key = keyOf(this.place, fenceSk);
+    try {
+      const { applied, item } = await sendUpdate(this.client, this.tableName, key, writes.raise(write), options);
+      return { applied, record: item && parseFence(this.place, item) };
+    } catch (cause) {
+      throw this.#failure(cause);
+    }
   }
 
   async read({ signal, eventual = false }: CallOptions & { eventual?: boolean } = {}) {
@@ -84,19 +90,11 @@ export class DynamoLeaseStore implements LeaseStore {
     return item && parseFence(this.place, item);
   }
 
-  #update(update: Update, options?: CallOptions): Promise<Reply> {
-    return this.#send(this.place.sk, parseRecord, update, options);
-  }
-
-  async #send<R>(
-    sk: string,
-    parse: (place: Place, item: Item) => R,
-    update: Update,
-    options?: CallOptions,
-  ): Promise<Reply<R>> {
+  async #update(update: Update, options?: CallOptions): Promise<Reply> {
+    const { client, tableName, place } = this;
     try {
-      const { applied, item } = await sendUpdate(this.client, this.tableName, keyOf(this.place, sk), update, options);
-      return { applied, record: item && parse(this.place, item) };
+      const { applied, item } = await sendUpdate(client, tableName, keyOf(place, place.sk), update, options);
+      return { applied, record: item && parseRecord(place, item) };
     } catch (cause) {
       throw this.#failure(cause);
     }

@@ -5,10 +5,10 @@
 import { type Clock, type Instant, sleep } from '../../base/clock.js';
 import { isTenureError, type TenureError } from '../../base/errors.js';
 import { anySet, Latch, type Once } from '../../base/latch.js';
+import { backoffMs } from '../../base/retry.js';
 import { refusedUnchanged, showsMine, wasNotApplied } from '../../lease/outcome.js';
 import { type LeaseRecord, sameVersion, type Version } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
-import { backoffMs } from '../../base/retry.js';
 import { FREE_REASONS } from '../../names/reasons.js';
 import type { Context } from '../context.js';
 import { RecordWatcher, type Sighting } from '../record-watcher.js';

@@ -5,10 +5,10 @@
  */
 
 import type { TenureError } from '../../base/errors.js';
-import { checkFlag, warnOfUnknownKeys } from '../../base/option-checks.js';
+import { checkFlag, warnOfUnknownKeys, wholeMs } from '../../base/option-checks.js';
 import type { LostReason } from '../../lease/outcome.js';
 import type { LeaseRecord } from '../../lease/record.js';
-import { MAX_LEASE_MS, type Timings, waitMs, wholeMs } from '../../lease/timing.js';
+import { MAX_LEASE_MS, type Timings, waitMs } from '../../lease/timing.js';
 import { checkId } from '../candidate-id.js';
 import type { LeaderStatus } from '../leader-status.js';
 import type { Sighting } from '../record-watcher.js';
