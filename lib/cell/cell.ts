@@ -11,8 +11,7 @@ import type { CellContext } from './context.js';
 import { Silence } from './liveness.js';
 import { OutOfStep, Replica } from './replica.js';
 import type { Fold, Ran } from './replicated-state.js';
-import { lastSnapshot } from './snapshots.js';
-import { Snapshotter } from './snapshot/snapshotter.js';
+import { lastSnapshot, Snapshotter } from './snapshot/snapshotter.js';
 import type { CellListener, CellView, SessionHandle, Then } from './types.js';
 
 /** Of a lease: how often a gateway looks who is silent, itself included. */

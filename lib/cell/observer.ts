@@ -3,7 +3,7 @@ import { isTenureError } from '../base/errors.js';
 import type { CellContext } from './context.js';
 import { OutOfStep, Replica } from './replica.js';
 import type { Fold, Ran } from './replicated-state.js';
-import { lastSnapshot } from './snapshots.js';
+import { lastSnapshot } from './snapshot/snapshotter.js';
 
 export class CellObserver<State, Command, Result, Event> {
   #replica: Replica<State, Command, Result, Event> | undefined;

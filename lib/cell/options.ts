@@ -12,9 +12,9 @@ import { Cell } from './cell.js';
 import type { CellContext, CellEffects, CellTimings, Pokes } from './context.js';
 import { effectsOf, findHead, headOf, titleOf } from './dynamodb.js';
 import type { Machine } from './machine.js';
-import { MemorySnapshots } from './memory.js';
 import { CellObserver } from './observer.js';
 import type { Ran } from './replicated-state.js';
+import { MemorySnapshots } from './snapshot/store.js';
 import { inThread } from './snapshot/thread.js';
 import type { CellListener } from './types.js';
 

@@ -3,10 +3,10 @@
  * into the same state. Nothing here looks at a clock: who is silent is judged elsewhere, and what the log accepts is judged here.
  */
 import { hash } from 'node:crypto';
+import { TenureError } from '../base/errors.js';
 import type { Slot } from '../log/store.js';
 import { type Body, bodyOf, type Entry, joined } from './batch.js';
 import type { Machine, Moment } from './machine.js';
-import { diverged, tooOld } from './state-errors.js';
 import type { Outcome } from './types.js';
 
 /** A gateway that takes part. */
@@ -261,3 +261,19 @@ type Saved =
   | { readonly sessions: [number, Session][] }
   | { readonly version: number }
   | { readonly machine: unknown };
+
+const diverged = (title: string, slot: number) =>
+  new TenureError(
+    'StateDiverged',
+    `The gateway that wrote slot ${slot} of the log of ${title} had another state than this one, although both have applied the same ` +
+      'log. This one reloads its state from there, and so will the other. If this keeps happening, they run different ' +
+      'versions: run the same one everywhere.',
+    { details: { slot } },
+  );
+
+const tooOld = (title: string, version: number, knows: number) =>
+  new TenureError(
+    'NewerFormat',
+    `The rules of ${title} are at version ${version}, and this tenure knows them up to version ${knows}. Run a newer one.`,
+    { details: { version, knows } },
+  );

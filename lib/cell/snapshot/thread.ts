@@ -13,8 +13,8 @@ import type { Item } from '../../dynamo/item.js';
 import type { SnapshotThread } from '../context.js';
 import { type CellPlace, effectsOf, type Head, titleOf } from '../dynamodb.js';
 import type { Machine } from '../machine.js';
+import { makeSnapshot } from './snapshotter.js';
 import type { Pointer } from './store.js';
-import { makeSnapshot } from '../snapshots.js';
 
 const COMMANDS: readonly (new (input: never) => object)[] = [
   GetItemCommand,

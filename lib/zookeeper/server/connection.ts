@@ -5,14 +5,13 @@ import type { Outcome, SessionHandle } from '../../cell/types.js';
 import type { Found, Identity, Query, Stat, TreeEvent } from '../machine/types.js';
 import { ERROR, type ErrorName, OPERATION, RequestError } from '../wire/codes.js';
 import { JuteReader, JuteWriter, MalformedPacket } from '../wire/jute.js';
-import { PacketSocket } from './packet-socket.js';
 import { authenticated, plainAddress } from './authentication.js';
-import type { Context, Peer } from './context.js';
+import { type Context, type Peer, Traffic } from './context.js';
 import { answerWord } from './four-letter-words.js';
 import { type Connect, connected, readConnect } from './handshake.js';
+import { PacketSocket } from './packet-socket.js';
 import { type Asker, READS } from './reads.js';
 import { RequestOrder } from './request-order.js';
-import { Traffic } from './traffic.js';
 import { isWrite, readWrite } from './writes.js';
 
 /** So many requests of a client may wait for their answers. */

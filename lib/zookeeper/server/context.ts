@@ -4,8 +4,7 @@ import type { Clock } from '../../base/clock.js';
 import type { CellView } from '../../cell/types.js';
 import type { AnyCommand, Result, ZooKeeperMachine } from '../machine/types.js';
 import type { ZooKeeperSettings } from '../options.js';
-import type { Backlog } from './backlog.js';
-import type { Traffic } from './traffic.js';
+import type { Backlog } from './packet-socket.js';
 import type { Watches } from './watches.js';
 
 /** A connection, as others see it. */
@@ -35,4 +34,27 @@ export interface Context {
   leave(peer: Peer): void;
   /** A fault of this program: the client gets a system error, and goes on. */
   readonly report: (error: unknown) => void;
+}
+
+/** Packet counts and latencies of one connection, or of all. */
+export class Traffic {
+  received = 0;
+  sent = 0;
+  answers = 0;
+  /** Of all answers together. */
+  totalMs = 0;
+  #leastMs = 0;
+  #mostMs = 0;
+
+  answered(tookMs: number): void {
+    this.#leastMs = this.answers === 0 ? tookMs : Math.min(this.#leastMs, tookMs);
+    this.#mostMs = Math.max(this.#mostMs, tookMs);
+    this.totalMs += tookMs;
+    this.answers++;
+  }
+
+  /** Of the answers, in ms. */
+  get latency(): { readonly least: number; readonly mean: number; readonly most: number } {
+    return { least: this.#leastMs, mean: this.totalMs / Math.max(1, this.answers), most: this.#mostMs };
+  }
 }

@@ -1,8 +1,7 @@
 /** A socket that carries packets, and goes no faster than both ends can. */
 import type { Socket } from 'node:net';
 import type { Clock } from '../../base/clock.js';
-import type { Backlog } from './backlog.js';
-import type { Context } from './context.js';
+import type { ZooKeeperSettings } from '../options.js';
 import { BadLength, PacketSplitter } from '../wire/packet-splitter.js';
 
 /** So much may wait for a client to read it: then no more of its requests are taken. */
@@ -41,7 +40,7 @@ export class PacketSocket {
 
   constructor(
     socket: Socket,
-    { clock, settings, backlog }: Pick<Context, 'clock' | 'settings' | 'backlog'>,
+    { clock, settings, backlog }: { clock: Clock; settings: ZooKeeperSettings; backlog: Backlog },
     receiver: Receiver,
   ) {
     this.#socket = socket;
@@ -143,5 +142,28 @@ export class PacketSocket {
       return void this.#receiver.takeBadLength(error.length);
     }
     this.work();
+  }
+}
+
+/** So much may wait for any client: a full socket, and one more node. */
+const OWN_BYTES = 2 << 20;
+/** For all together that have more. The reads behind a write are answered at once, and may be a hundred of the largest nodes. */
+const SHARED_BYTES = 128 << 20;
+
+/** Limits the memory that unsent responses take, across all connections. */
+export class Backlog {
+  readonly #behind = new Set<Socket>();
+
+  /** More was written to this socket. If that is too much, those that are farthest behind are closed. */
+  grown(socket: Socket): void {
+    if (socket.writableLength <= OWN_BYTES) return;
+    let bytes = 0;
+    for (const one of [...this.#behind.add(socket)].sort((a, b) => a.writableLength - b.writableLength)) {
+      if (one.destroyed || one.writableLength <= OWN_BYTES) this.#behind.delete(one);
+      else {
+        bytes += one.writableLength;
+        if (bytes > SHARED_BYTES) one.destroy();
+      }
+    }
   }
 }

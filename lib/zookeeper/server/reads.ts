@@ -3,8 +3,7 @@ import type { Found, Identity, Query, Stat } from '../machine/types.js';
 import { ERROR, OPERATION, RequestError } from '../wire/codes.js';
 import { type JuteReader, type JuteWriter, MalformedPacket } from '../wire/jute.js';
 import { bytesOf, writeAcl, writeStat } from '../wire/records.js';
-import { setWatches } from './set-watches.js';
-import type { Watcher, Watches } from './watches.js';
+import { setWatches, type Watcher, type Watches } from './watches.js';
 import { readParts, writeLastPart, writePartHeader, writeRefusedPart } from './writes.js';
 
 /** The client that reads. */

@@ -8,11 +8,10 @@ import type { Host, ProtocolServer, Sample, ServerLoad } from '../../gateway/pro
 import type { AnyCommand, Result, TreeEvent, ZooKeeperMachine } from '../machine/types.js';
 import type { ZooKeeperSettings } from '../options.js';
 import { addCommandRoutes } from './admin.js';
-import { Backlog } from './backlog.js';
 import { Connection } from './connection.js';
-import type { Context, Peer } from './context.js';
+import { type Context, type Peer, Traffic } from './context.js';
+import { Backlog } from './packet-socket.js';
 import { outstandingOf, samples } from './statistics.js';
-import { Traffic } from './traffic.js';
 import { Watches } from './watches.js';
 
 /** Per check. ZooKeeper deletes at most 10,000 a minute. */

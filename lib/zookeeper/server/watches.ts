@@ -1,8 +1,18 @@
 /** The watches of a gateway's clients. They live here alone: a client that connects elsewhere sets them again. */
-import type { TreeEvent } from '../machine/types.js';
+import type { Stat, TreeEvent } from '../machine/types.js';
 import { RequestError } from '../wire/codes.js';
-import { JuteWriter } from '../wire/jute.js';
-import { MODE, WatchList } from './watch-list.js';
+import { type JuteReader, JuteWriter } from '../wire/jute.js';
+
+/** How a path is watched; a watcher may watch one path in several modes. */
+const MODE = {
+  /** Fires once. */
+  standard: 1,
+  persistent: 2,
+  /** Fires for all that is below, too. */
+  recursive: 4,
+} as const;
+
+const ANY = MODE.standard | MODE.persistent | MODE.recursive;
 
 /** What a watcher hears of (`Watcher.Event.EventType`). */
 const EVENT = { created: 1, deleted: 2, changed: 3, children: 4 } as const;
@@ -21,8 +31,8 @@ const ADDED_MODE = [MODE.persistent, MODE.recursive] as const;
 export class Watches {
   readonly #most: number;
   /** Of nodes, their data, and whether they are there. */
-  readonly #data = new WatchList<Watcher>();
-  readonly #children = new WatchList<Watcher>();
+  readonly #data = new WatchList();
+  readonly #children = new WatchList();
 
   /** @param most that all clients of this gateway may leave */
   constructor(most: number) {
@@ -86,7 +96,7 @@ export class Watches {
     if (this.size >= this.#most) throw new RequestError('THROTTLEDOP');
   }
 
-  #listsOf(kind: number): { list: WatchList<Watcher>; mode?: number }[] {
+  #listsOf(kind: number): { list: WatchList; mode?: number }[] {
     const [data, children] = [this.#data, this.#children];
     if (kind === KIND.data) return [{ list: data, mode: MODE.standard }];
     if (kind === KIND.children) return [{ list: children, mode: MODE.standard }];
@@ -101,7 +111,7 @@ const NOTIFICATION_XID = -1;
 const SYNC_CONNECTED = 3;
 
 /** @param zxid of the change; -1 if it was found afterwards */
-export function notification({ type, path }: TreeEvent, zxid: number): Buffer {
+function notification({ type, path }: TreeEvent, zxid: number): Buffer {
   return new JuteWriter()
     .int(NOTIFICATION_XID)
     .long(zxid)
@@ -110,4 +120,127 @@ export function notification({ type, path }: TreeEvent, zxid: number): Buffer {
     .int(SYNC_CONNECTED)
     .text(path)
     .packet();
+}
+
+interface Client extends Watcher {
+  readonly watches: Watches;
+  /** Undefined if there is no such node. No permission is needed: the watch was allowed when it was first set. */
+  statOf(path: string): Stat | undefined;
+}
+
+/** The request lists paths by what the client watches for: nodes, nodes that are not there, children, and those that stay. */
+export function setWatches(packet: JuteReader, client: Client, withPersistent: boolean): void {
+  const { watches } = client;
+  const known = packet.long();
+  const paths = () => packet.list(() => packet.text());
+  const [nodes, absent, parents] = [paths(), paths(), paths()];
+  const [persistent, recursive] = withPersistent ? [paths(), paths()] : [[], []];
+  const fire = (type: TreeEvent['type'], path: string) =>
+    client.notify({ type, path }, notification({ type, path }, -1));
+
+  for (const path of nodes) {
+    const stat = client.statOf(path);
+    if (stat === undefined) fire('deleted', path);
+    else if (stat.mzxid > known) fire('changed', path);
+    else watches.watchData(path, client);
+  }
+  for (const path of absent) {
+    if (client.statOf(path) !== undefined) fire('created', path);
+    else watches.watchData(path, client);
+  }
+  for (const path of parents) {
+    const stat = client.statOf(path);
+    if (stat === undefined) fire('deleted', path);
+    else if (stat.pzxid > known) fire('children', path);
+    else watches.watchChildren(path, client);
+  }
+  for (const path of persistent) watches.add(path, client, 0);
+  for (const path of recursive) watches.add(path, client, 1);
+}
+
+/** The watchers of each path, for one kind of change: ZooKeeper's `WatchManager`. */
+class WatchList {
+  /** The modes of each watcher, added up. */
+  readonly #watchers = new Map<string, Map<Watcher, number>>();
+  readonly #paths = new Map<Watcher, Set<string>>();
+  #recursive = 0;
+  #size = 0;
+
+  /** How many there are; several modes of one watcher and path count as one. */
+  get size(): number {
+    return this.#size;
+  }
+
+  get paths(): number {
+    return this.#watchers.size;
+  }
+
+  /** All that watch something. */
+  get watchers(): Iterable<Watcher> {
+    return this.#paths.keys();
+  }
+
+  add(path: string, watcher: Watcher, mode: number): void {
+    const watchers = this.#watchers.get(path) ?? new Map<Watcher, number>();
+    const modes = watchers.get(watcher) ?? 0;
+    if (watchers.size === 0) this.#watchers.set(path, watchers);
+    if (modes === 0) {
+      this.#size++;
+      const paths = this.#paths.get(watcher);
+      if (paths === undefined) this.#paths.set(watcher, new Set([path]));
+      else paths.add(path);
+    }
+    this.#setModes(path, watcher, watchers, modes, modes | mode);
+  }
+
+  has(path: string, watcher: Watcher, mode: number = ANY): boolean {
+    return ((this.#watchers.get(path)?.get(watcher) ?? 0) & mode) !== 0;
+  }
+
+  /** Whether there was one. */
+  remove(path: string, watcher: Watcher, mode: number = ANY): boolean {
+    const watchers = this.#watchers.get(path);
+    const modes = watchers?.get(watcher) ?? 0;
+    if (watchers === undefined || (modes & mode) === 0) return false;
+    this.#setModes(path, watcher, watchers, modes, modes & ~mode);
+    return true;
+  }
+
+  removeAll(watcher: Watcher): void {
+    for (const path of [...(this.#paths.get(watcher) ?? [])]) this.remove(path, watcher);
+  }
+
+  /** All that a change of this path concerns. Watches that fire once are gone after it. */
+  fire(path: string): Set<Watcher> {
+    const fired = new Set<Watcher>();
+    const watchers = this.#watchers.get(path);
+    for (const [watcher, modes] of watchers ?? []) {
+      fired.add(watcher);
+      if ((modes & MODE.standard) !== 0) {
+        this.#setModes(path, watcher, watchers!, modes, modes & ~MODE.standard);
+      }
+    }
+    if (this.#recursive > 0) this.#fireAbove(path, fired);
+    return fired;
+  }
+
+  #fireAbove(path: string, fired: Set<Watcher>): void {
+    for (let above = path; above !== '/'; ) {
+      above = above.slice(0, Math.max(1, above.lastIndexOf('/')));
+      for (const [watcher, modes] of this.#watchers.get(above) ?? []) {
+        if ((modes & MODE.recursive) !== 0) fired.add(watcher);
+      }
+    }
+  }
+
+  #setModes(path: string, watcher: Watcher, watchers: Map<Watcher, number>, before: number, after: number): void {
+    this.#recursive += Number((after & MODE.recursive) !== 0) - Number((before & MODE.recursive) !== 0);
+    if (after !== 0) return void watchers.set(watcher, after);
+    this.#size--;
+    watchers.delete(watcher);
+    if (watchers.size === 0) this.#watchers.delete(path);
+    const paths = this.#paths.get(watcher)!;
+    paths.delete(path);
+    if (paths.size === 0) this.#paths.delete(watcher);
+  }
 }

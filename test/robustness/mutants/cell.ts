@@ -9,9 +9,7 @@ const cell = at('lib/cell/cell.ts');
 const fold = at('lib/cell/replicated-state.ts');
 const parcel = at('lib/cell/batch.ts');
 const replica = at('lib/cell/replica.ts');
-const snapshots = at('lib/cell/snapshots.ts');
 const snapshotter = at('lib/cell/snapshot/snapshotter.ts');
-const turns = at('lib/cell/write-fairness.ts');
 const ring = at('lib/log/ring.ts');
 const memory = at('lib/log/memory.ts');
 
@@ -36,7 +34,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 303,
     name: 'a gateway does not notice that the log has gone round',
-    breaks: 'L3',
+    breaks: 'R3',
     patches: [
       ring("return found === awaited ? 'there' : 'lapped';", "return found === awaited ? 'there' : 'not yet';"),
       appender('if (found?.slot !== slot) throw new OutOfStep();', 'if (found?.slot !== slot) return;'),
@@ -94,7 +92,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 308,
     name: 'a parcel that the log has accepted is sent for ever',
-    breaks: 'L1',
+    breaks: 'R1',
     patches: [appender('this.#frozen[0]!.seq <= accepted', 'this.#frozen[0]!.seq < accepted')],
     by: CHAOS,
   },
@@ -231,7 +229,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 351,
     name: 'the winner of a slot waits until the others have read it and written the next one',
     breaks: 'together they write',
-    patches: [turns('(missed(slot) + 1 / 8) * tookMs', '2 * tookMs')],
+    patches: [appender('(missed(slot) + 1 / 8) * tookMs', '2 * tookMs')],
     by: { scenario: 'two gateways that write without a pause write nearly as much as one' },
   },
   {
@@ -266,7 +264,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 345,
     name: 'a snapshot is saved at a slot that it does not hold',
     breaks: 'C10',
-    patches: [snapshots('const at = { slot: fold.slot,', 'const at = { slot: fold.slot + 1,')],
+    patches: [snapshotter('const at = { slot: fold.slot,', 'const at = { slot: fold.slot + 1,')],
     by: CHAOS,
   },
   {

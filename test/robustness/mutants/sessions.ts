@@ -25,7 +25,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 314,
     name: 'the sessions of a closed gateway stay its own',
-    breaks: 'L2',
+    breaks: 'R2',
     patches: [fold('if (session.gateway !== id) continue;', 'if (session.gateway !== -id) continue;')],
     by: CHAOS,
   },

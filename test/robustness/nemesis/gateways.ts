@@ -58,7 +58,7 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
   const crew: Place[] = [];
   const ports = () => crew.flatMap(({ port }) => port ?? []);
   const shared: Shared = { ports, violations: [], writes: [], newest: 0 };
-  const onCrash = (output: string) => shared.violations.push(`L1: a gateway ended by itself: ${output}`);
+  const onCrash = (output: string) => shared.violations.push(`R1: a gateway ended by itself: ${output}`);
   for (let slot = 0; slot < processes; slot += 1) {
     const fake = await options.clocks.fake(slot, chance, true);
     const task = { tableName, leaseMs, advertise: pokes.address(slot) };
@@ -109,13 +109,13 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
   }
 }
 
-/** L1: once faults cease, each client is served again. */
+/** R1: once faults cease, each client is served again. */
 async function everyoneWrites({ writes, violations }: Shared): Promise<void> {
   const since = performance.now();
   const served = () =>
     new Set(writes.filter(({ endedAt = 0 }) => endedAt > since).map(({ name }) => name.split('.')[0]));
   await until('each client is served again', () => served().size === CLIENTS, { limitMs: PEACE_LIMIT_MS }).catch(
-    (error: Error) => violations.push(`L1: ${error.message}`),
+    (error: Error) => violations.push(`R1: ${error.message}`),
   );
 }
 
@@ -130,7 +130,7 @@ async function judgeLiveState(clients: readonly CellClient[], { ports, writes }:
   const found = await until('a gateway shows what is there', shown, { limitMs: PEACE_LIMIT_MS }).catch(
     (error: Error) => error,
   );
-  if (found instanceof Error) return [`L1: ${found.message}`];
+  if (found instanceof Error) return [`R1: ${found.message}`];
   const [logs, held] = found;
   const violations = judgeWrites(writes, logs);
   const alive = clients.flatMap((client) => client.held ?? []);

@@ -93,15 +93,15 @@ export async function settled(on: CellWorld): Promise<void> {
   const living = on.clients.filter(({ alive }) => alive);
   const before = living.map(({ acknowledged }) => acknowledged);
   const isServed = () => living.every(({ acknowledged }, n) => acknowledged > before[n]!);
-  await on.until('L1: every client is served', isServed);
+  await on.until('R1: every client is served', isServed);
   const longest = 3 * LEASE_MS;
   await on.pass(LEASE_MS + longest * 1.03 + 2_000);
   const { fold } = on.truth;
   for (const client of living) client.kill();
-  await on.until('L4: who closes has ended', () => !on.gateways.some((one) => one.isClosing && one.machine.alive));
+  await on.until('R4: who closes has ended', () => !on.gateways.some((one) => one.isClosing && one.machine.alive));
   const open = on.gateways.filter(({ machine }) => machine.alive);
   const stateOf = (state: typeof fold.state) => JSON.stringify([...ledger.save(state)]);
   const isSame = ({ cell }: Gateway) => cell?.index === fold.index && stateOf(cell.state) === stateOf(fold.state);
-  await on.until('L2: dead sessions end', () => fold.sessions.size === 0, LEASE_MS + longest * 1.03 + 2_000);
-  await on.until('L3: all gateways have the same state', () => open.every(isSame), 2 * LEASE_MS);
+  await on.until('R2: dead sessions end', () => fold.sessions.size === 0, LEASE_MS + longest * 1.03 + 2_000);
+  await on.until('R3: all gateways have the same state', () => open.every(isSame), 2 * LEASE_MS);
 }
