@@ -1,12 +1,12 @@
-/** What every command is given and returns: the contract between `program.ts` and the files in `commands`. */
+/** The contract between `program.ts` and the files in `commands/`. */
 import type { Command } from 'commander';
 import type { Connection, SharedOptions } from './connection.js';
 import type { Style } from './output/style.js';
 import type { Terminal } from './output/terminal.js';
 
-/** One call of a command. */
+/** One invocation of a command. */
 export interface CommandCall<O> extends Terminal {
-  /** The arguments that are no options. */
+  /** The positional arguments. */
   readonly words: readonly string[];
   readonly options: O & SharedOptions;
   readonly connection: Connection;
@@ -15,10 +15,10 @@ export interface CommandCall<O> extends Terminal {
   warn(message: string): void;
 }
 
-/** What a command does; it returns the exit code. */
+/** A command's implementation. Returns the exit code. */
 type CommandAction<O> = (call: CommandCall<O>) => Promise<number>;
 
-/** Turns that into an action for commander. */
+/** Wraps an implementation as a commander action. */
 export type ToAction = <O>(run: CommandAction<O>) => (...given: unknown[]) => Promise<void>;
 
 /** Registers a command on the program. */

@@ -1,4 +1,4 @@
-/** Which table, where, and with what client: from the options that all commands share, and the environment. */
+/** The table, endpoint and clients of a command, from the shared options and the environment. */
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import { show } from '../base/errors.js';
 import type { Cluster, ClusterOptions } from '../cluster/index.js';
@@ -48,12 +48,12 @@ export class Connection implements Where {
     return typeof region === 'string' && region !== '' ? `in ${region}` : 'in the Region of your AWS configuration';
   }
 
-  /** Settings for any client of the SDK. */
+  /** Configuration for any SDK client. */
   get config(): Pick<DynamoDBClientConfig, 'region' | 'endpoint' | 'credentials'> {
     return this.#config;
   }
 
-  /** The same for the table's streams, which an engine on this machine has at the same endpoint. */
+  /** Configuration for the Streams client. A local engine serves streams on the same endpoint. */
   get streamsConfig(): Pick<DynamoDBClientConfig, 'region' | 'endpoint' | 'credentials'> {
     const here = this.#endpoint !== undefined && isHere(this.#endpoint);
     return here ? { ...this.#config, endpoint: this.#endpoint } : this.#config;
@@ -73,18 +73,18 @@ export class Connection implements Where {
     return client;
   }
 
-  /** Has `opened` closed with the connection. */
+  /** Destroys `opened` when the connection closes. */
   closes<T extends { destroy(): void }>(opened: T): T {
     this.#opened.push(opened);
     return opened;
   }
 
-  /** An election seen from outside: it never campaigns. */
+  /** An election for observing and operating, not for campaigning. */
   election(name: string, options: Partial<ElectionOptions> = {}): Election {
     return new Election({ name, tableName: this.tableName, client: this.client, ...OUTSIDE, ...options });
   }
 
-  /** A cluster, seen from outside unless it is joined. Loaded here: few commands have use for it. */
+  /** A cluster handle that has not joined. The module is loaded lazily, because few commands need it. */
   async cluster(name: string, options: Partial<ClusterOptions> = {}): Promise<Cluster> {
     const { Cluster } = await import('../cluster/index.js');
     return new Cluster({ name, tableName: this.tableName, client: this.client, ...options });
@@ -98,7 +98,7 @@ export class Connection implements Where {
 const HERE = /^(localhost|127(\.\d+){3}|\[::1\]|host\.docker\.internal)$/;
 const isHere = (endpoint: string): boolean => URL.canParse(endpoint) && HERE.test(new URL(endpoint).hostname);
 
-/** An engine on this machine takes any credentials and any Region: none need be set for it. */
+/** A local engine accepts any credentials and Region, so neither has to be configured. */
 function localDefaults(env: Environment, region: string | undefined): DynamoDBClientConfig {
   return {
     ...(region === undefined && !env.AWS_REGION && !env.AWS_PROFILE && { region: 'us-east-1' }),

@@ -1,30 +1,30 @@
-/** How the program ends: the exit codes, and an end that a command has foreseen. */
+/** Exit codes, and the error type for expected failures. */
 
-/** One meaning per number, the same for all commands. docs/reference/cli.md has the table. */
+/** Each code means the same in every command. See docs/reference/cli.md. */
 export const EXIT = {
   done: 0,
-  /** The table could not be used: unreachable, missing, refused, malformed. */
+  /** The table is unreachable or missing, access is denied, or a record is malformed. */
   failed: 1,
-  /** The command line cannot be understood, or asks for what is not possible. */
+  /** The command line is invalid. */
   usage: 2,
-  /** No candidate leads, or not in the term that was named: nothing was done. */
+  /** There is no such leader, term or task, so nothing was done. */
   nobody: 3,
-  /** What was waited for did not happen in time. */
+  /** A wait timed out or was interrupted. */
   timedOut: 4,
-  /** `submit --wait`, `task wait`: a task has ended, and is not done. */
+  /** `submit --wait`, `task wait`: a task finished without success. */
   notDone: 5,
-  /** `run`: it was not elected as `--try` or `--wait` ask, or `--on-lost exit` and it was lost. As `EX_TEMPFAIL`: try again. */
+  /** `run`: not elected within its limits, or leadership was lost with `--on-lost exit`. Equals `EX_TEMPFAIL`. */
   notLeading: 75,
-  /** `run --timeout`: the command was ended by it. As `timeout` has it. */
+  /** `run --timeout` stopped the command. Matches timeout(1). */
   commandTimedOut: 124,
-  /** As shells have it: the command is there and cannot be run, or is not there. */
+  /** As in shells: the command is not executable (126) or not found (127). */
   notExecutable: 126,
   notFound: 127,
-  /** As shells have it: to this, the number of the signal is added. */
+  /** As in shells: the base to which the signal number is added. */
   bySignal: 128,
 } as const;
 
-/** A message for people, and the exit code. */
+/** An expected failure, with a message for the user and an exit code. */
 export class Failure extends Error {
   constructor(
     message: string,

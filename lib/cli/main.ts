@@ -1,4 +1,4 @@
-/** The command line from arguments to exit code. An error ends in words for people, never in a stack. */
+/** The CLI's entry point. Errors are printed as messages, never as stack traces. */
 import { CommanderError } from 'commander';
 import { quietSdk } from '../local/engine/quiet-sdk.js';
 import { EXIT } from './failure.js';
@@ -17,7 +17,7 @@ export async function main(argv: readonly string[]): Promise<number> {
     await makeProgram(ending).parseAsync([...argv], { from: 'user' });
     return ending.exitCode;
   } catch (error) {
-    // Commander has said it already; help and version are no errors.
+    // Commander has already printed the message. It also throws after --help and --version.
     if (error instanceof CommanderError) {
       const runsCommand = (argv.includes('run') || argv.includes('work')) && !argv.includes('--');
       const isOfTheCommand = error.code === 'commander.unknownOption' && runsCommand;

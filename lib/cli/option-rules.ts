@@ -8,11 +8,11 @@ import { usage } from './failure.js';
 import { isBareNumber } from './option-values.js';
 import type { Environment } from './tables.js';
 
-/** A command line, as the rules see it. */
+/** A parsed command line. */
 interface Given {
   /** Whether a flag or a `TENURE_` variable is set. A flag's own variable counts as the flag. */
   has(name: string): boolean;
-  /** The arguments that are not options. */
+  /** The positional arguments. */
   readonly words: readonly string[];
   readonly options: Readonly<Record<string, unknown>>;
 }
@@ -55,7 +55,7 @@ const NO_JSON: Rule = { ignored: ['--json'], reason: 'on this command, which pri
 const { noticeQueue, multiRegion, drift, requestTimeoutMs } = ENVIRONMENT;
 const CANDIDATE_SETTINGS = libraryOnly(noticeQueue, multiRegion, drift, requestTimeoutMs);
 
-/** By command. */
+/** The rules of each command. */
 const RULES: Readonly<Record<string, readonly Rule[]>> = {
   status: [{ ignored: ['--all'], when: ({ words }) => words.length === 0, reason: 'without the name of an election' }],
   challenge: [needs('--wait', '--timeout')],
@@ -162,13 +162,14 @@ export function checkOptions(command: Command, env: Environment = process.env): 
     if (!isBareNumber(text)) continue;
     const source = sourceOf(command, option, env);
     warnings.push(
-      `${source} ${text} is read as milliseconds. A duration without a unit is deprecated: write ${text}ms, or ${text}s for seconds.`,
+      `${source} ${text} is read as milliseconds. A duration without a unit is deprecated: write ${text}ms, or ` +
+        `${text}s for seconds.`,
     );
   }
   return warnings;
 }
 
-/** The flag or the variable that set an option; undefined if neither did. */
+/** The flag or variable that set an option, if any. */
 function sourceOf(command: Command, option: Option, env: Environment): string | undefined {
   const source = command.getOptionValueSourceWithGlobals(option.attributeName());
   if (source === 'env') return env[option.envVar!] ? option.envVar : undefined;

@@ -1,4 +1,4 @@
-/** The values of options, as people write them on a command line. Pure. */
+/** Parsers for option values. */
 import { InvalidArgumentError } from 'commander';
 import { show } from '../base/errors.js';
 import { usage } from './failure.js';
@@ -11,19 +11,19 @@ export const isBareNumber = (text: string): boolean => /^\d+(\.0+)?$/.test(text)
 /** Parses `10s`, `500ms`, `15m` or `1.5h` into a whole number of milliseconds. */
 export function parseDurationMs(option: string, text: string): number {
   const [, number, unit] = /^(\d+(?:\.\d+)?)\s*(ms|s|min|m|h)?$/.exec(text.trim()) ?? [];
-  // To a millionth, because 5.31 * 1000 is not quite 5310.
+  // Rounded to six decimals, because 5.31 * 1000 is not exactly 5310.
   const ms = Math.round(Number(number) * UNITS[unit ?? 'ms']! * 1e6) / 1e6;
   if (Number.isSafeInteger(ms)) return ms;
   throw usage(`${option} must be a duration such as 10s, 500ms or 15m, but is ${show(text)}.`);
 }
 
-/** A duration as one would write it on a command line: `5.5s`, `900ms`, `15m`. */
+/** Formats a duration as an option value: `5.5s`, `900ms`, `15m`. */
 export function asFlag(ms: number): string {
   if (ms >= 60_000 && ms % 60_000 === 0) return `${ms / 60_000}m`;
   return ms >= 1_000 ? `${ms / 1_000}s` : `${ms}ms`;
 }
 
-/** For commander, of an option that is a whole number. */
+/** A commander parser for an integer in a range. */
 export const parseCount =
   (least: number, most: number) =>
   (text: string): number => {

@@ -1,6 +1,6 @@
 /**
- * The program: its name, the options that all commands share, and the commands. A new command is a file that exports a
- * function which registers it, and a line in {@link COMMANDS}.
+ * The program, its shared options and its commands. To add a command, export a function that registers it, add that to
+ * {@link COMMANDS}, and run `npm run reference`.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ import { registerAgent } from './commands/local/agent.js';
 import { registerCompletion } from './commands/local/completion.js';
 import { registerConsole } from './commands/local/console.js';
 import { registerDev } from './commands/local/dev.js';
-import { registerSimulate } from './commands/local/simulate.js';
+import { registerSimulate } from './commands/local/simulate/simulate.js';
 import { registerTable } from './commands/local/table.js';
 import { registerPools } from './commands/tasks/pools.js';
 import { registerSubmit } from './commands/tasks/submit.js';
@@ -63,23 +63,23 @@ const COMMANDS: readonly RegisterCommand[] = [
   registerCompletion,
 ];
 
-/** What a program was called with, and how it ended. */
+/** The connection and exit code of one invocation. */
 export interface Ending {
   exitCode: number;
   connection?: Connection;
 }
 
-/** @param ending gets the exit code of the command that was called */
+/** @param ending receives the exit code of the command that runs */
 export function makeProgram(ending: Ending): Command {
   const program = new Command('tenure')
-    .description('Leader election on DynamoDB: see who leads, stand for office, ask a leader to go.')
+    .description('Coordination on DynamoDB: leader election, cluster membership, task queues and a ZooKeeper gateway.')
     .version(version(), '-V, --version', 'print the version')
     .configureOutput({ writeOut, writeErr })
-    .option('--table <name>', 'the table (default: TENURE_TABLE, or tenure; for cells, that name with -cells)')
-    .option('--region <name>', 'the AWS Region (default: as AWS_REGION and your profile say)')
-    .option('--endpoint <url>', 'another DynamoDB, such as http://127.0.0.1:8000')
-    .option('--json', 'print JSON, for programs')
-    .option('--no-color', 'print without colours (also: NO_COLOR)')
+    .option('--table <name>', 'the table (default: TENURE_TABLE or tenure, with the suffix -cells for cells)')
+    .option('--region <name>', 'the AWS Region (default: AWS_REGION or your profile)')
+    .option('--endpoint <url>', 'the DynamoDB endpoint (default: AWS_ENDPOINT_URL_DYNAMODB, AWS_ENDPOINT_URL or AWS)')
+    .option('--json', 'print JSON')
+    .option('--no-color', 'disable colours (also: NO_COLOR)')
     .hook('preAction', (_, command) => {
       for (const warning of checkOptions(command)) warn(command, warning);
     })
@@ -91,13 +91,13 @@ export function makeProgram(ending: Ending): Command {
       'after',
       `
 Examples:
-  $ tenure dev                                 start a local DynamoDB with all tables
-  $ tenure table create                        make the table (or deploy it: docs/operating/deploy.md)
-  $ tenure run billing -- node worker.js       run a command in the leader alone
-  $ tenure status billing                      who leads, and how it came to be
-  $ tenure challenge billing --wait            ask the leader to hand over
+  $ tenure dev                             # start a local DynamoDB with all tables
+  $ tenure run billing -- node worker.js   # run a command on the leader only
+  $ tenure status billing                  # show the leader
+  $ tenure work shop/sums -- jq add        # run a command for each task
+  $ tenure serve                           # serve ZooKeeper clients
 
-Credentials and Region come from where all AWS tools take them. Exit codes: docs/reference/cli.md.`,
+Credentials and Region come from the standard AWS configuration. Exit codes: docs/reference/cli.md.`,
     );
   const toAction: ToAction =
     (run) =>
@@ -148,7 +148,7 @@ function hintOf(command: Command): string {
   return `Try: ${names.join(' ')} --help`;
 }
 
-/** The package's own version; unknown where the program was bundled into another package. */
+/** The package version, or "unknown" if the program was bundled into another package. */
 function version(): string {
   try {
     return JSON.parse(readFileSync(join(packageRoot(), 'package.json'), 'utf8')).version;

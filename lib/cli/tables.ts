@@ -37,7 +37,7 @@ export function defaultTable(kind: TableKind, env: Environment = process.env): s
   return kind === 'tasks' ? (fromVariable(ENVIRONMENT.workTable, env) ?? `${elections}-work`) : elections;
 }
 
-/** The table that is requested for the tasks of a pool. There is no default, so that a mistyped name does not create a pool. */
+/** The requested tasks table for a pool. There is no default, so that a mistyped pool name does not create a pool. */
 export function requestedTasksTable(flag: string | undefined, env: Environment = process.env): string | undefined {
   return flag === undefined ? fromVariable(ENVIRONMENT.workTable, env) : checked('--tasks-table', flag);
 }

@@ -1,4 +1,4 @@
-/** Timings that were given on a command line. What cannot be is refused in the words of that command line, with timings that can. */
+/** Validates timing flags. Errors name the flags instead of the library's options, and suggest valid values. */
 import { isTenureError } from '../base/errors.js';
 import { MAX_LEASE_MS, resolveTimings, type Timings } from '../lease/timing.js';
 import { usage } from './failure.js';
@@ -7,12 +7,12 @@ import { asFlag } from './option-values.js';
 /** Suggested leases are multiples of this. */
 const STEP_MS = 500;
 
-/** The flags of a command, by the option that each sets. */
+/** The flag that sets each timing. */
 type TimingFlags = Readonly<Partial<Record<keyof Timings, string>>>;
 
 /**
- * @param timingsFor what the command line asks for, if the lease were this one: other timings may be a part of it
- * @param flags what each timing is called there
+ * @param timingsFor the requested timings for a given lease, of which other timings may be a fraction
+ * @param flags the flag that sets each timing
  * @throws Failure that names the flags
  */
 export function timingsFromFlags(
@@ -34,7 +34,7 @@ export function timingsFromFlags(
   }
 }
 
-/** A leader must be able to lose one heartbeat and still end in time: what that takes, and a lease that has it. */
+/** Explains that a leader must survive one lost heartbeat and still stop in time, and suggests a long enough lease. */
 function tooShort(
   leaseMs: number,
   timingsFor: (leaseMs: number) => Partial<Timings>,
@@ -42,14 +42,16 @@ function tooShort(
   { needed, held }: { needed: number; held: number },
   { renewMs, requestTimeoutMs, stepDownMs }: Timings,
 ): string {
-  const end = flags.stepDownMs === undefined ? 'the end of the work' : `the end of the command (${flags.stepDownMs})`;
+  const end = flags.stepDownMs === undefined ? 'stepping down' : `stopping the command (${flags.stepDownMs})`;
   let enough = Math.ceil(needed / STEP_MS) * STEP_MS;
   while (enough <= MAX_LEASE_MS && !isPossible(timingsFor(enough))) enough += STEP_MS;
   const others = [flags.renewMs, flags.stepDownMs].filter((flag) => flag !== undefined).join(' or ');
   return (
-    `A leader with ${flags.leaseMs} ${asFlag(leaseMs)} could not survive one lost heartbeat. Two heartbeats (${flags.renewMs} ` +
-    `${asFlag(renewMs)}) take ${asFlag(2 * renewMs)}, an answer ${asFlag(requestTimeoutMs)}, and ${end} ${asFlag(stepDownMs)}: ` +
-    `${asFlag(needed)} together, and ${asFlag(Math.floor(held))} of the lease can be used. Use ` +
+    `A leader with ${flags.leaseMs} ${asFlag(leaseMs)} could not survive one lost heartbeat. Two heartbeats ` +
+    `(${flags.renewMs} ` +
+    `${asFlag(renewMs)}) take ${asFlag(2 * renewMs)}, a request ${asFlag(requestTimeoutMs)}, and ${end} ` +
+    `${asFlag(stepDownMs)}: ` +
+    `${asFlag(needed)} in total, but only ${asFlag(Math.floor(held))} of the lease can be used. Use ` +
     `${enough <= MAX_LEASE_MS ? `${flags.leaseMs} ${asFlag(enough)}, or ` : ''}a shorter ${others}.`
   );
 }

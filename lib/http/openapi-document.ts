@@ -1,4 +1,6 @@
-/** The OpenAPI document of either host: the function answers less than the agent, and carries less. */
+/**
+ * The OpenAPI document of either server. Kept apart from `api/`, so that the Lambda bundle omits the cluster schemas.
+ */
 import { CLUSTER_ROUTES } from './agent/cluster-routes.js';
 import { NAMED_OF_CLUSTERS } from './agent/cluster-schemas.js';
 import { documentOf } from './api/openapi.js';
@@ -6,9 +8,9 @@ import { ROUTES } from './api/routes.js';
 import { NAMED } from './api/schemas.js';
 
 /**
- * The OpenAPI 3.1 document of the lease API, as `docs/openapi.json` holds it: for generators of clients.
+ * Returns the OpenAPI 3.1 document of the lease API, as in `docs/openapi.json`, for client generators.
  *
- * @param options.agent whether it tells of what only an agent has, too
+ * @param options.agent whether to include the agent-only routes
  * @example
  * const document = openApiDocument({ agent: true });
  */

@@ -1,22 +1,22 @@
-/** Errors for people: what happened, where, and what to do about it, without a stack. */
+/** Turns errors into messages that say what failed, where, and how to fix it. */
 import { isTenureError } from '../../base/errors.js';
-import { unknownProfile } from '../aws-profile.js';
 import { EXIT, Failure } from '../failure.js';
 import { createCommandOf, type TableKind } from '../tables.js';
+import { unknownProfile } from './aws-profile.js';
 
 export interface Explanation {
   readonly message: string;
   readonly exitCode: number;
-  /** Trying again without changing anything would end in the same way. */
+  /** Whether a retry would fail in the same way. */
   readonly permanent: boolean;
 }
 
-/** What was asked of which table, for messages. */
+/** The table that a failed request addressed. */
 export interface Where {
   readonly tableName: string;
   /** Default: elections. */
   readonly tableKind?: TableKind;
-  /** The Region, the endpoint: as far as they are known. */
+  /** The Region or endpoint, if known. */
   readonly place: string;
 }
 
@@ -30,28 +30,31 @@ const named = (...names: string[]) => {
   return ({ name, code }: NodeJS.ErrnoException) => names.includes(name) || names.includes(code ?? '');
 };
 
-/** What the SDK says where it finds no credentials, no Region: its own words do not name the profile that is missing. */
+/**
+ * The SDK's messages for missing credentials or a missing Region. It also uses them when the profile does not exist.
+ */
 const IS_UNSET = /region is missing|could not (load|resolve) credentials|from any providers/i;
 
 const KNOWN: readonly Known[] = [
   {
     is: named('ResourceNotFoundException'),
     says: (_, { tableName, tableKind = 'elections', place }) =>
-      `There is no table "${tableName}" ${place}. Make it with \`${createCommandOf(tableKind, tableName)}\`, ` +
-      'or name another one: --table or TENURE_TABLE, and --region or --endpoint for where it is.',
+      `There is no table "${tableName}" ${place}. Create it with \`${createCommandOf(tableKind, tableName)}\`, ` +
+      'or check --table, TENURE_TABLE, --region and --endpoint.',
     permanent: true,
   },
   {
     is: named('WrongKey'),
     says: (_, { tableName, tableKind = 'elections', place }) =>
-      `Table "${tableName}" ${place} is not one of ${tableKind}: its key is not pk and sk, both text. ` +
-      `Name another one: --table or TENURE_TABLE. \`${createCommandOf(tableKind, '<name>')}\` makes one.`,
+      `Table "${tableName}" ${place} is not a table for ${tableKind}: its keys must be the strings pk and sk. ` +
+      'Choose another with --table or TENURE_TABLE, or create one with ' +
+      `\`${createCommandOf(tableKind, '<name>')}\`.`,
     permanent: true,
   },
   {
     is: ({ message }) => IS_UNSET.test(message) && unknownProfile() !== undefined,
     says: () =>
-      `There is no AWS profile "${unknownProfile()}", which AWS_PROFILE asks for. \`aws configure list-profiles\` shows which there are.`,
+      `There is no AWS profile "${unknownProfile()}", which AWS_PROFILE names. See \`aws configure list-profiles\`.`,
     permanent: true,
   },
   {
@@ -71,29 +74,31 @@ const KNOWN: readonly Known[] = [
       'MissingAuthenticationToken',
     ),
     says: ({ name, message }) =>
-      `The AWS credentials were refused (${name}: ${message}). Sign in again, or check AWS_PROFILE and the keys.`,
+      `The AWS credentials were rejected (${name}: ${message}). Sign in again, or check AWS_PROFILE and the keys.`,
     permanent: true,
   },
   {
     is: ({ message }) => /region is missing/i.test(message),
-    says: () => 'No AWS Region is set. Say --region eu-west-1, or set AWS_REGION.',
+    says: () => 'No AWS Region is set. Pass --region, or set AWS_REGION.',
     permanent: true,
   },
   {
     is: named('AccessDeniedException', 'AccessDenied'),
-    says: ({ message }) => `Access was denied: ${message} Which right each command needs is in docs/reference/cli.md.`,
+    says: ({ message }) =>
+      `Access was denied: ${message} See docs/operating/iam.md for the permissions that each command needs.`,
     permanent: true,
   },
   {
     is: named('ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH', 'ENETUNREACH', 'EPROTO', 'ECONNRESET'),
     says: ({ message, code }, { place }) =>
-      `DynamoDB ${place} cannot be reached (${message || code}). Check --endpoint, AWS_ENDPOINT_URL_DYNAMODB and --region.`,
+      `DynamoDB ${place} cannot be reached (${message || code}). Check --endpoint, AWS_ENDPOINT_URL_DYNAMODB and ` +
+      '--region.',
     permanent: false,
   },
   {
     is: named('TimeoutError', 'AbortError', 'ETIMEDOUT'),
     says: ({ message }, { place }) =>
-      `DynamoDB ${place} did not answer in time (${message}). Check the network and --endpoint.`,
+      `DynamoDB ${place} did not respond in time (${message}). Check the network and --endpoint.`,
     permanent: false,
   },
 ];

@@ -1,4 +1,4 @@
-/** One line on a terminal that says how far something is. It is replaced, and leaves nothing behind; a file never gets it. */
+/** A progress bar on standard error that is redrawn in place. Shown only on a terminal. */
 import { writeErr } from './terminal.js';
 
 const CLEAR = '\r\u001b[K';
@@ -8,7 +8,7 @@ export class ProgressLine {
   readonly #isShown = Boolean(process.stderr.isTTY);
   #isThere = false;
 
-  /** @example progress.show(3, 10, 'tasks have ended') */
+  /** @example progress.show(3, 10, 'tasks finished') */
   show(done: number, all: number, what: string): void {
     if (!this.#isShown) return;
     const bar = '#'.repeat(Math.floor((BAR_WIDTH * done) / all)).padEnd(BAR_WIDTH, '-');
@@ -16,7 +16,7 @@ export class ProgressLine {
     this.#isThere = true;
   }
 
-  /** Before anything else is written. */
+  /** Call before writing anything else. */
   clear(): void {
     if (this.#isThere) writeErr(CLEAR);
     this.#isThere = false;

@@ -1,10 +1,10 @@
-/** How lines look on a terminal: colours, or none (by NO_COLOR, by `--no-color`, and where no terminal shows them), and columns. */
+/** Colours and columns. Colours are off with NO_COLOR or `--no-color`, and when the output is not a terminal. */
 import { randomUUID } from 'node:crypto';
 import { visible } from '../../base/plain-text.js';
 
 const CODES = { bold: [1, 22], dim: [2, 22], red: [31, 39], green: [32, 39], yellow: [33, 39] } as const;
 
-/** Marks a colour as one of ours: what others have written cannot hold it, and so colours nothing. */
+/** Tags our own escape sequences. Untrusted text cannot contain this random key, so it cannot set colours. */
 const KEY = randomUUID();
 const OURS = new RegExp(`\u001b${KEY}(\\[\\d+m)`);
 
@@ -27,7 +27,7 @@ export function styleOf(env: Readonly<Record<string, string | undefined>>, isTer
   };
 }
 
-/** A line as a terminal may have it: it obeys our colours, and shows everything else. */
+/** Makes a line safe for a terminal: keeps our colours, and escapes all other control characters. */
 export function painted(line: string): string {
   return line
     .split(OURS)
@@ -36,8 +36,8 @@ export function painted(line: string): string {
 }
 
 /**
- * Aligns the cells of rows in columns.
- * @param paint is given each cell after it was padded, so that colours take no room
+ * Aligns rows in columns.
+ * @param paint styles each cell after padding, so that escape sequences do not affect the widths
  */
 export function inColumns(
   rows: readonly (readonly string[])[],
@@ -53,7 +53,7 @@ export function inColumns(
   );
 }
 
-/** The same, under a head. */
+/** Aligns rows in columns under a header. */
 export const asTable = (
   head: readonly string[],
   rows: readonly (readonly string[])[],

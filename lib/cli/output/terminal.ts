@@ -1,15 +1,17 @@
-/** Where the program puts its words: results on standard output, all else on standard error; and what becomes of it when they cannot be written. */
+/** Output: results go to standard output, and everything else to standard error. */
 import { plainText, visible } from '../../base/plain-text.js';
 import { EXIT } from '../failure.js';
 import { painted } from './style.js';
 
-/** Where a command puts its words. Whatever they quote, a line stays one line, and a terminal obeys nothing in it but colours. */
+/**
+ * A command's output. Control characters are escaped, so untrusted text cannot break a line or control the terminal.
+ */
 export interface Terminal {
-  /** A line of the result. */
+  /** Prints a result line on standard output. */
   print(line: string): void;
-  /** A line about the result: progress, warnings, what to do. */
+  /** Prints progress, a warning or advice on standard error. */
   note(line: string): void;
-  /** A value as one line of JSON on standard output. */
+  /** Prints a value as one line of JSON on standard output. */
   json(value: unknown): void;
 }
 
@@ -19,18 +21,18 @@ export const terminal: Terminal = {
   json: (value) => writeOut(`${visible(JSON.stringify(value, plainly))}\n`),
 };
 
-/** To standard output, as it is: for what is known to be safe, such as a script. */
+/** Writes trusted text, such as a script, to standard output without escaping. */
 export const writeOut = (text: string): void => write(process.stdout, text, endWithTheOutput);
-/** To standard error, as it is. A command goes on without its notes: it may lead. */
+/** Writes to standard error without escaping. Failures are ignored, because they must not stop a leader. */
 export const writeErr = (text: string): void => write(process.stderr, text, () => {});
 
-/** Listens for what a stream says later: a pipe reports its end when the write is long done. */
+/** Handles asynchronous write errors: a pipe reports EPIPE after the write has returned. */
 export function watchTheOutput(): void {
   process.stdout.on('error', endWithTheOutput);
   process.stderr.on('error', () => {});
 }
 
-/** A file reports at once, by an exception. */
+/** Writes to a file fail synchronously. */
 function write(stream: NodeJS.WriteStream, text: string, failed: (error: NodeJS.ErrnoException) => void): void {
   try {
     stream.write(text);
@@ -39,7 +41,7 @@ function write(stream: NodeJS.WriteStream, text: string, failed: (error: NodeJS.
   }
 }
 
-/** A reader that went away (`tenure watch | head -1`) has what it wanted. A full disk has not. */
+/** A closed pipe (`tenure watch | head -1`) is a normal exit. Any other error, such as a full disk, is a failure. */
 function endWithTheOutput(error: NodeJS.ErrnoException): never {
   if (error.code === 'EPIPE') process.exit(EXIT.done);
   const why = error.code === 'ENOSPC' ? 'no space is left on the device' : plainText(error.message);
@@ -47,17 +49,17 @@ function endWithTheOutput(error: NodeJS.ErrnoException): never {
   process.exit(EXIT.failed);
 }
 
-/** What leaders proclaim may hold what JSON has no words for. */
+/** Converts the proclaimed values that JSON cannot represent. */
 function plainly(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();
   if (value instanceof Set) return [...value];
   return value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value;
 }
 
-/** The same message is news again after this time. */
+/** A repeated message is shown again after this time. */
 const SAME_MS = 30_000;
 
-/** For errors that come again and again, as in an outage: whether this one is to be shown. */
+/** Returns a filter that suppresses repeats of the same message, as during an outage. */
 export function newsOnly(): (message: string) => boolean {
   let last = { message: '', at: 0 };
   return (message) => {

@@ -1,4 +1,4 @@
-/** Starts the deadline enforcer, sends it the deadlines, and starts another one if it was killed. */
+/** Starts the deadline enforcer, sends it deadlines, and restarts it if it is killed. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { programBeside } from '../../base/thread.js';
@@ -6,21 +6,21 @@ import { hostMs } from '../../local/process/host-clock.js';
 
 const PROGRAM = programBeside(import.meta.url, 'deadline-enforcer');
 
-/** Where it cannot run, it is not started again and again without a pause. */
+/** The delay before a restart, which prevents a tight crash loop. */
 const AGAIN_AFTER_MS = 200;
 
-/** A message to the enforcer, in a line of JSON. It answers with `n`. */
+/** A message to the enforcer, as one line of JSON. The enforcer acknowledges it with `n`. */
 export interface DeadlineOrder {
   readonly n: number;
   /** The process group. */
   readonly group: number;
-  /** When it has to be dead. Without one, it has ended: its number may soon be that of another. */
+  /** When to kill the group. Omitted once the group has exited, because its id can be reused. */
   readonly deadline?: Deadline;
 }
 
 /**
- * Until when a group may run, by the host's monotonic clock and by its wall clock, in ms: whichever comes first. The monotonic one
- * stands still while the machine is suspended.
+ * A deadline on the host's monotonic clock and on its wall clock, in ms. The earlier one applies, because the monotonic
+ * clock stops while the machine is suspended.
  */
 export interface Deadline {
   readonly mono: number;
@@ -28,20 +28,20 @@ export interface Deadline {
 }
 
 export const deadlineIn = (ms: number): Deadline => ({ mono: hostMs() + ms, wall: Date.now() + ms });
-/** What is left until then, by the clock that is further on. */
+/** The time until the earlier of the two deadlines. */
 export const leftUntil = ({ mono, wall }: Deadline): number => Math.min(mono - hostMs(), wall - Date.now());
 
 export class DeadlineEnforcerClient {
   #process: ChildProcess | undefined;
   #sent = 0;
-  /** By group, the last one. */
+  /** The latest message per group, resent after a restart. */
   readonly #orders = new Map<number, DeadlineOrder>();
   #waiting: { n: number; acknowledged: () => void }[] = [];
   #closed = false;
 
-  /** Starts the process, so that it is there before it is needed. */
+  /** Starts the enforcer ahead of its first use. */
   start(): void {
-    // Detached: Ctrl-C in the terminal is for this process.
+    // Detached, so that Ctrl-C in the terminal does not reach it.
     const enforcer = spawn(process.execPath, [...process.execArgv, PROGRAM], {
       detached: true,
       stdio: ['pipe', 'pipe', 'inherit'],
@@ -61,7 +61,7 @@ export class DeadlineEnforcerClient {
     for (const order of [...this.#orders.values()].sort((a, b) => a.n - b.n)) this.#send(order);
   }
 
-  /** Has the group killed at the deadline. Resolves when the process has acknowledged it. */
+  /** Schedules the group to be killed at the deadline. Resolves when the enforcer acknowledges it. */
   enforce(group: number, deadline: Deadline): Promise<void> {
     this.#sent += 1;
     const order = { n: this.#sent, group, deadline };
@@ -71,7 +71,7 @@ export class DeadlineEnforcerClient {
     return acknowledged;
   }
 
-  /** The group has ended. */
+  /** Cancels the deadline of a group that has exited. */
   release(group: number): void {
     this.#sent += 1;
     this.#orders.delete(group);

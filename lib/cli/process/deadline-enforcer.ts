@@ -1,16 +1,16 @@
 /**
- * A process of its own that enforces the deadlines of commands: it kills a command's process group when the lease ends, and
- * all of them when its parent has ended. So a command ends with its lease even where `tenure run` or `tenure work` was stopped
- * (SIGSTOP) or killed (SIGKILL), and can do nothing itself. It knows no election: it reads a group and a deadline from
- * each line of its input.
+ * A separate process that kills a command's process group at its deadline, and all groups when its parent exits. A
+ * command therefore stops with its lease even if `tenure run` or `tenure work` is stopped (SIGSTOP) or killed
+ * (SIGKILL).
  *
- * Its input is a pipe that its parent alone holds: the end of the pipe says that the parent has ended. A program, never imported.
+ * Each input line holds a group and a deadline. Only the parent holds the input pipe, so EOF means that the parent has
+ * exited. This file is a program and must not be imported.
  */
 import { createInterface } from 'node:readline';
 import { hostMs } from '../../local/process/host-clock.js';
 import type { Deadline, DeadlineOrder } from './deadline-enforcer-client.js';
 
-/** Timers too stand still while the machine is suspended: the clocks are read again and again. */
+/** Timers stop while the machine is suspended, so the clocks are also polled. */
 const CHECK_EVERY_MS = 1_000;
 
 /** By process group. */
@@ -20,7 +20,7 @@ const kill = (group: number) => {
   try {
     process.kill(-group, 'SIGKILL');
   } catch {
-    // It has ended.
+    // The group has already exited.
   }
 };
 const check = () => {
@@ -48,6 +48,6 @@ createInterface({ input: process.stdin })
     for (const group of deadlines.keys()) kill(group);
     process.exit();
   });
-// It has to outlive the signals that end its parent; it cannot remain for ever, because the pipe ends.
+// Survive the signals that stop the parent. EOF on the pipe ends this process.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const) process.on(signal, () => {});
 process.stdout.on('error', () => {});

@@ -1,23 +1,23 @@
-/** Checks the command before the process campaigns, or joins a cluster: without it that would be of no use. */
+/** Validates the user's command before the process campaigns or joins a cluster. */
 import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { EXIT, Failure, usage } from '../failure.js';
 
-/** Said where a flag of the command is taken for one of `tenure`. */
+/** The hint for when a flag of the user's command is parsed as a flag of `tenure`. */
 export const OWN_FLAGS =
-  'What belongs to the command comes after --, as in: tenure run billing -- node worker.js --port 80';
+  'Put the command and its flags after --, as in: tenure run billing -- node worker.js --port 80';
 
-/** Without `--`, a flag of the command's own is taken for one of `tenure`, and the command never gets it. */
+/** Without `--`, `tenure` would consume a flag that was meant for the command. */
 export function refuseSwallowedFlags(
   command: readonly string[],
   argv: readonly string[] = process.argv.slice(2),
 ): void {
   if (argv.includes('--')) return;
   const flag = argv.slice(argv.lastIndexOf(command[0]!) + 1).find((word) => word.startsWith('-'));
-  if (flag !== undefined) throw usage(`${flag} stands after the command. ${OWN_FLAGS}`);
+  if (flag !== undefined) throw usage(`${flag} follows the command. ${OWN_FLAGS}`);
 }
 
-/** @throws Failure 127 if it is not there, 126 if it is there and cannot be run */
+/** @throws Failure with exit code 127 if the command is not found, or 126 if it is not executable */
 export function checkCommand(command: string, path = process.env.PATH ?? '/usr/bin:/bin'): void {
   const places = command.includes('/')
     ? [command]
@@ -25,11 +25,11 @@ export function checkCommand(command: string, path = process.env.PATH ?? '/usr/b
   const found = places.filter(isFile);
   if (found.some(isExecutable)) return;
   if (found.length > 0) {
-    throw new Failure(`${found[0]} cannot be run: it is not executable. Try: chmod +x ${found[0]}`, EXIT.notExecutable);
+    throw new Failure(`${found[0]} is not executable. Try: chmod +x ${found[0]}`, EXIT.notExecutable);
   }
-  const where = command.includes('/') ? 'there is no such file' : 'it is in no folder of PATH';
+  const where = command.includes('/') ? 'there is no such file' : 'it is not in PATH';
   throw new Failure(
-    `The command ${JSON.stringify(command)} was not found: ${where}. A line for a shell needs one: sh -c '...'`,
+    `The command ${JSON.stringify(command)} was not found: ${where}. For a shell command line, use sh -c '...'`,
     EXIT.notFound,
   );
 }

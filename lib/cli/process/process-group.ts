@@ -1,4 +1,4 @@
-/** One run of the user's command: a process group of its own, which is signalled, and seen to have ended, as a whole. */
+/** One run of the user's command, in its own process group, which is signalled and awaited as a whole. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
@@ -6,12 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT } from '../failure.js';
 
 /**
- * The shell waits for a line on descriptor 3 before it becomes the command: until the deadline of its group is enforced. If
- * the line never comes, because the parent was killed in between, nothing is run.
+ * The shell waits for a line on descriptor 3 before it execs the command. The line is sent once the group's deadline is
+ * enforced, so nothing runs if the parent is killed before then.
  */
 const GATE = 'read -r tenure_go <&3 && exec 3<&- && exec "$@"';
 const POLL_EVERY_MS = 10;
-/** SIGKILL takes no longer, except for processes that hang within the system: those are not waited for. */
+/** How long to wait after SIGKILL. Only processes that hang in the kernel take longer. */
 const DEATH_MS = 1_000;
 
 export interface Ended {
@@ -21,17 +21,17 @@ export interface Ended {
 
 export class ProcessGroup {
   readonly pid: number;
-  /** How the command itself ended; others of its group may go on. */
+  /** The exit of the command itself. Other processes in its group may still be running. */
   readonly ended: Promise<Ended>;
   readonly #child: ChildProcess;
 
   /**
-   * @param stdio whether the command has the input and output of this process, or pipes: see {@link piped}
-   * @throws Error if not even the shell can be started
+   * @param stdio whether the command inherits this process's streams or gets pipes: see {@link piped}
+   * @throws Error if the shell cannot be started
    */
   constructor(command: readonly string[], env: NodeJS.ProcessEnv, stdio: 'inherit' | 'pipe' = 'inherit') {
     this.#child = spawn('/bin/sh', ['-c', GATE, 'tenure', ...command], {
-      detached: true, // a process group, and a session, of its own
+      detached: true, // a new process group and session
       stdio: [stdio, stdio, stdio, 'pipe'],
       env,
     });
@@ -44,35 +44,35 @@ export class ProcessGroup {
     this.#gate.on('error', () => {});
   }
 
-  /** The command's input and output, where they are pipes. */
+  /** The command's streams, if they are pipes. */
   get piped(): { readonly stdin: Writable; readonly stdout: Readable; readonly stderr: Readable } {
     const { stdin, stdout, stderr } = this.#child;
     return { stdin: stdin!, stdout: stdout!, stderr: stderr! };
   }
 
-  /** Lets the command begin. */
+  /** Starts the command. */
   go(): void {
     this.#gate.end('go\n');
   }
 
-  /** To the whole group. */
+  /** Signals the whole group. */
   signal(signal: NodeJS.Signals): void {
     this.#kill(-this.pid, signal);
   }
 
-  /** To the command alone. */
+  /** Signals only the command. */
   signalCommand(signal: NodeJS.Signals): void {
     if (this.#child.exitCode === null && this.#child.signalCode === null) this.#kill(this.pid, signal);
   }
 
-  /** Whether anything of the group is left. */
+  /** Whether any process of the group is left. */
   isThere(): boolean {
     return this.#kill(-this.pid, 0);
   }
 
   /**
-   * Ends the whole group: SIGTERM, and SIGKILL after the grace to what is left; SIGKILL at once without a grace. Resolves
-   * when nothing is left.
+   * Stops the group with SIGTERM, then SIGKILL after the grace period, or immediately if that is 0. Resolves when the
+   * group is gone.
    * @returns whether SIGKILL was needed
    */
   async end(graceMs: number): Promise<boolean> {
@@ -101,12 +101,12 @@ export class ProcessGroup {
     try {
       return process.kill(pid, signal);
     } catch (error) {
-      return (error as NodeJS.ErrnoException).code === 'EPERM'; // it is there, under another user
+      return (error as NodeJS.ErrnoException).code === 'EPERM'; // it exists, but belongs to another user
     }
   }
 }
 
-/** As shells have it. */
+/** The exit code that a shell would report. */
 export function exitCodeOf({ code, signal }: Ended): number {
   return code ?? EXIT.bySignal + (signal === null ? 0 : constants.signals[signal]);
 }

@@ -1,9 +1,9 @@
-/** For commands that run until a signal ends them. */
+/** Signal handling for long-running commands. */
 import { anySet } from '../../base/latch.js';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** Aborts at the first signal that asks for the end; from the second one on, the process ends as any other does. */
+/** Aborts on the first termination signal. A second signal has its default effect. */
 export function terminationSignal(): AbortSignal {
   const termination = new AbortController();
   const end = () => {
@@ -14,17 +14,17 @@ export function terminationSignal(): AbortSignal {
   return termination.signal;
 }
 
-/** Resolves at that signal. */
+/** Resolves on the first termination signal. */
 export function untilTerminated(): Promise<void> {
   return anySet(terminationSignal());
 }
 
-/** They ask for the end; a second one for the end at once. */
+/** The first of these requests a graceful shutdown, and a second an immediate one. */
 const ENDING = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const;
 
 /**
- * Calls `ending` at each signal that asks for the end, for a command that has work to end in order.
- * @returns the way to stop listening
+ * Calls `ending` on each termination signal, for commands that shut down gracefully.
+ * @returns a function that removes the listeners
  */
 export function onEnding(ending: (signal: (typeof ENDING)[number], again: boolean) => void): () => void {
   let asked = false;

@@ -1,6 +1,6 @@
 /**
- * The agent: the lease API as a process beside the program, on this machine. It answers what the Lambda function answers,
- * sends streams of events, and campaigns by itself for a program that only asks "may I work?".
+ * The agent: the lease API as a sidecar. In addition to the Lambda function's routes, it serves event streams and
+ * clusters, and campaigns on behalf of clients that only ask whether they may work.
  */
 import { bad, checkFlag, checkKeys, wholeNumber } from '../../base/option-checks.js';
 import { leaseApi, type Report } from '../api/app.js';
@@ -15,39 +15,36 @@ import { CLUSTER_ROUTES } from './cluster-routes.js';
 import { Sessions } from './sessions.js';
 import { agentToken } from './token.js';
 
-/** The options of an agent. Only `tableName` is needed. */
+/** Options of {@link startAgent}. Only `tableName` is required. */
 export interface AgentOptions extends LeaseApiOptions {
-  /**
-   * The clusters that are served, and no others, with their pools of work. Default: all of the table; none where `elections` are
-   * named.
-   */
+  /** The clusters to serve, with their task pools. Default: all, or none if `elections` is set. */
   readonly clusters?: readonly string[] | undefined;
-  /** Default 7654; 0 for a free one. */
+  /** The port to listen on; 0 for a free port. Default 7654. */
   readonly port?: number | undefined;
-  /** Where it listens. Default `127.0.0.1`. Any other than this machine's own needs `beyondThisMachine` and a token. */
+  /** The address to listen on. A non-loopback address needs `beyondThisMachine` and a token. Default `127.0.0.1`. */
   readonly host?: string | undefined;
-  /** Lets other machines send requests: they can act as any candidate. Default `false`. */
+  /** Allows requests from other machines, which can then act as any candidate. Default `false`. */
   readonly beyondThisMachine?: boolean | undefined;
   /**
-   * Names that the Host header may have, beside `host` and those of this machine, e.g. that of a container or a load
-   * balancer. With `beyondThisMachine`, addresses in numbers are always accepted.
+   * Names to accept in the Host header besides `host` and the loopback names, such as that of a container or load
+   * balancer. With `beyondThisMachine`, IP addresses are always accepted.
    */
   readonly allowedHosts?: readonly string[] | undefined;
   /**
-   * Required in `Authorization: Bearer ...`: 16 characters or more. `false`: every program of this machine may send
-   * requests, of other users too. Default: that of `tokenFile`.
+   * The bearer token that requests must carry, at least 16 characters. `false` disables authentication, so that any
+   * local process can send requests. Default: the content of `tokenFile`.
    */
   readonly token?: string | false | undefined;
   /**
-   * A file that has the token, and that others may not read. Default: `.tenure/agent-token` in the user's home folder, which
-   * is made at the first start and kept.
+   * The file that holds the token. It must not be world-readable. Default: `~/.tenure/agent-token`, created on first
+   * start.
    */
   readonly tokenFile?: string | undefined;
-  /** The queue of post-dated notices, for the agent's own candidates; see `ElectionOptions`. */
+  /** The queue for the expiry timers of the agent's candidates; see `ElectionOptions`. */
   readonly noticeQueueUrl?: string | undefined;
-  /** The table is a multi-Region strongly consistent one. */
+  /** Whether the table is a global table with multi-Region strong consistency. */
   readonly multiRegion?: boolean | undefined;
-  /** Called with errors in the background and of failed requests. Default: ignored. */
+  /** Receives background errors and request failures. Default: they are ignored. */
   readonly report?: Report | undefined;
 }
 
@@ -69,26 +66,26 @@ const KNOWN: Record<keyof AgentOptions, true> = {
   report: true,
 };
 
-/** An agent that listens. */
+/** A running agent. */
 export interface Agent {
-  /** Where, e.g. `http://127.0.0.1:7654`. */
+  /** The base URL, such as `http://127.0.0.1:7654`. */
   readonly url: string;
   /** The port that it listens on. */
   readonly port: number;
-  /** Where programs find the token; undefined if it was given by `token`, or none is needed. */
+  /** The file from which clients read the token. Undefined if the option `token` was set. */
   readonly tokenFile: string | undefined;
   /**
-   * Takes no new candidate and no new stream from then on. Gives its offices back as their programs stop (or their promises
-   * run out), and listens no more. Idempotent.
+   * Rejects new campaigns and streams, releases each lease once its client has stopped or its grant has expired, and
+   * stops listening. Idempotent.
    */
   close(): Promise<void>;
 }
 
 /**
- * Starts an agent, and resolves when it listens.
+ * Starts an agent, and resolves once it is listening.
  *
  * @param options see {@link AgentOptions}
- * @throws TenureError `BadOption`: what was expected, what came, what to do; what the system says of a port in use
+ * @throws TenureError `BadOption` if an option is invalid or the port is in use
  * @example
  * const agent = await startAgent({ tableName: 'tenure', elections: ['billing'] });
  * console.log(`${agent.url}, with the token in ${agent.tokenFile}`);
@@ -131,7 +128,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
     close: () => {
       closing ??= (async () => {
         api.refuseNew();
-        await Promise.all([sessions?.close(), clusters?.close()]); // answers while it waits: programs must be able to say that they have stopped
+        await Promise.all([sessions?.close(), clusters?.close()]); // keep serving meanwhile, so that clients can resign
         await drain(server);
         await api.close();
       })();
@@ -149,13 +146,13 @@ function resolveAgentOptions(options: AgentOptions) {
   }
   checkAddress(host, beyondThisMachine, 'any program that reaches it can act as any candidate');
   if (!LOOPBACK.has(host) && options.token === false) {
-    throw bad('`token`', 'left out or a text where other machines can reach the agent', options.token);
+    throw bad('`token`', 'omitted or a string when other machines can reach the agent', options.token);
   }
   if (options.clusters !== undefined && !Array.isArray(options.clusters)) {
-    throw bad('`clusters`', 'the names of clusters', options.clusters);
+    throw bad('`clusters`', 'an array of cluster names', options.clusters);
   }
   if (!Array.isArray(allowedHosts) || allowedHosts.some((name) => typeof name !== 'string' || name === '')) {
-    throw bad('`allowedHosts`', 'names of hosts, without ports', allowedHosts);
+    throw bad('`allowedHosts`', 'an array of host names without ports', allowedHosts);
   }
   return {
     host,

@@ -1,4 +1,4 @@
-/** The signs of life of a program beside the agent: one that has not asked for its time is taken for dead. */
+/** Tracks a client's liveness: a client that sends no request within its timeout is considered dead. */
 import { type Clock, type Instant, sleep } from '../../base/clock.js';
 import { isSet, type Once } from '../../base/latch.js';
 import { elapsedForHolder } from '../../lease/timing.js';
@@ -6,7 +6,7 @@ import { elapsedForHolder } from '../../lease/timing.js';
 export class Contact {
   #at: Instant;
 
-  /** @param ms how long the program may be silent */
+  /** @param ms the timeout */
   constructor(
     private readonly clock: Clock,
     readonly ms: number,
@@ -14,7 +14,7 @@ export class Contact {
     this.#at = clock.now();
   }
 
-  /** The program has asked: it lives. */
+  /** Records a request from the client. */
   touch(): void {
     this.#at = this.clock.now();
   }
@@ -23,7 +23,7 @@ export class Contact {
     return this.ms - elapsedForHolder(this.#at, this.clock.now());
   }
 
-  /** Resolves with true when the program was silent for its time, or with false as soon as `stop` is set. */
+  /** Resolves with true when the client times out, or with false when `stop` is set. */
   async silence(stop: Once | AbortSignal): Promise<boolean> {
     for (let leftMs = this.ms; leftMs > 0; leftMs = this.leftMs()) {
       await sleep(this.clock, leftMs, stop);

@@ -1,4 +1,4 @@
-/** Following the members of a cluster over HTTP: by requests that wait for the next changes, or by a stream of events. */
+/** Membership changes over HTTP, by long polling or server-sent events. */
 import type { SSEStreamingApi } from 'hono/streaming';
 import { type Clock, realClock } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
@@ -10,12 +10,12 @@ import type { ServedCluster } from './served-clusters.js';
 
 type Change = Answer<'Changes'>['changes'][number];
 
-/** An answer ends at the first change after so many. */
+/** A response ends at the first change with a cursor after this many. */
 const MOST_CHANGES = 1_000;
-/** How long the table may take for what a request needs, in ms, beside what it waits. */
+/** The time allowed for table reads, on top of `waitMs`. */
 const PATIENCE_MS = 6_000;
 
-/** The changes after `after`: as soon as there are some, or none when the time is up. */
+/** Returns the changes after `after` as soon as there are any, or none after `waitMs`. */
 export async function nextChanges(
   served: ServedCluster,
   { after, waitMs = 0 }: Asked<'ChangesQuery'>,
@@ -27,7 +27,7 @@ export async function nextChanges(
   let [isAtEnd, isLate] = [false, waitMs === 0];
   const enough = new Latch();
   const check = () => isAtEnd && (isLate || changes.length > 0) && enough.set();
-  const atItsEnd = () => {
+  const onCaughtUp = () => {
     isAtEnd = true;
     check();
   };
@@ -40,7 +40,7 @@ export async function nextChanges(
   ];
   const stop = firstOf(enough, ...until);
   try {
-    for await (const change of reads.watch(after, stop, atItsEnd)) {
+    for await (const change of reads.watch(after, stop, onCaughtUp)) {
       changes.push(changeAnswer(change));
       cursor = change.cursor ?? cursor;
       if (changes.length >= MOST_CHANGES && change.cursor !== undefined) break;
@@ -52,7 +52,7 @@ export async function nextChanges(
   if (!isAtEnd && changes.length === 0) {
     throw new TenureError(
       'RequestFailed',
-      `The log of cluster "${cluster.name}" could not be read in time: ask again.`,
+      `The log of cluster "${cluster.name}" could not be read in time. Retry the request.`,
     );
   }
   return { cluster: cluster.name, changes, ...(cursor !== undefined && { after: cursor }) };
@@ -65,7 +65,7 @@ const changeAnswer = ({ what, member, why, gap }: MemberChange): Change => ({
   gap,
 });
 
-/** Writes an event for each change after `after`; without it, for each member that is there first. */
+/** Writes an event for each change after `after`. Without `after`, starts with the current members. */
 export async function streamChanges(
   stream: SSEStreamingApi,
   clock: Clock,

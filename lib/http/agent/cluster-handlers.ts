@@ -1,4 +1,4 @@
-/** What an agent answers about clusters, and about their pools of work. */
+/** The agent's handlers for clusters and task pools. */
 import type { Context } from 'hono';
 import { streamSSE } from 'hono/streaming';
 import { show } from '../../base/errors.js';
@@ -18,10 +18,9 @@ import { type ClusterSettings, ServedClusters } from './served-clusters.js';
 
 type Handlers = Record<keyof typeof ROUTES, (c: Context) => Promise<Response>>;
 
-/** The clusters of an agent. */
 export interface AgentClusters {
   readonly handlers: Handlers;
-  /** Leaves for all programs. */
+  /** Ends the memberships of all clients. */
   close(): Promise<void>;
 }
 
@@ -29,7 +28,7 @@ const clusterOf = (c: Context) => fitting(CLUSTER_PATH.cluster, c.req.param('clu
 const poolOf = (c: Context) => fitting(CLUSTER_PATH.pool, c.req.param('pool'), "The pool's name");
 const keyOf = (c: Context) => fitting(CLUSTER_PATH.key, c.req.param('key'), "The task's key");
 
-/** @param closing ends all that waits */
+/** @param closing ends all long polls and streams */
 export function agentClusters(table: ApiTable, settings: ClusterSettings, closing: Once): AgentClusters {
   const clusters = new ServedClusters(table, settings);
   const members = new AgentMembers(table, clusters, settings.report);
@@ -50,7 +49,7 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         if (!c.req.header('accept')?.includes('text/event-stream')) {
           return c.json(await clusters.use(cluster, (served) => nextChanges(served, asked, c.req.raw.signal, closing)));
         }
-        if (asked.waitMs !== undefined) throw unfit('`waitMs`', 'left out of a stream of events', asked.waitMs);
+        if (asked.waitMs !== undefined) throw unfit('`waitMs`', 'omitted for an event stream', asked.waitMs);
         const last = c.req.header('last-event-id');
         const after = last === undefined ? asked.after : queryAfter(last);
         await clusters.use(cluster, (served) => served.reads.check());
@@ -126,14 +125,14 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
 }
 
 const queryAfter = (last: string): number | undefined =>
-  fitting(ROUTES.changes.query.shape.after, last, 'The header Last-Event-ID');
+  fitting(ROUTES.changes.query.shape.after, last, 'The Last-Event-ID header');
 
-/** A task as it stands; or, with `until`, when it has ended. */
+/** Returns a task's current state. With `until`, first waits for the task to finish or the signal to abort. */
 async function taskOf(pool: Workforce, key: string, until: AbortSignal | undefined): Promise<Answer<'TaskState'>> {
   const look = async () => {
     const task = await pool.context.tasks.read(key);
     if (task !== undefined) return taskAnswer(task);
-    throw new Problem(404, 'NoTask', `There is no task ${show(key)}. One that has ended is kept for a week.`);
+    throw new Problem(404, 'NoTask', `There is no task ${show(key)}. Finished tasks are kept for a week.`);
   };
   const task = await look();
   if (task.state !== 'open' || until === undefined) return task;

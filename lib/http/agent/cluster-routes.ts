@@ -1,4 +1,4 @@
-/** The requests about clusters and their pools of work. Only an agent answers them: a process that lives on. */
+/** The routes for clusters and task pools. They need a long-lived process, so only the agent serves them. */
 
 import type { Route } from '../api/route.js';
 import * as schemas from './cluster-schemas.js';
@@ -11,8 +11,8 @@ export const CLUSTER_ROUTES = {
     method: 'get',
     path: `${CLUSTER}/members`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'The members of a cluster',
-    description: 'Those that hold their lease, by one strongly consistent read.',
+    summary: 'List the members of a cluster',
+    description: 'Returns the members that hold a lease, by a strongly consistent read.',
     query: schemas.MembersQuery,
     answer: schemas.Members,
     agent: true,
@@ -22,11 +22,11 @@ export const CLUSTER_ROUTES = {
     method: 'get',
     path: `${CLUSTER}/changes`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'Members that join, change and leave',
+    summary: 'Follow membership changes',
     description:
-      'Without `after`, the members that are there as `joined`. With it, what has changed since, at once or when `waitMs` is over. ' +
-      'Each registration joins once and leaves once. `Accept: text/event-stream` is answered with a stream: an event `joined`, ' +
-      '`changed` or `left` for each change, its id for `Last-Event-ID`.',
+      'Without `after`, returns the current members as `joined`. With it, waits up to `waitMs` for later ' +
+      'changes. Each incarnation joins once and leaves once. With `Accept: text/event-stream`, streams a ' +
+      '`joined`, `changed` or `left` event per change, resumable with `Last-Event-ID`.',
     query: schemas.ChangesQuery,
     answer: schemas.Changes,
     agent: true,
@@ -38,10 +38,10 @@ export const CLUSTER_ROUTES = {
     method: 'get',
     path: `${CLUSTER}/discover`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'A member for the next request',
+    summary: 'Pick a member for the next request',
     description:
-      'Each in turn, without those that are not `up`, that have missed two heartbeats, or that failed in the last 10 s. If no other is ' +
-      'left, it chooses among all.',
+      'Round robin that skips members that are not `up`, have missed two heartbeats, or failed in the last 10 s. ' +
+      'If none remains, it picks from all members.',
     query: schemas.DiscoverQuery,
     answer: schemas.Discovered,
     agent: true,
@@ -51,10 +51,10 @@ export const CLUSTER_ROUTES = {
     method: 'post',
     path: `${CLUSTER}/join`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'Have the agent make the program a member',
+    summary: 'Join the cluster through the agent',
     description:
-      'The agent sends the heartbeats, and joins again after a lost lease. It leaves for a program that has not asked for `contactMs`. ' +
-      'Repeated with the same wishes it changes nothing.',
+      'The agent sends the heartbeats and rejoins after a lost lease. It leaves the cluster if the client sends ' +
+      'no request for `contactMs`. Idempotent for the same options.',
     body: schemas.Join,
     answer: schemas.MembershipState,
     agent: true,
@@ -65,7 +65,7 @@ export const CLUSTER_ROUTES = {
     method: 'get',
     path: `${CLUSTER}/membership`,
     inPath: schemas.CLUSTER_PATH,
-    summary: "The program's membership, and its sign of life",
+    summary: "Get the client's membership, and keep it alive",
     query: schemas.MembershipQuery,
     answer: schemas.MembershipState,
     agent: true,
@@ -75,8 +75,8 @@ export const CLUSTER_ROUTES = {
     method: 'post',
     path: `${CLUSTER}/membership/set`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'Say something else of the member',
-    description: 'What is left out stays as it is.',
+    summary: "Update the member's details",
+    description: 'Omitted fields are unchanged.',
     body: schemas.MemberSet,
     answer: schemas.MembershipState,
     agent: true,
@@ -86,7 +86,7 @@ export const CLUSTER_ROUTES = {
     method: 'post',
     path: `${CLUSTER}/membership/leave`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'Leave at once',
+    summary: 'Leave the cluster',
     body: schemas.Leave,
     answer: schemas.Left,
     agent: true,
@@ -97,7 +97,7 @@ export const CLUSTER_ROUTES = {
     path: TASKS,
     inPath: schemas.CLUSTER_PATH,
     summary: 'Submit a task',
-    description: 'Give it a `key`, and repeat the request until an answer comes: there is one task, and one result.',
+    description: 'Idempotent with a `key`: each key has one task and one result, so the request can be retried.',
     body: schemas.Submit,
     answer: schemas.Submitted,
     agent: true,
@@ -107,9 +107,8 @@ export const CLUSTER_ROUTES = {
     method: 'get',
     path: `${TASKS}/{key}`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'What has become of a task',
-    description:
-      'At once if it has ended, else when it ends, or as it stands when `waitMs` is over. It is kept for a week.',
+    summary: 'Get the state and result of a task',
+    description: 'Waits up to `waitMs` for the task to finish. Finished tasks are kept for a week.',
     query: schemas.TaskQuery,
     answer: schemas.TaskState,
     agent: true,
@@ -120,7 +119,7 @@ export const CLUSTER_ROUTES = {
     path: `${TASKS}/{key}/cancel`,
     inPath: schemas.CLUSTER_PATH,
     summary: 'Cancel a task',
-    description: 'A worker that runs it is not interrupted, but its result is refused.',
+    description: 'A worker that is running it is not interrupted, but its result is rejected.',
     body: schemas.Cancel,
     answer: schemas.Cancelled,
     agent: true,
@@ -130,10 +129,10 @@ export const CLUSTER_ROUTES = {
     method: 'post',
     path: `${CLUSTER}/pools/{pool}/claim`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'A task for the program to do',
+    summary: 'Claim a task',
     description:
-      'The program must have joined. The agent works in the pool for it, and hands it one task at a time; each request is a sign of life. ' +
-      'A program that dies has failed in its task: it is tried again.',
+      'The client must have joined. It holds one task at a time, and each request keeps its membership alive. If ' +
+      'the client dies, the try fails and the task is retried.',
     body: schemas.Claim,
     answer: schemas.Claimed,
     agent: true,
@@ -144,7 +143,7 @@ export const CLUSTER_ROUTES = {
     method: 'get',
     path: `${TASKS}/{key}/claim`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'Whether the program still has the task, and how long',
+    summary: 'Check and extend a claim',
     query: schemas.ClaimQuery,
     answer: schemas.ClaimState,
     agent: true,
@@ -154,8 +153,8 @@ export const CLUSTER_ROUTES = {
     method: 'post',
     path: `${TASKS}/{key}/complete`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'The task is done: this is its result',
-    description: 'Repeat it until an answer comes.',
+    summary: 'Complete a task with its result',
+    description: 'Idempotent: retry until there is a response.',
     body: schemas.Complete,
     answer: schemas.Ended,
     agent: true,
@@ -165,7 +164,7 @@ export const CLUSTER_ROUTES = {
     method: 'post',
     path: `${TASKS}/{key}/fail`,
     inPath: schemas.CLUSTER_PATH,
-    summary: 'The task has failed: it is tried again later',
+    summary: 'Fail a try, so that the task is retried later',
     body: schemas.Fail,
     answer: schemas.Ended,
     agent: true,

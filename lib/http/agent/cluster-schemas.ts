@@ -1,4 +1,4 @@
-/** What comes in and goes out for clusters and their pools of work, as `schemas.ts` has it for elections. */
+/** Request and response schemas for clusters and task pools. Those for elections are in `api/schemas.ts`. */
 import * as z from 'zod';
 import { isPlain, PLAINLY } from '../../base/plain-text.js';
 import {
@@ -15,23 +15,27 @@ import {
 } from '../api/schemas.js';
 
 const textOf = (most: number, what: string) => {
-  const error = `a text of 1 to ${most} bytes ${PLAINLY}`;
+  const error = `a string of 1 to ${most} bytes ${PLAINLY}`;
   const fits = (text: string) => text !== '' && Buffer.byteLength(text) <= most && isPlain(text);
   return z.string({ error }).refine(fits, { error }).describe(what);
 };
 
-/** What stands in a path, by its name there. */
+/** The path parameters. */
 export const CLUSTER_PATH = {
-  cluster: matching(/^[A-Za-z0-9._-]{1,56}$/, '1 to 56 letters, digits, `.`, `_` or `-`').describe('The cluster'),
-  pool: matching(/^[A-Za-z0-9_-]{1,56}$/, '1 to 56 letters, digits, `_` or `-`').describe('The pool of work'),
-  key: textOf(256, 'The key of the task'),
+  cluster: matching(/^[A-Za-z0-9._-]{1,56}$/, '1 to 56 letters, digits, `.`, `_` or `-`').describe('The cluster name'),
+  pool: matching(/^[A-Za-z0-9_-]{1,56}$/, '1 to 56 letters, digits, `_` or `-`').describe('The pool name'),
+  key: textOf(256, 'The task key'),
 };
 
 const status = z.enum(['starting', 'up', 'draining'], { error: 'starting, up or draining' });
-const address = textOf(256, 'How callers reach it: `10.0.0.7:8080`');
+const address = textOf(256, 'The address for callers, such as `10.0.0.7:8080`');
 const zone = textOf(256, 'Its availability zone, or any other group that callers may prefer');
-const metadata = z.record(z.string(), z.string()).describe('Anything else, as text. With the others 256 bytes at most');
-const contactMs = ms(100).describe('The program is dead if it has not asked for so long. Default: the lease');
+const metadata = z
+  .record(z.string(), z.string())
+  .describe('Arbitrary strings. At most 256 bytes together with the other details');
+const contactMs = ms(100).describe(
+  'The client is considered dead after this long without a request. Default: the lease',
+);
 
 const Details = {
   status: status.optional(),
@@ -47,22 +51,24 @@ export const MembersQuery = z.strictObject({
 export const ChangesQuery = z.strictObject({
   after: inQuery(whole(0))
     .optional()
-    .describe('The `after` of the last answer. Default: begin with the members that are there'),
+    .describe('The `after` of the previous response. Default: start with the current members'),
   waitMs: inQuery(waitMs).optional().describe('How long to wait for a change. Default 0'),
 });
 export const DiscoverQuery = z.strictObject({
-  zone: zone.optional().describe('Prefer members of this zone'),
-  failed: textOf(64, 'The `incarnation` of a member that did not answer: it is left out for 10 s').optional(),
+  zone: zone.optional().describe('Prefer members in this zone'),
+  failed: textOf(64, 'The `incarnation` of a member that failed to respond, which is then skipped for 10 s').optional(),
 });
 export const Join = z.strictObject({
   program,
-  id: candidateId.optional().describe("The member's id. Default: host, process and a random part"),
+  id: candidateId.optional().describe('The member id. Default: host name, pid and a random suffix'),
   ...Details,
   leaseMs: leaseMs
     .optional()
-    .describe('After how long without a heartbeat it counts as gone. Default 30000. The same for all members'),
+    .describe(
+      'The member expires after this long without a heartbeat. Must be the same for all members. Default 30000',
+    ),
   renewMs: renewMs.optional(),
-  registrar: z.boolean().optional().describe('Whether it may keep the log of the cluster. Default true'),
+  registrar: z.boolean().optional().describe('Whether it may write the membership log. Default true'),
   contactMs: contactMs.optional(),
 });
 export const MembershipQuery = z.strictObject({ program });
@@ -70,21 +76,23 @@ export const MemberSet = z.strictObject({ program, ...Details });
 export const Leave = z.strictObject({ program });
 
 export const Submit = z.strictObject({
-  payload: z.unknown().describe('What the worker is given: any JSON of at most 8192 bytes'),
-  key: textOf(256, 'Of each key there is one task. Default: a new one is drawn').optional(),
-  group: textOf(256, 'Tasks of one group are run by one worker at a time').optional(),
-  ordered: z.boolean().optional().describe('It begins when the earlier ordered tasks of its group have ended'),
-  priority: whole(1, 3).optional().describe('The lower first. Default 2'),
-  delayMs: whole(0).optional().describe('It is not begun before that'),
-  maxTries: whole(1, 100).optional().describe('After so many failures it has failed for good. Default 5'),
-  maxDeaths: whole(2, 100).optional().describe('It is dead when so many workers have died at it. Default 5'),
+  payload: z.unknown().describe("The task's input: any JSON of at most 8192 bytes"),
+  key: textOf(256, 'The idempotency key. Default: random').optional(),
+  group: textOf(256, 'Tasks of one group run on one worker at a time').optional(),
+  ordered: z.boolean().optional().describe('Start only after the earlier ordered tasks of the group have finished'),
+  priority: whole(1, 3).optional().describe('Lower runs first. Default 2'),
+  delayMs: whole(0).optional().describe('Delay the start by this long'),
+  maxTries: whole(1, 100).optional().describe('The task fails permanently after this many failed tries. Default 5'),
+  maxDeaths: whole(2, 100)
+    .optional()
+    .describe('The task is dead after this many workers have died running it. Default 5'),
 });
 export const TaskQuery = z.strictObject({
-  waitMs: inQuery(waitMs).optional().describe('How long to wait for its end. Default 0'),
+  waitMs: inQuery(waitMs).optional().describe('How long to wait for the task to finish. Default 0'),
 });
 export const Cancel = z.strictObject({});
 
-const claim = textOf(64, 'The `claim` that the task was given with');
+const claim = textOf(64, 'The `claim` that was returned with the task');
 const ofClaim = { program, claim };
 export const Claim = z.strictObject({
   program,
@@ -97,19 +105,19 @@ export const Complete = z.strictObject({
 });
 export const Fail = z.strictObject({
   ...ofClaim,
-  error: z.string().optional().describe('Why: the first 400 characters are kept'),
+  error: z.string().optional().describe('The reason. The first 400 characters are kept'),
 });
 
 const Member = z
   .strictObject({
     id: z.string(),
-    incarnation: z.string().describe('Drawn for each registration, and never used again'),
+    incarnation: z.string().describe('Unique to each registration'),
     status: z.enum(['starting', 'up', 'draining', 'down']),
     address: z.string().optional(),
     zone: z.string().optional(),
     metadata: z.record(z.string(), z.string()),
-    peersAt: z.string().optional().describe('Where its peers reach it by UDP'),
-    joinedAt: z.number().describe('When it joined, epoch ms by its own clock'),
+    peersAt: z.string().optional().describe('Its UDP address for peer messages'),
+    joinedAt: z.number().describe('When it joined, in epoch ms by its own clock'),
   })
   .meta({ id: 'Member' });
 
@@ -120,7 +128,11 @@ const Change = z
     what: z.enum(['joined', 'changed', 'left']),
     member: Member,
     why: z.enum(['left', 'expired', 'superseded']).optional().describe('Why it left'),
-    gap: z.boolean().describe('It comes from comparing: members that came and went meanwhile are missing'),
+    gap: z
+      .boolean()
+      .describe(
+        'The change was derived by comparing snapshots, so members that joined and left in between are missing',
+      ),
   })
   .meta({ id: 'Change' });
 
@@ -128,7 +140,7 @@ export const Changes = z
   .strictObject({
     cluster: z.string(),
     changes: z.array(Change),
-    after: z.int().optional().describe('Ask with it for what comes next. Absent if there is nothing yet: ask without'),
+    after: z.int().optional().describe('The cursor for the next request. Absent while the log is empty'),
   })
   .meta({ id: 'Changes' });
 
@@ -142,9 +154,9 @@ export const MembershipState = z
     id: z.string(),
     incarnation: z.string(),
     remainingMs: milliseconds.describe(
-      'For so long it is surely a member, counted from **before this request was sent**; 0 while it has to join again',
+      'How long the membership is guaranteed, counted from **before this request was sent**; 0 while rejoining',
     ),
-    contactMs: z.int().describe('The program must ask again within this time'),
+    contactMs: z.int().describe('The client must send its next request within this time'),
   })
   .meta({ id: 'Membership' });
 
@@ -153,7 +165,7 @@ export const Left = z.strictObject({ cluster: z.string(), left: z.literal(true) 
 export const Submitted = z
   .strictObject({
     key: z.string(),
-    created: z.boolean().describe('False if there was a task of that key: that one stays as it is'),
+    created: z.boolean().describe('False if a task with this key already existed; it is unchanged'),
   })
   .meta({ id: 'Submitted' });
 
@@ -161,18 +173,21 @@ export const TaskState = z
   .strictObject({
     key: z.string(),
     state: z.enum(['open', 'done', 'failed', 'dead', 'cancelled']),
-    value: z.unknown().optional().describe('Its result, if it is done'),
-    error: z.string().optional().describe('Why it failed last'),
-    tries: z.int().describe('How often it has failed'),
+    value: z.unknown().optional().describe('The result, if the task is done'),
+    error: z.string().optional().describe('The error of the last failed try'),
+    tries: z.int().describe('The number of failed tries'),
   })
   .meta({ id: 'Task' });
 
 export const Cancelled = z
-  .strictObject({ key: z.string(), cancelled: z.boolean().describe('False if it had ended, or does not exist') })
+  .strictObject({
+    key: z.string(),
+    cancelled: z.boolean().describe('False if the task had already finished or does not exist'),
+  })
   .meta({ id: 'Cancelled' });
 
 const heldMs = milliseconds.describe(
-  'For so long no other worker has it, counted from **before this request was sent**; 0 if it is lost',
+  'How long the claim is exclusive, counted from **before this request was sent**; 0 if it is lost',
 );
 
 export const Claimed = z
@@ -180,14 +195,14 @@ export const Claimed = z
     task: z
       .strictObject({
         key: z.string(),
-        claim: z.string().describe('Names this claim to the agent'),
+        claim: z.string().describe('The claim id, for later requests'),
         payload: z.unknown(),
-        tries: z.int().describe('How often it has failed before'),
-        token: z.int().describe('Rises whenever the task gets another worker: the fencing token'),
+        tries: z.int().describe('The number of failed tries so far'),
+        token: z.int().describe('The fencing token, which increases whenever the task changes workers'),
         remainingMs: heldMs,
       })
       .optional()
-      .describe('Absent if there was none in time'),
+      .describe('Absent if no task became available within `waitMs`'),
   })
   .meta({ id: 'Claimed' });
 
@@ -200,7 +215,7 @@ export const Ended = z
   })
   .meta({ id: 'Ended' });
 
-/** Every schema that the document names. */
+/** The named schemas of the OpenAPI document. */
 export const NAMED_OF_CLUSTERS = {
   Member,
   Members,

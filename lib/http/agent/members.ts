@@ -1,6 +1,6 @@
 /**
- * The agent's own memberships: it is a member for the program beside it, and sends the heartbeats. A program that does not ask any
- * more is taken for dead, and the agent leaves for it.
+ * Memberships that the agent holds for its clients. The agent sends the heartbeats, and leaves the cluster when a
+ * client stops sending requests.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { realClock, sleep } from '../../base/clock.js';
@@ -19,10 +19,10 @@ type Wishes = Asked<'Join'>;
 type State = Answer<'MembershipState'>;
 
 const MOST_MEMBERS = 512;
-/** As a cluster has it. */
+/** The default of `Cluster`. */
 const DEFAULT_LEASE_MS = 30_000;
 
-/** One membership for each run of a program in a cluster. */
+/** One membership per client process and cluster. */
 export class AgentMembers {
   readonly #members = new Map<string, AgentMember>();
 
@@ -32,14 +32,16 @@ export class AgentMembers {
     private readonly report: (error: unknown) => void,
   ) {}
 
-  /** Joins; or goes on, if the same run of the program wishes the same. */
+  /** Joins the cluster. Idempotent for the same client and options. */
   async join(cluster: string, wishes: Wishes): Promise<State> {
     this.clusters.check(cluster);
     const place = placeOf(cluster, wishes.program);
     const present = this.#members.get(place);
     if (present !== undefined && !present.isOver) {
       if (isDeepStrictEqual(present.wishes, wishes)) return present.state();
-      const detail = `The program is a member of cluster "${cluster}" already, with ${show(present.wishes)}. Leave first, or ask for the same.`;
+      const detail =
+        `The program is already a member of cluster "${cluster}", with ${show(present.wishes)}. Leave first, or ` +
+        'use the same options.';
       throw new Problem(409, 'Busy', detail);
     }
     this.#makeRoom();
@@ -48,11 +50,13 @@ export class AgentMembers {
     return member.state();
   }
 
-  /** @throws Problem `NoMember` if the program has not joined */
+  /** @throws Problem `NoMember` if the client has not joined */
   of(cluster: string, program: string): AgentMember {
     const member = this.#members.get(placeOf(cluster, program));
     if (member !== undefined && (member.hasJoined || !member.isOver)) return member;
-    const detail = `The agent has no membership in cluster ${show(cluster)} for this program: POST /clusters/${cluster}/join first.`;
+    const detail =
+      `The agent has no membership in cluster ${show(cluster)} for this program: POST ` +
+      `/clusters/${cluster}/join first.`;
     throw new Problem(404, 'NoMember', detail);
   }
 
@@ -60,11 +64,11 @@ export class AgentMembers {
     await Promise.all([...this.#members.values()].map((member) => member.leave('closing')));
   }
 
-  /** What has ended is kept to say why, until its place is needed. */
+  /** Ended memberships are kept to report why they ended, and evicted when the limit is reached. */
   #makeRoom(): void {
     if (this.#members.size < MOST_MEMBERS) return;
     const [ended] = [...this.#members].find(([, { isOver }]) => isOver) ?? [];
-    const detail = `The agent has ${MOST_MEMBERS} memberships already: leave one, or start another agent.`;
+    const detail = `The agent already has ${MOST_MEMBERS} memberships: leave a cluster, or start another agent.`;
     if (ended === undefined) throw new Problem(503, 'Overloaded', detail);
     this.#members.delete(ended);
   }
@@ -74,16 +78,16 @@ const placeOf = (cluster: string, program: string): string => `${cluster} ${prog
 
 export class AgentMember {
   hasJoined = false;
-  /** It has left, or could not join. */
+  /** The member has left, or failed to join. */
   isOver = false;
   readonly #over: Promise<void>;
   readonly #cluster: Cluster;
   readonly #contact: Contact;
   readonly #joining: Promise<Membership>;
-  /** It has joined, or cannot. */
+  /** Set once joining has succeeded or failed. */
   readonly #decided = new Latch();
   readonly #stop = new Latch();
-  /** By pool, the tasks that it does for the program. */
+  /** The client's claims, by pool. */
   readonly #claims = new Map<string, Promise<AgentClaims>>();
   #why: WhyOver = 'left';
 
@@ -102,8 +106,8 @@ export class AgentMember {
   }
 
   /**
-   * A sign of life of the program, answered with how its membership stands.
-   * @throws TenureError `MembershipLost` or `IdTaken` if it has ended
+   * Records a request from the client, and returns the state of its membership.
+   * @throws TenureError `MembershipLost` or `IdTaken` if the membership has ended
    */
   async state(): Promise<State> {
     const membership = await this.#joined();
@@ -118,7 +122,7 @@ export class AgentMember {
     return this.state();
   }
 
-  /** Works in a pool for the program, from its first claim on. */
+  /** The client's claims in a pool, which is opened on first use. */
   async claims(pool: string): Promise<AgentClaims> {
     const membership = await this.#joined();
     membership.signal.throwIfAborted();
@@ -130,7 +134,7 @@ export class AgentMember {
     return opened;
   }
 
-  /** Where it works for the program already, and goes on until that has ended its task. */
+  /** The claims in a pool that is already open. Works during shutdown too, so that the client can finish its task. */
   async working(pool: string): Promise<AgentClaims> {
     this.#contact.touch();
     const present = await this.#claims.get(pool);
@@ -145,18 +149,18 @@ export class AgentMember {
     return { cluster: this.#cluster.name, left: true };
   }
 
-  /** An outage of the table may take longer than a request: the joining goes on. */
+  /** Waits for the join. During a table outage the request times out while joining continues. */
   async #joined(): Promise<Membership> {
     const { mono } = realClock.now();
     this.#contact.touch();
     while (!this.#decided.isSet && realClock.now().mono - mono < MAX_REQUEST_WAIT_MS) {
       await sleep(realClock, Math.min(this.#contact.ms / 2, 1_000), this.#decided);
-      this.#contact.touch(); // while it waits for the answer it lives
+      this.#contact.touch(); // a pending request counts as contact
     }
     if (this.#decided.isSet) return this.#joining;
     throw new TenureError(
       'RequestFailed',
-      'The agent has not joined yet, because the table does not answer: ask again.',
+      'The agent has not joined yet, because the table is not responding. Retry the request.',
     );
   }
 
@@ -172,7 +176,7 @@ export class AgentMember {
     if (await this.#contact.silence(this.#stop)) this.#why = 'silent';
     const working = await Promise.allSettled(this.#claims.values());
     await Promise.all(working.map((claims) => claims.status === 'fulfilled' && claims.value.close(this.#why)));
-    await this.#cluster.close(); // ends the joining, too
+    await this.#cluster.close(); // also cancels a pending join
     await joining;
     this.isOver = true;
   }

@@ -1,4 +1,7 @@
-/** The clusters that an agent serves. Each is opened when it is asked for, and shared by all requests, so that the table is read for one. */
+/**
+ * The clusters that an agent serves. Each is opened on demand and shared by all requests, so table reads do not grow
+ * with clients.
+ */
 
 import { show } from '../../base/errors.js';
 import { checkName } from '../../base/option-checks.js';
@@ -8,14 +11,13 @@ import { Problem } from '../api/problem.js';
 import type { ApiTable } from '../api/table.js';
 import { SharedReads } from './shared-reads.js';
 
-/** So many are kept open; unused ones make room for others. */
+/** Beyond this many open clusters, the least recently used idle one is closed. */
 const MOST_OPEN = 64;
-/** So many members that were chosen last can be said to have failed. */
+/** How many recently picked members are remembered, so that a client can report one as failed. */
 const MOST_TARGETS = 1_024;
 
-/** Which clusters, and what is done with errors in the background. */
 export interface ClusterSettings {
-  /** Default: all of the table. */
+  /** Default: all. */
   readonly clusters: readonly string[] | undefined;
   readonly report: (error: unknown) => void;
 }
@@ -23,7 +25,7 @@ export interface ClusterSettings {
 export class ServedCluster {
   readonly cluster: Cluster;
   readonly reads: SharedReads;
-  /** Kept by those that use it. */
+  /** The reference count. */
   users = 0;
   readonly #pools = new Map<string, Workforce>();
   readonly #targets = new Map<string, Target>();
@@ -34,7 +36,10 @@ export class ServedCluster {
     this.reads = new SharedReads(this.cluster.context);
   }
 
-  /** Each member in turn, as `Cluster.discover` chooses. @param failed the incarnation of one that did not answer */
+  /**
+   * Picks a member with `Cluster.discover`.
+   * @param failed the incarnation of a member that failed to respond
+   */
   async discover(zone: string | undefined, failed: string | undefined): Promise<Target | undefined> {
     if (failed !== undefined) this.#targets.get(failed)?.failed();
     const target = await this.cluster.discover({ zone });
@@ -46,12 +51,12 @@ export class ServedCluster {
     return target;
   }
 
-  /** @throws Problem `NoTask` for one that was never used */
+  /** @throws Problem `NoTask` if the pool does not exist */
   async pool(name: string): Promise<Workforce> {
     const known = this.#pools.get(name);
     if (known !== undefined) return known;
     const opened = await openPool(this.cluster, name);
-    const pool = this.#pools.get(name) ?? opened; // another request may have been quicker
+    const pool = this.#pools.get(name) ?? opened; // a concurrent request may have opened it first
     if (pool !== opened) void opened.close();
     this.#pools.set(name, pool);
     return pool;
@@ -63,17 +68,17 @@ export class ServedCluster {
   }
 }
 
-/** @throws Problem `NoTask` for a pool that was never used: a slip of the pen makes no new one */
+/** @throws Problem `NoTask` if the pool does not exist, so that a typo does not create one */
 export async function openPool(cluster: Cluster, name: string): Promise<Workforce> {
   const known = (await listPools(cluster)).find((pool) => pool.name === name);
   if (known !== undefined) return new Workforce({ cluster, ...known });
-  const detail = `Pool ${show(name)} was never used in cluster ${show(cluster.name)}: start one of its workers first.`;
+  const detail = `Pool ${show(name)} does not exist in cluster ${show(cluster.name)}: start one of its workers first.`;
   throw new Problem(404, 'NoTask', detail);
 }
 
 export class ServedClusters {
   readonly #served: ReadonlySet<string> | undefined;
-  /** The one that was used last comes last. */
+  /** In order of use, most recent last. */
   readonly #open = new Map<string, ServedCluster>();
 
   /** @throws TenureError `BadOption` */
@@ -88,7 +93,7 @@ export class ServedClusters {
   check(name: string): void {
     if (this.#served === undefined || this.#served.has(name)) return;
     const served = [...this.#served].map((one) => show(one)).join(', ') || 'none';
-    throw new Problem(404, 'NotFound', `Cluster ${show(name)} is not served here. Served are: ${served}.`);
+    throw new Problem(404, 'NotFound', `Cluster ${show(name)} is not served here. Served clusters: ${served}.`);
   }
 
   async use<T>(name: string, run: (served: ServedCluster) => Promise<T>): Promise<T> {

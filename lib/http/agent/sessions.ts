@@ -1,7 +1,7 @@
 /**
- * The agent's own candidates: it stands for the program beside it. Each answer to the program is a promise: "work for
- * `remainingMs`, counted from before you asked". The agent gives the office back only when the program has said that its
- * work has ended, or when every promise has run out; so a program that hangs or dies costs time, never exclusivity.
+ * Candidates that the agent runs for its clients. Each response is a grant: the client may work for `remainingMs`,
+ * counted from before it sent the request. The agent releases the lease only when the client has resigned or every
+ * grant has expired, so a client that hangs or dies delays failover but never breaks exclusivity.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Instant, sleep } from '../../base/clock.js';
@@ -22,13 +22,13 @@ export interface SessionSettings {
   /** See `ElectionOptions.noticeQueueUrl`. */
   readonly noticeQueueUrl?: string;
   readonly multiRegion?: boolean;
-  /** Called with errors in the background. */
+  /** Receives background errors. */
   readonly report: (error: unknown) => void;
 }
 
-const MOST_SESSIONS = 512; // those that have ended count too, until another takes their place
+const MOST_SESSIONS = 512; // includes ended sessions until they are evicted
 
-/** One candidate for each election. */
+/** One candidate per election. */
 export class Sessions {
   readonly #sessions = new Map<string, Session>();
 
@@ -37,7 +37,7 @@ export class Sessions {
     private readonly settings: SessionSettings,
   ) {}
 
-  /** Begins to stand; or goes on, if the same run of the program wishes the same. */
+  /** Starts campaigning. Idempotent for the same client and options. */
   campaign(election: string, wishes: Wishes): State {
     const present = this.#sessions.get(election);
     if (present !== undefined && present.ended === undefined) {
@@ -45,7 +45,8 @@ export class Sessions {
       if (isDeepStrictEqual(present.wishes, wishes)) return present.contact();
       throw new TenureError(
         'Busy',
-        `The agent stands for election "${election}" already, with ${show(present.wishes)}. Resign first, or ask for the same.`,
+        `The agent is already campaigning for election "${election}", with ${show(present.wishes)}. Resign ` +
+          'first, or use the same options.',
       );
     }
     if (present !== undefined && !present.isOver) throw present.notYours();
@@ -54,12 +55,12 @@ export class Sessions {
     return this.#sessions.get(election)!.contact();
   }
 
-  /** A sign of life of the program, answered with what it may do; waits for the office if it is not held. */
+  /** Records a request from the client and returns its grant, waiting up to `waitMs` for leadership. */
   leadership(election: string, program: string, waitMs: number, gone: AbortSignal): Promise<State> {
     return this.#of(election, program).wait(waitMs, gone);
   }
 
-  /** What `leadership` would answer, for others than the program: no sign of life, and no promise. */
+  /** The session's state for third parties. It neither counts as contact nor grants anything. */
   peek(election: string): State | undefined {
     return this.#sessions.get(election)?.state();
   }
@@ -72,16 +73,16 @@ export class Sessions {
     return this.#of(election, program).resign(to);
   }
 
-  /** Ends all candidacies: each office is given back when its program has stopped, or its promise has run out. */
+  /** Ends all sessions. Each lease is released once its client has resigned or its grant has expired. */
   async close(): Promise<void> {
     await Promise.all([...this.#sessions.values()].map((session) => session.end('the agent was closed')));
   }
 
-  /** What has ended is kept to say why, until its place is needed. */
+  /** Ended sessions are kept to report why they ended, and evicted when the limit is reached. */
   #makeRoom(): void {
     if (this.#sessions.size < MOST_SESSIONS) return;
     const [ended] = [...this.#sessions].find(([, session]) => session.isOver) ?? [];
-    const detail = `The agent stands in ${MOST_SESSIONS} elections already: resign from one, or start another agent.`;
+    const detail = `The agent is already campaigning in ${MOST_SESSIONS} elections: resign from one, or start another agent.`;
     if (ended === undefined) throw new Problem(503, 'Overloaded', detail);
     this.#sessions.delete(ended);
   }
@@ -89,7 +90,7 @@ export class Sessions {
   #of(election: string, program: string): Session {
     const session = this.#sessions.get(election);
     if (session === undefined) {
-      const detail = `The agent does not stand for election ${show(election)}: POST /elections/${election}/campaign first.`;
+      const detail = `The agent has no candidate in election ${show(election)}: POST /elections/${election}/campaign first.`;
       throw new Problem(404, 'NoCandidate', detail);
     }
     if (session.wishes.program !== program) throw session.notYours();
@@ -101,18 +102,18 @@ class Session {
   readonly #election: Election;
   readonly #stepDownMs: number;
   readonly #stop = new AbortController();
-  /** The program has said that its work has ended. */
+  /** Aborted when the client reports that it has stopped working. */
   readonly #stopped = new AbortController();
   readonly #done: Promise<void>;
   #leadership: Leadership | undefined;
   #released = true;
   #successor: string | undefined;
   readonly #contact: Contact;
-  /** What was promised: from when, and for how long. The one that ends last. */
+  /** The grant that expires last. */
   #promise: { from: Instant; ms: number } | undefined;
   #changed = new AbortController();
   ended: string | undefined;
-  /** Nothing is held and nothing promised any more. */
+  /** No lease or grant is outstanding. */
   isOver = false;
 
   constructor(
@@ -145,15 +146,15 @@ class Session {
     });
   }
 
-  /** Another run of the program may be alive and working: it is not given this one's office. */
+  /** Another process of the same program may still be working, so two processes never share a session. */
   notYours(): Problem {
     const detail =
-      `Another run of the program has the candidate ${this.#election.id} of election "${this.#election.name}". Ask again when it ` +
-      'has resigned, or has not asked for its `contactMs`.';
+      `Another client holds candidate ${this.#election.id} of election "${this.#election.name}". Retry after ` +
+      `it has resigned or its \`contactMs\` has elapsed.`;
     return new Problem(409, 'Busy', detail, { retryAfterMs: Math.max(0, Math.ceil(this.#contact.leftMs())) });
   }
 
-  /** What the program may do, without a promise. */
+  /** The current state, without recording a grant. */
   state(): State {
     const { id, name, state } = this.#election;
     const remainingMs = Math.floor(this.#mayWorkMs());
@@ -170,7 +171,7 @@ class Session {
     };
   }
 
-  /** The program has asked: it lives, and the answer binds the agent. */
+  /** Records a request from the client, and the grant that the response makes. */
   contact(): State {
     const now = this.table.clock.now();
     if (this.ended === undefined) this.#contact.touch();
@@ -186,7 +187,7 @@ class Session {
       const state = this.contact();
       const leftMs = mostMs - (clock.now().mono - began);
       if (state.held || leftMs <= 0 || this.ended !== undefined || gone.aborted) return state;
-      // While it waits for the answer it lives.
+      // A pending request counts as contact.
       await sleep(clock, Math.min(leftMs, this.#contact.ms / 2), this.#changed.signal, gone);
     }
   }
@@ -197,7 +198,7 @@ class Session {
       const found = leadership === undefined ? 'none' : `${leadership.term}, which is ending or over`;
       throw new TenureError(
         'LeadershipLost',
-        `Term ${term} is not held by this agent (found: ${found}). Ask who leads.`,
+        `Term ${term} is not held by this agent (found: ${found}). Check the current leader.`,
       );
     }
     await leadership.proclaim(value);
@@ -213,7 +214,7 @@ class Session {
     return { election: name, id, released: this.#released };
   }
 
-  /** Stands no more. Resolves when the office is given back, or has run out. */
+  /** Stops campaigning. Resolves when the lease has been released or has expired. */
   async end(why: string): Promise<void> {
     this.ended ??= why;
     this.#stop.abort();
@@ -221,7 +222,7 @@ class Session {
     await this.#done;
   }
 
-  /** Stands, leads, and stands again. */
+  /** Campaigns again after each term, until the session ends. */
   async #stand(): Promise<void> {
     try {
       while (!this.#stop.signal.aborted) await this.#lead();
@@ -239,7 +240,7 @@ class Session {
     try {
       leadership = await this.#election.campaign({ signal: stop });
     } catch (error) {
-      if (stop.aborted && !isTenureError(error)) return; // the candidacy was ended
+      if (stop.aborted && !isTenureError(error)) return; // the session was ended
       throw error;
     }
     this.#leadership = leadership;
@@ -253,7 +254,7 @@ class Session {
     this.#promise = undefined;
   }
 
-  /** Until the program has said that it stopped, or no promise is left. */
+  /** Waits until the client has resigned or all grants have expired. */
   async #untilFree(): Promise<void> {
     const { clock } = this.table;
     for (;;) {
@@ -263,14 +264,14 @@ class Session {
     }
   }
 
-  /** Never beyond the time within which the program must ask again: only so can the agent resign for it. */
+  /** Capped at the contact timeout, so that the agent can safely resign for a client that has timed out. */
   #mayWorkMs(): number {
     const leadership = this.#leadership;
     if (leadership === undefined || this.ended !== undefined || leadership.signal.aborted) return 0;
     return Math.max(0, Math.min(this.#contact.ms, leadership.remainingMs() - this.#stepDownMs));
   }
 
-  /** By the monotonic clock alone: a wall clock that is set forward ends no promise. */
+  /** Uses only the monotonic clock, so that a forward jump of the wall clock cannot end a grant early. */
   #promisedMs(now: Instant): number {
     return this.#promise === undefined ? 0 : this.#promise.ms - (now.mono - this.#promise.from.mono);
   }
@@ -281,7 +282,7 @@ class Session {
   }
 }
 
-/** Asks the program's own address; a redirect would lead away from this machine. */
+/** Calls the client's health URL. Redirects are refused, because they could lead to another host. */
 async function isHealthy(url: string, signal: AbortSignal): Promise<boolean> {
   const response = await fetch(url, { signal, redirect: 'error' });
   await response.body?.cancel();

@@ -1,24 +1,24 @@
-/** A cluster as all that follow it here read it: however many they are, the table is read for one. */
+/** Shares the reads of a cluster among all of its watchers. */
 
 import { isTenureError } from '../../base/errors.js';
 import type { Once } from '../../base/latch.js';
 import type { ClusterContext } from '../../cluster/context.js';
 import { snapshotOf, Watcher } from '../../cluster/watch.js';
 
-/** What was read for one that begins serves all that begin within this time, in ms: they read on from there. */
+/** How long new watchers share one initial snapshot. Each catches up from the log. */
 const BEGINNING_MS = 10_000;
 
 type Reads = Map<unknown, Promise<unknown>>;
 
 export class SharedReads {
-  /** The log, slot by slot, as it was read within one poll. */
+  /** The log reads of the current poll interval, by slot. */
   readonly #log: Reads = new Map();
-  /** What is read to begin with the members that are there. */
+  /** The initial reads that new watchers share. */
   #beginning = { at: Number.NEGATIVE_INFINITY, reads: new Map() as Reads };
 
   constructor(private readonly context: ClusterContext) {}
 
-  /** Throws if the log cannot be read at all. A failure that may pass is left to the follower, which reads again. */
+  /** Throws on a permanent error in reading the log. Transient errors are left to the watcher's retries. */
   async check(): Promise<void> {
     try {
       await this.#toBegin('check', () => this.context.log.read(1));
@@ -28,11 +28,11 @@ export class SharedReads {
   }
 
   /**
-   * The changes for one follower.
-   * @param after where it goes on; undefined if it begins
-   * @param atItsEnd called when it has read all that is there
+   * The changes for one watcher.
+   * @param after the cursor to resume from, or undefined to start with the current members
+   * @param onCaughtUp called when the watcher reaches the end of the log
    */
-  watch(after: number | undefined, stop: Once, atItsEnd = () => {}) {
+  watch(after: number | undefined, stop: Once, onCaughtUp = () => {}) {
     const { log, clock, pollMs } = this.context;
     const shared: typeof log = {
       ring: log.ring,
@@ -42,7 +42,7 @@ export class SharedReads {
         if (!options?.eventual) return read();
         if (!this.#log.has(slot)) clock.after(pollMs, () => this.#log.delete(slot));
         const found = await once(this.#log, slot, read);
-        if (found === undefined || found.slot < slot) atItsEnd();
+        if (found === undefined || found.slot < slot) onCaughtUp();
         return found;
       },
     };
@@ -58,7 +58,7 @@ export class SharedReads {
   }
 }
 
-/** Reads what was not read yet. What has failed is read again by the next. */
+/** Memoises a read. Failures are not cached. */
 function once<T>(reads: Reads, what: unknown, read: () => Promise<T>): Promise<T> {
   const present = reads.get(what) as Promise<T> | undefined;
   if (present !== undefined) return present;

@@ -1,6 +1,7 @@
 /**
- * The tasks that an agent does with the program beside it, one at a time. What it answers is a promise: "for `remainingMs` no other
- * worker has this task, counted from before you asked". A task goes back only when the program has ended it, or no promise is left.
+ * Tasks that the agent claims for a client, one at a time. Each response is a grant: no other worker has the task for
+ * `remainingMs`, counted from before the request was sent. A task is given back only when the client has finished it or
+ * every grant has expired.
  */
 
 import { realClock as clock, sleep } from '../../base/clock.js';
@@ -17,21 +18,21 @@ import type { Answer, Asked } from '../api/routes.js';
 import type { Contact } from './client-liveness.js';
 import { openPool } from './served-clusters.js';
 
-/** A task that the program does not take within this time, in ms, is left to others; and so are the next, until it asks again. */
+/** A task that the client does not take within this time is given back, and claiming stops until its next request. */
 const OFFERED_MS = 5_000;
-/** Between two looks at whether a result is in the table, in ms. */
+/** The interval for polling whether a result has been recorded. */
 const LOOK_EVERY_MS = 50;
 
-/** Why the agent has stopped working for the program: that has left, or was silent for too long, or the agent is closed. */
+/** Why the agent stopped working for a client: it left, it timed out, or the agent is shutting down. */
 export type WhyOver = 'left' | 'silent' | 'closing';
 
-/** One task, offered to the program, and then the program's. */
+/** One task, first offered to the client and then held by it. */
 class Claimed {
   readonly id = realChance.attempt();
   readonly taken = new Latch();
   readonly ended = new Latch();
   outcome: { readonly value: unknown } | { readonly error: string } | undefined;
-  /** Until when no other worker may have it: monotonic ms. */
+  /** When the last grant expires, in monotonic ms. */
   #promisedUntil = 0;
 
   constructor(
@@ -39,7 +40,7 @@ class Claimed {
     private readonly contactMs: number,
   ) {}
 
-  /** What the program is promised: the answer binds. */
+  /** Records a grant and returns its duration. */
   promise(): number {
     if (this.ended.isSet || this.task.signal.aborted) return 0;
     const ms = Math.floor(Math.min(this.contactMs, this.task.remainingMs()));
@@ -57,15 +58,15 @@ class Claimed {
   }
 }
 
-/** The work of one program in one pool. */
+/** One client's claims in one pool. */
 export class AgentClaims {
-  /** What is offered, or the program's; and the one before: its end may be asked for again. */
+  /** The current claim, and the previous one, whose completion the client may retry. */
   #claimed: Claimed | undefined;
   #before: Claimed | undefined;
   #news = new Latch();
   readonly #over = new Latch();
   #why: WhyOver | undefined;
-  /** While the program asks for tasks. */
+  /** Runs while the client is asking for tasks. */
   #worker: Worker | undefined;
 
   private constructor(
@@ -74,12 +75,12 @@ export class AgentClaims {
     private readonly contact: Contact,
   ) {}
 
-  /** @throws Problem `NoTask` for a pool that was never used */
+  /** @throws Problem `NoTask` if the pool does not exist */
   static async open(cluster: Cluster, pool: string, member: Membership, contact: Contact): Promise<AgentClaims> {
     return new AgentClaims(await openPool(cluster, pool), member, contact);
   }
 
-  /** The task that the program has; else the next one, as soon as there is one. */
+  /** Returns the client's current task, or waits for the next one. */
   async claim(waitMs: number, ...until: readonly (Once | AbortSignal)[]): Promise<Answer<'Claimed'>> {
     this.#worker ??= this.pool.work(this.member, (task) => this.#handle(task), { concurrency: 1 });
     const late = new Latch();
@@ -88,7 +89,7 @@ export class AgentClaims {
     const isOpen = () => this.#claimed !== undefined && !this.#claimed.ended.isSet;
     while (!isOpen() && !stop.some(isSet)) {
       await sleep(clock, this.contact.ms / 2, this.#news, ...stop);
-      this.contact.touch(); // while it waits for the answer it lives
+      this.contact.touch(); // a pending request counts as contact
     }
     cancel();
     if (!isOpen()) return {};
@@ -102,10 +103,10 @@ export class AgentClaims {
     return { key, remainingMs: this.#of(key, claim).promise() };
   }
 
-  /** Resolves when the result is in the table, or is refused there. */
+  /** Resolves when the result has been recorded or rejected. */
   async complete(key: string, { claim, value }: Asked<'Complete'>): Promise<Answer<'Ended'>> {
     const claimed = this.#of(key, claim);
-    jsonText('The result', value); // what cannot be written is the program's to mend, and no failure of the task
+    jsonText('The result', value); // an invalid result is a client error, not a failed try
     claimed.end({ value });
     const { token } = claimed.task.fence;
     for (const began = clock.now().mono; clock.now().mono - began < MAX_REQUEST_WAIT_MS; ) {
@@ -115,17 +116,17 @@ export class AgentClaims {
       if (claimed.task.signal.aborted) return { key, accepted: false };
       await sleep(clock, LOOK_EVERY_MS);
     }
-    throw new TenureError('RequestFailed', 'The result is not in the table yet: send it again.');
+    throw new TenureError('RequestFailed', 'The result has not been recorded yet. Retry the request.');
   }
 
-  fail(key: string, { claim, error = 'The program gives no reason.' }: Asked<'Fail'>): Answer<'Ended'> {
+  fail(key: string, { claim, error = 'The program gave no reason.' }: Asked<'Fail'>): Answer<'Ended'> {
     const claimed = this.#of(key, claim);
     const accepted = !claimed.task.signal.aborted;
     claimed.end({ error });
     return { key, accepted };
   }
 
-  /** Gives everything back. Resolves when nothing is left that was promised. */
+  /** Gives all tasks back. Resolves when no grant is outstanding. */
   async close(why: WhyOver): Promise<void> {
     this.#why = why;
     this.#over.set();
@@ -141,7 +142,7 @@ export class AgentClaims {
     news.set();
     await sleep(clock, OFFERED_MS, claimed.taken, this.#over, task.signal);
     if (!claimed.taken.isSet) {
-      claimed.ended.set(); // too late to take it
+      claimed.ended.set(); // the offer has expired
       void this.#worker?.close();
       this.#worker = undefined;
       throw new GiveBack();
@@ -151,7 +152,9 @@ export class AgentClaims {
     const { outcome } = claimed;
     claimed.ended.set();
     if (outcome === undefined) {
-      throw this.#why === 'silent' ? new Error(`The program has not asked for ${this.contact.ms} ms.`) : new GiveBack();
+      throw this.#why === 'silent'
+        ? new Error(`The program sent no request for ${this.contact.ms} ms.`)
+        : new GiveBack();
     }
     if ('error' in outcome) throw new Error(outcome.error);
     return outcome.value;
@@ -163,7 +166,7 @@ export class AgentClaims {
     throw new Problem(
       404,
       'NoTask',
-      `The program has no claim ${show(claim)} on task ${show(key)}: it is over. Ask for the next task.`,
+      `The program has no claim ${show(claim)} on task ${show(key)}: the claim has ended. Claim the next task.`,
     );
   }
 }

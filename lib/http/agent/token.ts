@@ -1,6 +1,6 @@
 /**
- * The agent's token: what tells the programs that may use it from others on this machine, and from web pages. It is in a
- * file of the user's own, where programs find it without being given it, and where it shows in no list of processes.
+ * The agent's bearer token, which keeps out other local users and web pages. It is kept in a private file, where
+ * clients find it without configuration and where it does not appear in process listings.
  */
 import { randomBytes } from 'node:crypto';
 import { linkSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { bad } from '../../base/option-checks.js';
 import { LEAST_TOKEN_LENGTH } from '../server/guard.js';
 
 export interface AgentToken {
-  /** Undefined: no request needs one. */
+  /** Undefined if authentication is disabled. */
   readonly text: string | undefined;
   readonly file: string | undefined;
 }
@@ -21,9 +21,10 @@ interface TokenOptions {
   readonly tokenFile?: string | undefined;
 }
 
-/** @throws TenureError `BadOption`: for a token that is too short, and for a file that others may read */
+/** @throws TenureError `BadOption` if the token is too short or its file is accessible to other users */
 export function agentToken({ token, tokenFile }: TokenOptions): AgentToken {
-  if (token !== undefined && tokenFile !== undefined) throw bad('`tokenFile`', 'left out beside `token`', tokenFile);
+  if (token !== undefined && tokenFile !== undefined)
+    throw bad('`tokenFile`', 'omitted when `token` is set', tokenFile);
   if (token === false) return { text: undefined, file: undefined };
   if (token !== undefined) return { text: checked(token), file: undefined };
   const file = tokenFile ?? ownFile();
@@ -31,37 +32,41 @@ export function agentToken({ token, tokenFile }: TokenOptions): AgentToken {
 }
 
 function checked(given: unknown): string {
-  // What was given is not shown: it may be a secret with a mistake in it.
+  // The value is not echoed, because it may be a mistyped secret.
   if (typeof given === 'string' && given.length >= LEAST_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(given)) return given;
   throw new TenureError(
     'BadOption',
-    `The token must have ${LEAST_TOKEN_LENGTH} or more visible characters of ASCII. Make one with: openssl rand -hex 32`,
+    `The token must have ${LEAST_TOKEN_LENGTH} or more visible ASCII characters. Generate one with: openssl rand ` +
+      '-hex 32',
   );
 }
 
 function readToken(file: string): string {
   try {
     const { mode } = statSync(file);
-    // Windows has no such modes.
+    // Windows has no POSIX file modes.
     if (process.platform !== 'win32' && (mode & OTHERS) !== 0) {
       const found = (mode & 0o777).toString(8).padStart(4, '0');
       throw new TenureError(
         'BadOption',
-        `The file of the token must be closed to other users, but ${file} has mode ${found}. Mend it with: chmod 600 ${file}`,
+        `The token file must not be accessible to other users, but ${file} has mode ${found}. Fix it with: chmod ` +
+          `600 ${file}`,
       );
     }
     return readFileSync(file, 'utf8').trim();
   } catch (cause) {
     if (cause instanceof TenureError) throw cause;
-    const message = `\`tokenFile\` must be a file that can be read, but is ${show(file)}: ${(cause as Error).message}.`;
+    const message = `\`tokenFile\` must be a readable file, but is ${show(file)}: ${(cause as Error).message}.`;
     throw new TenureError('BadOption', message, { cause });
   }
 }
 
-/** Group members may read it: so orchestrators mount secrets for processes that are not root. */
+/** Group read is allowed, because orchestrators mount secrets that way for non-root processes. */
 const OTHERS = 0o027;
 
-/** Makes it where it is missing. It appears whole or not at all, so that two agents that start at once share one. */
+/**
+ * Creates the default token file if it is missing. Creation is atomic, so agents that start together share one token.
+ */
 function ownFile(): string {
   const file = join(homedir(), '.tenure', 'agent-token');
   const draft = `${file}.${randomBytes(6).toString('hex')}`;
@@ -72,7 +77,7 @@ function ownFile(): string {
     linkSync(draft, file);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'EEXIST') {
-      const message = `The agent keeps its token in ${file}, which cannot be made: ${(cause as Error).message}. Name another \`tokenFile\`.`;
+      const message = `The agent cannot create its token file ${file}: ${(cause as Error).message}. Set another \`tokenFile\`.`;
       throw new TenureError('BadOption', message, { cause });
     }
   } finally {

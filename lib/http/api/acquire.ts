@@ -1,9 +1,9 @@
 /**
- * Taking the office for a client without a process here (sections 5 and 6). Whether a version has expired is watched by
- * the client (`seen`), by this one request (`waitMs`), or by both one after the other; never by a wall clock.
+ * Acquires leadership for an HTTP client. Expiry is observed by the client (`seen`), by this request (`waitMs`), or by
+ * both in sequence, and never inferred from a wall clock.
  *
- * To be in office is not yet to hold a lease: that begins with the client's first heartbeat. So it does not matter when an
- * acquire was sent, how often it was sent, or how long the server watched for it.
+ * Acquiring grants no lease: the lease starts with the client's first heartbeat. So it does not matter when or how
+ * often an acquire was sent, or how long the server waited.
  */
 
 import { type Instant, sleep } from '../../base/clock.js';
@@ -23,18 +23,19 @@ import { Problem } from './problem.js';
 import type { Answer, Asked } from './routes.js';
 import type { ApiTable } from './table.js';
 
-/** What a client says that it has seen. */
+/** The client's own observation of an unchanged version. */
 type Seen = NonNullable<Asked<'Acquire'>['seen']>;
 
-/** How a look ended: in office, or not yet. */
+/** The result of one try. */
 type Looked =
   | { readonly taken: LeaseRecord }
   | { readonly record: LeaseRecord | undefined; readonly retryAfterMs: number };
 
 /**
- * @param gone set when no answer is wanted any more: an office that was taken after that is given back
- * @returns undefined if it was set
- * @throws Problem `Held`, `AttemptUsed`, `LeadershipLost`; TenureError `BadOption`, or `RequestFailed`: ask again
+ * @param gone set when the response is no longer wanted; a term that is won after that is resigned
+ * @returns undefined if `gone` was set
+ * @throws Problem `Held`, `AttemptUsed` or `LeadershipLost`; TenureError `BadOption`, or `RequestFailed`, which can be
+ * retried
  */
 export async function acquire(
   table: ApiTable,
@@ -57,7 +58,8 @@ class Bid {
     this.#store = table.store(election);
     const { id, attempt, leaseMs, renewMs, value } = asked;
     const { tableName, client, drift } = table;
-    // One attempt for all that this bid sends; no priority, hence no challenge, which would need an attempt of its own.
+    // Every write uses the client's owner token. There is no priority, and so no challenge, which would need its own
+    // token.
     const chance = { unit: realChance.unit, attempt: () => attempt };
     const options = { name: election, tableName, client, drift, id, leaseMs, renewMs, value };
     this.#context = contextOf(options, { chance });
@@ -72,14 +74,14 @@ class Bid {
     return undefined;
   }
 
-  /** The record with this candidate in office. */
+  /** Returns the record that names this candidate as holder. */
   async #take(gone: Once): Promise<LeaseRecord | undefined> {
     const { waitMs: mostMs = 0, seen } = this.asked;
     const began = this.table.clock.now();
     const first = await this.#look(seen);
     if ('taken' in first) return first.taken;
     if (mostMs === 0) throw this.#held(first);
-    // With what the client has seen already, the version may expire sooner than this request alone could tell.
+    // Counting the client's observation, the version may expire sooner than this request alone could establish.
     const dueMs = seen?.version === versionOf(first.record) ? first.retryAfterMs : mostMs;
     const taken = await this.#stand(Math.min(mostMs, dueMs), gone);
     if (taken !== undefined || gone.isSet) return taken;
@@ -88,7 +90,7 @@ class Bid {
     throw this.#held(last);
   }
 
-  /** One look, and one write where the office is free. */
+  /** Reads the record, and tries one write if the lease is available. */
   async #look(seen: Seen | undefined): Promise<Looked> {
     const { table } = this;
     const { id, attempt } = this.asked;
@@ -98,7 +100,7 @@ class Bid {
     const now = table.clock.now();
     const verdict = this.#plan(record, seen, now);
     if (verdict.do === 'wait') return { record, retryAfterMs: verdict.until - now.mono };
-    // By courtesy: first the wait, then the read, then the write.
+    // Wait for the stagger delay and read again, so that candidates do not all write at once.
     await sleep(table.clock, verdict.courtesyMs);
     const again = await this.#read();
     if (versionKey(again) !== versionKey(record)) {
@@ -136,7 +138,10 @@ class Bid {
     return { record, retryAfterMs: record === undefined ? 0 : waitMs(record.leaseMs, table.drift) };
   }
 
-  /** Stands as any candidate does, reads in the leader's rhythm, and watches with this machine's monotonic clock. */
+  /**
+   * Campaigns like any standby: polls at the leader's heartbeat period, and times expiry on this host's monotonic
+   * clock.
+   */
   async #stand(mostMs: number, gone: Once): Promise<LeaseRecord | undefined> {
     const { clock } = this.table;
     const enough = new Latch();
@@ -160,7 +165,7 @@ class Bid {
     }
   }
 
-  /** Raises the fence before the answer says that the term has begun (section 6). */
+  /** Raises the fence before the client learns of its term ("no late write"). */
   async #enter(record: LeaseRecord): Promise<Answer<'InOffice'>> {
     const { id, attempt } = this.asked;
     const { term, beat, leaseMs, renewMs } = record;
@@ -168,14 +173,14 @@ class Bid {
       this.#store.raise({ term, attempt, mark: attempt }, o),
     );
     if (!applied && !(fence?.term === term && fence.attempt === attempt)) {
-      // The record was restored or edited, or another leads by now: the term is of no use to anybody.
+      // The record was restored or edited, or a later leader exists, so this term is unusable.
       await this.#giveBack(record, id);
       throw lost(this.table, this.election, { term, attempt, holder: id }, 'superseded', await this.#read());
     }
     return { election: this.election, id, term, attempt, beat, leaseMs, renewMs };
   }
 
-  /** Nobody will use this term: it is resigned, not abandoned. */
+  /** Resigns a term that no client will use, so that standbys need not wait for it to expire. */
   async #giveBack({ term, beat }: LeaseRecord, successor?: string): Promise<void> {
     const { table, asked } = this;
     const office = { term, attempt: asked.attempt, holder: asked.id };
@@ -189,18 +194,19 @@ class Bid {
 
   #held({ record, retryAfterMs }: { record: LeaseRecord | undefined; retryAfterMs: number }): Problem {
     const { table, election } = this;
-    const leads = record?.holder === undefined ? 'is not free for this candidate yet' : `is held by ${record.holder}`;
+    const leads =
+      record?.holder === undefined ? 'is not yet available to this candidate' : `is held by ${record.holder}`;
     const detail =
-      `Election "${election}" ${leads}, term ${record?.term ?? 0}. Ask again with \`waitMs\`, so that the server watches, or ` +
-      'with `seen`, once your own monotonic clock has seen this version unchanged for `takeoverMs`.';
+      `Election "${election}" ${leads}, term ${record?.term ?? 0}. Retry with \`waitMs\` to let the server ` +
+      `wait, or with \`seen\` once this version has been unchanged for \`takeoverMs\` on your monotonic clock.`;
     const extensions = { retryAfterMs: Math.max(0, Math.ceil(retryAfterMs)), office: table.state(election, record) };
     return new Problem(409, 'Held', detail, extensions);
   }
 
   #used(record: LeaseRecord): Problem {
     const detail =
-      `The attempt has had its term, ${record.term}, in election "${this.election}". A term that is over is never taken up ` +
-      'again: acquire with a new `attempt`.';
+      `This \`attempt\` already won term ${record.term} of election "${this.election}", and an ended term ` +
+      `cannot be resumed. Acquire with a new \`attempt\`.`;
     return new Problem(409, 'AttemptUsed', detail, { office: this.table.state(this.election, record) });
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The HTTP lease API as a Hono app: the one handler of both hosts, a Lambda function and the agent. It keeps no state of
- * any lease: every process that serves the same table gives the same answers.
+ * The lease API as a Hono app, shared by the Lambda function and the agent. The lease routes are stateless, so all
+ * servers of one table give the same responses.
  */
 import { type Context, Hono, type MiddlewareHandler } from 'hono';
 import { streamSSE } from 'hono/streaming';
@@ -12,7 +12,7 @@ import { limitBody } from '../server/limits.js';
 import { acquire } from './acquire.js';
 import { fenceCheck } from './fence-check.js';
 import { heartbeat, proclaim, resign } from './holder-requests.js';
-import { Observers } from './leader-observers.js';
+import { Observers } from './observers.js';
 import { documentOf } from './openapi.js';
 import { asProblem, Problem, problemResponse, unfit } from './problem.js';
 import { bodyOf, fitting, queryOf } from './request-parsing.js';
@@ -21,53 +21,54 @@ import { type Answer, type Asked, ROUTES, type RouteName } from './routes.js';
 import { electionName, NAMED } from './schemas.js';
 import { ApiTable, type LeaseApiOptions } from './table.js';
 
-/** More than any request needs: a payload or a result has at most 8,192 bytes of JSON, which may be written in more. */
+/** Leaves room for the largest payload or result, 8,192 bytes of JSON, in a less compact encoding. */
 const MAX_BODY_BYTES = 16_384;
 
-/** What an agent has besides, as a process that lives on. */
+/** The parts that only the agent has, because they need a long-lived process. */
 interface AgentParts {
   readonly sessions: Sessions;
-  /** What it answers about other things than elections. */
+  /** The routes for clusters and tasks. */
   readonly routes: Readonly<Record<string, Route>>;
   readonly handlers: Readonly<Record<string, Handler>>;
   readonly document: object;
 }
 
-/** Called with failures that were not foreseen. */
+/** Receives unexpected failures. */
 export type Report = (error: unknown) => void;
 
-/** The app, and the way to end it. */
+/** The lease API's app, with methods for shutting it down. */
 export interface LeaseApi {
-  /** A Hono app: `app.fetch(request)` answers, in any server that speaks the web's `Request` and `Response`. */
+  /** A Hono app. `app.fetch(request)` works in any server that uses the web's `Request` and `Response`. */
   readonly app: Hono;
   /**
-   * From now on no candidate is taken and no stream begun; requests that wait are answered, and streams end. Heartbeats
-   * and resignations are served on, so that terms can end in order. Call it before the server stops to listen.
+   * Rejects new campaigns and streams, answers pending long polls, and ends open streams. Heartbeats and resignations
+   * are still served, so that terms can end cleanly. Call it before the server stops listening.
    */
   refuseNew(): void;
   /**
-   * The same, and closes a client of its own. Call it when the last request is answered. It takes effect at once, so the
-   * promise need not be awaited.
+   * Like `refuseNew()`, and also closes the DynamoDB client if the API created it. Call it after the last response. It
+   * takes effect immediately, so the promise need not be awaited.
    */
   close(): Promise<void>;
 }
 
 export interface LeaseApiParts {
-  /** Makes it an agent's: with candidates of its own, and streams of events. */
+  /** Adds the agent's parts: managed candidates, clusters and event streams. */
   readonly agent?: ((table: ApiTable, closing: Once) => AgentParts) | undefined;
-  /** Run before anything else, for every request, in this order. Default: none. */
+  /** Middleware that runs first for every request, in this order. Default: none. */
   readonly guards?: readonly MiddlewareHandler[] | undefined;
   /** @deprecated Use `guards`. It runs before them. */
   readonly guard?: MiddlewareHandler | undefined;
-  /** Called with failures that are not the client's. Default: ignored. */
+  /** Receives server-side failures. Default: they are ignored. */
   readonly report?: Report | undefined;
 }
 
 /**
- * Makes the lease API of one table, for a server of your own. It checks no identities: put it behind something that does.
+ * Creates the lease API for one table, to mount in your own server. It does no authentication, so put it behind
+ * something that does.
  *
- * @param options which table, which elections
- * @throws TenureError `BadOption`: what was expected, what came, what to do
+ * @param options the table and the elections to serve
+ * @throws TenureError `BadOption` if an option is invalid
  * @example const { app } = leaseApi({ tableName: 'tenure', elections: ['billing'] });
  */
 export function leaseApi(
@@ -89,7 +90,7 @@ export function leaseApi(
   app.use(limitBody(MAX_BODY_BYTES, (code, detail) => new Problem(REFUSAL_STATUS[code], code, detail)));
   app.use(async (c, next) => {
     await next();
-    // A connection that is kept for the next request would be cut off under it.
+    // Otherwise a kept-alive connection could be cut during its next request.
     if (closing.isSet) c.header('connection', 'close');
   });
   const routes: Readonly<Record<string, Route>> = { ...ROUTES, ...agent?.routes };
@@ -113,12 +114,12 @@ export function leaseApi(
     app.all(path, (c) => {
       const allowed = Object.values(routes).filter((route) => pathOf(route) === path);
       const allow = allowed.map(({ method }) => method.toUpperCase()).join(', ');
-      const detail = `${c.req.method} is not known for ${c.req.path}: use ${allow}.`;
+      const detail = `${c.req.method} is not allowed for ${c.req.path}: use ${allow}.`;
       throw new Problem(405, 'MethodNotAllowed', detail, {}, { allow });
     });
   }
   app.notFound((c) => {
-    const detail = `There is nothing at ${show(c.req.path)}. GET /openapi.json tells what there is.`;
+    const detail = `There is no route ${show(c.req.path)}. See GET /openapi.json.`;
     return problemResponse(new Problem(404, 'NotFound', detail));
   });
   return {
@@ -132,11 +133,7 @@ export function leaseApi(
 }
 
 const isClosing = (): Problem =>
-  new Problem(
-    503,
-    'Closed',
-    'This server is closing, and takes nothing new: ask again when it is back, or ask another.',
-  );
+  new Problem(503, 'Closed', 'This server is shutting down. Retry later, or use another server.');
 
 type Handler = (c: Context) => Promise<Response>;
 type Handlers = Partial<Record<RouteName, Handler>>;
@@ -147,7 +144,7 @@ function electionOf(c: Context): string {
   return fitting(electionName, c.req.param('name'), "The election's name");
 }
 
-/** What every host answers, and needs no memory for. */
+/** The stateless handlers, which both the agent and the function serve. */
 function stateless(table: ApiTable, observers: Observers, closing: Once): Handlers {
   return {
     acquire: async (c) => {
@@ -180,12 +177,11 @@ async function observe(c: Context, observers: Observers, streams: boolean, repor
     return c.json(await observers.next(election, asked, c.req.raw.signal));
   }
   if (!streams) {
-    const detail =
-      'There are no streams of events here: ask with `after` and `waitMs`, again and again; or run an agent.';
+    const detail = 'This server has no event streams: long-poll with `after` and `waitMs`, or run an agent.';
     throw new Problem(406, 'NotAcceptable', detail);
   }
-  if (asked.waitMs !== undefined) throw unfit('`waitMs`', 'left out of a stream of events', asked.waitMs);
-  await observers.now(election); // what cannot be read at all fails before the stream begins
+  if (asked.waitMs !== undefined) throw unfit('`waitMs`', 'omitted for an event stream', asked.waitMs);
+  await observers.now(election); // fail before the stream starts if the election cannot be read
   const last = c.req.header('last-event-id') ?? asked.after;
   return streamSSE(
     c,
@@ -194,7 +190,7 @@ async function observe(c: Context, observers: Observers, streams: boolean, repor
   );
 }
 
-/** 200 on the leader alone: of the agent's own candidate, or of the candidate that the query names. */
+/** Responds with 200 only if the candidate leads: the one named in the query, or else the agent's own. */
 async function health(c: Context, observers: Observers, sessions: Sessions | undefined): Promise<Response> {
   const { election, id } = queryOf(c, ROUTES.health.query);
   if (id === undefined && sessions !== undefined) {
@@ -202,8 +198,7 @@ async function health(c: Context, observers: Observers, sessions: Sessions | und
     if (own?.term === undefined) throw notLeading(`This agent does not lead "${election}".`);
     return c.json({ election, id: own.id, term: own.term } satisfies Answer<'Leads'>);
   }
-  if (id === undefined)
-    throw unfit('`id`', 'the id of the candidate that is asked for (only an agent has one of its own)', id);
+  if (id === undefined) throw unfit('`id`', 'the id of the candidate to check (optional only on an agent)', id);
   const office = await observers.now(election);
   if (office.holder !== id) throw notLeading(`${office.holder ?? 'Nobody'} leads "${election}", not ${id}.`);
   return c.json({ election, id, term: office.term } satisfies Answer<'Leads'>);
@@ -211,7 +206,7 @@ async function health(c: Context, observers: Observers, sessions: Sessions | und
 
 const notLeading = (detail: string): Problem => new Problem(503, 'NotLeading', detail);
 
-/** What an agent answers for the program beside it. */
+/** The handlers for the agent's managed candidates. */
 function session(table: ApiTable, sessions: Sessions): Handlers {
   return {
     campaign: async (c) => {

@@ -1,6 +1,6 @@
 /**
- * Whether a write of a term may still go, as far as a question can tell (section 7). The answer is about the past: between
- * it and the write anything may happen. A write is only safe where it is compared with the term in one step.
+ * Checks whether a term is still the latest. The result is stale on arrival, so a write is only safe if its target
+ * compares the term atomically.
  */
 
 import { Problem } from './problem.js';
@@ -16,11 +16,12 @@ export async function fenceCheck(
   const fence = await table.send((o) => store.readFence(o));
   const passes = fence?.term === term && (attempt === undefined || fence.attempt === attempt);
   if (passes) return { election, term, passes };
-  const at = fence === undefined ? 'no term has begun its work' : `the fence is at term ${fence.term}`;
+  const at = fence === undefined ? 'no term has started' : `the fence is at term ${fence.term}`;
   throw new Problem(
     409,
     'LeadershipLost',
-    `A write of term ${term} in election "${election}" must not go: ${at}, or the attempt is another's. Drop the write.`,
+    `A write of term ${term} in election "${election}" is not allowed: ${at}, or \`attempt\` does not match. ` +
+      'Discard the write.',
     { reason: 'superseded', fenceTerm: fence?.term },
   );
 }

@@ -1,10 +1,10 @@
 /**
- * What the holder of a term asks for: to extend its lease, to proclaim, to resign. The client is the candidate and keeps
- * the clocks; the API only carries its conditional writes (section 3) and says what came of them (section 5).
+ * A leader's requests: heartbeat, proclaim, resign and fence check. The client is the candidate and keeps the clocks.
+ * The API only sends its conditional writes and reports the outcome.
  *
- * 200 is said of a heartbeat only if **this very request** was applied. A beat that had landed before (a repeated request,
- * or a lost answer of the table) is refused with `BeatTaken`, which extends nothing: else a client that repeats a request
- * and takes a new stamp for it would count its lease from too late.
+ * A heartbeat gets 200 only if **this request** was applied. One that had already been applied (a retry, or a lost
+ * reply from the table) gets `BeatTaken`, which extends nothing. Otherwise a client that retried with a new timestamp
+ * would count its lease from too late.
  */
 
 import type { CallOptions } from '../../base/call-options.js';
@@ -31,7 +31,7 @@ export async function heartbeat(table: ApiTable, election: string, asked: Asked<
 
 export async function proclaim(table: ApiTable, election: string, asked: Asked<'Proclaim'>) {
   const { beat, value } = asked;
-  copyValue(value); // refuses what cannot be written
+  copyValue(value); // throws if the value cannot be stored
   const store = table.store(election);
   const office = holderOf(asked);
   const seen = await table.send((o) => store.read(o));
@@ -57,11 +57,12 @@ function holderOf({ id, term, attempt }: { id: string; term: number; attempt: st
 }
 
 /**
- * Sends a holder's write. An HTTP client has no write nonces, so the `mark` of its term is always its attempt.
+ * Sends a holder's write. An HTTP client has no write nonces, so the `mark` of its term is always its owner token.
  *
- * Release 8c5b21f neither writes nor removes `mark`, so a term that it began can carry the mark of an earlier term. If only
- * that mark refused the write, the write is sent once more, accepting and replacing it. This is safe: the second write
- * still compares term, attempt, holder and beat, which alone identify an HTTP holder's request.
+ * Release 8c5b21f neither writes nor removes `mark`, so a term that it began can carry the nonce of an earlier term. If
+ * only that nonce failed the condition, the write is sent once more, accepting and replacing it. This is safe: the
+ * second write still compares term, owner token, holder and heartbeat counter, which fully identify an HTTP holder's
+ * request.
  */
 export async function writeAsHolder<W extends { readonly office: Tenancy; readonly beat: number }>(
   table: ApiTable,
@@ -96,7 +97,7 @@ function extended(table: ApiTable, election: string, office: Tenancy, { applied,
   };
 }
 
-/** The term is over: only ever said of a record that shows it. */
+/** The problem for an ended term. Used only when the record shows that the term has ended. */
 export function lost(
   table: ApiTable,
   election: string,
@@ -105,14 +106,14 @@ export function lost(
   record: LeaseRecord | undefined,
 ): Problem {
   const detail =
-    `Term ${office.term} of ${office.holder} in election "${election}" is over (${reason}). Stop its work; to lead again, ` +
-    'acquire with a new `attempt`.';
+    `Term ${office.term} of ${office.holder} in election "${election}" is over (${reason}). Stop working. To ` +
+    `lead again, acquire with a new \`attempt\`.`;
   return new Problem(409, 'LeadershipLost', detail, { reason, office: table.state(election, record) });
 }
 
 function beatTaken({ term, beat }: LeaseRecord): Problem {
   const detail =
-    `Term ${term} goes on, but its record is at beat ${beat} already, and a beat may only rise: this request changed nothing. ` +
-    `Send \`beat\` ${beat + 1} or higher, with a stamp of its own.`;
+    `Term ${term} is still active, but its record is already at beat ${beat}, so this request changed ` +
+    `nothing. Read the clock again, and send \`beat\` ${beat + 1} or higher.`;
   return new Problem(409, 'BeatTaken', detail, { beat });
 }

@@ -1,11 +1,11 @@
-/** The office as clients of the API see it, with two tags by which a client without state compares what it saw. */
+/** The leader's status in API responses, with two tags that let a stateless client detect changes. */
 import { hash } from 'node:crypto';
 import { type Challenger, officeOf } from '../../election/leader-status.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import { waitMs } from '../../lease/timing.js';
 import type { Answer } from './routes.js';
 
-/** @param wall this machine's wall clock, epoch ms */
+/** @param wall this host's wall clock, in epoch ms */
 export function officeAnswer(
   election: string,
   record: LeaseRecord | undefined,
@@ -25,17 +25,23 @@ export function challengerAnswer(challenger: Challenger | undefined): Answer<'Of
   return challenger && { id: challenger.id, rank: challenger.rank, why: challenger.why, to: challenger.to };
 }
 
-/** Changes with every heartbeat and every change of office, not with a challenge; `none` without a record. */
+/**
+ * A tag that changes with every heartbeat and leadership change, but not with a challenge. `none` if there is no
+ * record.
+ */
 export function versionOf(record: LeaseRecord | undefined): string {
   return record === undefined ? 'none' : `${record.term}.${record.beat}.${tagOf(record.attempt)}`;
 }
 
-/** Changes with every change of office: heartbeats and challenges leave it as it is. */
+/** A tag that changes with every leadership change, but not with heartbeats or challenges. */
 function changeOf(record: LeaseRecord | undefined): string {
   if (record === undefined) return 'none';
   const { term, attempt, holder, reason, dead, successor, value } = record;
   return `${term}.${tagOf(attempt, holder, reason, dead, successor, value)}`;
 }
 
-/** A rewound table may repeat the numbers, so the attempt is a part of both tags; hashed, for it is the holder's secret. */
+/**
+ * A restored table can repeat terms, so both tags include the owner token. It is hashed because it is the holder's
+ * secret.
+ */
 const tagOf = (...parts: readonly unknown[]): string => hash('sha256', JSON.stringify(parts)).slice(0, 8);

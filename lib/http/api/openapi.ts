@@ -1,36 +1,36 @@
-/** The OpenAPI 3.1 document, from the schemas that check the requests. */
+/** Generates the OpenAPI 3.1 document from the schemas that validate requests. */
 import * as z from 'zod';
 import type { Route } from './route.js';
 import { electionName } from './schemas.js';
 
-/** The version of the API: its first number changes when a client must. */
+/** The API version. The major number changes only with a breaking change. */
 const API_VERSION = '1.0.0';
 
 type Json = Record<string, unknown>;
 
-/** Answers that any request may get, beside those that are part of its use. */
+/** Error statuses that any route can return, in addition to its own `problems`. */
 const ALWAYS: readonly number[] = [400, 401, 403, 404, 405, 406, 413, 415, 421, 500, 503];
 const MEANING: Record<number, string> = {
-  400: 'A field, a parameter or the JSON is not what it must be',
+  400: 'A field or parameter is invalid, or the body is not valid JSON',
   401: 'The token is missing or wrong',
-  403: 'A web page of another origin asks',
-  404: 'No such path, election, cluster, pool or task; or the agent has no candidate, or no membership, for the program',
-  405: 'The path knows other methods',
-  406: 'No stream of events here: wait with `waitMs`',
-  409: 'The office, the term or the membership does not allow it',
+  403: 'The request comes from a web page of another origin',
+  404: 'Unknown path, election, cluster, pool or task; or the agent has no candidate or membership for this client',
+  405: 'The path does not support this method',
+  406: 'This server has no event streams: long-poll with `waitMs`',
+  409: 'The request conflicts with the current leader, term or membership',
   413: 'The body is too large',
   415: 'The body is not application/json',
-  421: 'The request was meant for another host',
-  500: 'The record or the table is not in order, or the server failed',
-  503: 'The table did not answer, and a write may have landed or may land later; or, of `/leader`, not the leader',
+  421: 'The Host header does not name this server',
+  500: 'The record is malformed, the table is misconfigured, or the server failed',
+  503: 'The table did not respond, so a write may have been applied or may still be; for `/leader`, not the leader',
 };
 
-/** What a host answers. */
+/** The contents of one server's document. */
 export interface DocumentParts {
   readonly routes: Readonly<Record<string, Route>>;
-  /** Every schema that the document names. */
+  /** The named schemas. */
   readonly named: Readonly<Record<string, z.ZodType>>;
-  /** Whether it tells of what only an agent has, too. */
+  /** Whether to include the agent-only routes. */
   readonly agent: boolean;
 }
 
@@ -45,7 +45,7 @@ export function documentOf({ routes: all, named, agent }: DocumentParts): Json {
     info: {
       title: 'Tenure lease API',
       version: API_VERSION,
-      description: 'Leader election, clusters and shared work on DynamoDB for programs in any language.',
+      description: 'Leader election, cluster membership and task queues on DynamoDB, for programs in any language.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     paths,
@@ -83,7 +83,7 @@ function operation(operationId: string, route: Route, agent: boolean): Json {
 
 const nameOf = (status: number): string => `Refused${status}`;
 
-/** The refusals, each described once. */
+/** The shared error responses. */
 function refusals(): Json {
   const content = { 'application/problem+json': { schema: { $ref: '#/components/schemas/Problem' } } };
   const entries = Object.entries(MEANING).map(([status, description]) => [
@@ -107,14 +107,14 @@ function queryParameters({ query }: Route): Json[] {
   }));
 }
 
-/** A schema by itself, without the marks that the document as a whole has. */
+/** An inline schema, without the `$schema` keyword. */
 function plain(schema: z.ZodType): Json {
   const io = schema instanceof z.ZodObject ? 'input' : 'output';
   const { $schema: _, ...rest } = z.toJSONSchema(schema, { io, override: withoutVainBounds });
   return rest;
 }
 
-/** A whole number that JavaScript can hold is no news to anybody. */
+/** Drops the safe-integer bounds that zod adds to every integer. */
 function withoutVainBounds({ jsonSchema }: { jsonSchema: { minimum?: number; maximum?: number } }): void {
   if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum;
   if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;

@@ -1,15 +1,15 @@
-/** How the API says no: problem details (RFC 9457), with a code to branch on and what is known of the office. */
+/** Error responses as problem details (RFC 9457), with a `code` to branch on. */
 import { isTenureError, show, type TenureError, type TenureErrorCode } from '../../base/errors.js';
 import { failureInWords } from './table-errors.js';
 
-/** What the API alone says; all other codes are those of a `TenureError`. */
+/** Codes specific to the API. All other codes are those of `TenureError`. */
 const API_CODES = [
-  'Held', // the office is not free for this candidate
-  'AttemptUsed', // the attempt has had its term: a new acquisition takes a new one
-  'BeatTaken', // the term goes on, but a write with this beat or a higher one has landed: the lease is not extended
-  'NotLeading', // the answer of the health check where no leader is
+  'Held', // the lease is not available to this candidate
+  'AttemptUsed', // this owner token has already won a term
+  'BeatTaken', // the term is active, but this beat or a higher one was already applied: the lease is not extended
+  'NotLeading', // the health check of a candidate that does not lead
   'NoCandidate', // the agent has no candidate in this election
-  'NoMember', // the agent has no membership for this program in this cluster
+  'NoMember', // the agent has no membership for this client in this cluster
   'NoTask', // there is no such pool or task
   'NotFound',
   'MethodNotAllowed',
@@ -19,7 +19,7 @@ const API_CODES = [
   'Unauthorised',
   'WrongHost',
   'ForeignOrigin',
-  'Overloaded', // more requests or candidates at a time than this server holds
+  'Overloaded', // too many concurrent requests or candidates
   'Internal',
 ] as const;
 
@@ -62,15 +62,15 @@ const TENURE_STATUS: Record<TenureErrorCode, number> = {
 export const PROBLEM_CODES = [...API_CODES, ...(Object.keys(TENURE_STATUS) as TenureErrorCode[])] as const;
 export type ProblemCode = (typeof PROBLEM_CODES)[number];
 
-/** Further fields: the office as it was seen, how long to wait, why a term ended. */
+/** Extension members, such as the leader's status, the retry delay, or why a term ended. */
 export type Extensions = Readonly<Record<string, unknown>>;
 
-/** A refusal on its way to the client. */
+/** An error that is sent to the client. */
 export class Problem extends Error {
   constructor(
     readonly status: number,
     readonly code: ProblemCode,
-    /** What was expected, what came, what to do. */
+    /** The explanation for people, including how to fix the request. */
     readonly detail: string,
     readonly extensions: Extensions = {},
     readonly headers: Readonly<Record<string, string>> = {},
@@ -79,25 +79,24 @@ export class Problem extends Error {
   }
 }
 
-/** Any failure as a problem; a failure that was not foreseen shows no details. */
+/** Converts any error to a problem. Unexpected errors reveal no details. */
 export function asProblem(error: unknown): Problem {
   if (error instanceof Problem) return error;
   if (isTenureError(error)) return new Problem(TENURE_STATUS[error.code], error.code, detailOf(error));
-  return new Problem(500, 'Internal', 'The request failed for a reason that its log tells. Report it with that.');
+  return new Problem(500, 'Internal', 'The request failed unexpectedly. See the server log.');
 }
 
-/** Not in AWS's own words, which name roles and accounts: the log of the server has those. */
+/** Replaces AWS's messages, which name roles and accounts. Those go only to the server log. */
 function detailOf(error: TenureError): string {
   const words = failureInWords(error);
   if (words === undefined) return error.message;
   const remedy =
     error.code === 'RequestFailed'
-      ? 'The outcome is unknown: send the request again.'
-      : 'An operator has to mend that: the log of the server says more.';
+      ? 'The outcome is unknown: retry the request.'
+      : 'An operator must fix this: see the server log.';
   return `${words[0]!.toUpperCase()}${words.slice(1)}. ${remedy}`;
 }
 
-/** The answer that carries a problem. */
 export function problemResponse({ status, code, detail, extensions, headers }: Problem): Response {
   const body = { type: `urn:tenure:problem:${code}`, title: titleOf(code), status, detail, code, ...extensions };
   return new Response(JSON.stringify(body), {
@@ -111,9 +110,9 @@ export function problemResponse({ status, code, detail, extensions, headers }: P
   });
 }
 
-/** `LeadershipLost` as `Leadership lost`. */
+/** Turns `LeadershipLost` into `Leadership lost`. */
 const titleOf = (code: ProblemCode): string => code.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
-/** The problem of a value that is not what it must be. */
+/** The problem for an invalid value. */
 export const unfit = (what: string, expected: string, found: unknown): Problem =>
   new Problem(400, 'BadOption', `${what} must be ${expected}, but is ${show(found)}.`);

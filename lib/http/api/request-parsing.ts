@@ -1,14 +1,14 @@
-/** Requests as they come in, checked by the schemas; what does not fit is refused with what was expected and what came. */
+/** Parses and validates requests. Errors state the expected and the actual value. */
 import type { Context } from 'hono';
 import type * as z from 'zod';
 import { show } from '../../base/errors.js';
 import { Problem, unfit } from './problem.js';
 
-/** The body of a request: JSON, and declared as that, so that no form of a web page can send it. */
+/** Parses the JSON body. Requiring the JSON content type stops HTML forms from sending requests. */
 export async function bodyOf<S extends z.ZodObject>(c: Context, schema: S): Promise<z.output<S>> {
   const type = c.req.header('content-type');
   if (type?.split(';')[0]?.trim().toLowerCase() !== 'application/json') {
-    throw new Problem(415, 'NotJson', `The header content-type must be application/json, but is ${type ?? 'missing'}.`);
+    throw new Problem(415, 'NotJson', `The content-type header must be application/json, but is ${type ?? 'missing'}.`);
   }
   const text = await c.req.text();
   let body: unknown;
@@ -20,7 +20,7 @@ export async function bodyOf<S extends z.ZodObject>(c: Context, schema: S): Prom
   return fitting(schema, body, 'The body');
 }
 
-/** The parameters of a query; one that is given twice is refused. */
+/** Parses the query. Repeated parameters are rejected. */
 export function queryOf<S extends z.ZodObject>(c: Context, schema: S): z.output<S> {
   const given = Object.entries(c.req.queries());
   const [twice] = given.find(([, values]) => values.length > 1) ?? [];
@@ -28,7 +28,7 @@ export function queryOf<S extends z.ZodObject>(c: Context, schema: S): z.output<
   return fitting(schema, Object.fromEntries(given.map(([name, [value]]) => [name, value])), 'The query');
 }
 
-/** A value that fits its schema. */
+/** Validates a value against a schema. */
 export function fitting<S extends z.ZodType>(schema: S, value: unknown, what: string): z.output<S> {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
@@ -36,7 +36,7 @@ export function fitting<S extends z.ZodType>(schema: S, value: unknown, what: st
   if (issue.code === 'unrecognized_keys') {
     const known = Object.keys((schema as unknown as z.ZodObject).shape);
     const fields = issue.keys.map((key) => `\`${[...issue.path, key].join('.')}\``).join(', ');
-    const there = issue.path.length > 0 ? 'See GET /openapi.json' : `Known are: ${known.join(', ') || 'none'}`;
+    const there = issue.path.length > 0 ? 'See GET /openapi.json' : `Known fields: ${known.join(', ') || 'none'}`;
     throw new Problem(400, 'BadOption', `Unknown field ${fields}. ${there}.`);
   }
   if (issue.path.length === 0)

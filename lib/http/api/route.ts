@@ -1,23 +1,23 @@
-/** What is known of a request: of it the app, its refusals and the OpenAPI document are made. */
+/** The definition of one route. */
 import type * as z from 'zod';
 
 export interface Route {
   readonly method: 'get' | 'post';
-  /** As OpenAPI writes it. */
+  /** In OpenAPI syntax. */
   readonly path: string;
-  /** What stands in the path, by its name there. Default: `name`, that of an election. */
+  /** The schemas of the path parameters. Default: `name`, an election name. */
   readonly inPath?: Readonly<Record<string, z.ZodType>>;
   readonly summary: string;
   readonly description?: string;
   readonly query?: z.ZodObject;
   readonly body?: z.ZodObject;
   readonly answer: z.ZodType | 'document';
-  /** Only an agent has it: a process that lives on. */
+  /** Only the agent serves it. */
   readonly agent?: boolean;
-  /** It answers a stream of events as well, where there is a process to send them. */
+  /** The agent can also respond with an event stream. */
   readonly streams?: boolean;
-  /** It begins something that lasts: a server that is closing refuses it. */
+  /** It starts something long-lived, so a server that is shutting down rejects it. */
   readonly begins?: boolean;
-  /** Problems that are part of its use. */
+  /** The error statuses that occur in normal use. */
   readonly problems: readonly number[];
 }

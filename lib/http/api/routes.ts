@@ -1,4 +1,4 @@
-/** The requests about elections: what each takes, what it answers. The app and the OpenAPI document are made from this. */
+/** The election routes, from which the app and the OpenAPI document are built. */
 import type * as z from 'zod';
 import type * as clusterSchemas from '../agent/cluster-schemas.js';
 import type { Route } from './route.js';
@@ -6,19 +6,19 @@ import * as schemas from './schemas.js';
 
 type Schemas = typeof schemas & typeof clusterSchemas;
 type SchemaName = { [K in keyof Schemas]: Schemas[K] extends z.ZodType ? K : never }[keyof Schemas];
-/** What a client asked for, checked. */
+/** A validated request. */
 export type Asked<N extends SchemaName> = z.output<Extract<Schemas[N], z.ZodType>>;
-/** What it is answered. */
+/** A response body. */
 export type Answer<N extends SchemaName> = z.output<Extract<Schemas[N], z.ZodType>>;
 
 export const ROUTES = {
   acquire: {
     method: 'post',
     path: '/elections/{name}/acquire',
-    summary: 'Take the office',
+    summary: 'Acquire leadership',
     description:
-      'Repeat it with the same `attempt` until an answer comes. 200 means in office, with the fence raised, and **no lease yet**: ' +
-      'send a heartbeat at once; the lease counts from before that was sent.',
+      'Retry with the same `attempt` until there is a response. 200 means that the term is won and the fence is ' +
+      'raised, but grants **no lease yet**: send a heartbeat immediately.',
     body: schemas.Acquire,
     answer: schemas.InOffice,
     begins: true,
@@ -29,8 +29,8 @@ export const ROUTES = {
     path: '/elections/{name}/heartbeat',
     summary: 'Extend the lease',
     description:
-      'Take the stamp before sending; each heartbeat has a higher `beat`. Only 200 extends the lease. No answer, 503 and `BeatTaken` ' +
-      'extend nothing, and end nothing: send the next beat. `LeadershipLost` ends the term.',
+      'Read the clock before sending, and increase `beat` each time. Only 200 extends the lease. A timeout, 503 ' +
+      'or `BeatTaken` neither extends nor ends it: send the next beat. `LeadershipLost` ends the term.',
     body: schemas.Heartbeat,
     answer: schemas.Extended,
     problems: [409],
@@ -38,8 +38,8 @@ export const ROUTES = {
   proclaim: {
     method: 'post',
     path: '/elections/{name}/proclaim',
-    summary: 'Extend the lease, and proclaim a value',
-    description: 'A heartbeat that also sets `value`; without `value` it takes the last one back.',
+    summary: 'Extend the lease and proclaim a value',
+    description: 'A heartbeat that also sets `value`, or clears it if omitted.',
     body: schemas.Proclaim,
     answer: schemas.Extended,
     problems: [409],
@@ -47,8 +47,8 @@ export const ROUTES = {
   resign: {
     method: 'post',
     path: '/elections/{name}/resign',
-    summary: 'Give the office back',
-    description: 'When the work has ended. From before it was sent the client leads no more, whatever the answer.',
+    summary: 'Release the lease',
+    description: 'Stop working first: the client no longer leads once it sends this request, whatever the response.',
     body: schemas.Resign,
     answer: schemas.Released,
     problems: [409],
@@ -56,10 +56,10 @@ export const ROUTES = {
   fenceCheck: {
     method: 'post',
     path: '/elections/{name}/fence/check',
-    summary: 'Whether a later term has begun its work',
+    summary: 'Check whether a later term has started',
     description:
-      'Refuses early a write that would be refused. It cannot make a write safe: a later term may begin between the answer and the write. ' +
-      'Send the term along with the write, to a system that compares it in the same step.',
+      'Avoids wasted work, but cannot make a write safe, because a later term may start between the response and ' +
+      'the write. Send the term with the write, to a system that compares it atomically.',
     body: schemas.FenceCheck,
     answer: schemas.Passed,
     problems: [409],
@@ -67,7 +67,7 @@ export const ROUTES = {
   leader: {
     method: 'get',
     path: '/elections/{name}/leader',
-    summary: 'Who leads, or the vacancy',
+    summary: 'Get the current leader',
     query: schemas.NoQuery,
     answer: schemas.OfficeState,
     problems: [],
@@ -75,10 +75,10 @@ export const ROUTES = {
   observe: {
     method: 'get',
     path: '/elections/{name}/observe',
-    summary: 'The next change of office',
+    summary: 'Wait for the next leadership change',
     description:
-      'Answers at once if the office is another than `after`, else when it changes, or as it stands when `waitMs` is over. The agent ' +
-      'answers `Accept: text/event-stream` with a stream: an event `office` for each change, its id for `Last-Event-ID`.',
+      'Waits up to `waitMs` for `change` to differ from `after`, and returns the current status. With `Accept: ' +
+      'text/event-stream`, the agent streams an `office` event per change, resumable with `Last-Event-ID`.',
     query: schemas.ObserveQuery,
     answer: schemas.OfficeState,
     streams: true,
@@ -88,8 +88,8 @@ export const ROUTES = {
   health: {
     method: 'get',
     path: '/leader',
-    summary: '200 on the leader alone, for load balancers',
-    description: 'A hint of where to send requests, not proof of a lease.',
+    summary: 'Health check for load balancers: 200 on the leader only',
+    description: 'A routing hint, not proof of a lease.',
     query: schemas.HealthQuery,
     answer: schemas.Leads,
     problems: [],
@@ -97,9 +97,10 @@ export const ROUTES = {
   campaign: {
     method: 'post',
     path: '/elections/{name}/campaign',
-    summary: 'Have the agent stand for the program',
+    summary: 'Campaign through the agent',
     description:
-      'The agent stands, sends the heartbeats, and stands again after a lost term. Repeated with the same wishes it changes nothing.',
+      'The agent campaigns, sends the heartbeats, and campaigns again after losing a term. Idempotent for the ' +
+      'same options.',
     body: schemas.Campaign,
     answer: schemas.AgentLeadership,
     agent: true,
@@ -109,8 +110,8 @@ export const ROUTES = {
   leadership: {
     method: 'get',
     path: '/elections/{name}/leadership',
-    summary: 'Whether the program may work, and how long',
-    description: "Also the program's sign of life. Take the stamp before sending: `remainingMs` counts from there.",
+    summary: 'Ask whether the client may work, and for how long',
+    description: 'Also keeps the candidate alive. Read the clock before sending: `remainingMs` counts from then.',
     query: schemas.LeadershipQuery,
     answer: schemas.AgentLeadership,
     agent: true,
@@ -119,7 +120,7 @@ export const ROUTES = {
   leadershipProclaim: {
     method: 'post',
     path: '/elections/{name}/leadership/proclaim',
-    summary: 'Have the agent proclaim a value',
+    summary: 'Proclaim a value through the agent',
     body: schemas.LeadershipProclaim,
     answer: schemas.AgentLeadership,
     agent: true,
@@ -128,7 +129,7 @@ export const ROUTES = {
   leadershipResign: {
     method: 'post',
     path: '/elections/{name}/leadership/resign',
-    summary: 'The work has ended: resign, and stand no more',
+    summary: 'Resign and stop campaigning, after the work has stopped',
     body: schemas.LeadershipResign,
     answer: schemas.LeadershipEnded,
     agent: true,
@@ -137,7 +138,7 @@ export const ROUTES = {
   document: {
     method: 'get',
     path: '/openapi.json',
-    summary: 'This document',
+    summary: 'Get this document',
     query: schemas.NoQuery,
     answer: 'document',
     problems: [],

@@ -1,6 +1,6 @@
 /**
- * What comes in and goes out, as schemas: the same ones check the requests and become the OpenAPI document. The error of
- * a field is what was expected of it; the refusal adds what came.
+ * Request and response schemas for elections. They validate requests and generate the OpenAPI document. A field's
+ * `error` describes the expected value, and the problem adds the actual one.
  */
 import * as z from 'zod';
 import { isPlain, PLAINLY } from '../../base/plain-text.js';
@@ -19,12 +19,12 @@ export const ms = (least: number, most: number = MAX_LEASE_MS) => {
 };
 export const matching = (pattern: RegExp, error: string) => z.string({ error }).regex(pattern, { error });
 
-/** A number of a query, where all is text. */
+/** Parses a numeric query parameter. */
 export const inQuery = <S extends z.ZodType>(schema: S) =>
   z.preprocess((value) => (typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : value), schema);
 
-const candidateIdText = `a text of 1 to ${MAX_ID_BYTES} bytes`;
-const candidateIdAbout = "The candidate's id. It proves nothing: the attempt does";
+const candidateIdText = `a string of 1 to ${MAX_ID_BYTES} bytes`;
+const candidateIdAbout = 'The candidate id. Ownership of a term is proved by `attempt`, not by this';
 /** An id that is only compared with the record. An earlier release may have stored one that `candidateId` refuses. */
 const storedId = z
   .string({ error: candidateIdText })
@@ -35,30 +35,31 @@ const storedId = z
 export const candidateId = storedId.refine(isPlain, { error: `text ${PLAINLY}` }).describe(candidateIdAbout);
 
 export const electionName = matching(/^[A-Za-z0-9._-]{1,64}$/, '1 to 64 letters, digits, `.`, `_` or `-`').describe(
-  'The name of the election',
+  'The election name',
 );
-const attempt = matching(/^[A-Za-z0-9_-]{16,64}$/, '16 to 64 letters, digits, `_` or `-`, made at random').describe(
-  'Random id of one acquisition, made by the client; a new one for each term it wants',
+const attempt = matching(/^[A-Za-z0-9_-]{16,64}$/, '16 to 64 random letters, digits, `_` or `-`').describe(
+  'The owner token: a random id that the client generates for each term it tries to acquire',
 );
-const term = whole(1).describe('The term that acquire gave. It only rises: the fencing token');
-const beat = whole(1).describe('Higher than any beat sent in this term before; acquire itself took 0');
-const value = z.unknown().describe('What the leader proclaims: any JSON of at most 400 bytes');
-export const leaseMs = ms(100).describe('How long a leader may lead after its last heartbeat. Default 10000');
-export const renewMs = ms(10).describe('How often it means to send a heartbeat. Default: 0.3 of the lease');
+const term = whole(1).describe('The term returned by acquire. It only increases, and is the fencing token');
+const beat = whole(1).describe('The heartbeat counter, higher than any sent before in this term. Acquire uses 0');
+const value = z.unknown().describe('The value to proclaim: any JSON of at most 400 bytes');
+export const leaseMs = ms(100).describe('The lease duration. Default 10000');
+export const renewMs = ms(10).describe('The heartbeat period. Default: 0.3 of the lease');
 export const waitMs = ms(0, MAX_REQUEST_WAIT_MS).describe('How long this request may wait');
-const tag = matching(/^(none|[0-9][0-9a-f.]{2,63})$/, 'a text that an earlier answer gave');
+const tag = matching(/^(none|[0-9][0-9a-f.]{2,63})$/, 'a tag from an earlier response');
 
 const seen = z
   .strictObject(
     {
-      version: tag.describe('The `version` that was seen'),
+      version: tag.describe('The `version` that was observed'),
       unchangedMs: whole(0).describe(
-        "How long, by the client's monotonic clock alone: from after the first answer that showed it to before this request",
+        "How long it was unchanged on the client's monotonic clock, from after the first response that showed it " +
+          'to before this request',
       ),
     },
     { error: 'an object {version, unchangedMs}' },
   )
-  .describe('That the client itself has seen a version unchanged');
+  .describe("The client's own observation of an unchanged version");
 
 export const Acquire = z.strictObject({
   id: candidateId,
@@ -66,7 +67,7 @@ export const Acquire = z.strictObject({
   leaseMs: leaseMs.optional(),
   renewMs: renewMs.optional(),
   value: value.optional(),
-  waitMs: waitMs.optional().describe('How long the server may watch the leader for this request. Default 0: one look'),
+  waitMs: waitMs.optional().describe('How long the server may wait for the lease. Default 0: try once'),
   seen: seen.optional(),
 });
 
@@ -75,14 +76,13 @@ export const Heartbeat = z.strictObject(Office);
 export const Proclaim = z.strictObject({ ...Office, value: value.optional() });
 export const Resign = z.strictObject({
   ...Office,
-  to: candidateId.optional().describe('The candidate that the vacancy is kept for, for two heartbeats'),
+  to: candidateId.optional().describe('Reserve the lease for this candidate, for two heartbeats'),
 });
 export const FenceCheck = z.strictObject({ term, attempt: attempt.optional() });
 
-export const program = matching(
-  /^[A-Za-z0-9_-]{16,64}$/,
-  '16 to 64 letters, digits, `_` or `-`, made at random',
-).describe('Random id of one run of the program, made by it: two runs never share a leadership');
+export const program = matching(/^[A-Za-z0-9_-]{16,64}$/, '16 to 64 random letters, digits, `_` or `-`').describe(
+  'A random id that the client generates at start-up, so that two processes never share a term',
+);
 
 export const Campaign = z.strictObject({
   program,
@@ -91,69 +91,71 @@ export const Campaign = z.strictObject({
   renewMs: renewMs.optional(),
   stepDownMs: ms(0)
     .optional()
-    .describe('How long before its end a lease counts as over for the program. Default 0.1 of it'),
-  priority: whole(0, 1_000_000).optional().describe('Rank among the candidates, higher first. Default 0'),
+    .describe('The client must stop this long before the lease expires. Default: 0.1 of the lease'),
+  priority: whole(0, 1_000_000).optional().describe("The candidate's priority; higher wins. Default 0"),
   value: value.optional(),
-  contactMs: ms(100).optional().describe('The program is dead if it has not asked for so long. Default: the lease'),
-  healthUrl: matching(/^https?:\/\/(127\.0\.0\.1|localhost|\[::1\])(:\d+)?(\/|$)/, 'a URL on this machine')
+  contactMs: ms(100)
     .optional()
-    .describe('Asked while it leads: any answer but 2xx makes the candidate resign'),
+    .describe('The client is considered dead after this long without a request. Default: the lease'),
+  healthUrl: matching(/^https?:\/\/(127\.0\.0\.1|localhost|\[::1\])(:\d+)?(\/|$)/, 'a loopback URL')
+    .optional()
+    .describe('Polled while the candidate leads. Any status other than 2xx makes it resign'),
 });
 export const LeadershipProclaim = z.strictObject({ program, term, value: value.optional() });
 export const LeadershipResign = z.strictObject({ program, to: Resign.shape.to });
 
 export const ObserveQuery = z.strictObject({
-  after: tag.optional().describe('The `change` of the last answer: wait until there is another'),
-  waitMs: inQuery(waitMs).optional().describe('How long to wait for it. Default 0'),
+  after: tag.optional().describe('The `change` of the previous response: wait until it differs'),
+  waitMs: inQuery(waitMs).optional().describe('How long to wait for a change. Default 0'),
 });
 export const LeadershipQuery = z.strictObject({
   program,
-  waitMs: inQuery(waitMs).optional().describe('How long to wait for the office, if it is not held. Default 0'),
+  waitMs: inQuery(waitMs).optional().describe('How long to wait for leadership. Default 0'),
 });
 export const HealthQuery = z.strictObject({
   election: electionName,
-  id: storedId
-    .optional()
-    .describe('The candidate that the record must show in office. Of an agent, default: its own candidate'),
+  id: storedId.optional().describe('The candidate to check. Default on an agent: its own candidate'),
 });
 export const NoQuery = z.strictObject({});
 
-const at = (what: string) => z.number().optional().describe(`${what}, epoch ms by the clock of its writer`);
+const at = (what: string) => z.number().optional().describe(`${what}, in epoch ms by the writer's clock`);
 export const milliseconds = z.number().min(0);
 
-/** Without its attempt, which is the key to the term that it may be handed. */
+/** Omits the challenger's owner token, which would give control of the term that it may be handed. */
 const Challenger = z.strictObject({
   id: z.string(),
   rank: z.int(),
   why: z.string(),
-  to: z.string().optional().describe('In whose favour the leader is asked to resign'),
+  to: z.string().optional().describe('The requested successor'),
 });
 
-/** The office as it was seen. */
+/** The leader's status. */
 export const OfficeState = z
   .strictObject({
     election: z.string(),
-    term: z.int().describe('The term of the holder, or of the last one; 0 before the first'),
+    term: z.int().describe('The current or last term; 0 before the first'),
     beat: z.int(),
-    version: z.string().describe('Another one after every heartbeat: what `seen.version` of acquire takes'),
-    change: z.string().describe('Another one after every change of office: what `after` of observe takes'),
-    holder: z.string().optional().describe('The leader; absent while the office is vacant'),
-    value: z.unknown().optional().describe('What the leader proclaims'),
+    version: z.string().describe('Changes with every heartbeat. Pass it as `seen.version` to acquire'),
+    change: z.string().describe('Changes with every leadership change. Pass it as `after` to observe'),
+    holder: z.string().optional().describe('The leader; absent if there is none'),
+    value: z.unknown().optional().describe('The proclaimed value'),
     acquiredAt: at('When the term began'),
     renewedAt: at('When the last heartbeat was sent'),
-    ageMs: z.number().optional().describe("The server's clock less `renewedAt`: a hint, not proof of life"),
-    vacatedAt: at('When the office became vacant'),
-    previous: z.string().optional().describe('The leader before'),
-    reason: z.string().optional().describe('How that ended: resigned, yielded, expired, revoked'),
-    successor: z.string().optional().describe('The vacancy is kept for this candidate'),
-    dead: z.boolean().describe('A revoked holder is proved dead'),
+    ageMs: z.number().optional().describe("The server's clock minus `renewedAt`: a hint, not proof of liveness"),
+    vacatedAt: at('When the last term ended'),
+    previous: z.string().optional().describe('The previous leader'),
+    reason: z.string().optional().describe('Why the previous term ended: resigned, yielded, expired or revoked'),
+    successor: z.string().optional().describe('The candidate for which the lease is reserved'),
+    dead: z.boolean().describe('Whether the revoked leader is confirmed dead'),
     challenger: Challenger.optional(),
     leaseMs: z.int().optional(),
     renewMs: z.int().optional(),
     priority: z.int().optional(),
     takeoverMs: milliseconds
       .optional()
-      .describe('Unchanged for so long by one monotonic clock, this version is expired: the lease and the drift'),
+      .describe(
+        'This version has expired once it is unchanged for this long on one monotonic clock: the lease plus drift',
+      ),
   })
   .meta({ id: 'Office' });
 
@@ -163,14 +165,14 @@ export const InOffice = z
     id: z.string(),
     term: z.int(),
     attempt: z.string(),
-    beat: z.int().describe('The next heartbeat takes a higher one'),
+    beat: z.int().describe('The next heartbeat must use a higher value'),
     leaseMs: z.int(),
     renewMs: z.int(),
   })
   .meta({
     id: 'InOffice',
     description:
-      'In office, and the fence is raised. **No lease yet**: the first heartbeat that is answered 200 gives it',
+      'The term is won and the fence is raised. **No lease yet**: it starts with the first successful heartbeat',
   });
 
 export const Extended = z
@@ -181,10 +183,11 @@ export const Extended = z
     leaseMs: z.int(),
     renewMs: z.int(),
     holdMs: milliseconds.describe(
-      'The lease less the drift. Counts from **before this request was sent**, by the larger of monotonic and wall clock',
+      'The lease minus drift, counted from **before this request was sent**, by whichever of the monotonic and ' +
+        'wall clocks advances more',
     ),
     challenger: Challenger.optional(),
-    yields: z.boolean().describe('An operator asks for the office: stop the work, then resign'),
+    yields: z.boolean().describe('An operator requests a hand-over: stop working, then resign'),
   })
   .meta({ id: 'Extended' });
 
@@ -194,26 +197,26 @@ export const Released = z
 
 export const Passed = z
   .strictObject({ election: z.string(), term: z.int(), passes: z.literal(true) })
-  .meta({ id: 'Passed', description: 'When it was looked at, no later term had begun its work' });
+  .meta({ id: 'Passed', description: 'No later term had started at the time of the check' });
 
 export const AgentLeadership = z
   .strictObject({
     election: z.string(),
     id: z.string(),
     state: z.enum(['idle', 'standby', 'contending', 'leading', 'stepping down', 'closed']),
-    held: z.boolean().describe('The program may work'),
-    term: z.int().optional().describe('The term that is held'),
+    held: z.boolean().describe('Whether the client may work'),
+    term: z.int().optional().describe('The current term, while `held`'),
     remainingMs: milliseconds.describe(
-      'For so long the program may work, counted from **before this request was sent**; 0 if it may not',
+      'How long the client may work, counted from **before this request was sent**; 0 if it may not',
     ),
-    contactMs: z.int().describe('The program must ask again within this time'),
+    contactMs: z.int().describe('The client must send its next request within this time'),
     ended: z.string().optional().describe('Why the candidacy ended'),
   })
   .meta({ id: 'Leadership' });
 
 export const LeadershipEnded = z.strictObject({ election: z.string(), id: z.string(), released: z.boolean() }).meta({
   id: 'LeadershipEnded',
-  description: '`released: false`: the table was not reached; it costs others at most a lease',
+  description: '`released: false` means that the table was unreachable, so standbys wait at most one lease',
 });
 
 export const Leads = z.strictObject({ election: z.string(), id: z.string(), term: z.int() }).meta({ id: 'Leads' });
@@ -223,19 +226,19 @@ const ProblemBody = z
     type: z.string(),
     title: z.string(),
     status: z.int(),
-    detail: z.string().describe('What was expected, what came, what to do'),
+    detail: z.string().describe('An explanation for people, including how to fix the request'),
     code: z.enum(PROBLEM_CODES),
-    office: OfficeState.optional().describe('The office as it was seen'),
+    office: OfficeState.optional().describe("The leader's status at the time of the request"),
     retryAfterMs: milliseconds
       .optional()
-      .describe('The office may be free for this candidate then, if nothing changes'),
-    reason: z.string().optional().describe('LeadershipLost: how the term ended'),
-    beat: z.int().optional().describe('BeatTaken: the beat that the record has'),
-    fenceTerm: z.int().optional().describe('The term that the fence is at'),
+      .describe('When the lease may become available to this candidate, if nothing changes'),
+    reason: z.string().optional().describe('For LeadershipLost: why the term ended'),
+    beat: z.int().optional().describe("For BeatTaken: the record's heartbeat counter"),
+    fenceTerm: z.int().optional().describe("The fence's current term"),
   })
   .meta({ id: 'Problem' });
 
-/** Every schema that the document names. */
+/** The named schemas of the OpenAPI document. */
 export const NAMED = {
   OfficeState,
   InOffice,

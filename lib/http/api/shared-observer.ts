@@ -1,6 +1,6 @@
 /**
- * One election as its followers see it. However many they are, the table is read for one: by one reader that follows the
- * leader's rhythm, and by one strongly consistent read at a time.
+ * One election, shared by all clients that observe it. Table reads do not grow with clients: there is one poller, and
+ * at most one strongly consistent read in flight.
  */
 
 import { anySet, isSet, Latch, type Once } from '../../base/latch.js';
@@ -11,12 +11,12 @@ import type { ApiTable } from './table.js';
 type State = Answer<'OfficeState'>;
 
 export class SharedOffice {
-  /** Kept by those that hand it out: at none it is closed. */
+  /** The reference count. The observer is closed when it reaches 0. */
   users = 0;
   #latest: State | undefined;
   #failure: unknown;
   #news = new Latch();
-  /** The read that was sent last, and the one that comes after it. */
+  /** The latest read that was sent, and the one queued behind it. */
   #sent: Promise<unknown> = Promise.resolve();
   #next: Promise<State> | undefined;
   #election: Election | undefined;
@@ -26,13 +26,13 @@ export class SharedOffice {
     private readonly name: string,
   ) {}
 
-  /** The office as it stands: a strongly consistent read that was sent after this was called. */
+  /** The current status, from a strongly consistent read that is sent after this call. */
   now(): Promise<State> {
     this.#next ??= this.#read();
     return this.#next;
   }
 
-  /** The latest state, and each one that shows a change of office after it. */
+  /** Yields the latest status, and then each change. */
   async *states(stop: Once | AbortSignal): AsyncGenerator<State, void, undefined> {
     if (this.#election === undefined) {
       const { tableName, client, drift } = this.table;
@@ -64,7 +64,7 @@ export class SharedOffice {
     }
   }
 
-  /** Joined by all that ask until it is sent. One after the other, so that none shows an older office than the last. */
+  /** Shared by all callers until it is sent. Reads are serialised, so that the status never goes backwards. */
   async #read(): Promise<State> {
     await this.#sent.catch(() => {});
     this.#sent = this.#next!;

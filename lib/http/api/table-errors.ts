@@ -1,17 +1,17 @@
-/** What is wrong with the table, in words for those who may not see AWS's own: these name roles, accounts and tables. */
+/** Descriptions of table errors for clients. They replace AWS's messages, which name roles, accounts and tables. */
 import type { TenureError, TenureErrorCode } from '../../base/errors.js';
 
 export const TABLE_SILENT = 'the table does not answer';
 
 const WORDS: Partial<Record<TenureErrorCode, string>> = {
   RequestFailed: TABLE_SILENT,
-  RequestInvalid: 'the table finds the request invalid',
+  RequestInvalid: 'the table rejected the request as invalid',
   TableMissing: 'there is no such table',
-  WrongKey: 'the table has another key than pk and sk',
+  WrongKey: "the table's keys are not pk and sk",
   AccessDenied: 'the server lacks a permission on the table, or its credentials are not valid',
   NoRegion: 'the server has no AWS Region',
   NoCredentials: 'the server has no AWS credentials',
 };
 
-/** Undefined for an error that is not AWS's: its own message names nothing of the kind. */
+/** Undefined for errors that do not come from AWS, whose own messages are safe to show. */
 export const failureInWords = ({ code }: TenureError): string | undefined => WORDS[code];

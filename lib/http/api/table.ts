@@ -1,4 +1,4 @@
-/** The table that an API serves: which elections, by which client, with what limits. Shared by all of its requests. */
+/** The table behind an API: its client, timeouts and served elections. Shared by all requests. */
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../../base/call-options.js';
@@ -15,26 +15,29 @@ import { officeAnswer } from './leader-response.js';
 import { Problem } from './problem.js';
 import type { Answer } from './routes.js';
 
-/** What a lease API is made from. Only `tableName` is needed. */
+/** Options of {@link leaseApi}. Only `tableName` is required. */
 export interface LeaseApiOptions {
-  /** The DynamoDB table of the elections, or its ARN. */
+  /** The name or ARN of the elections table. */
   readonly tableName: string;
-  /** A client that you keep: it is never closed. Default: one of the API's own, with the time-outs that a lease needs. */
+  /** Your own DynamoDB client, which the API never closes. Default: a new client with timeouts suited to leases. */
   readonly client?: AnyDynamoDBClient | undefined;
-  /** The elections that are served, and no others. Default: all of the table. */
+  /** The elections to serve. Default: all. */
   readonly elections?: readonly string[] | undefined;
-  /** By what part of a lease a clock may err. **The same for all candidates**, those without HTTP too. Default 0.01. */
+  /**
+   * The maximum clock drift, as a fraction of the lease. **Must be the same for all candidates**, with or without HTTP.
+   * Default 0.01.
+   */
   readonly drift?: number | undefined;
-  /** The limit of one request to the table with all its attempts, in ms: 5 to 900 000. Default 1 500. */
+  /** The timeout of one table request including retries, from 5 to 900 000 ms. Default 1 500. */
   readonly requestTimeoutMs?: number | undefined;
 }
 
 const KNOWN = ['tableName', 'client', 'elections', 'drift', 'requestTimeoutMs'] satisfies (keyof LeaseApiOptions)[];
 
-/** The options, complete and checked, and what requests do with them. */
+/** The validated options, and access to the table. */
 export class ApiTable {
   readonly tableName: string;
-  /** For an election that is made from it: it is shared as it is. */
+  /** Also used by the elections and clusters that the API opens. */
   readonly client: DynamoDBClient;
   readonly drift: number;
   readonly requestTimeoutMs: number;
@@ -42,7 +45,7 @@ export class ApiTable {
   readonly #elections: ReadonlySet<string> | undefined;
   readonly #release: () => void;
 
-  /** @throws TenureError `BadOption`: what was expected, what came, what to do */
+  /** @throws TenureError `BadOption` if an option is invalid */
   constructor(options: LeaseApiOptions) {
     warnOfUnknownKeys('A lease API', options, KNOWN);
     const { tableName, client, elections, drift, requestTimeoutMs = 1_500 } = options;
@@ -73,12 +76,12 @@ export class ApiTable {
   checkServed(election: string): void {
     if (this.#elections === undefined || this.#elections.has(election)) return;
     const served = [...this.#elections].map((name) => show(name)).join(', ');
-    throw new Problem(404, 'NotFound', `Election ${show(election)} is not served here. Served are: ${served}.`);
+    throw new Problem(404, 'NotFound', `Election ${show(election)} is not served here. Served elections: ${served}.`);
   }
 
   /**
-   * Sends one request to the table, and once more if it has no answer or may pass (section 4): each try has half of the
-   * limit. A write that was applied, and is sent again, is answered with the record as it stands.
+   * Sends a request to the table, and retries once after a timeout or transient error. Each try gets half of the
+   * timeout. Retrying a write that was applied returns the current record.
    */
   send<T>(request: (options: CallOptions) => Promise<T>): Promise<T> {
     return this.#try(request).catch((failure: unknown) => {
@@ -95,24 +98,24 @@ export class ApiTable {
       return await request({ signal: controller.signal });
     } catch (error) {
       if (!controller.signal.aborted) throw error;
-      const message = `No answer of the table within ${limitMs} ms: the outcome is unknown. Send the request again.`;
+      const message = `The table did not respond within ${limitMs} ms, so the outcome is unknown. Retry the request.`;
       throw new TenureError('RequestFailed', message, { cause: error });
     } finally {
       cancel();
     }
   }
 
-  /** This machine's wall clock, for people and hints (section 2). */
+  /** This host's wall clock, used only for display and hints. */
   at(): number {
     return Math.round(this.clock.now().wall);
   }
 
-  /** The office as clients see it now. */
+  /** The leader's status, as sent to clients. */
   state(election: string, record: LeaseRecord | undefined): Answer<'OfficeState'> {
     return officeAnswer(election, record, { wall: this.at(), drift: this.drift });
   }
 
-  /** Closes a client of its own. */
+  /** Closes the client, if the API created it. */
   close(): void {
     this.#release();
   }

@@ -1,17 +1,16 @@
 /**
- * Which requests the servers of this machine answer, the agent and the console. They listen on this machine alone, but a
- * browser here runs pages from anywhere. A page whose name was made to point here (DNS rebinding) shows in the Host header;
- * any other page shows in Sec-Fetch-Site, which browsers send with every request and no page can change, or in Origin.
+ * Request checks for the agent and the console. Both listen on loopback, but a local browser runs pages from anywhere.
+ * DNS rebinding shows in the Host header. Any other cross-origin request shows in Origin, or in Sec-Fetch-Site, which
+ * browsers always send and pages cannot change.
  */
 import { hash, timingSafeEqual } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Context, MiddlewareHandler } from 'hono';
 import { show } from '../../base/errors.js';
 
-/** A token is no shorter. */
 export const LEAST_TOKEN_LENGTH = 16;
 
-/** Why a request is refused before anything looks at it, and with which status. */
+/** The status of each rejection that happens before routing. */
 export const REFUSAL_STATUS = {
   WrongHost: 421,
   ForeignOrigin: 403,
@@ -21,17 +20,17 @@ export const REFUSAL_STATUS = {
 } as const;
 
 type RefusalCode = keyof typeof REFUSAL_STATUS;
-/** Makes the error that the server answers with. */
+/** Creates the error that the server responds with. */
 export type Refuse = (code: RefusalCode, detail: string) => Error;
 
 export interface GuardOptions {
-  /** What the Host header may name: names and addresses, without ports. */
+  /** The names and addresses to accept in the Host header, without ports. */
   readonly names: Iterable<string>;
-  /** Whether it may be any address in numbers too: only names can be pointed elsewhere. Default `false`. */
+  /** Whether to accept any IP address too, since only names can be rebound. Default `false`. */
   readonly anyAddress?: boolean;
-  /** The path of a page that a link elsewhere may open. Default: none. */
+  /** The path of a page that other sites may link to. Default: none. */
   readonly page?: string;
-  /** Default: no request needs one. */
+  /** Default: no authentication. */
   readonly token?: string;
   readonly refuse: Refuse;
 }
@@ -45,7 +44,7 @@ export class RequestGuard {
     this.#token = options.token === undefined ? undefined : digest(options.token);
   }
 
-  /** Refuses requests that were meant for another host, and those of foreign pages: of any other port of this machine, too. */
+  /** Rejects requests for another host, and requests from pages of another origin, including other local ports. */
   get checkSource(): MiddlewareHandler {
     const { refuse } = this.options;
     return async (c, next) => {
@@ -56,23 +55,23 @@ export class RequestGuard {
       }
       const origin = c.req.header('origin');
       if (origin !== undefined && !isSameOrigin(origin, host)) {
-        throw refuse('ForeignOrigin', `Web pages of ${show(origin)} may not send requests to this server.`);
+        throw refuse('ForeignOrigin', `Cross-origin requests from ${show(origin)} are not allowed.`);
       }
       const site = c.req.header('sec-fetch-site') ?? 'none';
       if (site !== 'none' && site !== 'same-origin' && !this.#isLink(c)) {
-        throw refuse('ForeignOrigin', `Web pages of other servers (${show(site)}) may not send requests to this one.`);
+        throw refuse('ForeignOrigin', `Cross-origin requests (${show(site)}) are not allowed.`);
       }
       await next();
     };
   }
 
-  /** Refuses requests without the token in `Authorization: Bearer ...`, where there is one. */
+  /** Rejects requests without the bearer token, if one is configured. */
   get checkToken(): MiddlewareHandler {
     return async (c, next) => {
       if (!this.accepts(/^Bearer (.+)$/.exec(c.req.header('authorization') ?? '')?.[1])) {
         throw this.options.refuse(
           'Unauthorised',
-          'The header `Authorization: Bearer <token>` must carry the token of this server.',
+          "The request needs this server's token in the header `Authorization: Bearer <token>`.",
         );
       }
       await next();
@@ -89,7 +88,7 @@ export class RequestGuard {
     return this.#names.has(name) || (this.options.anyAddress === true && isIP(name.replace(/^\[|\]$/g, '')) > 0);
   }
 
-  /** Somebody followed a link to the page: it opens in a window of its own, out of reach of the page with the link. */
+  /** Whether this is a top-level navigation to the page, whose content the linking page cannot read. */
   #isLink({ req }: Context): boolean {
     const isWindow = req.header('sec-fetch-mode') === 'navigate' && req.header('sec-fetch-dest') === 'document';
     return isWindow && req.method === 'GET' && req.path === this.options.page;
@@ -102,7 +101,7 @@ const asInUrls = (name: string): string => (name.includes(':') ? `[${name}]` : n
 
 const hostOf = (url: string): URL | undefined => (URL.canParse(url) ? new URL(url) : undefined);
 
-/** Whatever the scheme: something with TLS may stand in front. */
+/** Ignores the scheme, because a proxy may terminate TLS. */
 function isSameOrigin(origin: string, host: string | undefined): boolean {
   const theirs = hostOf(origin);
   return theirs !== undefined && theirs.host === hostOf(`${theirs.protocol}//${host}`)?.host;

@@ -1,12 +1,12 @@
-/** What keeps a stream of events open that has no news. */
+/** Keeps an idle event stream open. */
 import type { SSEStreamingApi } from 'hono/streaming';
 import { type Clock, sleep } from '../../base/clock.js';
 import type { Once } from '../../base/latch.js';
 
-/** A stream without news says so much, so that nothing between takes it for dead. */
+/** The interval between comment lines, short enough for proxies' idle timeouts. */
 const KEEP_ALIVE_MS = 15_000;
 
-/** Resolves when `stop` is set. */
+/** Writes comment lines until `stop` is set. */
 export async function pulse(clock: Clock, stream: SSEStreamingApi, stop: Once): Promise<void> {
   while (!stop.isSet) {
     await sleep(clock, KEEP_ALIVE_MS, stop);

@@ -1,15 +1,15 @@
-/** How much the servers of this machine take on at a time: the size of a body, and the requests under way. */
+/** Limits on body size and concurrent requests, for the agent and the console. */
 import type { HttpBindings } from '@hono/node-server';
 import type { MiddlewareHandler } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import type { Refuse } from './guard.js';
 
-/** Streams and requests that wait are under way for as long as they last. */
+/** Streams and long polls count for as long as they are open. */
 const MOST_REQUESTS = 2_048;
-/** So one client never takes all places. All programs of this machine are one client: they share its address. */
+/** Stops one client from taking every slot. All local processes share an address, so they count as one client. */
 const MOST_PER_CLIENT = 1_280;
 
-/** Refuses larger bodies, before they are read. */
+/** Rejects oversized bodies before reading them. */
 export function limitBody(maxBytes: number, refuse: Refuse): MiddlewareHandler {
   return bodyLimit({
     maxSize: maxBytes,
@@ -19,7 +19,7 @@ export function limitBody(maxBytes: number, refuse: Refuse): MiddlewareHandler {
   });
 }
 
-/** Refuses more requests at a time than a server should hold, of one address and of all. */
+/** Limits the requests in flight, per client address and in total. */
 export function limitRequests(
   refuse: Refuse,
   { most = MOST_REQUESTS, mostPerClient = MOST_PER_CLIENT } = {},
@@ -32,11 +32,11 @@ export function limitRequests(
     const mine = underWay.get(client) ?? 0;
     if (all >= most || mine >= mostPerClient) {
       const whose = all >= most ? `${most} requests` : `${mostPerClient} requests from ${client}`;
-      throw refuse('Overloaded', `${whose} are under way already. End some of the streams, or ask again later.`);
+      throw refuse('Overloaded', `${whose} are already in flight. Close some streams, or retry later.`);
     }
     all += 1;
     underWay.set(client, mine + 1);
-    // Of a stream, too, this comes at its very end, whichever side ended it.
+    // Also fires at the end of a stream, whichever side closed it.
     outgoing.once('close', () => {
       all -= 1;
       const left = underWay.get(client)! - 1;

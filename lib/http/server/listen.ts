@@ -1,4 +1,4 @@
-/** The HTTP servers of this machine, for the agent and the console: where they may listen, that they do, and how they end. */
+/** Starts and stops HTTP servers, and validates their addresses. */
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { serve } from '@hono/node-server';
@@ -8,12 +8,11 @@ import { TenureError } from '../../base/errors.js';
 import { Latch } from '../../base/latch.js';
 import { bad } from '../../base/option-checks.js';
 
-/** The names of this machine that no other machine reaches. */
 export const LOOPBACK: ReadonlySet<string> = new Set(['127.0.0.1', 'localhost', '::1']);
 
 /**
- * @param danger what could happen if other machines reach the address
- * @throws TenureError `BadOption` for an address that other machines reach, unless that is wanted
+ * @param danger the risk of exposing the server, for the error message
+ * @throws TenureError `BadOption` for a non-loopback address without `beyondThisMachine`
  */
 export function checkAddress(host: unknown, beyondThisMachine: unknown, danger: string): void {
   if (typeof host !== 'string' || host === '') throw bad('`host`', 'an address to listen on', host);
@@ -22,26 +21,26 @@ export function checkAddress(host: unknown, beyondThisMachine: unknown, danger: 
 }
 
 /**
- * Longer than a load balancer keeps an idle connection: 60 s by default on AWS, 600 s on Google Cloud. A connection that
- * the server closes first may lose the request that is on its way.
+ * Longer than the idle timeout of load balancers (60 s by default on AWS, 600 s on Google Cloud). If the server closed
+ * a connection first, a request in flight could be lost.
  */
 const KEEP_ALIVE_MS = 620_000;
-/** Idle ones count, too. */
+/** Includes idle connections. */
 const MOST_CONNECTIONS = 4_096;
-/** How long a close waits for answers to be taken. */
+/** How long `drain` waits for responses to finish. */
 const GRACE_MS = 1_000;
 
 export interface ListeningServer {
   readonly server: Server;
-  /** Where it listens: `http://127.0.0.1:7654`. */
+  /** The base URL, such as `http://127.0.0.1:7654`. */
   readonly url: string;
   readonly port: number;
 }
 
 /**
- * Resolves when it listens; the error for a port in use says so.
- * @param title what the error calls it
- * @throws TenureError `BadOption`
+ * Starts a server, and resolves once it is listening.
+ * @param title the server's name in error messages
+ * @throws TenureError `BadOption` if it cannot listen
  */
 export function listen(title: string, app: Hono, host: string, port: number): Promise<ListeningServer> {
   return new Promise((resolve, reject) => {
@@ -52,13 +51,13 @@ export function listen(title: string, app: Hono, host: string, port: number): Pr
     server.keepAliveTimeout = KEEP_ALIVE_MS;
     server.maxConnections = MOST_CONNECTIONS;
     server.once('error', (cause: NodeJS.ErrnoException) => {
-      const why = cause.code === 'EADDRINUSE' ? 'it is taken: choose another, or 0 for a free one' : cause.message;
+      const why = cause.code === 'EADDRINUSE' ? 'it is in use: choose another, or 0 for a free port' : cause.message;
       reject(new TenureError('BadOption', `${title} cannot listen on ${host}, port ${port}: ${why}.`, { cause }));
     });
   });
 }
 
-/** Listens no more; answers that are on their way are sent, and what goes on after that is cut off. */
+/** Stops listening, lets responses in flight finish within the grace period, and then closes all connections. */
 export async function drain(server: Server): Promise<void> {
   const closed = new Latch();
   server.close(() => closed.set());

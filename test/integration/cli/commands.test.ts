@@ -38,7 +38,7 @@ describe.concurrent('commands', () => {
   test('status: new, led, vacant', async ({ cli, scene }) => {
     const before = await cli.ask(['status', scene.name]);
     expect(before.code).toBe(3);
-    expect(before.out).toContain('nobody was ever elected');
+    expect(before.out).toContain('no leader has been elected yet');
     const { leadership } = await lead(scene);
     const led = await cli.ask(['status', scene.name]);
     expect(led.code).toBe(0);
@@ -57,10 +57,10 @@ describe.concurrent('commands', () => {
     });
     expect(vacant.code).toBe(3);
     expect(vacant.out).toMatch(/nobody: vacant after term 1/);
-    expect(vacant.out).toContain('kept for ben');
+    expect(vacant.out).toContain('reserved for ben');
     expect(vacant.out).toContain('ada: resigned');
     expect(vacant.out).toMatch(
-      /changes +\S+ \S+ +term 1 +ada resigned, in favour of ben\n +\S+ \S+ +term 1 +ada is elected/,
+      /changes +\S+ \S+ +term 1 +ada resigned, in favour of ben\n +\S+ \S+ +term 1 +ada was elected/,
     );
     const changes = await until('the changes as JSON', async () => {
       const { changes: found } = json((await cli.ask(['status', scene.name, '--json'])).out);
@@ -74,8 +74,8 @@ describe.concurrent('commands', () => {
     await scene.dead({ acquiredAt: long, renewedAt: long });
     const { out, code } = await cli.ask(['status', scene.name]);
     expect(code).toBe(3);
-    expect(out).toMatch(/leader +nobody: the lease of ghost, term 1, has ended\n/);
-    expect(out).toContain('nobody has taken the office yet');
+    expect(out).toMatch(/leader +nobody: the lease of ghost, term 1, has expired\n/);
+    expect(out).toContain('no standby has taken over yet');
     expect(json((await cli.ask(['status', scene.name, '--json'])).out).state).toBe('silent');
   });
 
@@ -113,12 +113,12 @@ describe.concurrent('commands', () => {
   test('watch: a line for each change of office', async ({ cli, scene }) => {
     const watch = cli.start(['watch', scene.name]);
     const programs = cli.start(['watch', scene.name, '--json']);
-    await watch.says('nobody was ever elected', 'out');
+    await watch.says('no leader has been elected yet', 'out');
     await programs.says('"state":"new"', 'out');
     const { leadership } = await lead(scene);
-    await watch.says('ada leads term 1 (the first)', 'out');
+    await watch.says('ada leads term 1 (first leader)', 'out');
     await leadership.resign();
-    await watch.says('vacant after term 1 of ada (resigned)', 'out');
+    await watch.says('no leader after term 1 of ada (resigned)', 'out');
     await until('the vacancy in JSON', () => linesOfJson(programs.out).some(({ state }) => state === 'vacant'));
     for (const one of [watch, programs]) one.kill('SIGINT');
     expect((await watch.ended).code).toBe(0);
@@ -162,7 +162,7 @@ describe.concurrent('commands', () => {
     expect(already).toMatchObject({ code: 0, out: expect.stringContaining('leads') });
     const stranger = await to('dan');
     expect(stranger.code).toBe(3);
-    expect(stranger.err).toContain('Standing by: ben, cleo.');
+    expect(stranger.err).toContain('Standbys: ben, cleo.');
     const moved = await cli.run(['transfer', scene.name, '--to', 'cleo', '--json']);
     expect(json(moved.out)).toMatchObject({ outcome: 'transferred', office: { holder: 'cleo', term: 2 } });
     expect(moved.code).toBe(0);
@@ -194,14 +194,14 @@ describe.concurrent('commands', () => {
     await scene.dead();
     const first = await cli.run(['challenge', scene.name, '--why', 'deploy']);
     expect(first.code).toBe(0);
-    expect(first.out).toContain('is asked to give the office up');
+    expect(first.out).toContain('was asked to step down');
     const second = await cli.ask(['challenge', scene.name, '--why', 'drain']);
-    expect(second.out).toContain('is asked to give the office up');
-    expect((await cli.ask(['status', scene.name])).out).toContain('(an operator) asks for the office: drain');
+    expect(second.out).toContain('was asked to step down');
+    expect((await cli.ask(['status', scene.name])).out).toContain('(an operator) requests a hand-over: drain');
     expect((await cli.ask(['status', scene.name, '--json'])).out).not.toContain('attempt');
     const late = await cli.ask(['resign', scene.name, '--timeout', '300ms']);
     expect(late.code).toBe(4);
-    expect(late.err).toContain('still in office after 300 ms');
+    expect(late.err).toContain('still leads after 300 ms');
     const long = await cli.ask(['challenge', scene.name, '--why', 'x'.repeat(65)]);
     expect(long.code).toBe(2);
   });
@@ -215,11 +215,11 @@ describe.concurrent('commands', () => {
     for (const { code } of await Promise.all(noTerms)) expect(code).toBe(2);
     const other = await cli.ask(['revoke', scene.name, '--term', '2', '--yes']);
     expect(other.code).toBe(3);
-    expect(other.err).toContain('term 2 is not in office; ghost leads term 1');
+    expect(other.err).toContain('term 2 is not active; ghost leads term 1');
     expect((await scene.item())?.holder?.S).toBe('ghost');
     const revoked = await cli.ask(['revoke', scene.name, '--term', '1', '--yes']);
     expect(revoked.code).toBe(0);
-    expect(revoked.out).toContain('ghost is revoked in term 1');
+    expect(revoked.out).toContain('Revoked ghost in term 1');
     expect((await scene.item())?.dead).toBeUndefined();
     const dead = await cli.ask(['revoke', scene.name, '--term', '1', '--dead', '--yes', '--json']);
     expect(json(dead.out)).toMatchObject({ outcome: 'revoked', office: { state: 'vacant', dead: true } });
@@ -229,7 +229,7 @@ describe.concurrent('commands', () => {
   test('history: the changes of office, in order and once each', async ({ cli, scene }) => {
     const none = await cli.ask(['history', scene.name]);
     expect(none.code).toBe(0);
-    expect(none.err).toContain('none in the last 24 hours');
+    expect(none.err).toContain('has no leadership change');
     const one = await lead(scene);
     await one.leadership.proclaim('beat'); // heartbeats are no changes of office
     await one.leadership.resign();
@@ -244,9 +244,9 @@ describe.concurrent('commands', () => {
       'Leader Revoked 2',
     ]);
     const text = (await cli.ask(['history', scene.name])).out;
-    expect(text).toMatch(/term 1 +ada is elected \(the first\)/);
-    expect(text).toMatch(/term 2 +ben is elected \(after ada: resigned, .* without a leader\)/);
-    expect(text).toMatch(/term 2 +ben was revoked, proved dead/);
+    expect(text).toMatch(/term 1 +ada was elected \(first leader\)/);
+    expect(text).toMatch(/term 2 +ben was elected \(after ada: resigned, .* without a leader\)/);
+    expect(text).toMatch(/term 2 +ben was revoked, confirmed dead/);
     await two.leadership.resign();
   });
 
@@ -258,7 +258,7 @@ describe.concurrent('commands', () => {
     for (let n = 0; !(await Promise.race([history, sleep(50)])); n += 1) await leadership.proclaim(n);
     const { code, out } = await history;
     expect(code).toBe(0);
-    expect(out).toContain('ada is elected (the first)');
+    expect(out).toContain('ada was elected (first leader)');
     await leadership.resign();
   });
 
@@ -346,7 +346,7 @@ describe.concurrent('commands', () => {
     const lines = ['run billing -- true', 'agent --port 0', 'agent billing --port 0'];
     const ended = lines.map((line) => cli.run(line.split(' '), { env }));
     for (const { code, err } of await Promise.all([...said, ...ended])) {
-      expect({ code, err }).toEqual({ code: 1, err: expect.stringContaining('is not one of elections') });
+      expect({ code, err }).toEqual({ code: 1, err: expect.stringContaining('is not a table for elections') });
     }
     await client.send(new DeleteTableCommand({ TableName: tableName }));
     client.destroy();
@@ -355,8 +355,8 @@ describe.concurrent('commands', () => {
   test('what is wrong with a command line is said in its own words', async ({ cli }) => {
     const lines: readonly (readonly [string, RegExp])[] = [
       ['ls --table a/b', /--table must be the name of a table .* but is "a\/b"/],
-      ['run billing node worker.js --port 80', /What belongs to the command comes after --/],
-      ['run billing node worker.js --quiet', /--quiet stands after the command.*comes after --/],
+      ['run billing node worker.js --port 80', /Put the command and its flags after --/],
+      ['run billing node worker.js --quiet', /--quiet follows the command.*flags after --/],
       ['resign billing --timeout 1.5', /--timeout must be a duration such as 10s/],
     ];
     const runs = lines.map(async ([line, said]) => {

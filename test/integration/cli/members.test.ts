@@ -51,7 +51,7 @@ describe.concurrent('members', () => {
     const unknown = await cli.ask(['member', 'down', scene.name, 'web-9']);
     expect(unknown).toMatchObject({ code: 0, err: expect.stringContaining('has no member web-9') });
     expect((await cli.ask(['members', scene.name])).err).toMatch(
-      /^An operator set web-9 \(not a member at present\) to down/,
+      /^An operator set web-9 \(not currently a member\) to down/,
     );
     expect((await cli.ask(['member', 'down', scene.name])).code).toBe(2);
     expect((await cli.ask(['members', 'no such name'])).code).toBe(2);

@@ -52,7 +52,7 @@ describe.concurrent('tenure run', () => {
     const { code, out, err } = await cli.run(args, { input: 'hello\n' });
     expect(out).toBe(`hello ${scene.name} 1 ada ${scene.table.tableName}\n`);
     expect(code).toBe(7);
-    expect(err).toContain('is elected: term 1');
+    expect(err).toContain(': elected: term 1');
     expect(err).toContain('ended with exit code 7');
     expect((await scene.item())?.reason?.S).toBe('resigned');
   });
@@ -110,7 +110,7 @@ describe.concurrent('tenure run', () => {
     ada.kill('SIGTERM');
     const { code, out, err } = await ada.ended;
     expect(out).toBe('here\nbye\n');
-    expect(err).toContain('has ended in its time');
+    expect(err).toContain('stopped gracefully');
     expect(code).toBe(0);
     expect((await scene.item())?.reason?.S).toBe('resigned');
   });
@@ -120,7 +120,7 @@ describe.concurrent('tenure run', () => {
     const ada = stand(cli, scene.name, 'ada', shell(STUBBORN), ['--lease', '60s']);
     const { pids } = await runAfter(file, 0);
     ada.kill('SIGTERM');
-    await ada.says('ends where the next heartbeat');
+    await ada.says('stopping when the next heartbeat');
     ada.kill('SIGTERM'); // long before the next heartbeat's place
     expect((await ada.ended).code).toBe(128 + 15);
     await gone(pids);
@@ -131,7 +131,7 @@ describe.concurrent('tenure run', () => {
     const ada = stand(cli, scene.name, 'ada', shell(WORKER));
     await runAfter(cli.file('runs'), 0);
     const ben = stand(cli, scene.name, 'ben', shell(WORKER));
-    await ben.says('stands for');
+    await ben.says('campaigning for');
     ben.kill('SIGINT');
     expect((await ben.ended).code).toBe(0);
     expect(runsIn(cli.file('runs'))).toHaveLength(1);
@@ -187,7 +187,7 @@ describe.concurrent('tenure run', () => {
     );
     for (const { code, err } of await Promise.all(others)) {
       expect(code).toBe(75);
-      expect(err).toMatch(/ada leads term 1|was not elected/);
+      expect(err).toMatch(/ada leads term 1|not elected/);
     }
     expect(linesOf(file)).toHaveLength(1);
     ada.kill('SIGTERM');
@@ -208,7 +208,7 @@ describe.concurrent('tenure run', () => {
     const ada = stand(cli, scene.name, 'ada', shell(script), [...PATIENT, '--once']);
     const { code, err } = await ada.ended;
     expect(code).toBe(0);
-    expect(err).toContain('left others of its group behind');
+    expect(err).toContain('left processes in its group');
     await gone(runsIn(cli.file('runs'))[0]!.pids);
   });
 
@@ -218,7 +218,7 @@ describe.concurrent('tenure run', () => {
     const ada = stand(cli, scene.name, 'ada', ticker, LEASE);
     await until('ada works', () => linesOf(file).length > 0);
     const ben = stand(cli, scene.name, 'ben', ticker, LEASE);
-    await ben.says('stands for');
+    await ben.says('campaigning for');
     ada.kill('SIGSTOP');
     await until('ben works', () => linesOf(file).some((line) => line.startsWith('2 ')));
     const [first] = linesOf(`${file}.pids`).map(Number);

@@ -27,7 +27,7 @@ describe('one world', () => {
     expect(out).toMatch(/p\d leads term 2/);
     expect(out).toMatch(/no leader for [\d,]+ ms \(crash\)/);
     expect(out).toMatch(/a crash +\d+ +[\d.]+ s/);
-    expect(out).toMatch(/Every invariant held, asked after each of [\d,]+ events\.$/m);
+    expect(out).toMatch(/Every invariant held after each of [\d,]+ events\.$/m);
     expect(code).toBe(0);
   });
 
@@ -87,9 +87,9 @@ describe('many worlds', () => {
 
 test.each([
   ['--fault', /--fault.*argument missing/],
-  ['--fault gremlins', /'gremlins' is invalid.*There is no such fault\. There are: none, request-lost,/],
-  ['--fault kill --fault none', /--fault none leaves every fault out, but kill is asked for too/],
-  ['--lease 10s --fault mixed-leases', /--fault mixed-leases is not for worlds with timings of your own/],
+  ['--fault gremlins', /'gremlins' is invalid.*Unknown fault\. Choose from: none, request-lost,/],
+  ['--fault kill --fault none', /--fault none cannot be combined with --fault kill/],
+  ['--lease 10s --fault mixed-leases', /--fault mixed-leases cannot be combined with fixed timings/],
   ['--seeds 0', /'0' is invalid. It must be a whole number from 1 to/],
   ['--seed -1', /'-1' is invalid. It must be a whole number from 0 to/],
   ['--lease soon', /--lease must be a duration such as 10s, 500ms or 15m, but is "soon"/],
@@ -99,10 +99,10 @@ test.each([
   ],
   ['--lease 20m', /--lease must be from 100ms to 15m, but is 20m/],
   ['--lease 10', /--lease must be from 100ms to 15m, but is 10ms/],
-  ['--drift lots', /'lots' is invalid. It must be a part of a lease, such as 0.01/],
+  ['--drift lots', /'lots' is invalid. It must be a fraction of the lease, such as 0.01/],
   ['--drift 0.9', /from 0\.0001 to 0\.25 .* but is 0\.9/],
   ['--candidates 99', /'99' is invalid. It must be a whole number from 1 to 20/],
-  ['--delay 2s', /--delay must be from 1ms to 750ms.*It is "2s"/],
+  ['--delay 2s', /--delay must be from 1ms to 750ms, but is "2s"/],
   ['--pace 1ms', /--pace must be from a tenth of the lease.*but is "1ms"/],
   ['billing', /too many arguments/],
 ])('%s is refused, in words', async (args, said) => {
@@ -143,10 +143,10 @@ test('a broken promise is reported, with the command that repeats it, and the ex
   onTestFinished(program.remove);
   const { code, out } = await simulate('--seeds 4 --lease 10s --fault kill', program.file);
   expect(code).toBe(1);
-  const [, repeat] = /repeat it: tenure simulate (--seed \d+ --fault kill --lease 10s)$/m.exec(out)!;
+  const [, repeat] = /to reproduce: tenure simulate (--seed \d+ --fault kill --lease 10s)$/m.exec(out)!;
   const again = await simulate(repeat!, program.file);
   expect(again.out).toMatch(/^at [\d.]+ ms: S3/m);
-  expect(again.out).toContain(`repeat it: tenure simulate ${repeat}`);
+  expect(again.out).toContain(`to reproduce: tenure simulate ${repeat}`);
   expect(again.code).toBe(1);
   expect((await simulate(repeat!, PROGRAM)).code).toBe(0);
 });

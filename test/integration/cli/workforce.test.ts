@@ -126,7 +126,7 @@ describe('without a worker', () => {
     const refused = async (code: number, text: string, args: string[], input?: string) =>
       expect(await tenure(scene, args, input)).toMatchObject({ code, out: '', err: expect.stringContaining(text) });
     await refused(2, 'as in shop/sums', ['tasks', 'shop']);
-    await refused(2, 'was never used', ['submit', `${scene.name}/smus`, '1']);
+    await refused(2, 'does not exist in cluster', ['submit', `${scene.name}/smus`, '1']);
     await refused(2, 'The payload must be JSON, but is "hello"', ['submit', title, 'hello']);
     await refused(2, 'Line 2 must be JSON', ['submit', title, '--file', '-', '--key', 'bad'], '1\nfoo\n');
     await refused(2, 'takes 9002 bytes', ['submit', title, `"${'x'.repeat(9_000)}"`]);
@@ -181,7 +181,9 @@ test('brake release expires those that are silent, and no other', async ({ scene
   const cluster = new Cluster({ name: scene.name, tableName, client, leaseMs: 2_000 });
   scene.afterwards(() => cluster.close());
   await cluster.join({ id: 'web-1' });
-  expect((await tenure(scene, ['brake', 'release', scene.name])).out).toBe('No member is silent: none was expired.\n');
+  expect((await tenure(scene, ['brake', 'release', scene.name])).out).toBe(
+    'All members are responsive: none was expired.\n',
+  );
 });
 
 /** Sums numbers, prints a text for a text, fails for 0, and for `null` goes on until it is let go. */
@@ -225,7 +227,7 @@ test('work runs the command for each task; killed, it leaves nothing running; SI
   const [before, after] = runs().map((line) => Number(line.split(' ')[1]));
   expect(after).toBeGreaterThan(before!);
   second.kill('SIGTERM');
-  await second.says('ends when what is running has ended');
+  await second.says('stopping when the running tasks finish');
   expect(isAlive(processOf(1))).toBe(true);
   writeFileSync(`${folder}/go`, '');
   expect(await pool.result('long')).toMatchObject({ state: 'done', value: { gone: 'on' } });
@@ -243,7 +245,7 @@ test('Ctrl-C ends the waiting, not the tasks, and the command that it prints wai
   waiting.kill('SIGINT');
   const { code, err } = await waiting.ended;
   expect(code).toBe(4);
-  const [, command = ''] = /The tasks go on\. To wait again: (.*)/.exec(err)!;
+  const [, command = ''] = /The tasks are still open\. To wait again: (.*)/.exec(err)!;
   await Promise.all(keys.map((key) => pool.cancel(key)));
   const again = command.replace('tenure', `${process.execPath} ${PROGRAM}`);
   const { stdout } = spawnSync('sh', ['-c', again], { env: cli.env, encoding: 'utf8' });

@@ -220,7 +220,7 @@ describe.concurrent('bad requests', () => {
     await expect(startConsole({ source: source(), port: 70_000 })).rejects.toThrow('port');
     await expect(startConsole({ source: source(), token: 'short' })).rejects.toThrow('16 or more');
     await expect(startConsole({ source: undefined as never })).rejects.toThrow('tableSource');
-    await expect(startConsole({ source: source(), port: shown.port })).rejects.toThrow('it is taken');
+    await expect(startConsole({ source: source(), port: shown.port })).rejects.toThrow('it is in use');
     expect(() => tableSource({ tableName, client, elections: [] })).toThrow('one name or more');
   });
 

@@ -247,17 +247,21 @@ describe('its options', () => {
     [
       'others without a token',
       { host: '0.0.0.0', beyondThisMachine: true, token: false },
-      /`token` must be left out or a text where other machines/,
+      /`token` must be omitted or a string when other machines/,
     ],
-    ['a short token', { token: 'short' }, /The token must have 16 or more visible characters/],
+    ['a short token', { token: 'short' }, /The token must have 16 or more visible ASCII characters/],
     ['a token that is no text', { token: 7 }, /The token must have 16 or more/],
     [
       'a file that is not there',
       { tokenFile: '/nowhere/token' },
-      /`tokenFile` must be a file that can be read, but is "\/nowh/,
+      /`tokenFile` must be a readable file, but is "\/nowh/,
     ],
-    ['two tokens', { token: 'x'.repeat(16), tokenFile: '/x' }, /`tokenFile` must be left out beside `token`/],
-    ['names of hosts', { allowedHosts: 'me' }, /`allowedHosts` must be names of hosts, without ports, but is "me"/],
+    ['two tokens', { token: 'x'.repeat(16), tokenFile: '/x' }, /`tokenFile` must be omitted when `token` is set/],
+    [
+      'names of hosts',
+      { allowedHosts: 'me' },
+      /`allowedHosts` must be an array of host names without ports, but is "me"/,
+    ],
     ['no elections', { elections: [] }, /`elections` must be the names of one or more elections, but is \[\]/],
     ['a name', { elections: ['a b'] }, /`name` must be 1 to 64 letters/],
     ['a drift', { drift: 1 }, /`drift` must be a number from 0.0001 to 0.25/],
@@ -284,6 +288,6 @@ describe('its options', () => {
 
   test('a port that is taken is reported as that', async ({ scene }: { scene: Scene }) => {
     const port = portOf((await agentHost(scene)).url);
-    await expect(startAgent({ tableName: 'tenure', port, token: false })).rejects.toThrow(/port \d+: it is taken/);
+    await expect(startAgent({ tableName: 'tenure', port, token: false })).rejects.toThrow(/port \d+: it is in use/);
   });
 });

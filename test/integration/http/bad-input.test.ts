@@ -13,8 +13,8 @@ const OK = {
 };
 type What = keyof typeof OK;
 
-const ATTEMPT = '16 to 64 letters, digits, `_` or `-`, made at random';
-const ID = 'a text of 1 to 128 bytes';
+const ATTEMPT = '16 to 64 random letters, digits, `_` or `-`';
+const ID = 'a string of 1 to 128 bytes';
 const WHOLE = `a whole number from 1 to ${Number.MAX_SAFE_INTEGER}`;
 const lease = (least: number) => `a whole number of milliseconds from ${least} to 900000`;
 
@@ -43,7 +43,7 @@ const FIELDS: [What, string, unknown[], string][] = [
     'campaign',
     'healthUrl',
     ['https://example.com/', 'http://127.0.0.1.example.com', 'file:///etc', 7],
-    'a URL on this machine',
+    'a loopback URL',
   ],
   ['leadership/proclaim', 'program', [undefined, 'x'], ATTEMPT],
   ['leadership/proclaim', 'term', [undefined, 0], WHOLE],
@@ -72,14 +72,14 @@ describe('fields', () => {
     expect((await ask({ version: '1.0.abcdef01', unchangedMs: -1 })).body.detail).toMatch(
       /^`seen.unchangedMs` must be/,
     );
-    expect((await ask({ version: 'x', unchangedMs: 1 })).body.detail).toMatch(/^`seen.version` must be a text that an/);
+    expect((await ask({ version: 'x', unchangedMs: 1 })).body.detail).toMatch(/^`seen.version` must be a tag from an/);
     expect((await ask({ version: 'none', unchangedMs: 1, more: 1 })).body.detail).toMatch(/^Unknown field `seen.more`/);
   });
 
   test('an unknown field is refused, with the known ones', async ({ scene }) => {
     const host = await agentHost(scene);
     const reply = await host.ask('POST', `/elections/${scene.name}/heartbeat`, { ...OK.heartbeat, leaseMs: 1, x: 2 });
-    expect(reply.body.detail).toBe('Unknown field `leaseMs`, `x`. Known are: id, term, attempt, beat.');
+    expect(reply.body.detail).toBe('Unknown field `leaseMs`, `x`. Known fields: id, term, attempt, beat.');
   });
 
   test('timings that cannot survive a lost heartbeat, with the sum', async ({ scene }) => {
@@ -166,7 +166,9 @@ describe('requests', () => {
     ] as const) {
       const reply = await host.ask(method, `/elections/other/${what}`, body);
       expect(reply).toMatchObject({ status: 404, body: { code: 'NotFound' } });
-      expect(reply.body.detail).toBe(`Election "other" is not served here. Served are: "billing", "${scene.name}".`);
+      expect(reply.body.detail).toBe(
+        `Election "other" is not served here. Served elections: "billing", "${scene.name}".`,
+      );
     }
     expect((await host.ask('GET', `/elections/${scene.name}/leader`)).status).toBe(200);
   });
@@ -176,12 +178,10 @@ describe('requests', () => {
     const ask = async (query: string) => (await host.ask('GET', `/elections/${scene.name}/${query}`)).body.detail;
     expect(await ask('observe?waitMs=soon')).toMatch(/^`waitMs` must be a whole number.*but is "soon"\.$/);
     expect(await ask('observe?waitMs=25001')).toMatch(/^`waitMs` must be .* from 0 to 25000, but is "?25001"?\.$/);
-    expect(await ask('observe?after=xyz')).toMatch(
-      /^`after` must be a text that an earlier answer gave, but is "xyz"\.$/,
-    );
+    expect(await ask('observe?after=xyz')).toMatch(/^`after` must be a tag from an earlier response, but is "xyz"\.$/);
     expect(await ask('observe?after=none&after=none')).toMatch(/^`after` must be given once/);
-    expect(await ask('observe?since=1')).toBe('Unknown field `since`. Known are: after, waitMs.');
-    expect(await ask('leader?x=1')).toBe('Unknown field `x`. Known are: none.');
+    expect(await ask('observe?since=1')).toBe('Unknown field `since`. Known fields: after, waitMs.');
+    expect(await ask('leader?x=1')).toBe('Unknown field `x`. Known fields: none.');
     expect((await host.ask('GET', '/leader')).body.detail).toMatch(/^`election` must be 1 to 64 letters/);
   });
 

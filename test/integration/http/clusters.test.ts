@@ -213,7 +213,7 @@ describe.concurrent('a cluster', () => {
     expect(await claim(await join(8_000))).toMatchObject({ key: 'killer', tries: 0 });
     expect(await pool.result('killer')).toMatchObject({
       state: 'failed',
-      error: 'The program has not asked for 8000 ms.',
+      error: 'The program sent no request for 8000 ms.',
     });
   });
 

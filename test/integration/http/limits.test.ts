@@ -53,7 +53,7 @@ test('a server refuses more requests at a time than it holds, and has room again
   await until('both under way', () => entered === 2);
   const refused = await fetch(url);
   expect(refused.status).toBe(503);
-  expect(await refused.text()).toContain('Overloaded: 2 requests from 127.0.0.1 are under way already');
+  expect(await refused.text()).toContain('Overloaded: 2 requests from 127.0.0.1 are already in flight');
   open();
   for (const answer of await Promise.all(waiting)) expect(answer.status).toBe(200);
   await until('room again', async () => (await fetch(url)).status === 200);

@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks';
 import { describe, expect } from 'vitest';
 import { type Clock, realClock } from '../../../lib/base/clock.js';
 import { Latch } from '../../../lib/base/latch.js';
-import { Observers } from '../../../lib/http/api/leader-observers.js';
+import { Observers } from '../../../lib/http/api/observers.js';
 import { ApiTable } from '../../../lib/http/api/table.js';
 import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';

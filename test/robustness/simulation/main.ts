@@ -6,7 +6,7 @@ import '../../support/no-aws.js';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { showMs } from '../../../lib/base/durations.js';
-import { runMany } from '../../../lib/cli/commands/local/simulate/many.js';
+import { runMany } from '../../../lib/cli/commands/local/simulate/run-seeds.js';
 import {
   grouped,
   RESTLESS,

@@ -131,24 +131,24 @@ describe('an office in words', () => {
   });
 
   test.each([
-    [{ reason: 'resigned' }, 'free at once'],
-    [{ reason: 'expired' }, 'free at once'],
-    [{ reason: 'revoked', dead: true }, 'free at once'],
+    [{ reason: 'resigned' }, 'available now'],
+    [{ reason: 'expired' }, 'available now'],
+    [{ reason: 'revoked', dead: true }, 'available now'],
     [{ reason: 'revoked' }, 'may be alive'],
     [{ reason: 'something else' }, 'may be alive'],
-    [{ reason: 'resigned', successor: 'ben' }, 'kept for ben, for 6000 ms'],
+    [{ reason: 'resigned', successor: 'ben' }, 'reserved for ben for 6000 ms'],
     [{ reason: 'revoked', successor: 'ben' }, 'may be alive'],
   ])('when a vacancy after %j is free', (changes, text) => {
     expect(whenFree(office({ ...vacant, ...changes }))).toContain(text);
   });
 
   test('a change in a line', () => {
-    expect(changeLine(office())).toBe('ada leads term 4 (the first)');
+    expect(changeLine(office())).toBe('ada leads term 4 (first leader)');
     expect(changeLine(office({ previous: 'ben', reason: 'revoked', dead: true, value: 1 }))).toBe(
       'ada leads term 4 (after ben: revoked, dead), proclaims 1',
     );
     expect(changeLine(office({ ...vacant, reason: 'resigned', successor: 'ben' }))).toBe(
-      'vacant after term 4 of ada (resigned; kept for ben)',
+      'no leader after term 4 of ada (resigned; reserved for ben)',
     );
   });
 
@@ -164,12 +164,12 @@ describe('errors explained', () => {
     Object.assign(new Error(message), { name, ...more });
   test.each([
     [named('ResourceNotFoundException'), 'tenure table create --table elections', true],
-    [named('AccessDeniedException', 'not authorized to perform dynamodb:Scan'), 'docs/reference/cli.md', true],
+    [named('AccessDeniedException', 'not authorized to perform dynamodb:Scan'), 'docs/operating/iam.md', true],
     [named('ExpiredTokenException'), 'Sign in again', true],
     [named('CredentialsProviderError'), 'AWS_PROFILE', true],
     [new Error('Region is missing'), '--region', true],
     [named('Error', '', { code: 'ECONNREFUSED' }), 'in eu-west-1 cannot be reached', false],
-    [named('TimeoutError'), 'did not answer in time', false],
+    [named('TimeoutError'), 'did not respond in time', false],
     [named('ThrottlingException', 'slow down'), 'ThrottlingException: slow down', false],
   ])('%s', (cause, text, permanent) => {
     const wrapped = new TenureError('RequestFailed', 'The request failed.', { cause });

@@ -1,4 +1,4 @@
-/** `tenure brake release <cluster>`: the silent members are dead, an operator says, however many they are. */
+/** `tenure brake release <cluster>`: expires all unresponsive members, however many there are. */
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
 import type { CommandCall, ToAction } from '../../command.js';
@@ -8,19 +8,19 @@ import { terminationSignal } from '../../process/termination.js';
 export function registerBrake(program: Command, toAction: ToAction): void {
   const brake = program
     .command('brake')
-    .summary('the brake of a cluster: many members are silent at once')
+    .summary('control the brake that prevents mass expiry')
     .description(
-      'If many members of a cluster fall silent at once, as a rule the network has failed and not they: the brake keeps them as ' +
-        'members for a while.',
+      'When many members become unresponsive at once, the network has usually failed, not the members. The brake ' +
+        'delays their expiry.',
     );
   brake
     .command('release')
-    .summary('expire all silent members now')
+    .summary('expire all unresponsive members now')
     .description(
-      'Watches the members for one lease, and then expires all that sent no heartbeat in that time. A member that lives is never ' +
-        'expired. Use it if you know that the silent members are dead. Ctrl-C before the end expires none.',
+      'Watches the members for one lease, then expires those that sent no heartbeat. Use it when you know that ' +
+        'they are dead. A live member is never expired, and Ctrl-C cancels the command.',
     )
-    .argument('<cluster>', 'the name of the cluster')
+    .argument('<cluster>', 'the cluster name')
     .addHelpText('after', '\nExamples:\n  $ tenure brake release shop')
     .action(toAction(release));
 }
@@ -28,14 +28,14 @@ export function registerBrake(program: Command, toAction: ToAction): void {
 async function release({ words, connection, options, print, note, json }: CommandCall<object>): Promise<number> {
   await using cluster = await connection.cluster(words[0]!);
   const signal = terminationSignal();
-  note(`tenure: The members of ${cluster.name} are watched for one lease.`);
+  note(`tenure: Watching the members of ${cluster.name} for one lease.`);
   const began = performance.now();
   const expired = await cluster.releaseBrake({ signal });
   const ids = expired.map(({ id }) => id);
   const isInterrupted = signal.aborted && ids.length === 0;
   if (options.json) json({ expired: ids });
   else if (isInterrupted) note('tenure: Interrupted: no member was expired.');
-  else if (ids.length === 0) print('No member is silent: none was expired.');
-  else print(`After ${showMs(performance.now() - began)} without a heartbeat, these were expired: ${ids.join(', ')}.`);
+  else if (ids.length === 0) print('All members are responsive: none was expired.');
+  else print(`Expired after ${showMs(performance.now() - began)} without a heartbeat: ${ids.join(', ')}.`);
   return isInterrupted ? EXIT.timedOut : EXIT.done;
 }

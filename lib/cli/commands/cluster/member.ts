@@ -1,12 +1,12 @@
-/** `tenure member down|draining|up <cluster> <id>`: an operator sets the status of a member, or takes that back. */
+/** `tenure member down|draining|up <cluster> <id>`: sets or clears an operator's override of a member's status. */
 import type { Command } from 'commander';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 
 const SUMMARIES = {
-  down: 'have callers leave a member out',
-  draining: 'the same, with the word for one that is to end its work',
-  up: 'take that back: the member speaks for itself again',
+  down: 'mark a member as down',
+  draining: 'mark a member as draining',
+  up: 'clear the override',
 } as const;
 
 type Said = keyof typeof SUMMARIES;
@@ -18,24 +18,25 @@ interface MemberOptions {
 export function registerMember(program: Command, toAction: ToAction): void {
   const member = program
     .command('member')
-    .summary('set the status of a member, as an operator')
+    .summary('override the status of a member')
     .description(
-      'Sets the status of a member, whatever it says itself. `discover` then leaves it out, its lanes go to others, and watchers ' +
-        'see the change. The process is not touched: it stays a member. The status belongs to the id, so it also holds after a restart.',
+      'Overrides the status that a member reports. Discovery then skips it, its lanes are reassigned, and ' +
+        'watchers see the change. The process keeps running and stays a member. The override belongs to the id, so ' +
+        'it survives a restart.',
     );
   for (const status of Object.keys(SUMMARIES) as Said[]) {
     const command = member
       .command(status)
       .summary(SUMMARIES[status])
-      .description(`Sets a status: ${SUMMARIES[status]}.`)
-      .argument('<cluster>', 'the name of the cluster')
-      .argument('<id>', 'the id of the member: `tenure members` shows it')
+      .description(status === 'up' ? 'Clears the override.' : `Marks a member as ${status}.`)
+      .argument('<cluster>', 'the cluster name')
+      .argument('<id>', 'the member id, as shown by `tenure members`')
       .addHelpText(
         'after',
         `\nExamples:\n  $ tenure member ${status} shop web-1${status === 'up' ? '' : " --why 'its disk is full'"}`,
       )
       .action(toAction<MemberOptions>((call) => override(call, status)));
-    if (status !== 'up') command.option('--why <text>', 'for the next operator: `tenure members` shows it');
+    if (status !== 'up') command.option('--why <text>', 'the reason, shown by `tenure members`');
   }
 }
 
@@ -48,8 +49,8 @@ async function override(
   await cluster.override(id, status === 'up' ? undefined : status, { why: options.why });
   const member = (await cluster.members()).find((one) => one.id === id);
   if (options.json) json({ id, status: member?.status ?? null, override: status === 'up' ? null : status });
-  else if (status === 'up') print(`The status of ${id} in ${name} is its own again.`);
-  else print(`${id} in ${name} is ${status}. To take that back: tenure member up ${name} ${id}`);
-  if (member === undefined) note(`tenure: ${name} has no member ${id} at present.`);
+  else if (status === 'up') print(`Cleared the override of ${id} in ${name}.`);
+  else print(`${id} in ${name} is ${status}. To undo: tenure member up ${name} ${id}`);
+  if (member === undefined) note(`tenure: ${name} currently has no member ${id}.`);
   return EXIT.done;
 }

@@ -1,4 +1,4 @@
-/** `tenure members <cluster>`: which processes are there, and with --watch which join and leave. */
+/** `tenure members <cluster>`: lists the members, or follows membership changes with --watch. */
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
@@ -18,13 +18,10 @@ interface MembersOptions {
 export function registerMembers(program: Command, toAction: ToAction): void {
   program
     .command('members')
-    .summary('the members of a cluster, a line each')
-    .description(
-      'Lists the members of a cluster that hold their lease, and what operators have set. With --watch it prints a line for ' +
-        'each member that is there, and then for each that joins, changes or leaves, until Ctrl-C.',
-    )
-    .argument('<cluster>', 'the name of the cluster')
-    .option('--watch', 'go on, with a line for each change')
+    .summary('list the members of a cluster')
+    .description('Lists the members that hold a lease, and any operator overrides.')
+    .argument('<cluster>', 'the cluster name')
+    .option('--watch', 'print each join, change and departure until Ctrl-C')
     .addHelpText(
       'after',
       `\nExamples:\n  $ tenure members shop\n  $ tenure members shop --watch\n  $ tenure members shop --json | jq -r '.[] | select(.status == "up") | .address'`,
@@ -53,7 +50,7 @@ async function list({ words, connection, options, print, note, json, style }: Co
 }
 
 function overrideLine({ id, status, why, setAt }: Override, members: readonly Member[]): string {
-  const absent = members.some((member) => member.id === id) ? '' : ' (not a member at present)';
+  const absent = members.some((member) => member.id === id) ? '' : ' (not currently a member)';
   const ago = setAt === undefined ? '' : ` ${showMs(Math.max(0, Date.now() - setAt))} ago`;
   const reason = why === undefined ? '.' : `: ${plainText(why, MAX_REASON_BYTES)}`;
   return `An operator set ${plainText(id, MOST_CHARS)}${absent} to ${status}${ago}${reason}`;

@@ -1,4 +1,4 @@
-/** `tenure challenge <election>`: an operator asks the leader to give the office up; every leader yields to that. */
+/** `tenure challenge` and `tenure resign`: ask the leader to step down. Every leader yields to an operator. */
 
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
@@ -18,22 +18,20 @@ export interface ChallengeOptions {
 export function registerChallenge(program: Command, toAction: ToAction): void {
   program
     .command('challenge')
-    .summary('ask the leader to give the office up')
+    .summary('ask the leader to step down')
     .description(
-      'Asks the leader, as an operator, to give the office up. It sees that with its next heartbeat, and stops its work and ' +
-        'vacates with the one after, where the standbys poll; the first candidate in the line follows. The old leader leaves the ' +
-        'office to others for one lease: if it is alone, it leads again after that.\n\nEnds with 0 if it is asked (with ' +
-        '--wait: if the term has ended), 3 if nobody leads or the office has just changed hands, 4 if the term did not end in time.',
+      'Asks the leader to step down. It sees the request at its next heartbeat, stops its work, and releases the ' +
+        'lease when the following heartbeat is due. It then stays out of the election for one lease.',
     )
-    .argument('<election>', 'the name of the election')
-    .option('--why <text>', 'the reason, shown to the leader and by status: at most 64 bytes', 'operator')
+    .argument('<election>', 'the election name')
+    .option('--why <text>', 'the reason, shown to the leader and by status; at most 64 bytes', 'operator')
     .option('--wait', 'wait until the term has ended')
-    .option('--timeout <duration>', 'how long to wait (default: a lease and a heartbeat of that leader)')
+    .option('--timeout <duration>', "how long to wait (default: the leader's lease plus one heartbeat)")
     .addHelpText('after', `\nExamples:\n  $ tenure challenge billing\n  $ tenure challenge billing --why deploy --wait`)
     .action(toAction<ChallengeOptions>((call) => challenge(call, call.options)));
 }
 
-/** Asks, and waits for the end of the term if that is wanted. */
+/** Sends the challenge and, if requested, waits for the term to end. */
 export async function challenge(
   call: CommandCall<ChallengeOptions>,
   { why, wait = false, timeout }: ChallengeOptions,
@@ -43,30 +41,26 @@ export async function challenge(
   const before = await election.leader();
   const answer = outcomePrinter(call, 'asked', 'ended');
   if (before.holder === undefined) {
-    answer('nobody', before, `Nobody leads ${election.name}: ${changeLine(before)}.`);
+    answer('nobody', before, `${election.name} has no leader: ${changeLine(before)}.`);
     return EXIT.nobody;
   }
   const { challenged, office } = await election.challenge({ why });
   if (!challenged) {
-    answer(
-      'changed',
-      office,
-      `The office of ${election.name} has just changed hands: ${changeLine(office)}. Ask again.`,
-    );
+    answer('changed', office, `The leader of ${election.name} has just changed: ${changeLine(office)}. Try again.`);
     return EXIT.nobody;
   }
   const leader = `${before.holder}, leader of ${election.name} in term ${before.term},`;
   if (!wait) {
-    answer('asked', office, `${leader} is asked to give the office up.`);
+    answer('asked', office, `${leader} was asked to step down.`);
     return EXIT.done;
   }
   const patienceMs = limitMs ?? (before.leaseMs ?? 0) + (before.renewMs ?? 0);
   const hasEnded = ({ term, holder }: LeaderStatus) => term !== before.term || holder !== before.holder;
   const after = await pollOffice(election, patienceMs, hasEnded);
   if (after === undefined) {
-    answer('timed out', office, `${leader} was asked, and is still in office after ${showMs(patienceMs)}.`);
+    answer('timed out', office, `${leader} was asked to step down, but still leads after ${showMs(patienceMs)}.`);
     return EXIT.timedOut;
   }
-  answer('ended', after, `${leader} has gone: ${changeLine(after)}.`);
+  answer('ended', after, `${leader} stepped down: ${changeLine(after)}.`);
   return EXIT.done;
 }

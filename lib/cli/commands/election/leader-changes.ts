@@ -1,28 +1,28 @@
-/** The changes of office that a table's stream still holds, for `history` and `status`. */
+/** Leadership changes from the table's stream, for `history` and `status`. */
 import { showMs, showTime } from '../../../base/durations.js';
 import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { Connection } from '../../connection.js';
 import { type Reading, recordsOf } from './stream-reader.js';
 
 const WHOLE: Reading = { newestFirst: false, emptyPages: 5 };
-/** How long `status` reads a stream for the last changes. */
+/** The time that `status` may spend reading the stream. */
 const LAST_LIMIT_MS = 1_500;
 
 export interface Changes {
-  /** In the order of term and beat, once each. */
+  /** Ordered by term and heartbeat counter, without duplicates. */
   readonly events: readonly LeadershipEvent[];
-  /** Entries that could not be read. */
+  /** The number of unreadable stream records. */
   readonly malformed: number;
 }
 
-/** All of the last 24 hours. */
+/** All changes of the last 24 hours. */
 export async function allChanges(connection: Connection, election: string): Promise<Changes> {
   const collected = await collector();
   for await (const records of recordsOf(connection, election, WHOLE)) for (const one of records) collected.add(one);
   return collected.changes();
 }
 
-/** The last few; undefined if they were not found in time, or cannot be read. What is older is never taken for them. */
+/** The latest changes, or undefined if none could be read in time. Older changes are never passed off as the latest. */
 export async function lastChanges(
   connection: Connection,
   election: string,
@@ -44,7 +44,7 @@ export async function lastChanges(
 type Collector = { add(record: unknown): void; readonly size: number; changes(): Changes };
 
 async function collector(): Promise<Collector> {
-  // Loaded here: no other command has use for the schemas of events.
+  // Loaded lazily: no other command needs the event schemas.
   const { changeOf } = await import('../../../serverless/leadership-event.js');
   const events = new Map<string, LeadershipEvent>();
   let malformed = 0;
@@ -66,25 +66,24 @@ async function collector(): Promise<Collector> {
   };
 }
 
-/** A change as JSON. */
 export const changeJson = ({ type, detail }: LeadershipEvent) => ({ type, ...detail });
 
-/** A change as the cells of a line: when, which term, what. */
+/** A change as a table row: time, term and description. */
 export function changeRow({ type, detail }: LeadershipEvent): string[] {
   return [showTime(detail.at), `term ${detail.term}`, sentence({ type, detail })];
 }
 
 function sentence({ type, detail }: LeadershipEvent): string {
-  // One wide shape for all: what an event does not have is undefined.
+  // One type for all events: fields that an event lacks are undefined.
   const d: { holder?: string; previous?: string; reason?: string; relay?: true; successor?: string; dead?: true } & {
     withoutLeaderMs?: number;
     failoverMs?: number;
   } = detail;
   if (type === 'Leader Resigned') return `${d.previous} resigned${d.successor ? `, in favour of ${d.successor}` : ''}`;
-  if (type === 'Leader Expired') return `the lease of ${d.previous} ran out: no heartbeat landed in time`;
-  if (type === 'Leader Revoked') return `${d.previous} was revoked${d.dead ? ', proved dead' : ''}`;
-  if (d.relay) return `${d.holder} goes on in its next runner`;
-  const before = d.previous === undefined ? 'the first' : `after ${d.previous}: ${d.reason ?? 'no reason given'}`;
+  if (type === 'Leader Expired') return `the lease of ${d.previous} expired`;
+  if (type === 'Leader Revoked') return `${d.previous} was revoked${d.dead ? ', confirmed dead' : ''}`;
+  if (d.relay) return `${d.holder} continues in its next runner`;
+  const before = d.previous === undefined ? 'first leader' : `after ${d.previous}: ${d.reason ?? 'no reason given'}`;
   const gap = d.withoutLeaderMs === undefined ? '' : `, ${showMs(d.withoutLeaderMs)} without a leader`;
-  return `${d.holder} is elected (${before}${gap})`;
+  return `${d.holder} was elected (${before}${gap})`;
 }

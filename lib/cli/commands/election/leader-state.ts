@@ -1,4 +1,4 @@
-/** What an office looks like from outside: the words and the JSON that `status`, `ls` and `watch` share. Pure. */
+/** The text and JSON forms of a leader's status, shared by `status`, `ls` and `watch`. */
 
 import { show } from '../../../base/errors.js';
 import type { LeaderStatus } from '../../../index.js';
@@ -6,8 +6,11 @@ import { MAX_LEASE_MS } from '../../../lease/timing.js';
 import { endingOf } from '../../../names/reasons.js';
 
 /**
- * `led`; `silent`: led by the record, but the last heartbeat looks older than its lease; `vacant`; `new`: nobody was ever
- * elected. `silent` compares the clocks of two machines: a hint.
+ * - `led`: there is a leader.
+ * - `silent`: the record names a leader, but its last heartbeat appears older than its lease. This compares two hosts'
+ *   clocks, so it is only a hint.
+ * - `vacant`: the last term has ended.
+ * - `new`: no leader was ever elected.
  */
 export type OfficeState = 'led' | 'silent' | 'vacant' | 'new';
 
@@ -17,36 +20,36 @@ export function stateOf(office: LeaderStatus): OfficeState {
   return (leaseLeftMs(office) ?? 0) > 0 ? 'led' : 'silent';
 }
 
-/** What is left of the lease, by two clocks: a hint; undefined where nobody holds it. */
+/** An estimate of the remaining lease, from two hosts' clocks. Undefined if there is no holder. */
 export function leaseLeftMs({ holder, leaseMs, ageMs }: LeaderStatus): number | undefined {
   if (holder === undefined || leaseMs === undefined || ageMs === undefined) return undefined;
   return Math.min(leaseMs, MAX_LEASE_MS) - ageMs;
 }
 
-/** The office as JSON. The names are part of the interface: docs/reference/cli.md lists them. */
+/** The JSON form. Its field names are public: see docs/reference/cli.md. */
 export function officeJson(office: LeaderStatus) {
   return { ...office, state: stateOf(office), leaseLeftMs: leaseLeftMs(office) };
 }
 
-/** When a vacancy may be taken, and by which candidates. */
+/** Describes when a vacant lease can be acquired, and by whom. */
 export function whenFree(office: LeaderStatus): string {
   const { successor, leaseMs, renewMs } = office;
   if (!endingOf(office).isFree)
-    return `to be taken when it was seen unchanged for a lease (${leaseMs ?? '?'} ms): the old leader may be alive`;
-  if (successor !== undefined) return `kept for ${successor}, for ${2 * (renewMs ?? 0)} ms; then free`;
-  return 'free at once';
+    return `available after it stays unchanged for one lease (${leaseMs ?? '?'} ms): the old leader may be alive`;
+  if (successor !== undefined) return `reserved for ${successor} for ${2 * (renewMs ?? 0)} ms, then available`;
+  return 'available now';
 }
 
-/** One line for a change of office. */
+/** Describes a leadership change in one line. */
 export function changeLine(office: LeaderStatus): string {
   const { term, holder, previous, reason, value, dead, successor } = office;
-  if (term === 0) return 'nobody was ever elected';
+  if (term === 0) return 'no leader has been elected yet';
   const how = reason === 'revoked' && dead ? 'revoked, dead' : reason;
   if (holder === undefined) {
-    const heir = successor === undefined ? '' : `; kept for ${successor}`;
-    return `vacant after term ${term} of ${previous ?? 'nobody'} (${how ?? 'no reason given'}${heir})`;
+    const heir = successor === undefined ? '' : `; reserved for ${successor}`;
+    return `no leader after term ${term} of ${previous ?? 'nobody'} (${how ?? 'no reason given'}${heir})`;
   }
-  const before = previous === undefined ? 'the first' : `after ${previous}: ${how ?? 'no reason given'}`;
+  const before = previous === undefined ? 'first leader' : `after ${previous}: ${how ?? 'no reason given'}`;
   const proclaims = value === undefined ? '' : `, proclaims ${show(value)}`;
   return `${holder} leads term ${term} (${before})${proclaims}`;
 }

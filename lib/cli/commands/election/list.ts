@@ -1,4 +1,4 @@
-/** `tenure ls`: all elections of the table, a line each. */
+/** `tenure ls`: lists all elections of the table. */
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
@@ -14,10 +14,11 @@ export function registerList(program: Command, toAction: ToAction): void {
   program
     .command('ls')
     .alias('list')
-    .summary('all elections of the table, a line each')
+    .summary('list all elections')
     .description(
-      'Lists the elections of the table, a line each, by a scan: it reads the whole table, eventually consistent, and costs ' +
-        'half a read unit for each 4 KB that is stored there.',
+      'Lists all elections with an eventually consistent scan, which costs half a read unit per 4 KB in the ' +
+        'table. The state is `led`, `silent` (the lease appears to have expired), `vacant`, or `new` (no leader ' +
+        'yet).',
     )
     .addHelpText(
       'after',
@@ -28,12 +29,12 @@ export function registerList(program: Command, toAction: ToAction): void {
 
 /** A longer name would push the columns off the screen. */
 const MOST_CHARS = 64;
-const HEAD = ['ELECTION', 'STATE', 'TERM', 'LEADER', 'FOR', 'LEASE LEFT', 'BEFORE'];
+const HEAD = ['ELECTION', 'STATE', 'TERM', 'LEADER', 'FOR', 'LEASE LEFT', 'PREVIOUS'];
 
 async function list({ connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
   const { offices, malformed } = await allElections(connection.client, connection.tableName);
   if (options.json) json(offices.map(officeJson));
-  else if (offices.length === 0) note(`There is no election yet in table ${connection.tableName} ${connection.place}.`);
+  else if (offices.length === 0) note(`There are no elections in table ${connection.tableName} ${connection.place}.`);
   else {
     for (const line of asTable(HEAD, offices.map(row), style)) print(line);
   }
@@ -45,7 +46,7 @@ function row(office: LeaderStatus): string[] {
   const { election, term, holder, acquiredAt, vacatedAt, previous, reason } = office;
   const from = holder === undefined ? vacatedAt : acquiredAt;
   const left = leaseLeftMs(office);
-  // Nobody leads from the end of the lease on.
+  // There has been no leader since the lease expired.
   const forMs = left !== undefined && left <= 0 ? -left : from === undefined ? undefined : Date.now() - from;
   return [
     election,

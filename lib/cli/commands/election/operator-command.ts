@@ -1,4 +1,4 @@
-/** What the commands of an operator share (challenge, transfer, revoke): their answer, and waiting for its effect. */
+/** Helpers of the operator commands (challenge, transfer, revoke): printing the outcome, and waiting for it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Election, LeaderStatus } from '../../../index.js';
 import type { CommandCall } from '../../command.js';
@@ -6,10 +6,10 @@ import { officeJson } from './leader-state.js';
 
 const POLL_EVERY_MS = 200;
 
-/** Prints the outcome: as JSON, or the sentence, on standard output if the command did what it was asked. */
+/** Prints an outcome as JSON or text. Text goes to standard output on success, and to standard error otherwise. */
 export type PrintOutcome = (outcome: string, office: LeaderStatus, sentence: string) => void;
 
-/** @param successes the outcomes with which the command did what it was asked */
+/** @param successes the outcomes that count as success */
 export function outcomePrinter(
   { options, print, note, json }: CommandCall<object>,
   ...successes: readonly string[]
@@ -23,13 +23,13 @@ export function outcomePrinter(
 /** So many of a long list are shown, unless all are asked for. */
 const MOST_SHOWN = 50;
 
-/** A list that ends with how many more there are. */
+/** Truncates a list, and appends the number of omitted entries. */
 export function shortened(texts: readonly string[], most = MOST_SHOWN): string[] {
   if (texts.length <= most) return [...texts];
   return [...texts.slice(0, most), `... and ${(texts.length - most).toLocaleString('en-US')} more`];
 }
 
-/** Polls the office until it is as wanted. @returns that office; undefined if `limitMs` passed before */
+/** Polls the leader's status until `isWanted` accepts it. Returns undefined after `limitMs`. */
 export async function pollOffice(
   election: Election,
   limitMs: number,

@@ -1,4 +1,4 @@
-/** `tenure revoke <election> --term N`: removes a leader that does not answer. */
+/** `tenure revoke <election> --term N`: removes an unresponsive leader. */
 import { createInterface } from 'node:readline/promises';
 import type { Command } from 'commander';
 import { show } from '../../../base/errors.js';
@@ -15,24 +15,25 @@ interface RevokeOptions {
   readonly yes?: boolean;
 }
 
-const WITHOUT_PROOF = 'Nobody takes the office until the lease that it may still believe in has run out.';
+const WITHOUT_PROOF = 'No candidate takes over until its lease has expired.';
 const WITH_PROOF =
-  'The office is free at once. If that process does run after all, two lead at the same time: only the fence protects you.';
+  'A standby can take over immediately. If the process is in fact running, there will be two leaders, and only ' +
+  'fencing protects your data.';
 
 export function registerRevoke(program: Command, toAction: ToAction): void {
   program
     .command('revoke')
-    .summary('remove a leader that does not answer')
+    .summary('remove an unresponsive leader')
     .description(
-      'Removes the leader of that term from office. The term must be named, so that no later leader is hit by mistake.\n\n' +
-        `Without --dead: ${WITHOUT_PROOF} A leader that is alive hears of it at its next heartbeat, and stops.\n\n` +
-        'With --dead you vouch that the process can never run again: the machine is gone, the task is stopped for good, the ' +
-        `pid does not exist. Not answering is no proof. ${WITH_PROOF} It may be said later, of a term that was revoked before.`,
+      'Ends the given term. Naming the term prevents removing a later leader by mistake. A live leader stops at ' +
+        `its next heartbeat. ${WITHOUT_PROOF}\n\n` +
+        'Use --dead only if the process can never run again, for example because its host is gone. Being ' +
+        `unresponsive is not proof. ${WITH_PROOF} --dead also applies to a term that is already revoked.`,
     )
-    .argument('<election>', 'the name of the election')
-    .requiredOption('--term <number>', 'the term that the leader is in office for: status shows it')
-    .option('--dead', 'it is proved that the leader can never run again')
-    .option('-y, --yes', 'do not ask')
+    .argument('<election>', 'the election name')
+    .requiredOption('--term <number>', "the leader's term, as shown by `tenure status`")
+    .option('--dead', 'confirm that the leader can never run again')
+    .option('-y, --yes', 'skip the confirmation; required without a terminal')
     .addHelpText(
       'after',
       `\nExamples:\n  $ tenure revoke billing --term 7\n  $ tenure revoke billing --term 7 --dead --yes`,
@@ -47,37 +48,37 @@ async function revoke(call: CommandCall<RevokeOptions>): Promise<number> {
   await using election = connection.election(words[0]!);
   const before = await election.leader();
   const answer = outcomePrinter(call, 'revoked');
-  // The proof may come after the revoke, when the holder is out of office already.
+  // --dead may follow an earlier revoke, which has already cleared the holder.
   const holder = before.holder ?? (dead && before.reason === 'revoked' ? before.previous : undefined);
   if (before.term !== term || holder === undefined) {
-    answer('not in office', before, `Nobody was revoked: ${notInOffice(term, before)}.`);
+    answer('not in office', before, `Nothing was revoked: ${notInOffice(term, before)}.`);
     return EXIT.nobody;
   }
   const meaning = dead ? WITH_PROOF : WITHOUT_PROOF;
   if (!options.yes && !(await confirmed(`Revoke ${holder}, leader of ${election.name} in term ${term}? ${meaning}`))) {
-    answer('kept', before, 'Nothing was done.');
+    answer('kept', before, 'Cancelled.');
     return EXIT.failed;
   }
   const { revoked, office } = await election.revoke({ term, holder, dead });
   if (!revoked) {
-    answer('not in office', office, `Nobody was revoked: ${notInOffice(term, office)}.`);
+    answer('not in office', office, `Nothing was revoked: ${notInOffice(term, office)}.`);
     return EXIT.nobody;
   }
-  answer('revoked', office, `${holder} is revoked in term ${term} of ${election.name}. ${meaning}`);
+  answer('revoked', office, `Revoked ${holder} in term ${term} of ${election.name}. ${meaning}`);
   return EXIT.done;
 }
 
 function termOf(text: string): number {
   const term = /^\d+$/.test(text) ? Number(text) : 0;
   if (Number.isSafeInteger(term) && term > 0) return term;
-  throw usage(`--term must be a whole number from 1, as \`tenure status\` shows it, but is ${show(text)}.`);
+  throw usage(`--term must be a positive integer, as shown by \`tenure status\`, but is ${show(text)}.`);
 }
 
-const notInOffice = (term: number, office: LeaderStatus) => `term ${term} is not in office; ${changeLine(office)}`;
+const notInOffice = (term: number, office: LeaderStatus) => `term ${term} is not active; ${changeLine(office)}`;
 
 async function confirmed(question: string): Promise<boolean> {
   if (!process.stdin.isTTY)
-    throw usage('A revoke has to be confirmed on a terminal, and standard input is not one: add --yes.');
+    throw usage('Revoking needs confirmation, but standard input is not a terminal: add --yes.');
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   try {
     return /^y(es)?$/i.test((await lines.question(`${visible(question)} [y/N] `)).trim());

@@ -1,4 +1,4 @@
-/** `tenure run <election> -- command...`: runs a command while this process leads, and not a moment longer. */
+/** `tenure run <election> -- command...`: runs a command only while this process leads. */
 import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
 import { leaseClientConfig } from '../../../dynamo/client.js';
@@ -14,57 +14,66 @@ import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.j
 import { checkCommand, refuseSwallowedFlags } from '../../process/find-command.js';
 import { exitCodeOf, howItEnded } from '../../process/process-group.js';
 import { onEnding } from '../../process/termination.js';
+import { LeaderCommand } from './leader-command.js';
 import { changeLine } from './leader-state.js';
-import { LeaderCommand } from './run/leader-command.js';
-import { keepLimits, whyNotNow } from './run/limits.js';
-import { type RunFlags, settingsOf } from './run/settings.js';
+import { keepLimits, whyNotNow } from './run-limits.js';
+import { type RunFlags, settingsOf } from './run-settings.js';
 
-/** They are the command's own business. */
+/** Signals that are forwarded to the command. */
 const PASSED = ['SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
 
 export function registerRun(program: Command, toAction: ToAction): void {
   program
     .command('run')
-    .summary('run a command while this process leads')
+    .summary('run a command on the leader only')
     .description(
-      'Campaigns, and runs the command while it leads, in a process group of its own. When the leadership is lost, the ' +
-        'whole group gets SIGTERM, and after --grace SIGKILL: always before the lease ends, even where this process is stopped ' +
-        'or killed. Then it campaigns again. A command that ends by itself gives the office back, and leaves it ' +
-        'to others for a lease, and longer each time.\n\nSIGTERM, SIGINT, SIGHUP and SIGQUIT end it: the command gets its time, and the ' +
-        'office is given back where the standbys poll, within one heartbeat. A second one kills the command at once. ' +
-        'SIGUSR1, SIGUSR2 and SIGWINCH are passed on to the command.\n\nThe command finds TENURE_ELECTION, TENURE_TERM (the ' +
-        'fencing token), TENURE_CANDIDATE and TENURE_TABLE in its environment.',
+      "Campaigns, and runs the command while this process leads. When leadership ends, the command's process " +
+        'group gets SIGTERM, then SIGKILL after --grace, both before the lease expires. Then it campaigns again. ' +
+        'If the command exits by itself, the lease is released and left to others for one lease, doubling up to ' +
+        'ten leases on repeated exits.\n\n' +
+        'SIGTERM, SIGINT, SIGHUP and SIGQUIT stop the command gracefully and release the lease when the next ' +
+        'heartbeat is due, so allow one heartbeat period plus --grace. A second signal kills the command. SIGUSR1, ' +
+        'SIGUSR2 and SIGWINCH are forwarded.\n\n' +
+        "The command's environment has TENURE_ELECTION, TENURE_TERM (the fencing token), TENURE_CANDIDATE and " +
+        'TENURE_TABLE.',
     )
     .usage('[options] <election> -- <command> [arguments...]')
-    .argument('<election>', 'the name of the election')
+    .argument('<election>', 'the election name')
     .argument('<command...>', 'the command and its arguments, after --')
-    .option('--once', "end when the command has ended, with the command's exit code")
+    .option('--once', 'exit when the command exits, with its exit code')
     .addOption(
-      new Option('--on-lost <what>', 'when the leadership is lost').choices(['restart', 'exit']).default('restart'),
+      new Option('--on-lost <what>', 'on losing leadership, campaign again or exit with 75')
+        .choices(['restart', 'exit'])
+        .default('restart'),
     )
-    .option('--try', 'lead now, for one run of the command, or end with 75 where another leads')
-    .option('--apart <duration>', 'as --try; end with 75 also if the last run ended less than this ago')
-    .option('--wait <duration>', 'for one run of the command: wait this long to be elected, then end with 75')
-    .option('--timeout <duration>', 'the limit of all of it: the command is ended then, with 124')
-    .option('--id <text>', "this candidate's name (default: host, process and a random part)")
-    .option('--lease <duration>', 'how long it leads after a heartbeat', '10s')
+    .option('--try', 'run the command once, or exit with 75 if another candidate leads')
+    .option(
+      '--apart <duration>',
+      'like --try, and also exit with 75 if the last run ended within this time; set it above the clock skew and ' +
+        'below the interval between runs',
+    )
+    .option('--wait <duration>', 'run the command once, or exit with 75 if not elected within this time')
+    .option('--timeout <duration>', 'overall time limit: stop the command and exit with 124')
+    .option('--id <text>', 'the candidate id (default: host name, pid and a random suffix)')
+    .option('--lease <duration>', 'the lease duration', '10s')
     .option('--heartbeat <duration>', 'the heartbeat period (default: 3/10 of the lease)')
-    .option('--grace <duration>', 'from SIGTERM to SIGKILL (default: 1/10 of the lease)')
-    .option('--priority <number>', 'rank among the candidates, higher first', '0')
+    .option('--grace <duration>', 'the time from SIGTERM to SIGKILL (default: 1/10 of the lease)')
+    .option('--priority <number>', "the candidate's priority; higher wins", '0')
     .addOption(
       new Option(
         '--succession <order>',
-        'which standby follows, the same for all: it lists the candidates, for status to show (default: the quickest)',
+        'the order of succession, which enables the roster; must be the same for all candidates (default: the ' +
+          'fastest wins)',
       ).choices(ORDERS),
     )
-    .option('--value <text>', 'what to proclaim while it leads: an address, a version')
-    .option('--quiet', 'say nothing but errors')
+    .option('--value <text>', 'a value to proclaim while leading, such as an address')
+    .option('--quiet', 'print only errors')
     .addHelpText(
       'after',
       `
 Examples:
   $ tenure run billing -- node worker.js
-  $ tenure run nightly --apart 30s -- ./report.sh       one line of cron on many hosts: one of them runs it
+  $ tenure run nightly --apart 30s -- ./report.sh   # the same cron line on many hosts: one runs it
   $ tenure run billing --lease 30s --grace 5s --value "$(hostname)" -- ./server --port 80`,
     )
     .action(toAction(run));
@@ -73,7 +82,8 @@ Examples:
 async function run(call: CommandCall<RunFlags>): Promise<number> {
   const { words, options, connection } = call;
   const [name = '', ...command] = words;
-  if (process.platform === 'win32') throw new Failure('`tenure run` needs process groups, which Windows has not.');
+  if (process.platform === 'win32')
+    throw new Failure('`tenure run` needs process groups, which Windows does not have.');
   const { candidate, graceMs, killMs, once, endsWhenLost, limits } = settingsOf(options);
   refuseSwallowedFlags(command);
   checkCommand(command[0]!);
@@ -84,7 +94,7 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
   const found = await firstLook(call, name, tell);
   const why = found && whyNotNow(found, limits, Date.now());
   if (why !== undefined) {
-    tell('not elected', `does not stand: ${why}`);
+    tell('not elected', `not campaigning: ${why}`);
     return EXIT.notLeading;
   }
 
@@ -98,10 +108,7 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
     stopping.abort();
   };
   const release = catchSignals(leaderCommand, (signal, again) => {
-    tell(
-      'asked to end',
-      `${signal}: ${again ? 'the command is killed' : 'ends where the next heartbeat would have been'}`,
-    );
+    tell('asked to end', `${signal}: ${again ? 'killing the command' : 'stopping when the next heartbeat is due'}`);
     if (again) exitCode = EXIT.bySignal + constants.signals[signal];
     finish(EXIT.done);
   });
@@ -111,16 +118,16 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
     finish(code);
   });
   reportErrors(call, election, () => finish(EXIT.failed));
-  tell('stands', `stands for ${name} as ${election.id}`);
+  tell('stands', `campaigning for ${name} as ${election.id}`);
   try {
     await election.run(
       async (leadership) => {
         const { term } = leadership;
-        tell('elected', `is elected: term ${term}`, { term });
+        tell('elected', `elected: term ${term}`, { term });
         const end = await leaderCommand.run(leadership, (sentence) => tell('serves', sentence, { term }));
         if ('ended' in end) {
           const code = exitCodeOf(end.ended);
-          tell('command ended', `the command has ended ${howItEnded(end.ended)}; the office is given back`, {
+          tell('command ended', `the command ended ${howItEnded(end.ended)}; releasing the lease`, {
             term,
             exitCode: code,
           });
@@ -128,7 +135,7 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
           if (once) finish(code);
           return;
         }
-        const how = end.killed ? 'was killed' : 'has ended in its time';
+        const how = end.killed ? 'was killed' : 'stopped gracefully';
         const reason = `${end.lost}: ${lostSentence(end.lost)}`;
         tell('lost', `term ${term} is over (${reason}); the command ${how}`, { term, reason: end.lost });
         if (endsWhenLost) finish(EXIT.notLeading);
@@ -145,8 +152,8 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
 }
 
 /**
- * What can never work ends the command now; an outage is waited out, as by any candidate. It asks with more patience than a
- * heartbeat has: the first request of a process is its slowest.
+ * Reads the leader once, so that a permanent error fails fast. Transient errors are left to the campaign's retries. The
+ * read has a longer timeout than a heartbeat, because a process's first request is its slowest.
  */
 async function firstLook(
   { connection }: CommandCall<RunFlags>,
@@ -161,14 +168,14 @@ async function firstLook(
   } catch (error) {
     const { permanent, message } = explainError(error, connection);
     if (permanent) throw error;
-    tell('error', `${message} It is tried again.`);
+    tell('error', `${message} Retrying.`);
     return undefined;
   }
 }
 
 type Tell = (event: string, sentence: string, facts?: object) => void;
 
-/** Says what happens on standard error: the standard output is the command's. */
+/** Reports events on standard error, because standard output belongs to the command. */
 function reporter({ options, note }: CommandCall<RunFlags>, election: Election): Tell {
   return (event: string, sentence: string, facts: object = {}) => {
     if (options.quiet) return;
@@ -186,7 +193,7 @@ function reporter({ options, note }: CommandCall<RunFlags>, election: Election):
   };
 }
 
-/** @param giveUp is called with a failure that does not pass by itself, unless this candidate leads: its lease decides then */
+/** @param giveUp called on a permanent error, unless this candidate leads: then its lease decides */
 function reportErrors(
   { connection, options, note }: CommandCall<RunFlags>,
   election: Election,

@@ -1,6 +1,6 @@
 /**
- * What a table's stream still holds of one election: the last 24 hours of its writes. The streams' client is loaded when it
- * is needed: no other command waits for it.
+ * Reads one election's writes of the last 24 hours from the table's stream. The Streams client is loaded lazily, to
+ * keep the start-up of other commands short.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,24 +12,25 @@ import { electionPlace } from '../../../lease/key.js';
 import type { Connection } from '../../connection.js';
 import { Failure } from '../../failure.js';
 
-/** The table's clock may be behind this machine's by so much. */
+/** The allowed skew between the table's clock and this host's. */
 const CLOCKS_DIFFER_MS = 2_000;
 const BETWEEN_EMPTY_PAGES_MS = 100;
 
 type Streams = typeof import('@aws-sdk/client-dynamodb-streams');
 
-/** How a stream is read. */
 export interface Reading {
-  /** The newest shard first; within a shard, always the oldest first. */
+  /** Read the newest shard first. Records within a shard are always oldest first. */
   readonly newestFirst: boolean;
-  /** Pages of an open shard without anything from before the reading began, until it is taken to be read to its end. */
+  /**
+   * An open shard counts as fully read after this many consecutive pages without a record from before the read began.
+   */
   readonly emptyPages: number;
   readonly signal?: AbortSignal;
 }
 
 /**
- * All that the stream holds of that election's record up to now: a list for each shard, and each shard whole. The record as it
- * stands is the last of them: what a leader writes from now on is not history.
+ * Yields the stream records of an election's item, one complete list per shard. Reading stops at the item's current
+ * state, so it ends even while a leader keeps writing.
  */
 export async function* recordsOf(
   connection: Connection,
@@ -58,28 +59,27 @@ export async function* recordsOf(
   }
 }
 
-/** @throws Failure that says how to turn the stream on */
+/** @throws Failure that explains how to enable the stream */
 async function streamArn({ client, tableName, place }: Connection): Promise<string> {
   const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
   const { StreamSpecification: stream, LatestStreamArn, Replicas = [] } = Table ?? {};
   if (Replicas.length > 0) {
     throw new Failure(
-      `Table ${tableName} ${place} is a global table. Its stream has room for one reader, and that is the function which ` +
-        'publishes the changes of office; a second one would slow it down.\n' +
-        'The log of that function has a line for each change (docs/operating/runbook.md, "Find the leader"). `tenure watch` shows what ' +
-        'changes from now on.',
+      `Table ${tableName} ${place} is a global table. Its stream allows one reader, the function that publishes ` +
+        'leadership events, and a second would slow it down. That function logs each change ' +
+        `(docs/operating/runbook.md), and \`tenure watch\` shows future changes.`,
     );
   }
   if (stream?.StreamEnabled && stream.StreamViewType === 'NEW_AND_OLD_IMAGES' && LatestStreamArn)
     return LatestStreamArn;
-  const found = stream?.StreamEnabled ? `a stream of ${stream.StreamViewType} alone` : 'no stream';
+  const found = stream?.StreamEnabled ? `a stream of ${stream.StreamViewType} only` : 'no stream';
   const command = `tenure table create --table ${tableName} --stream`;
   const remedy = stream?.StreamEnabled
-    ? `Turn that one off, where nobody reads it, and then: ${command}.`
-    : `Turn it on: ${command}.`;
+    ? `If nothing reads that stream, disable it, then run: ${command}.`
+    : `Enable it: ${command}.`;
   throw new Failure(
-    `Table ${tableName} ${place} has ${found}, and the history is read from a stream of NEW_AND_OLD_IMAGES. ${remedy} ` +
-      'It holds what is written from then on, for 24 hours. `tenure status` shows the last change without it.',
+    `Table ${tableName} ${place} has ${found}, but the history needs a stream of NEW_AND_OLD_IMAGES. ${remedy} ` +
+      `The stream keeps later writes for 24 hours. \`tenure status\` shows the last change without it.`,
   );
 }
 
@@ -96,7 +96,7 @@ async function shardsOf(streams: Streams, client: DynamoDBStreamsClient, arn: st
   return shards;
 }
 
-/** A shard from its beginning; an open one has no end, and is left when nothing comes any more. */
+/** Reads a shard from its start. An open shard has no end, so reading stops after `emptyPages`. */
 async function* read(
   { GetShardIteratorCommand, GetRecordsCommand }: Streams,
   client: DynamoDBStreamsClient,
@@ -105,7 +105,7 @@ async function* read(
 ): AsyncGenerator<_Record> {
   const from = new GetShardIteratorCommand({ ...shard, ShardIteratorType: 'TRIM_HORIZON' });
   let { ShardIterator } = await client.send(from).catch((error: Error) => {
-    // What was trimmed between the list of shards and this call holds nothing any more.
+    // The shard was trimmed after it was listed.
     if (error.name === 'TrimmedDataAccessException' || error.name === 'ResourceNotFoundException') {
       return { ShardIterator: undefined };
     }
@@ -119,7 +119,7 @@ async function* read(
     );
     yield* page.Records ?? [];
     ShardIterator = page.NextShardIterator ?? undefined;
-    // The heartbeats of other leaders never end.
+    // Only old records count as progress, because other leaders' heartbeats never stop.
     const old = page.Records?.some(
       (one) => Number(one.dynamodb?.ApproximateCreationDateTime) < began + CLOCKS_DIFFER_MS,
     );

@@ -1,4 +1,4 @@
-/** All elections of a table, by a scan. It reads the whole table, page by page: the table is the elections' own. */
+/** Finds all elections with a paged scan of the whole table. */
 
 import { type DynamoDBClient, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../../../base/errors.js';
@@ -13,10 +13,10 @@ import { electionPlace, partitionKey } from '../../../lease/key.js';
 
 const PREFIX = partitionKey('');
 
-/** What the scan found; a record that cannot be read hides no other. */
+/** The result of a scan. A malformed record does not hide the others. */
 export interface Found {
   readonly offices: readonly LeaderStatus[];
-  /** Why others could not be read. */
+  /** One error per unreadable record. */
   readonly malformed: readonly Error[];
 }
 
@@ -34,7 +34,7 @@ export async function allElections(client: DynamoDBClient, tableName: string): P
   return { offices: offices.sort((a, b) => compare(a.election, b.election)), malformed };
 }
 
-/** The names alone, of all that can be asked for by name. */
+/** The names of all elections, except invalid ones. */
 export async function electionNames(client: DynamoDBClient, tableName: string): Promise<string[]> {
   const names: string[] = [];
   for await (const item of records(client, tableName, 'pk')) {
@@ -47,7 +47,7 @@ export async function electionNames(client: DynamoDBClient, tableName: string): 
 const nameOf = (item: Item): string => item.pk!.S!.slice(PREFIX.length);
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** @throws TenureError `WrongKey` where nothing is found because it is another kind of table */
+/** @throws TenureError `WrongKey` if the scan is empty because the table has a different key schema */
 async function* records(client: DynamoDBClient, tableName: string, only?: string): AsyncGenerator<Item> {
   const scan = pages((from) =>
     client.send(
@@ -67,6 +67,6 @@ async function* records(client: DynamoDBClient, tableName: string, only?: string
     yield* page.Items ?? [];
   }
   if (!isEmpty) return;
-  const found = await otherKey(client, tableName).catch(() => undefined); // the right to scan is enough
+  const found = await otherKey(client, tableName).catch(() => undefined); // DescribeTable permission is optional
   if (found !== undefined) throw new TenureError('WrongKey', `The key of table ${show(tableName)} is ${found}.`);
 }

@@ -1,4 +1,4 @@
-/** `tenure transfer <election> --to <candidate>`: the leader gives the office up in favour of a candidate of your choice. */
+/** `tenure transfer <election> --to <candidate>`: hands leadership to a chosen candidate. */
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
 import type { Election } from '../../../index.js';
@@ -17,18 +17,16 @@ interface TransferOptions {
 export function registerTransfer(program: Command, toAction: ToAction): void {
   program
     .command('transfer')
-    .summary('have the leader hand the office to a candidate of your choice')
+    .summary('hand leadership to a chosen candidate')
     .description(
-      'Asks the leader, as an operator, to give the office up in favour of a candidate. It sees that with its next ' +
-        'heartbeat, and stops its work and vacates with the one after; the vacancy is kept for that candidate for two heartbeats, and is ' +
-        "anybody's after that. Where candidates are listed (the option `succession`), one that does not stand is refused.\n\n" +
-        'Ends with 0 if that candidate leads, 3 if nothing was done (nobody leads; the candidate does not stand), 4 if ' +
-        'it does not lead in time, or another does.',
+      'Challenges the leader in favour of a candidate, and waits until that candidate leads. The lease is ' +
+        'reserved for it for two heartbeats, after which any standby can take it. If the election has a roster, a ' +
+        'candidate that is not on it is refused before the leader is asked.',
     )
-    .argument('<election>', 'the name of the election')
-    .requiredOption('--to <candidate>', 'the id of the candidate that is to lead')
-    .option('--why <text>', 'the reason, shown to the leader and by status: at most 64 bytes', 'transfer')
-    .option('--timeout <duration>', 'how long to wait (default: two leases and three heartbeats of that leader)')
+    .argument('<election>', 'the election name')
+    .requiredOption('--to <candidate>', 'the id of the next leader')
+    .option('--why <text>', 'the reason, shown to the leader and by status; at most 64 bytes', 'transfer')
+    .option('--timeout <duration>', 'how long to wait (default: two leases plus three heartbeats)')
     .addHelpText(
       'after',
       `\nExamples:\n  $ tenure transfer billing --to worker-2\n  $ tenure transfer billing --to worker-2 --why 'worker-1 is drained'`,
@@ -43,21 +41,21 @@ async function transfer(call: CommandCall<TransferOptions>): Promise<number> {
   const answer = outcomePrinter(call, 'transferred');
   const before = await election.leader();
   if (before.holder === to) {
-    answer('transferred', before, `${to} leads ${election.name} already, in term ${before.term}.`);
+    answer('transferred', before, `${to} already leads ${election.name}, in term ${before.term}.`);
     return EXIT.done;
   }
   if (before.holder === undefined) {
-    answer('nobody', before, `Nobody leads ${election.name}: ${changeLine(before)}.`);
+    answer('nobody', before, `${election.name} has no leader: ${changeLine(before)}.`);
     return EXIT.nobody;
   }
   const others = await standbysBut(election, to);
   if (others !== undefined) {
-    answer('does not stand', before, `${to} does not stand for ${election.name}. ${others} Nobody was asked.`);
+    answer('does not stand', before, `${to} is not a candidate for ${election.name}. ${others} Nothing was changed.`);
     return EXIT.nobody;
   }
   const { challenged, office } = await election.challenge({ why, to });
   if (!challenged) {
-    answer('changed', office, `Nothing was asked: ${changeLine(office)}. Look at it, and ask again.`);
+    answer('changed', office, `The leader has just changed: ${changeLine(office)}. Try again.`);
     return EXIT.nobody;
   }
   const patienceMs = limitMs ?? 2 * (before.leaseMs ?? 0) + 3 * (before.renewMs ?? 0);
@@ -76,10 +74,10 @@ async function transfer(call: CommandCall<TransferOptions>): Promise<number> {
   return EXIT.timedOut;
 }
 
-/** A sentence that names the standbys; undefined if the candidate is one, or if candidates are not listed. */
+/** A sentence that lists the standbys, or undefined if `to` is on the roster or there is no roster. */
 async function standbysBut(election: Election, to: string): Promise<string | undefined> {
   const roster = (await election.roster().catch(() => [])).filter(({ present }) => present);
   if (roster.length === 0 || roster.some(({ id }) => id === to)) return undefined;
   const standbys = roster.filter(({ leads }) => !leads).map(({ id }) => id);
-  return standbys.length === 0 ? 'Nobody stands by.' : `Standing by: ${shortened(standbys).join(', ')}.`;
+  return standbys.length === 0 ? 'There are no standbys.' : `Standbys: ${shortened(standbys).join(', ')}.`;
 }

@@ -1,4 +1,4 @@
-/** `tenure watch [election...]`: a line for each change of office, until it is interrupted. */
+/** `tenure watch [election...]`: prints each leadership change until interrupted. */
 import type { Command } from 'commander';
 import { realClock, sleep } from '../../../base/clock.js';
 import type { Election, LeaderStatus } from '../../../index.js';
@@ -9,19 +9,18 @@ import { terminationSignal } from '../../process/termination.js';
 import { changeLine, officeJson } from './leader-state.js';
 import { electionNames } from './table-scan.js';
 
-/** Without names, the table is searched for new elections so often. */
+/** How often the table is scanned for new elections when none are named. */
 const SEARCH_EVERY_MS = 30_000;
 
 export function registerWatch(program: Command, toAction: ToAction): void {
   program
     .command('watch')
-    .summary('a line for each change of office, until Ctrl-C')
+    .summary('print each leadership change until Ctrl-C')
     .description(
-      'Prints the present office and then a line for each change of office, until Ctrl-C. It reads once per heartbeat of the ' +
-        'leader, eventually consistent; quick changes may coalesce, and a gap in the terms shows it. Without an election: all ' +
-        'of the table, which is scanned for new ones every 30 s.',
+      'Prints the current leader and then each change, until Ctrl-C. It polls once per heartbeat with eventually ' +
+        'consistent reads, so rapid changes may coalesce, which shows as a gap in the terms.',
     )
-    .argument('[election...]', 'the names of elections; all if left out')
+    .argument('[election...]', 'election names (default: all, by a table scan every 30 s)')
     .addHelpText(
       'after',
       `
@@ -43,7 +42,7 @@ async function watch(call: CommandCall<object>): Promise<number> {
   };
   const follow = async (name: string) => {
     await using election = connection.election(name);
-    await election.leader(); // what cannot be read at all ends the command, instead of being tried again for ever
+    await election.leader(); // fail fast if the election cannot be read at all
     reportErrors(election, (error) => note(`tenure: ${explainError(error, connection).message}`));
     for await (const office of election.observe({ signal: termination })) show(office);
   };
@@ -66,7 +65,7 @@ async function followAll(
       note(`tenure: ${explainError(error, connection).message}`);
       return [];
     });
-    if (first && names.length === 0) note('There is no election yet: waiting for the first.');
+    if (first && names.length === 0) note('There are no elections yet: waiting for the first.');
     for (const name of names) {
       if (followed.has(name)) continue;
       const following = follow(name).catch((error: unknown) => {

@@ -1,4 +1,4 @@
-/** `tenure agent`: the lease API on this machine, for programs in any language beside it. */
+/** `tenure agent`: serves the lease API as a sidecar, for programs in any language. */
 import { type Command, Option } from 'commander';
 import { isUnreadable } from '../../../base/errors.js';
 import type { CommandCall, ToAction } from '../../command.js';
@@ -22,29 +22,28 @@ interface AgentFlags {
 export function registerAgent(program: Command, toAction: ToAction): void {
   program
     .command('agent')
-    .summary('the lease API over HTTP, for programs in any language')
+    .summary('serve the HTTP API for programs in any language')
     .description(
-      'Serves the lease API on this machine until SIGTERM or Ctrl-C: a program on this machine has the agent campaign for it, ' +
-        'or takes and keeps the lease by itself (docs/guides/other-languages.md). It can be a member of a cluster, too, and submit and do tasks. At its ' +
-        'end the agent gives its offices back as their programs stop.',
+      'Serves the HTTP API for elections, clusters and tasks until SIGTERM or Ctrl-C (see ' +
+        'docs/guides/other-languages.md). On shutdown it releases each lease once its client has stopped working.',
     )
-    .argument('[election...]', 'the elections that it serves; all of the table if left out')
+    .argument('[election...]', 'the elections to serve (default: all)')
     .option(
       '--cluster <name>',
-      'a cluster that it serves; may be repeated (default: all of the table, or none if elections are named)',
+      'a cluster to serve; repeatable (default: all, or none if elections are named)',
       repeated,
     )
-    .option('--port <number>', 'where it listens; 0 for a free one', parsePort, 7654)
-    .option('--host <address>', 'on which address', '127.0.0.1')
-    .option('--beyond-this-machine', 'allow an address that other machines reach')
-    .option('--allow-host <name>', 'a name that other machines call it by; may be repeated', repeated)
+    .option('--port <number>', 'the port to listen on; 0 for a free port', parsePort, 7654)
+    .option('--host <address>', 'the address to listen on', '127.0.0.1')
+    .option('--beyond-this-machine', 'allow a non-loopback address')
+    .option('--allow-host <name>', 'accept this name in the Host header; repeatable', repeated)
     .addOption(
       new Option(
         '--token-file <file>',
-        'a file with the token that each request must carry (default: ~/.tenure/agent-token, made if missing)',
+        'the file with the bearer token (default: ~/.tenure/agent-token, created if missing)',
       ).env('TENURE_AGENT_TOKEN_FILE'),
     )
-    .option('--no-token', 'let every program and every user of this machine send requests')
+    .option('--no-token', 'disable authentication, so that any local process can send requests')
     .addHelpText(
       'after',
       '\nExamples:\n  $ tenure agent billing\n  $ examples/http/lease.sh http://127.0.0.1:7654 billing worker-1 ./charge-invoices.sh',
@@ -58,7 +57,7 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
   const { words, connection, options, print, note, json } = call;
   const { port, host, tokenFile, beyondThisMachine, allowHost, cluster } = options;
   await firstLook(call);
-  // Loaded here: no other command has use for a server.
+  // Loaded lazily, to keep the start-up of other commands short.
   const { startAgent } = await import('../../../http/agent/agent.js');
   const agent = await startAgent({
     ...{ tableName: connection.tableName, client: connection.client, port, host, beyondThisMachine },
@@ -70,16 +69,19 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
   });
   const { url } = agent;
   if (options.json) json({ url, tokenFile: agent.tokenFile });
-  else print(`The lease API answers at ${url}; ${url}/openapi.json says what to ask.`);
+  else print(`The lease API is listening on ${url}; see ${url}/openapi.json.`);
   if (agent.tokenFile === undefined) {
-    note('tenure: no token is needed: every program and every user of this machine can act as any candidate.');
+    note('tenure: authentication is disabled: any process on this machine can act as any candidate.');
   } else if (!options.json) print(`Each request needs the token in ${agent.tokenFile}.`);
   await untilTerminated();
   await agent.close();
   return EXIT.done;
 }
 
-/** What can never work ends the agent now, before a program relies on it; an outage, or one bad record, is waited out. */
+/**
+ * Fails fast on a permanent error, before a client relies on the agent. An outage or one malformed record is only
+ * reported.
+ */
 async function firstLook({ words: [name], connection, note }: CommandCall<AgentFlags>): Promise<void> {
   try {
     if (name === undefined) return void (await electionNames(connection.client, connection.tableName));

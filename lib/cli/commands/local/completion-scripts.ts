@@ -1,7 +1,7 @@
 /**
- * The scripts by which shells complete `tenure`. Each asks `tenure complete -- words...`, which answers with a suggestion a
- * line, and what it is after a tab. Names and ids come from the table, so others have written them: each script has the
- * shell itself quote what is inserted, and none evaluates what it is given.
+ * Shell completion scripts. Each calls `tenure complete -- words...`, which prints one suggestion per line, with its
+ * description after a tab. Names and ids come from the table and are untrusted, so each script has the shell quote what
+ * it inserts, and none evaluates its input.
  */
 
 const BASH = `# bash completion for tenure
@@ -15,7 +15,7 @@ _tenure() {
 }
 complete -o default -F _tenure tenure`;
 
-/** `compadd` quotes what it inserts, unless it is asked not to. */
+/** `compadd` quotes inserted text by default. */
 const ZSH = `#compdef tenure
 _tenure() {
   local line
@@ -28,7 +28,7 @@ _tenure() {
 }
 if [[ \${funcstack[1]} == _tenure ]]; then _tenure "$@"; else compdef _tenure tenure; fi`;
 
-/** fish quotes what comes from a command. */
+/** fish quotes the output of a command substitution. */
 const FISH = `# fish completion for tenure
 function __tenure_complete
     set -l before (commandline -opc)
@@ -37,7 +37,7 @@ function __tenure_complete
 end
 complete -c tenure -f -a '(__tenure_complete)'`;
 
-/** The empty word that is being written is lost on the way to a program before PowerShell 7.3: quotes stand for it. */
+/** PowerShell before 7.3 drops empty arguments, so an empty current word is passed as a pair of quotes. */
 const POWERSHELL = `# PowerShell completion for tenure
 Register-ArgumentCompleter -Native -CommandName tenure -ScriptBlock {
   param($word, $line, $cursor)

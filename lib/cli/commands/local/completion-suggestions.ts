@@ -7,23 +7,23 @@ export interface Suggestion {
   readonly about: string;
 }
 
-/** What is in the table that the line is about; asked only where it may stand. `given` are the words before. */
+/** Looks up names in the table, only when they are needed. `given` holds the preceding words. */
 export interface Names {
   elections(given: readonly string[]): Promise<string[]>;
-  /** The standbys of an election, where candidates are listed. */
+  /** The standbys of an election that has a roster. */
   standbys(given: readonly string[], election: string): Promise<string[]>;
 }
 
-/** @param written all words after the program's name, as they stand on the line; the last one may be empty */
+/** @param written the words after the program name, as typed; the last may be empty */
 export async function suggest(program: Command, written: readonly string[], names: Names): Promise<Suggestion[]> {
   const words = written.map(unquoted);
   const current = words.at(-1) ?? '';
   const { command, operands, awaiting, verbatim } = walk(program, words.slice(0, -1));
-  if (verbatim) return []; // a command of the user's own
+  if (verbatim) return []; // the user's own command
   const matching = (found: Suggestion[]) => found.filter(({ value }) => value.startsWith(current));
   const given = words.slice(0, -1);
   if (awaiting?.long === '--to' && operands[0] !== undefined) {
-    return matching(asWords(await names.standbys(given, operands[0]), 'stands by'));
+    return matching(asWords(await names.standbys(given, operands[0]), 'a standby'));
   }
   if (awaiting !== undefined) return matching(choices(awaiting));
   const [, flag, start] = /^(--[^=]+)=(.*)$/.exec(current) ?? [];
@@ -56,21 +56,21 @@ export async function suggest(program: Command, written: readonly string[], name
   );
 }
 
-/** By the name of an argument: what may stand there, as the names of elections tell it. Clusters and pools have one each. */
+/** Derives the values of an argument from election names. Every cluster and pool has an election of its own. */
 const KINDS: Readonly<Record<string, { about: string; of(election: string): string | undefined }>> = {
   election: { about: 'an election', of: (name) => name },
   cluster: { about: 'a cluster', of: (name) => /^cluster\.(.+)$/.exec(name)?.[1] },
   pool: { about: 'a pool', of: (name) => /^work\.(.+\.[^.]+)$/.exec(name)?.[1]?.replace(/\.(?=[^.]+$)/, '/') },
 };
 
-/** Others have written them: none that cannot be seen whole, and none that would be an option. */
+/** Names are untrusted: drops those with invisible characters and those that look like options. */
 const asWords = (names: readonly string[], about: string): Suggestion[] =>
   names.filter((name) => isPlain(name) && !name.startsWith('-')).map((value) => ({ value, about }));
 
-/** What a shell makes of a word, but for what it would evaluate. */
+/** Removes shell quoting without evaluating anything. */
 const unquoted = (word: string): string => word.replace(/\\(.)|['"]/g, '$1');
 
-/** Where the words before the current one lead. */
+/** Parses the words before the current one. */
 function walk(program: Command, words: readonly string[]) {
   let command = program;
   const operands: string[] = [];
@@ -93,7 +93,7 @@ function walk(program: Command, words: readonly string[]) {
   return { command, operands, awaiting, verbatim: false };
 }
 
-/** Its own, and those of the commands above it. */
+/** The command's options, including inherited ones. */
 function optionsOf(command: Command): Option[] {
   const help = command.createHelp();
   return [...help.visibleOptions(command), ...globalOptions(command)];

@@ -1,4 +1,7 @@
-/** `tenure completion <shell>`: the script by which a shell completes commands, options, and names of elections. */
+/**
+ * `tenure completion <shell>` prints a completion script, which calls the hidden `tenure complete` for suggestions.
+ * Suggestions are derived from the command definitions.
+ */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Argument, type Command } from 'commander';
 import type { CommandCall, ToAction } from '../../command.js';
@@ -9,29 +12,30 @@ import { electionNames } from '../election/table-scan.js';
 import { COMPLETION_SCRIPTS } from './completion-scripts.js';
 import { type Names, suggest } from './completion-suggestions.js';
 
-/** A shell that completes a word does not wait longer for names. */
+/** The time limit for fetching names from the table. */
 const PATIENCE_MS = 1_500;
 export function registerCompletion(program: Command, toAction: ToAction): void {
   program
     .command('completion')
-    .summary('the completion script of a shell')
+    .summary('print a shell completion script')
     .description(
-      'Prints a script that completes commands, options, names of elections, clusters and pools, and standbys (`transfer --to`).',
+      'Prints a script that completes commands, options, the names of elections, clusters and pools, and the ' +
+        'standbys for `transfer --to`. Names are omitted if the table takes more than 1.5 s.',
     )
     .addArgument(new Argument('<shell>', 'your shell').choices(Object.keys(COMPLETION_SCRIPTS)))
     .addHelpText(
       'after',
       `
 Examples:
-  $ source <(tenure completion bash)           in ~/.bashrc
-  $ source <(tenure completion zsh)            in ~/.zshrc, after compinit
+  $ source <(tenure completion bash)   # in ~/.bashrc
+  $ source <(tenure completion zsh)    # in ~/.zshrc, after compinit
   $ tenure completion fish > ~/.config/fish/completions/tenure.fish
   > tenure completion powershell | Out-String | Invoke-Expression`,
     )
     .action(toAction(completion));
   program
     .command('complete', { hidden: true })
-    .description('What the completion scripts ask: `complete -- words...`.')
+    .description('Prints suggestions for the completion scripts: `complete -- words...`.')
     .argument('[words...]')
     .action(toAction<object>((call) => complete(program, call)));
 }
@@ -52,12 +56,12 @@ async function complete(program: Command, { words, options }: CommandCall<object
         return roster.filter(({ present, leads }) => present && !leads).map(({ id }) => id);
       }),
   };
-  // As they are, for they hold no control character: a tab stands between the two.
+  // Written unescaped: suggestions contain no control characters, and the tab is the separator.
   for (const { value, about } of await suggest(program, words, names)) writeOut(`${value}\t${about}\n`);
   return EXIT.done;
 }
 
-/** The table that the line being written asks for. */
+/** The connection options on the line being completed. */
 function tableGiven(words: readonly string[], options: SharedOptions): SharedOptions {
   const given = (name: string) => {
     const at = words.lastIndexOf(`--${name}`);
@@ -72,7 +76,7 @@ function tableGiven(words: readonly string[], options: SharedOptions): SharedOpt
   };
 }
 
-/** Silence, where they cannot be had soon: nobody wants an error within the line. */
+/** Returns no names on an error or a timeout, because a message would garble the line being typed. */
 async function quietly(
   options: SharedOptions,
   ask: (connection: Connection, client: DynamoDBClient) => Promise<string[]>,

@@ -1,4 +1,4 @@
-/** `tenure console [election...]`: elections in the browser, as they go. */
+/** `tenure console [election...]`: serves the live web console. */
 import type { Command } from 'commander';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, usage } from '../../failure.js';
@@ -16,14 +16,13 @@ interface ConsoleFlags extends ProtocolFlags {
 export function registerConsole(program: Command, toAction: ToAction): void {
   program
     .command('console')
-    .summary('elections in the browser, as they go')
+    .summary('serve a live view of elections for the browser')
     .description(
-      'Serves a page on this machine that shows who leads, what is left of the lease, who comes next and what happened ' +
-        'before, until Ctrl-C. The whole address, with its token, allows to challenge and revoke; without the token the page ' +
-        'only shows. Without an election: all of the table, which is scanned for new ones every 30 s.',
+      'Serves the web console on 127.0.0.1 until Ctrl-C. The URL with the token allows challenging and revoking; ' +
+        'without the token the page is read-only.',
     )
-    .argument('[election...]', 'the names of elections; all if left out')
-    .option('--port <number>', 'where it listens on 127.0.0.1; 0 for a free one', parsePort, 7655)
+    .argument('[election...]', 'election names (default: all, by a table scan every 30 s)')
+    .option('--port <number>', 'the port to listen on; 0 for a free port', parsePort, 7655)
     .option('--cell <name>', 'show this cell instead: its tree, sessions and gateways')
     .addOption(protocolOption())
     .addHelpText('after', '\nExamples:\n  $ tenure console billing\n  $ tenure console --cell shop')
@@ -34,15 +33,15 @@ async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
   const { words, connection, options, print, json } = call;
   const { client, tableName } = connection;
   if (options.cell !== undefined) return serveCell(call, options.cell);
-  const found = await electionNames(client, tableName); // what cannot be read at all ends the command
-  // Loaded here: no other command has use for a server.
+  const found = await electionNames(client, tableName); // fail fast if the table cannot be read
+  // Loaded lazily, to keep the start-up of other commands short.
   const { startConsole, tableSource } = await import('../../../console/console.js');
   const elections = words.length > 0 ? words : () => electionNames(client, tableName);
   const page = await startConsole({ source: tableSource({ tableName, client, elections }), port: options.port });
   if (options.json) json({ url: page.url, viewUrl: page.viewUrl, elections: words.length > 0 ? words : found });
   else {
     print(page.url);
-    print(`Ctrl-C ends it. To look on without the buttons: ${page.viewUrl}`);
+    print(`Ctrl-C stops it. Read-only view: ${page.viewUrl}`);
   }
   await untilTerminated();
   await page.close();
@@ -51,7 +50,7 @@ async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
 
 async function serveCell(call: CommandCall<ConsoleFlags>, cell: string): Promise<number> {
   const { words, connection, options, print, json } = call;
-  if (words.length > 0) throw usage('--cell shows a cell, and no elections: leave one of them out.');
+  if (words.length > 0) throw usage('--cell cannot be combined with election names.');
   const { client, tableName } = connection;
   await checkCellTable(call, cell);
   const { openCellConsole } = await import('../../../console/cell-source.js');

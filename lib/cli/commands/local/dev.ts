@@ -13,7 +13,7 @@ import { terminationSignal } from '../../process/termination.js';
 import { defaultTable, type TableKind } from '../../tables.js';
 
 const DEFAULT_PORT = 8000;
-/** The SDK would prefer a profile to the keys, and would send the token of other keys along with these. */
+/** The SDK would prefer a profile to the dummy keys, and would send a stale session token with them. */
 const UNSET = ['AWS_PROFILE', 'AWS_SESSION_TOKEN'];
 
 type Tables = Readonly<Record<TableKind, string>>;
@@ -30,16 +30,17 @@ export function registerDev(program: Command, toAction: ToAction): void {
     .command('dev')
     .summary('start a local DynamoDB with all tables')
     .description(
-      'Starts a DynamoDB on 127.0.0.1, creates the tables for elections, tasks and cells, prints the environment that points ' +
-        'programs at it, and runs until Ctrl-C or SIGTERM. It needs no AWS account and never contacts AWS.',
+      'Starts a DynamoDB on 127.0.0.1, creates the tables for elections, tasks and cells, and runs until Ctrl-C, ' +
+        'SIGTERM or SIGHUP. It needs no AWS account and never contacts AWS. It prints shell commands that set the ' +
+        'endpoint, a Region, dummy credentials and the table names; open a new terminal to use real AWS again.',
     )
     .option('--port <port>', 'the port to listen on; 0 for a free port', parsePort, DEFAULT_PORT)
     .option('--file <path>', 'keep the data in this file (default: in memory)')
     .addOption(
-      new Option('--engine <name>', 'the engine to run (default: dynoxide if it is installed)').choices([
-        'dynoxide',
-        'dynamodb-local',
-      ]),
+      new Option(
+        '--engine <name>',
+        'the engine (default: the one that wrote --file, else dynoxide if installed)',
+      ).choices(['dynoxide', 'dynamodb-local']),
     )
     .addOption(new Option('--env', 'only print the environment, and start nothing').conflicts(['file', 'engine']))
     .addHelpText(

@@ -1,4 +1,4 @@
-/** A pool of a cluster, as `shop/sums` names it on a command line. The pool's plan knows the table of its tasks. */
+/** Opens the pool that an argument such as `shop/sums` names. The pool's plan records its tasks table. */
 
 import { isTenureError, show } from '../../../base/errors.js';
 import type { Cluster, ClusterOptions } from '../../../cluster/index.js';
@@ -9,23 +9,23 @@ import { Failure, usage } from '../../failure.js';
 import { createCommandOf, defaultTable } from '../../tables.js';
 
 export interface OpenPool {
-  /** As it was named. */
+  /** The argument as given. */
   readonly title: string;
   readonly cluster: Cluster;
   readonly pool: Workforce;
 }
 
 export interface PoolFlags {
-  /** Of a pool that was never used: it is made then. */
+  /** The table for a new pool, which is then created. */
   readonly tasksTable?: string;
 }
 
-export const POOL_HELP = 'the cluster and the pool, as in shop/sums';
-export const TASKS_TABLE_HELP = 'for a pool that was never used: the table of its tasks (default: TENURE_WORK_TABLE)';
+export const POOL_HELP = 'the cluster and pool, as in shop/sums';
+export const TASKS_TABLE_HELP = 'the tasks table for a new pool (default: TENURE_WORK_TABLE)';
 
 /**
- * Opens the pool that the first word names, and closes it when `use` has ended.
- * @throws Failure if it was never used, and no table is named for it
+ * Opens the pool that the first argument names, and closes it when `use` settles.
+ * @throws Failure if the pool does not exist and no tasks table is given
  */
 export async function withPool(
   { words, connection, warn }: CommandCall<object>,
@@ -37,19 +37,20 @@ export async function withPool(
   if (!clusterName || !name || rest.length > 0) {
     throw usage(`The pool must be named with its cluster, as in shop/sums, but is ${show(title)}.`);
   }
-  const { Workforce, listPools } = await import('../../../workforce/index.js'); // few commands have use for it
+  const { Workforce, listPools } = await import('../../../workforce/index.js'); // loaded lazily
   await using cluster = await connection.cluster(clusterName, ofCluster);
   const known = (await listPools(cluster)).find((pool) => pool.name === name);
   const tableName = known?.tableName ?? tasksTable;
   if (tableName === undefined) {
     throw usage(
-      `Pool ${show(name)} was never used in cluster ${show(clusterName)}. \`tenure pools ${clusterName}\` shows which were. ` +
-        `For a new one, name the table of its tasks: --tasks-table ${defaultTable('tasks')}`,
+      `Pool ${show(name)} does not exist in cluster ${show(clusterName)}: see \`tenure pools ${clusterName}\`. ` +
+        `To create it, name its tasks table: --tasks-table ${defaultTable('tasks')}`,
     );
   }
   if (tasksTable !== undefined && plainTableName(tasksTable) !== plainTableName(tableName)) {
     warn(
-      `--tasks-table or TENURE_WORK_TABLE names ${show(tasksTable)}, which has no effect: ${title} already keeps its tasks in ` +
+      `--tasks-table or TENURE_WORK_TABLE names ${show(tasksTable)}, which has no effect: ${title} already keeps ` +
+        'its tasks in ' +
         `table ${show(tableName)}.`,
     );
   }
@@ -58,7 +59,7 @@ export async function withPool(
     return await use({ title, cluster, pool });
   } catch (error) {
     if (!isTenureError(error, 'TableMissing') || !error.message.includes(show(tableName))) throw error;
-    const remedy = `Make it with \`${createCommandOf('tasks', tableName)}\`.`;
+    const remedy = `Create it with \`${createCommandOf('tasks', tableName)}\`.`;
     throw new Failure(`There is no table ${show(tableName)} ${connection.place} for the tasks of ${title}. ${remedy}`);
   }
 }

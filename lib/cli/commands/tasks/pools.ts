@@ -1,4 +1,4 @@
-/** `tenure pools <cluster>` and `tenure lanes <cluster>/<pool>`: which member has which part of the work, and what waits there. */
+/** `tenure pools <cluster>` and `tenure lanes <cluster>/<pool>`: lane assignment and backlog. */
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
@@ -11,20 +11,20 @@ import { POOL_HELP, withPool } from './pool.js';
 export function registerPools(program: Command, toAction: ToAction): void {
   program
     .command('pools')
-    .summary('the pools of work of a cluster, a line each')
+    .summary('list the task pools of a cluster')
     .description(
-      'Lists the pools that were ever used in a cluster: how many members work there, and how many tasks are open. It reads the ' +
-        'plan and the index of each lane, and counts about 100 tasks in each: `600+` says that there are more.',
+      'Lists each pool with its workers and open tasks. It counts about 100 tasks per lane; a count such as ' +
+        '`600+` is a lower bound.',
     )
-    .argument('<cluster>', 'the name of the cluster')
+    .argument('<cluster>', 'the cluster name')
     .addHelpText('after', `\nExamples:\n  $ tenure pools shop\n  $ tenure pools shop --json | jq '.[] | .open'`)
     .action(toAction(listAll));
   program
     .command('lanes')
-    .summary('which member has which lane of a pool, and what waits there')
+    .summary('list the lanes of a pool, with owner and backlog')
     .description(
-      'Lists the lanes of a pool: the member that has each, how many tasks are open there, and for how long the oldest is due. A ' +
-        'lane without a member is given one within seconds, if there is a worker.',
+      'Lists each lane with its owner, its open tasks, and how long the oldest has been due. An unowned lane is ' +
+        'assigned within seconds if there is a worker.',
     )
     .argument('<pool>', POOL_HELP)
     .addHelpText(
@@ -35,7 +35,7 @@ export function registerPools(program: Command, toAction: ToAction): void {
 }
 
 async function listAll({ words, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
-  const { Workforce, listPools } = await import('../../../workforce/index.js'); // few commands have use for it
+  const { Workforce, listPools } = await import('../../../workforce/index.js'); // loaded lazily
   await using cluster = await connection.cluster(words[0]!);
   const pools = [];
   for (const { name, tableName } of await listPools(cluster)) {
@@ -57,7 +57,6 @@ async function listAll({ words, connection, options, print, note, json, style }:
   return EXIT.done;
 }
 
-/** A pool in one line. */
 function summaryOf(lanes: readonly LaneView[]) {
   return {
     lanes: lanes.length,

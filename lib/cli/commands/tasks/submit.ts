@@ -1,4 +1,7 @@
-/** `tenure submit <cluster>/<pool> [payload]`: one task, or one for each line of a file; and their results, if they are wanted. */
+/**
+ * `tenure submit <cluster>/<pool> [payload]`: submits one task, or one per line of a file, and optionally waits for the
+ * results.
+ */
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import type { Command } from 'commander';
@@ -27,7 +30,6 @@ interface SubmitFlags extends PoolFlags, WaitFlags {
 
 type Task = { readonly payload: unknown } & SubmitOptions;
 
-/** So many are submitted at a time. */
 const AT_A_TIME = 100;
 
 export function registerSubmit(program: Command, toAction: ToAction): void {
@@ -35,22 +37,26 @@ export function registerSubmit(program: Command, toAction: ToAction): void {
     .command('submit')
     .summary('submit tasks to a pool')
     .description(
-      'Submits a task and prints its key. The payload is JSON, from the command line or from standard input. With --file it submits a ' +
-        'task for each line; if a line is not JSON, it submits none.\n\nWith a --key it can be run again: of each key there is one ' +
-        'task, and one result. The tasks of a file then have the keys KEY-1, KEY-2 and so on.',
+      'Submits a task and prints its key. With --key the command is idempotent: each key has one task and one ' +
+        'result. With --file the keys are KEY-1, KEY-2 and so on, and nothing is submitted unless every line is ' +
+        'valid JSON.',
     )
     .argument('<pool>', POOL_HELP)
-    .argument('[payload]', 'JSON; a text needs its quotes: \'"hello"\'')
-    .option('--file <path>', 'a task for each line of this file; - for standard input')
-    .option('--key <text>', 'of each key there is one task (default: a new one is drawn)')
-    .option('--group <text>', 'tasks of one group are run by one worker at a time')
-    .option('--ordered', 'with --group: run one after the other, as they were submitted')
-    .option('--priority <number>', '1 to 3: the lower first (default: 2)', parseCount(1, 3))
-    .option('--delay <duration>', 'do not begin it before that')
-    .option('--max-tries <number>', 'after so many failures it has failed for good (default: 5)', parseCount(1, 100))
-    .option('--max-deaths <number>', 'it is dead when so many workers have died at it (default: 5)', parseCount(2, 100))
-    .option('--wait', 'print the results instead of the keys; Ctrl-C ends the waiting, not the tasks')
-    .option('--timeout <duration>', 'how long to wait (default: until they have ended)')
+    .argument('[payload]', 'JSON, so a string needs quotes: \'"hello"\' (default: standard input)')
+    .option('--file <path>', 'submit one task per line; - for standard input')
+    .option('--key <text>', 'the idempotency key (default: random)')
+    .option('--group <text>', 'run all tasks of this group on one worker at a time')
+    .option('--ordered', 'with --group: run the tasks one by one, in submission order')
+    .option('--priority <number>', '1 to 3; lower runs first (default: 2)', parseCount(1, 3))
+    .option('--delay <duration>', 'delay the start by this long')
+    .option('--max-tries <number>', 'fail permanently after this many failed tries (default: 5)', parseCount(1, 100))
+    .option(
+      '--max-deaths <number>',
+      'mark the task dead after this many workers have died running it (default: 5)',
+      parseCount(2, 100),
+    )
+    .option('--wait', 'print the results instead of the keys; Ctrl-C stops waiting, but not the tasks')
+    .option('--timeout <duration>', 'how long to wait (default: no limit)')
     .option('--tasks-table <name>', TASKS_TABLE_HELP)
     .addHelpText(
       'after',
@@ -65,7 +71,7 @@ Examples:
 
 async function submit(call: CommandCall<SubmitFlags>): Promise<number> {
   const { options, print, json } = call;
-  // Checked now: an error after the submission would hide the keys.
+  // Validated first, because an error after submitting would hide the keys.
   if (options.wait && options.timeout !== undefined) parseDurationMs('--timeout', options.timeout);
   const tasks = await tasksOf(call);
   const stop = terminationSignal();
@@ -83,17 +89,17 @@ async function submit(call: CommandCall<SubmitFlags>): Promise<number> {
   return withPool(call, submitAll, { tasksTable: requestedTasksTable(options.tasksTable) });
 }
 
-/** Submits them, in their order, until `stop` aborts. */
+/** Submits the tasks in order, until `stop` aborts. */
 async function* submitEach(
   { options, note }: CommandCall<SubmitFlags>,
   { pool }: OpenPool,
   tasks: readonly Task[],
   stop: AbortSignal,
 ): AsyncGenerator<Pick<Submitted, 'key'>> {
-  // A batch does not say which of its tasks were there before, and --json prints that.
+  // A batch does not report which tasks already existed, which --json prints.
   const isBatched = tasks.length > 1 && (options.wait || !options.json);
   const progress = new ProgressLine();
-  const again = options.key === undefined ? '' : ' Run it again: what was submitted stays as it is.';
+  const again = options.key === undefined ? '' : ' It is safe to run the command again: submitted tasks are kept.';
   let done = 0;
   try {
     while (done < tasks.length && !stop.aborted) {
@@ -104,19 +110,18 @@ async function* submitEach(
       progress.clear();
       yield* submitted;
       done += some.length;
-      if (tasks.length > done) progress.show(done, tasks.length, 'tasks are submitted');
+      if (tasks.length > done) progress.show(done, tasks.length, 'tasks submitted');
     }
   } catch (error) {
     progress.clear();
-    if (tasks.length > 1)
-      note(`tenure: ${done} of ${tasks.length} tasks were submitted, and perhaps some more.${again}`);
+    if (tasks.length > 1) note(`tenure: At least ${done} of ${tasks.length} tasks were submitted.${again}`);
     throw error;
   }
   progress.clear();
   if (done < tasks.length) note(`tenure: Interrupted: ${done} of ${tasks.length} tasks were submitted.${again}`);
 }
 
-/** Everything is read and checked before the first is submitted. */
+/** Reads and validates all tasks before any is submitted. */
 async function tasksOf({ words: [, payload], options }: CommandCall<SubmitFlags>): Promise<Task[]> {
   const { file, key, group, ordered, priority, delay, maxTries, maxDeaths } = options;
   const delayMs = delay === undefined ? undefined : parseDurationMs('--delay', delay);
@@ -127,7 +132,7 @@ async function tasksOf({ words: [, payload], options }: CommandCall<SubmitFlags>
     return [{ payload: await payloadOf(what, json), key, ...common }];
   }
   if (payload !== undefined)
-    throw usage(`With --file there is no payload on the command line, but there is ${show(payload)}.`);
+    throw usage(`--file cannot be combined with a payload argument, but found ${show(payload)}.`);
   const lines = (file === '-' ? await text(process.stdin) : readFileSync(file, 'utf8')).split('\n');
   const tasks: Task[] = [];
   for (const [at, line] of lines.entries()) {
@@ -138,7 +143,7 @@ async function tasksOf({ words: [, payload], options }: CommandCall<SubmitFlags>
   return tasks;
 }
 
-/** @throws Failure for what is not JSON, TenureError for what is too large */
+/** @throws Failure for invalid JSON, TenureError for an oversized payload */
 async function payloadOf(what: string, json: string): Promise<unknown> {
   const { jsonText } = await import('../../../workforce/tasks/json-text.js');
   let payload: unknown;

@@ -1,6 +1,6 @@
 /**
- * The user's command for one task: its payload comes in on standard input, and what it prints is the result. It ends with the task:
- * before any other worker may begin it, all processes of its group are dead.
+ * Runs the user's command for one task, with the payload on standard input and the result on standard output. If the
+ * task is lost, the command's whole process group is dead before another worker can start it.
  */
 import { realClock, sleep } from '../../../base/clock.js';
 import { anySet, firstOf, Latch } from '../../../base/latch.js';
@@ -17,19 +17,19 @@ import { ErrorOutput, Output } from './task-output.js';
 
 export interface TaskCommandOptions {
   readonly command: readonly string[];
-  /** What each command finds in its environment, beside its task. */
+  /** Variables for every command, in addition to those of its task. */
   readonly environment: NodeJS.ProcessEnv;
-  /** The limit of one try; undefined for none. */
+  /** The time limit of one try. */
   readonly timeoutMs: number | undefined;
-  /** Given each line that a command writes to standard error. */
+  /** Receives each line of a command's standard error. */
   readonly note: (key: string, line: string) => void;
 }
 
-/** From SIGTERM to SIGKILL, for a command that has time. */
+/** The time from SIGTERM to SIGKILL, if the task's deadline allows it. */
 const GRACE_MS = 5_000;
-/** Of the time that the task is surely had: the rest is for SIGKILL. */
+/** The share of the task's remaining lease that the command may use. The rest is a margin for SIGKILL. */
 const KEPT_SHARE = 0.98;
-/** What a process that has left the group keeps open is not waited for any longer. */
+/** How long to wait for the pipes to close. A process that left the group can hold them open. */
 const LAST_WORDS_MS = 1_000;
 
 export class TaskCommands {
@@ -40,15 +40,15 @@ export class TaskCommands {
     private readonly options: TaskCommandOptions,
   ) {}
 
-  /** Kills all commands, and gives their tasks back. Call it when this worker begins nothing more. */
+  /** Kills all commands and gives their tasks back. Call it after the worker has stopped claiming tasks. */
   kill(): void {
     this.#end.set();
   }
 
   /**
    * Runs the command for a task.
-   * @returns what it has printed: JSON, or else a text
-   * @throws GiveBack if the task is lost, or the command was killed; Error the end of standard error, if it has failed
+   * @returns its standard output, parsed as JSON if possible
+   * @throws GiveBack if the task was lost or the command was killed; Error with the tail of standard error if it failed
    */
   async run(task: Task): Promise<unknown> {
     const { command, timeoutMs, note } = this.options;
@@ -62,12 +62,12 @@ export class TaskCommands {
     try {
       await Promise.race([deadline.isKept, anySet(stop)]);
       if (!stop.isSet) {
-        group.piped.stdin.on('error', () => {}); // it need not read its payload
+        group.piped.stdin.on('error', () => {}); // the command may ignore its input
         group.piped.stdin.end(JSON.stringify(task.payload));
         group.go();
       }
       const ended = await Promise.race([group.ended, anySet(stop)]);
-      // By the clock, too: a process that stood still has not heard of it yet.
+      // Check the clock too: after a process pause the signal may not have fired yet.
       if (this.#end.isSet || task.signal.aborted || task.remainingMs() <= 0) {
         await group.end(this.#end.isSet ? 0 : leftUntil(deadline.last()) / 2);
         throw new GiveBack();
@@ -77,7 +77,7 @@ export class TaskCommands {
       void Promise.all([output.closed, errors.closed]).then(() => said.set());
       await sleep(realClock, LAST_WORDS_MS, said);
       if (ended?.code === 0) return output.value();
-      const how = ended === undefined ? 'ended by --timeout' : howItEnded(ended);
+      const how = ended === undefined ? 'stopped by --timeout' : howItEnded(ended);
       throw new Error([how, errors.text()].filter(Boolean).join(': '));
     } finally {
       over.set();
@@ -86,7 +86,7 @@ export class TaskCommands {
       this.enforcer.release(group.pid);
     }
   }
-  /** Has the group killed before another worker may begin the task, whatever becomes of this process. */
+  /** Has the enforcer kill the group before another worker can start the task, even if this process hangs or dies. */
   #keepDeadline(group: ProcessGroup, task: Task, over: Latch): { isKept: Promise<void>; last(): Deadline } {
     let last: Deadline;
     const enforce = () => {

@@ -1,16 +1,16 @@
 /** What the command of a task prints: its result, and the reason where it fails. Neither fills the memory, however much it is. */
 import type { Readable } from 'node:stream';
 
-/** More than any result may have: what is cut here is refused as too large. */
+/** Larger than any valid result, so truncated output is always rejected as too large. */
 const MOST_BYTES = 65_536;
-/** So much of the end of standard error is the error of the task. */
+/** The length of the tail of standard error that becomes the task's error. */
 const END_CHARS = 320;
-/** A longer line is noted in parts. */
+/** Longer lines are forwarded in parts. */
 const LINE_CHARS = 4_096;
 
 const closing = (stream: Readable): Promise<void> => new Promise((resolve) => stream.once('close', resolve));
 
-/** Standard output. */
+/** Collects standard output, in bounded memory. */
 export class Output {
   readonly closed: Promise<void>;
   readonly #parts: Buffer[] = [];
@@ -24,7 +24,7 @@ export class Output {
     });
   }
 
-  /** JSON as its value, anything else as a text without its last line feed; undefined for nothing. */
+  /** The output as parsed JSON, or else as text without the final newline. Undefined if it is empty. */
   value(): unknown {
     const text = Buffer.concat(this.#parts).toString('utf8');
     if (text.trim() === '') return undefined;
@@ -36,7 +36,7 @@ export class Output {
   }
 }
 
-/** Standard error: passed on line by line, and its end kept. */
+/** Forwards standard error line by line, and keeps its tail. */
 export class ErrorOutput {
   readonly closed: Promise<void>;
   #end = '';
@@ -57,7 +57,7 @@ export class ErrorOutput {
     stream.once('close', () => this.#line !== '' && note(this.#line));
   }
 
-  /** The end of it. */
+  /** The tail. */
   text(): string {
     return this.#end.replace(/^[\udc00-\udfff]/, '').trim(); // the cut may have split a surrogate pair
   }

@@ -1,4 +1,4 @@
-/** Waiting for the results of tasks, and printing them as they come: Ctrl-C ends the waiting, and not the tasks. */
+/** Waits for task results and prints them. Ctrl-C stops waiting, but not the tasks. */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,12 +16,12 @@ export interface WaitFlags {
   readonly timeout?: string;
 }
 
-/** More keys than that are no command line for people. */
+/** Beyond this many keys, the printed command reads them from a file. */
 const MOST_NAMED = 10;
 
 /**
- * Prints a line for each task that has ended, in the order of the keys.
- * @param stop ends the waiting. Default: a signal to this process
+ * Prints one line per finished task, in the order of `keys`.
+ * @param stop stops waiting. Default: a termination signal
  */
 export async function printResults(
   { options, print, note, json }: CommandCall<WaitFlags>,
@@ -35,7 +35,7 @@ export async function printResults(
   const { signal, release } = anySignal(stop, late.signal);
   const progress = new ProgressLine();
   let [ended, failed] = [0, 0];
-  const showProgress = () => progress.show(ended, keys.length, 'tasks have ended');
+  const showProgress = () => progress.show(ended, keys.length, 'tasks finished');
   try {
     showProgress();
     for await (const result of pool.gather(keys, { signal })) {
@@ -49,7 +49,7 @@ export async function printResults(
   } catch (error) {
     if (!signal.aborted) throw error;
     progress.clear();
-    note(`tenure: The tasks go on. To wait again: ${waitAgain(title, keys.slice(ended))}`);
+    note(`tenure: The tasks are still open. To wait again: ${waitAgain(title, keys.slice(ended))}`);
     return EXIT.timedOut;
   } finally {
     progress.clear();
@@ -59,7 +59,7 @@ export async function printResults(
   return failed > 0 ? EXIT.notDone : EXIT.done;
 }
 
-/** A command to paste. Many keys are in a file, and `xargs` reads them. */
+/** The command line that resumes waiting. Many keys go into a file for `xargs`. */
 function waitAgain(title: string, keys: readonly string[]): string {
   const command = `tenure task wait ${title}${keys.some((key) => key.startsWith('-')) ? ' --' : ''}`;
   if (keys.length <= MOST_NAMED) return `${command} ${keys.map(quoted).join(' ')}`;
@@ -68,7 +68,7 @@ function waitAgain(title: string, keys: readonly string[]): string {
   return `xargs ${command} < ${quoted(file)}`;
 }
 
-/** One word for a shell, and for `xargs`. */
+/** Quotes one argument for a shell or `xargs`. */
 const quoted = (text: string): string => (/^[\w./:@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 const lineOf = ({ key, state, value, error }: TaskResult): string =>

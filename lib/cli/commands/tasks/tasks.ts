@@ -1,4 +1,4 @@
-/** `tenure tasks <pool>` and `tenure task show|wait|cancel <pool> <key>`: the open tasks of a pool, and what becomes of one. */
+/** `tenure tasks <pool>` and `tenure task show|wait|cancel <pool> <key>`. */
 import type { Command } from 'commander';
 import { showMs, showTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
@@ -12,19 +12,18 @@ import { shortened } from '../election/operator-command.js';
 import { POOL_HELP, withPool } from './pool.js';
 import { printResults, type WaitFlags } from './task-results.js';
 
-const KEY_HELP = 'the key of the task: `tenure submit` prints it';
+const KEY_HELP = 'the task key, as printed by `tenure submit`';
 
 export function registerTasks(program: Command, toAction: ToAction): void {
   program
     .command('tasks')
-    .summary('the open tasks of a pool, a line each')
+    .summary('list the open tasks of a pool')
     .description(
-      'Lists tasks of a pool that have not ended, in the order in which they are begun. It reads the index of each lane, and each ' +
-        'task that it shows. `tenure pools` counts them.',
+      "Lists open tasks in the order in which they will start. It reads each lane's index, never the whole table.",
     )
     .argument('<pool>', POOL_HELP)
-    .option('--most <number>', 'how many: 1 to 1000', parseCount(1, 1000), 50)
-    .option('--dead', 'instead those that were given up within a week, because too many workers had died at them')
+    .option('--most <number>', 'the maximum number of tasks to list, up to 1000', parseCount(1, 1000), 50)
+    .option('--dead', 'list the dead tasks of the last week instead')
     .addHelpText(
       'after',
       `\nExamples:\n  $ tenure tasks shop/sums\n  $ tenure tasks shop/sums --dead\n  $ tenure tasks shop/sums --most 1000 --json | jq -r '.[] | select(.tries > 2) | .key'`,
@@ -32,12 +31,12 @@ export function registerTasks(program: Command, toAction: ToAction): void {
     .action(toAction(list));
   const task = program
     .command('task')
-    .summary('see, await or cancel one task')
-    .description('What becomes of one task of a pool. A task that has ended is kept for a week.');
+    .summary('show, wait for or cancel a task')
+    .description('Acts on individual tasks. A finished task is kept for a week.');
   task
     .command('show')
-    .summary('how a task stands')
-    .description('Shows a task: its state, its tries, its worker, its payload, and its result or its last error.')
+    .summary('show a task')
+    .description('Shows the state, tries, worker and payload of a task, and its result or last error.')
     .argument('<pool>', POOL_HELP)
     .argument('<key>', KEY_HELP)
     .addHelpText('after', '\nExamples:\n  $ tenure task show shop/sums order-17')
@@ -46,18 +45,18 @@ export function registerTasks(program: Command, toAction: ToAction): void {
     .command('wait')
     .summary('wait for the results of tasks')
     .description(
-      'Waits until the tasks have ended, and prints a line for each: its key, how it ended, and its result or its error. Ends with 5 ' +
-        'if one of them is not done.',
+      'Waits until the tasks finish, and prints the key, state, and result or error of each. Exits with 5 unless ' +
+        'all succeeded.',
     )
     .argument('<pool>', POOL_HELP)
     .argument('<key...>', KEY_HELP)
-    .option('--timeout <duration>', 'how long to wait (default: until they have ended)')
+    .option('--timeout <duration>', 'how long to wait (default: no limit)')
     .addHelpText('after', '\nExamples:\n  $ tenure task wait shop/sums order-17 order-18 --timeout 10m')
     .action(toAction<WaitFlags>((call) => withPool(call, (opened) => printResults(call, opened, call.words.slice(1)))));
   task
     .command('cancel')
     .summary('cancel a task')
-    .description('Cancels a task. A worker that runs it is not interrupted, but its result is refused.')
+    .description('Cancels a task. A worker that is running it is not interrupted, but its result is rejected.')
     .argument('<pool>', POOL_HELP)
     .argument('<key>', KEY_HELP)
     .addHelpText('after', '\nExamples:\n  $ tenure task cancel shop/sums order-17')
@@ -77,13 +76,15 @@ function list(call: CommandCall<{ readonly most: number; readonly dead?: boolean
     else if (tasks.length === 0) note(`No task is ${options.dead ? 'dead' : 'open'} in ${title}.`);
     else for (const line of asTable(HEAD, tasks.map(row), style)) print(line);
     if (isMore)
-      note(`tenure: there are more than ${options.most}: --most shows up to 1000, \`tenure lanes\` counts open ones.`);
+      note(
+        `tenure: there are more than ${options.most}: --most lists up to 1000, and \`tenure lanes\` counts open tasks.`,
+      );
     for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);
     return malformed.length > 0 ? EXIT.failed : EXIT.done;
   });
 }
 
-/** How an open task stands, and since when; until when, if it is put off. */
+/** A task's displayed state, and the time spent in it. For a delayed task, the time remaining. */
 function progressOf({ state, worker, dueAt = 0 }: TaskView): [string, string] {
   if (state !== 'open') return [state, '-'];
   const lateMs = Date.now() - dueAt;
@@ -109,7 +110,7 @@ function showOne(call: CommandCall<object>): Promise<number> {
     const { checkTaskKey } = await import('../../../workforce/tasks/submission.js');
     const task = await taskNow(pool.context, checkTaskKey('key', words[1]));
     if (options.json) json(task ?? null);
-    else if (task === undefined) note(`${title} has no task ${show(words[1])}. One that has ended is kept for a week.`);
+    else if (task === undefined) note(`${title} has no task ${show(words[1])}. Finished tasks are kept for a week.`);
     else for (const line of linesOf(task)) print(line);
     return task === undefined ? EXIT.nobody : EXIT.done;
   });
@@ -123,7 +124,7 @@ function linesOf(task: TaskView): string[] {
     ['due', dueAt === undefined ? undefined : showTime(dueAt)],
     ['worker', worker],
     ['failed', tries > 0 ? `${tries} times` : undefined],
-    ['deaths', deaths > 0 ? `${deaths} workers have died at it, or lost it` : undefined],
+    ['deaths', deaths > 0 ? `${deaths} workers died running it, or lost it` : undefined],
     ['payload', JSON.stringify(payload)],
     ['result', value === undefined ? undefined : JSON.stringify(value)],
     ['error', error],
@@ -140,8 +141,8 @@ function cancel(call: CommandCall<object>): Promise<number> {
   return withPool(call, async ({ pool, title }) => {
     const cancelled = await pool.cancel(key);
     if (options.json) json({ key, cancelled });
-    else if (cancelled) print(`${key} in ${title} is cancelled.`);
-    else note(`${key} in ${title} had ended before, or does not exist: nothing was cancelled.`);
+    else if (cancelled) print(`Cancelled ${key} in ${title}.`);
+    else note(`${key} in ${title} has already finished or does not exist: nothing was cancelled.`);
     return cancelled ? EXIT.done : EXIT.nobody;
   });
 }

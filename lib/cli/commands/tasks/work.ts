@@ -1,4 +1,7 @@
-/** `tenure work <cluster>/<pool> -- command...`: joins the cluster, and runs the command for each task that falls to this worker. */
+/**
+ * `tenure work <cluster>/<pool> -- command...`: joins the cluster and runs the command for each task assigned to this
+ * worker.
+ */
 import { constants } from 'node:os';
 import type { Command } from 'commander';
 import { anySet, Latch } from '../../../base/latch.js';
@@ -29,24 +32,25 @@ export function registerWork(program: Command, toAction: ToAction): void {
     .command('work')
     .summary('run a command for each task of a pool')
     .description(
-      'Joins the cluster as a member, and runs the command for each task that falls to it, in a process group of its own. The ' +
-        'payload comes in on standard input, as JSON. What the command prints on standard output is the result: JSON, or a text. ' +
-        'With another exit code than 0 the task has failed, and is tried again later; the end of standard error is the reason.\n\n' +
-        'If this worker loses a task, the whole group is killed before another worker begins it. SIGTERM, SIGINT, SIGHUP and ' +
-        'SIGQUIT end it when what is running has ended. A second one kills the commands, and gives their tasks back.\n\n' +
-        'The command finds TENURE_CLUSTER, TENURE_POOL, TENURE_TASK_KEY, TENURE_TASK_TRIES and TENURE_TASK_TOKEN (the fencing ' +
-        'token) in its environment.',
+      'Joins the cluster and runs the command for each task, with the JSON payload on standard input. Standard ' +
+        'output is the result: JSON or text, at most 8 KB. A non-zero exit code fails the try, with the tail of ' +
+        'standard error as the reason, and the task is retried later.\n\n' +
+        "If this worker loses a task, the command's process group is killed before another worker starts it. " +
+        'SIGTERM, SIGINT, SIGHUP and SIGQUIT let running tasks finish. A second signal kills the commands and ' +
+        'gives their tasks back.\n\n' +
+        "The command's environment has TENURE_CLUSTER, TENURE_POOL, TENURE_TASK_KEY, TENURE_TASK_TRIES and " +
+        'TENURE_TASK_TOKEN (the fencing token).',
     )
     .usage('[options] <pool> -- <command> [arguments...]')
     .argument('<pool>', POOL_HELP)
     .argument('<command...>', 'the command and its arguments, after --')
-    .option('--concurrency <number>', 'how many tasks at a time', parseCount(1, 1000), 1)
-    .option('--timeout <duration>', 'the limit of one try: the command is ended then, and the try has failed')
-    .option('--lease <duration>', 'how long a member may be silent: the same for all members of the cluster', '30s')
-    .option('--id <text>', "this member's name (default: host, process and a random part)")
+    .option('--concurrency <number>', 'the number of tasks to run at once', parseCount(1, 1000), 1)
+    .option('--timeout <duration>', 'stop the command and fail the try after this long')
+    .option('--lease <duration>', 'the membership lease; must be the same for all members', '30s')
+    .option('--id <text>', 'the member id (default: host name, pid and a random suffix)')
     .option('--zone <text>', "this member's zone")
     .option('--tasks-table <name>', TASKS_TABLE_HELP)
-    .option('--quiet', 'say nothing but errors')
+    .option('--quiet', 'print only errors')
     .addHelpText(
       'after',
       `
@@ -60,7 +64,8 @@ Examples:
 function work(call: CommandCall<WorkFlags>): Promise<number> {
   const { words, options } = call;
   const command = words.slice(1);
-  if (process.platform === 'win32') throw new Failure('`tenure work` needs process groups, which Windows has not.');
+  if (process.platform === 'win32')
+    throw new Failure('`tenure work` needs process groups, which Windows does not have.');
   const timeoutMs = options.timeout === undefined ? undefined : parseDurationMs('--timeout', options.timeout);
   const leaseMs = parseDurationMs('--lease', options.lease);
   refuseSwallowedFlags(command);
@@ -81,9 +86,9 @@ async function workIn(
     const { message } = explainError(error, connection);
     if (isNews(message)) tell('error', message);
   });
-  await pool.context.tasks.read('-'); // what can never work ends the command now
+  await pool.context.tasks.read('-'); // fail fast on a permanent error
   const [clusterName, poolName] = words[0]!.split('/');
-  const work = await import('./task-command.js'); // it loads what no other command needs
+  const work = await import('./task-command.js'); // loaded lazily
   const enforcer = new DeadlineEnforcerClient();
   enforcer.start();
   const commands = new work.TaskCommands(enforcer, {
@@ -94,7 +99,7 @@ async function workIn(
   const [stop, stopNow] = [new Latch(), new Latch()];
   let exitCode: number = EXIT.done;
   const release = onEnding((signal, again) => {
-    tell('asked to end', `${signal}: ${again ? 'the commands are killed' : 'ends when what is running has ended'}`);
+    tell('asked to end', `${signal}: ${again ? 'killing the commands' : 'stopping when the running tasks finish'}`);
     if (again) exitCode = EXIT.bySignal + constants.signals[signal];
     (again ? stopNow : stop).set();
   });
@@ -107,12 +112,12 @@ async function workIn(
       throw error;
     });
     if (me === undefined) return exitCode;
-    tell('works', `works as ${me.id}`, { member: me.id });
+    tell('works', `working as ${me.id}`, { member: me.id });
     const worker = pool.work(me, reported(commands, tell), { concurrency: options.concurrency });
     stopNow.onceSet(() => commands.kill());
     await anySet(stop, me.signal);
     await worker.close();
-    if (!stop.isSet) throw me.signal.reason; // another process has joined under its id
+    if (!stop.isSet) throw me.signal.reason; // another process joined with the same id
     await me.leave();
     return exitCode;
   } finally {
@@ -123,11 +128,11 @@ async function workIn(
 
 type Tell = (event: string, sentence: string, facts?: object) => void;
 
-/** What is done for each task, with a word at its beginning and at its end. */
+/** The task handler, which also reports the start and end of each task. */
 function reported(commands: TaskCommands, tell: Tell): Handler {
   return async (task) => {
     const { key } = task;
-    tell('begins', `begins ${key}`, { key });
+    tell('begins', `starting ${key}`, { key });
     try {
       const result = await commands.run(task);
       tell('done', `${key} is done`, { key });
@@ -139,7 +144,7 @@ function reported(commands: TaskCommands, tell: Tell): Handler {
   };
 }
 
-/** Says what happens on standard error, as `tenure run` does. */
+/** Reports events on standard error, like `tenure run`. */
 function reporter({ options, note }: CommandCall<WorkFlags>, pool: string): Tell {
   return (event, sentence, facts = {}) => {
     if (options.quiet && !['error', 'failed', 'stderr'].includes(event)) return;

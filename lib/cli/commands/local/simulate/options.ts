@@ -21,21 +21,20 @@ export interface SimulateFlags {
 }
 
 export const MOST_CANDIDATES = 20;
-/** A network that is slower than that is a fault, and there are faults for it. */
+/** Longer delays are injected as faults. */
 const USUAL_DELAY_MS = 50;
-/** One thing at a time: a candidate that was away is back, and has seen the lease, before the next happens. */
+/** Long enough for a restarted candidate to observe the lease before the next fault. */
 const USUAL_PACE_LEASES = 6;
 const LONGEST_PACE_LEASES = 1_000;
 
-/** As the shell likes them: without spaces. */
+/** A fault's name on the command line, without spaces. */
 const wordOf = (fault: string): string => fault.replaceAll(' ', '-');
 export const FAULT_WORDS: readonly string[] = ['none', ...FAULTS.map(wordOf)];
 
-/** Takes one `--fault` more. */
+/** Parses one occurrence of `--fault`. */
 export function faultOf(text: string, before: readonly (Fault | 'none')[] = []): readonly (Fault | 'none')[] {
   const fault = text === 'none' ? text : FAULTS.find((one) => wordOf(one) === wordOf(text));
-  if (fault === undefined)
-    throw new InvalidArgumentError(`There is no such fault. There are: ${FAULT_WORDS.join(', ')}.`);
+  if (fault === undefined) throw new InvalidArgumentError(`Unknown fault. Choose from: ${FAULT_WORDS.join(', ')}.`);
   return [...before, fault];
 }
 
@@ -48,29 +47,28 @@ export function wholeFrom(least: number, most: number): (text: string) => number
 
 export function partOf(text: string): number {
   if (/^\d*\.?\d+$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('It must be a part of a lease, such as 0.01.');
+  throw new InvalidArgumentError('It must be a fraction of the lease, such as 0.01.');
 }
 
-/** The faults that are asked for; undefined leaves them to the seed. */
+/** The requested faults, or undefined to let the seed choose. */
 export function faultsOf({ fault }: SimulateFlags, plan: Plan | undefined): readonly Fault[] | undefined {
   if (fault === undefined) return undefined;
   const faults = fault.filter((one) => one !== 'none');
   if (faults.length < fault.length && faults.length > 0) {
-    throw usage(
-      `--fault none leaves every fault out, but ${wordOf(faults[0]!)} is asked for too. Leave one of them out.`,
-    );
+    throw usage(`--fault none cannot be combined with --fault ${wordOf(faults[0]!)}.`);
   }
   const never = plan && faults.find((one) => NEVER_PLANNED.includes(one));
   if (never !== undefined) {
     throw usage(
-      `--fault ${wordOf(never)} is not for worlds with timings of your own: there all candidates are processes with the ` +
-        'same lease. Leave the fault out, or all of --lease, --heartbeat, --drift, --candidates, --delay and --pace.',
+      `--fault ${wordOf(never)} cannot be combined with fixed timings, where all candidates are processes with ` +
+        'the same lease. Remove the fault, or all of --lease, --heartbeat, --drift, --candidates, --delay and ' +
+        '--pace.',
     );
   }
   return faults;
 }
 
-/** The worlds' timings, if any of them is given: the library's own for what is left out. */
+/** The fixed timings, if any timing flag is given. Omitted ones take the library's defaults. */
 export function planOf({ lease, heartbeat, drift, candidates, delay, pace }: SimulateFlags): Plan | undefined {
   if ([lease, heartbeat, drift, candidates, delay, pace].every((flag) => flag === undefined)) return undefined;
   const timings = timingsOf({ lease, heartbeat, drift });
@@ -79,15 +77,16 @@ export function planOf({ lease, heartbeat, drift, candidates, delay, pace }: Sim
   const maxDelayMs = delay === undefined ? Math.min(USUAL_DELAY_MS, slowestMs) : parseDurationMs('--delay', delay);
   if (maxDelayMs < 1 || maxDelayMs > slowestMs) {
     throw usage(
-      `--delay must be from 1ms to ${slowestMs}ms, half of the time-out of a request (${requestTimeoutMs} ms, half a heartbeat): ` +
-        `a slower network lets no answer come in time. It is ${JSON.stringify(delay)}.`,
+      `--delay must be from 1ms to ${slowestMs}ms, but is ${JSON.stringify(delay)}. With a longer delay no reply ` +
+        `arrives within the request timeout (${requestTimeoutMs} ms, half a heartbeat).`,
     );
   }
   const [leastMs, mostMs] = [Math.ceil(leaseMs / 10), LONGEST_PACE_LEASES * leaseMs];
   const paceMs = pace === undefined ? USUAL_PACE_LEASES * leaseMs : parseDurationMs('--pace', pace);
   if (paceMs < leastMs || paceMs > mostMs) {
     throw usage(
-      `--pace must be from a tenth of the lease to a thousand leases (${showMs(leastMs)} to ${showMs(mostMs)}), but is ` +
+      `--pace must be from a tenth of the lease to a thousand leases (${showMs(leastMs)} to ${showMs(mostMs)}), ` +
+        'but is ' +
         `${JSON.stringify(pace)}.`,
     );
   }
@@ -101,7 +100,7 @@ function timingsOf({ lease = '10s', heartbeat, drift }: Pick<SimulateFlags, 'lea
   return timingsFromFlags(parseDurationMs('--lease', lease), (leaseMs) => ({ leaseMs, renewMs, drift }), FLAGS);
 }
 
-/** The one command that runs this seed again, with the same worlds. */
+/** The command line that reproduces a seed. */
 export function repeating(seed: number, flags: SimulateFlags): string {
   const { fault = [], lease, heartbeat, drift, candidates, delay, pace } = flags;
   const given = { lease, heartbeat, drift, candidates, delay, pace };

@@ -1,4 +1,4 @@
-/** What simulated worlds have shown, in words. Pure: the same worlds give the same words. */
+/** Formats simulation results. The output depends only on the results, so it is reproducible. */
 
 import { showMs, showSeconds } from '../../../../base/durations.js';
 import { resolveTimings } from '../../../../lease/timing.js';
@@ -11,7 +11,7 @@ import { inColumns } from '../../../output/style.js';
 
 export const grouped = (n: number): string => Math.round(n).toLocaleString('en');
 
-/** What was summed over many worlds. */
+/** The totals of many simulations. */
 export function totalsLines(totals: Totals): string[] {
   const { sums, readsAtRest, violated } = totals;
   return inColumns([
@@ -19,21 +19,21 @@ export function totalsLines(totals: Totals): string[] {
     ['relays', grouped(sums.relays)],
     ['simulated time', longTime(sums.simulatedMs)],
     ['events', grouped(sums.events)],
-    ['fenced writes refused', grouped(sums.refusedStamps)],
+    ['fenced writes rejected', grouped(sums.refusedStamps)],
     ...injectedRows(totals),
-    ['reads a heartbeat and standby, at rest', readsAtRest === undefined ? 'none seen' : readsAtRest.toFixed(3)],
-    ['worlds with a violation', grouped(violated.length)],
+    ['idle reads per heartbeat and standby', readsAtRest === undefined ? 'none seen' : readsAtRest.toFixed(3)],
+    ['simulations with a violation', grouped(violated.length)],
   ]);
 }
 
-/** How often each fault has struck. */
+/** The count of each injected fault. */
 const injectedRows = ({ injected }: Totals): string[][] =>
   injected.map(([kind, count]) => [`  ${kind}`, grouped(count)]);
 
-/** The same, for one world. */
+/** The fault counts of one simulation. */
 export function injectedLines(totals: Totals): string[] {
   const rows = injectedRows(totals);
-  return rows.length === 0 ? ['nothing went wrong'] : ['what went wrong, requests and all', ...inColumns(rows)];
+  return rows.length === 0 ? ['no faults injected'] : ['injected faults', ...inColumns(rows)];
 }
 
 const YEAR_MS = 31_557_600_000;
@@ -41,14 +41,14 @@ const longTime = (ms: number): string => (ms >= YEAR_MS / 10 ? `${(ms / YEAR_MS)
 
 const AFTER: Readonly<Record<Cause, string>> = {
   crash: 'a crash',
-  standstill: 'a standstill',
-  expired: 'a lease run out',
-  revoked: 'a revoke',
+  standstill: 'a pause',
+  expired: 'a lease expiry',
+  revoked: 'a revocation',
   resigned: 'a resignation',
   'handed over': 'a hand-over',
 };
 
-/** @param inMs where all leases were the same; in leases otherwise */
+/** @param inMs report times instead of multiples of the lease; only meaningful if all leases were equal */
 export function spreadLines(totals: Totals, inMs: boolean): string[] {
   const rows = totals.spreads.map(({ cause, times, ms, leases }) => {
     const shown = inMs
@@ -56,14 +56,14 @@ export function spreadLines(totals: Totals, inMs: boolean): string[] {
       : [leases.p50, leases.p90, leases.max].map((n) => `${n.toFixed(2)} leases`);
     return [AFTER[cause], grouped(times), ...shown];
   });
-  if (rows.length === 0) return ['nobody had to follow a leader'];
-  return inColumns([['NOBODY LED AFTER', 'TIMES', 'P50', 'P90', 'MAX'], ...rows]);
+  if (rows.length === 0) return ['no failovers'];
+  return inColumns([['NO LEADER AFTER', 'TIMES', 'P50', 'P90', 'MAX'], ...rows]);
 }
 
-/** Timings are compared by these: to the hundredth of a second. */
+/** Precise to 10 ms, so that timings can be compared. */
 const preciseMs = (ms: number): string => (ms < 995 ? `${Math.round(ms)} ms` : showSeconds(ms, 2));
 
-export const RESTLESS = `S12: more than ${MOST_READS} reads a heartbeat and standby, though nothing happened`;
+export const RESTLESS = `S12: more than ${MOST_READS} reads per heartbeat and standby while idle`;
 
 const COLOURS: Partial<Record<LogKind, 'yellow' | 'green' | 'red' | 'bold' | 'dim'>> = {
   fault: 'yellow',
@@ -74,7 +74,7 @@ const COLOURS: Partial<Record<LogKind, 'yellow' | 'green' | 'red' | 'bold' | 'di
   violation: 'red',
 };
 
-/** What happened in one world, a line each. */
+/** The timeline of one simulation, one line per entry. */
 export function timelineLines(timeline: readonly LogEntry[], style: Style): string[] {
   return timeline.map(({ atMs, kind, what }) => {
     const colour = COLOURS[kind];
@@ -82,14 +82,14 @@ export function timelineLines(timeline: readonly LogEntry[], style: Style): stri
   });
 }
 
-/** Down to a thousandth: two candidates may act within one. */
+/** Precise to the millisecond, because candidates can act within one. */
 
 export function faultsOn({ faults }: Settings): string[] {
   const all = Object.entries(faults);
   return all.filter(([, rate]) => rate > 0).map(([fault]) => fault);
 }
 
-/** What one world is like. */
+/** The settings of one simulation. */
 export function worldLines(settings: Settings): string[] {
   const { leaseMs, processes, functions, bias, notices, succession } = settings;
   const candidates = [counted(processes, 'process', 'processes'), counted(functions, 'function', 'functions')];
@@ -98,13 +98,13 @@ export function worldLines(settings: Settings): string[] {
     ['candidates', candidates.filter((text) => text !== undefined).join(', ')],
     ...paceRows({ ...settings, renewMs }),
     ['faults', faultsOn(settings).join(', ') || 'none'],
-    ['leans towards', bias ?? 'nothing'],
-    ['succession', succession ?? 'the quickest'],
-    ['death notices', notices ? 'by queue' : 'none'],
+    ['biased towards', bias ?? 'nothing'],
+    ['succession', succession ?? 'the fastest'],
+    ['expiry timers', notices ? 'by queue' : 'none'],
   ]);
 }
 
-/** What all worlds of a plan have in common. */
+/** The settings that all simulations with fixed timings share. */
 export function planLines({ candidates, timings, ...network }: Plan): string[] {
   return inColumns([
     ['candidates', counted(candidates, 'process', 'processes')!],
@@ -119,7 +119,7 @@ function paceRows({ leaseMs, renewMs, drift, maxDelayMs, paceMs }: Pace): string
     ['timings', `lease ${showMs(leaseMs)}, heartbeat ${showMs(renewMs)}, drift ${drift}`],
     ['network', `up to ${showMs(maxDelayMs)} each way`],
   ];
-  return paceMs === undefined ? rows : [...rows, ['pace', `something happens every ${showMs(paceMs)} on average`]];
+  return paceMs === undefined ? rows : [...rows, ['fault rate', `one fault every ${showMs(paceMs)} on average`]];
 }
 
 function counted(n: number, one: string, many: string): string | undefined {

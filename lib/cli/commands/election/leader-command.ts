@@ -1,32 +1,31 @@
 /**
- * The user's command during a term: started when the term begins, with a deadline that each heartbeat extends, and ended
- * with the leadership, before any other candidate may lead.
+ * Runs the user's command for one term. Each heartbeat extends the command's deadline, and the command is stopped
+ * before any other candidate can lead.
  */
 
-import { isTenureError } from '../../../../base/errors.js';
-import { anySet } from '../../../../base/latch.js';
-import { guardianProcess } from '../../../../election/guardian/guardian-process.js';
-import type { Election, Leadership, LostReason } from '../../../../index.js';
-import { givenEnvironment } from '../../../../local/engine/quiet-sdk.js';
+import { isTenureError } from '../../../base/errors.js';
+import { anySet } from '../../../base/latch.js';
+import { guardianProcess } from '../../../election/guardian/guardian-process.js';
+import type { Election, Leadership, LostReason } from '../../../index.js';
+import { givenEnvironment } from '../../../local/engine/quiet-sdk.js';
 import {
   type Deadline,
   type DeadlineEnforcerClient,
   deadlineIn,
   leftUntil,
-} from '../../../process/deadline-enforcer-client.js';
-import { type Ended, ProcessGroup } from '../../../process/process-group.js';
+} from '../../process/deadline-enforcer-client.js';
+import { type Ended, ProcessGroup } from '../../process/process-group.js';
 
-/** The command, and the time that it has to end. */
 export interface LeaderCommandOptions {
   readonly command: readonly string[];
   readonly tableName: string;
-  /** Between SIGTERM and SIGKILL, in ms. */
+  /** The time from SIGTERM to SIGKILL. */
   readonly graceMs: number;
-  /** How long before the lease's end SIGKILL is sent, in ms; the enforcer sends it after half of that. */
+  /** How long before the lease expires SIGKILL is sent. The enforcer sends its own after half of this margin. */
   readonly killMs: number;
 }
 
-/** How the command ended: by itself, or with the leadership. */
+/** How the command ended: it exited by itself, or leadership was lost. */
 export type CommandEnd = { readonly ended: Ended } | { readonly lost: LostReason; readonly killed: boolean };
 
 export class LeaderCommand {
@@ -44,27 +43,30 @@ export class LeaderCommand {
     });
   }
 
-  /** To the command, if one runs. */
+  /** Sends a signal to the command, if it is running. */
   forward(signal: NodeJS.Signals): void {
     this.#group?.signalCommand(signal);
   }
 
-  /** Ends the command at once. */
+  /** Kills the command's process group. */
   kill(): void {
     this.#group?.signal('SIGKILL');
   }
 
-  /** Runs it for one term. @param note is called with what happens, in a sentence */
+  /**
+   * Runs the command for one term.
+   * @param note receives progress messages
+   */
   async run(leadership: Leadership, note: (sentence: string) => void): Promise<CommandEnd> {
     const group = new ProcessGroup(this.options.command, this.#environment(leadership.term));
     this.#group = group;
     guardianProcess.killFirst(group.pid);
     const stopListening = this.election.on('heartbeat', () => this.#keepDeadline(group, leadership));
     try {
-      // Not before the deadline is enforced: otherwise nothing is run.
+      // The command must not start until the enforcer has its deadline.
       await Promise.race([this.#keepDeadline(group, leadership), anySet(leadership.signal)]);
       if (!leadership.signal.aborted) {
-        note(`runs ${this.options.command[0]} (process ${group.pid})`);
+        note(`running ${this.options.command[0]} (process ${group.pid})`);
         group.go();
       }
       return await this.#untilTheEnd(group, leadership, note);
@@ -83,10 +85,11 @@ export class LeaderCommand {
   ): Promise<CommandEnd> {
     const over = anySet(leadership.signal);
     const first = await Promise.race([group.ended, over]);
-    // The signal reads the clock: a command that the enforcer has killed in the meantime has not ended by itself.
+    // Reading the signal checks the clock, so a command that the enforcer killed does not count as having exited by
+    // itself.
     if (first !== undefined && !leadership.signal.aborted) {
       if (group.isThere()) {
-        note('the command has ended and left others of its group behind: they are ended too');
+        note('the command exited and left processes in its group: stopping them');
         await group.end(this.options.graceMs);
       }
       return { ended: first };
@@ -94,18 +97,19 @@ export class LeaderCommand {
     const lost = reasonOf(leadership);
     const graceMs = this.#graceMs(leadership, lost);
     note(
-      `the leadership ends (${lost}): ${graceMs > 0 ? `SIGTERM, and SIGKILL after ${Math.round(graceMs)} ms` : 'SIGKILL'}`,
+      `leadership is ending (${lost}): ` +
+        `${graceMs > 0 ? `SIGTERM, and SIGKILL after ${Math.round(graceMs)} ms` : 'SIGKILL'}`,
     );
     const killed = await group.end(graceMs);
     return { lost, killed };
   }
 
-  /** The time for the command's own end: less than what is left of the lease, because no other candidate may lead until then. */
+  /** The grace period, capped by the remaining lease, after which another candidate can lead. */
   #graceMs(leadership: Leadership, lost: LostReason): number {
     const { graceMs, killMs } = this.options;
     const left = leadership.remainingMs();
     if (left > 0) return Math.max(0, Math.min(graceMs, left - killMs));
-    // Of a revoked term the lease is still waited out, unless its holder was declared dead.
+    // Standbys wait out the lease of a revoked term, unless its holder was declared dead.
     if (lost !== 'revoked' || this.#wasDeclaredDead || this.#deadline === undefined) return 0;
     return Math.max(0, Math.min(graceMs, leftUntil(this.#deadline) - killMs / 2));
   }

@@ -1,4 +1,4 @@
-/** Many simulated worlds, on all cores, with reports of the progress. */
+/** Runs a range of seeds on all cores, and reports progress. */
 import type { Task } from '../../../../simulation/election/seeds.js';
 import { CORES, inThreads } from '../../../../simulation/election/threads.js';
 import { Totals } from '../../../../simulation/election/totals.js';
@@ -7,8 +7,8 @@ import { grouped } from './report.js';
 const NOTE_EVERY_MS = 5_000;
 
 /**
- * @param file the thread's program
- * @param note prints the progress, and how long it took: what differs from run to run
+ * @param file the worker thread's module
+ * @param note prints progress and elapsed time, the only output that varies between runs
  */
 export async function runMany<T extends Task>(
   file: string,
@@ -26,10 +26,12 @@ export async function runMany<T extends Task>(
     if (performance.now() - saidAt < NOTE_EVERY_MS) return;
     saidAt = performance.now();
     const { violated, sums } = totals;
-    note(`${grouped(sums.seeds)} of ${grouped(seeds)} worlds, ${violated.length} violated, ${seconds().toFixed(0)} s`);
+    note(
+      `${grouped(sums.seeds)} of ${grouped(seeds)} simulations, ${violated.length} failed, ${seconds().toFixed(0)} s`,
+    );
   });
   const { sums } = totals;
-  if (sums.seeds !== seeds) throw new Error(`Only ${sums.seeds} of ${seeds} worlds were run: a thread ended early.`);
-  note(`took ${seconds().toFixed(1)} s on ${CORES} cores: ${(seeds / seconds()).toFixed(0)} worlds a second`);
+  if (sums.seeds !== seeds) throw new Error(`Only ${sums.seeds} of ${seeds} simulations ran: a thread exited early.`);
+  note(`took ${seconds().toFixed(1)} s on ${CORES} cores: ${(seeds / seconds()).toFixed(0)} simulations per second`);
   return totals;
 }

@@ -1,13 +1,13 @@
 /** What a call of `tenure run` asks for, checked: the candidate's timings, the command's, and for how long all of it may go on. */
 
-import { show } from '../../../../base/errors.js';
-import type { ElectionOptions } from '../../../../index.js';
-import type { Timings } from '../../../../lease/timing.js';
-import type { Order } from '../../../../names/succession.js';
-import { usage } from '../../../failure.js';
-import { parseDurationMs } from '../../../option-values.js';
-import { timingsFromFlags } from '../../../timing-flags.js';
-import type { Limits } from './limits.js';
+import { show } from '../../../base/errors.js';
+import type { ElectionOptions } from '../../../index.js';
+import type { Timings } from '../../../lease/timing.js';
+import type { Order } from '../../../names/succession.js';
+import { usage } from '../../failure.js';
+import { parseDurationMs } from '../../option-values.js';
+import { timingsFromFlags } from '../../timing-flags.js';
+import type { Limits } from './run-limits.js';
 
 export interface RunFlags {
   readonly id?: string;
@@ -27,12 +27,11 @@ export interface RunFlags {
 }
 
 interface RunSettings {
-  /** Of the candidate. */
   readonly candidate: Partial<ElectionOptions> & Timings;
-  /** From SIGTERM to SIGKILL, and what SIGKILL may take: both before the lease ends. */
+  /** The time from SIGTERM to SIGKILL, and the margin for SIGKILL to take effect. Both end before the lease does. */
   readonly graceMs: number;
   readonly killMs: number;
-  /** It ends when the command has ended, or when the leadership is lost. */
+  /** Whether to exit when the command exits. */
   readonly once: boolean;
   readonly endsWhenLost: boolean;
   readonly limits: Limits;
@@ -40,16 +39,16 @@ interface RunSettings {
 
 const FLAGS = { leaseMs: '--lease', renewMs: '--heartbeat', stepDownMs: '--grace' };
 
-/** @throws Failure that names the flag, what was expected, and what came */
+/** @throws Failure naming the invalid flag */
 export function settingsOf(flags: RunFlags): RunSettings {
   const { id, succession, value, priority } = flags;
   const duration = (name: 'heartbeat' | 'grace' | 'wait' | 'apart' | 'timeout') => {
     const text = flags[name];
     return text === undefined ? undefined : parseDurationMs(`--${name}`, text);
   };
-  if (!/^\d+$/.test(priority)) throw usage(`--priority must be a whole number from 0, but is ${show(priority)}.`);
+  if (!/^\d+$/.test(priority)) throw usage(`--priority must be a non-negative integer, but is ${show(priority)}.`);
   const [renewMs, grace, waitMs] = [duration('heartbeat'), duration('grace'), duration('wait')];
-  // What the command needs to end is what the candidate steps down before its lease ends.
+  // The step-down margin is the time that stopping the command can take.
   const graceFor = (leaseMs: number) => grace ?? Math.floor(leaseMs * 0.1);
   const killFor = (leaseMs: number) => Math.max(20, Math.floor(leaseMs * 0.02));
   const timings = timingsFromFlags(

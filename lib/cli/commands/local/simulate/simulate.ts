@@ -1,13 +1,12 @@
-/** `tenure simulate`: the shipping election in worlds of their own time, with faults, to see what it does before it is deployed. */
+/** `tenure simulate`: runs the production election code in virtual time, with injected faults. */
 import { type Command, Option } from 'commander';
-import type { Outcome } from '../../../simulation/election/run.js';
-import type { Task } from '../../../simulation/election/seeds.js';
-import type { Constraints } from '../../../simulation/election/settings.js';
-import { inThreads, WORKER } from '../../../simulation/election/threads.js';
-import { Totals } from '../../../simulation/election/totals.js';
-import type { CommandCall, ToAction } from '../../command.js';
-import { EXIT } from '../../failure.js';
-import { runMany } from './simulate/many.js';
+import type { Outcome } from '../../../../simulation/election/run.js';
+import type { Task } from '../../../../simulation/election/seeds.js';
+import type { Constraints } from '../../../../simulation/election/settings.js';
+import { inThreads, WORKER } from '../../../../simulation/election/threads.js';
+import { Totals } from '../../../../simulation/election/totals.js';
+import type { CommandCall, ToAction } from '../../../command.js';
+import { EXIT } from '../../../failure.js';
 import {
   FAULT_WORDS,
   faultOf,
@@ -18,7 +17,7 @@ import {
   repeating,
   type SimulateFlags,
   wholeFrom,
-} from './simulate/options.js';
+} from './options.js';
 import {
   faultsOn,
   grouped,
@@ -29,45 +28,41 @@ import {
   timelineLines,
   totalsLines,
   worldLines,
-} from './simulate/report.js';
+} from './report.js';
+import { runMany } from './run-seeds.js';
 
-/** So many violated worlds are shown in full. */
+/** The number of failed simulations that are shown in full. */
 const MOST_SHOWN = 5;
 
 export function registerSimulate(program: Command, toAction: ToAction): void {
   program
     .command('simulate')
-    .summary('your timings in simulated worlds, with faults')
+    .summary('test your timings against simulated faults')
     .description(
-      'Runs the election of this package in simulated worlds: candidates that crash, stand still or are cut off, requests that ' +
-        'are lost or late, clocks that err. After every event each promise is asked. It uses no table and no network, and a day ' +
-        'takes seconds. The same seed and options give the same output.\n\nOne world is shown from beginning to end; of many ' +
-        '(--seeds) it shows how long nobody led. Timings, number of candidates and faults come from the seed. With any of --lease, ' +
-        "--heartbeat, --drift, --candidates, --delay and --pace they are yours, the library's own where left out, and crashes and " +
-        'the like come one at a time.',
+      'Runs the election code in virtual time, with crashes, pauses, partitions, lost or late requests and clock ' +
+        'drift, and checks the guarantees after every event. It uses no table or network, and the same seed and ' +
+        'options give the same output. One seed prints a timeline; --seeds prints failover statistics.\n\n' +
+        'By default the seed chooses the timings, candidates and faults. Any option from --lease on fixes the ' +
+        'timings instead, with the defaults shown, and injects crashes and pauses one at a time.',
     )
-    .option('--seed <number>', 'the world, or the first of them', wholeFrom(0, 999_999_999), 1)
-    .option('--seeds <number>', 'how many worlds, on all cores', wholeFrom(1, 10_000_000))
+    .option('--seed <number>', 'the seed, or the first of several', wholeFrom(0, 999_999_999), 1)
+    .option('--seeds <number>', 'the number of simulations, run on all cores', wholeFrom(1, 10_000_000))
     .addOption(
-      new Option('--fault <name>', 'this fault, and no other that is not named (again and again)')
-        .choices(FAULT_WORDS)
-        .argParser(faultOf),
+      new Option('--fault <name>', 'inject only this fault; repeatable').choices(FAULT_WORDS).argParser(faultOf),
     )
-    .option('--lease <duration>', 'how long a leader leads after a heartbeat (10s)')
+    .option('--lease <duration>', 'the lease duration (10s)')
     .option('--heartbeat <duration>', 'the heartbeat period (3/10 of the lease)')
-    .option('--drift <part>', 'by how much of a lease clocks may err (0.01)', partOf)
-    .option('--candidates <number>', 'how many processes stand for office (3)', wholeFrom(1, MOST_CANDIDATES))
-    .option('--delay <duration>', 'the longest way of a request to the table, and of its answer back (50ms)')
-    .option('--pace <duration>', 'the mean time between two crashes, standstills and the like (6 leases)')
+    .option('--drift <part>', 'the maximum clock drift, as a fraction of the lease (0.01)', partOf)
+    .option('--candidates <number>', 'the number of candidates (3)', wholeFrom(1, MOST_CANDIDATES))
+    .option('--delay <duration>', 'the maximum one-way network delay (50ms)')
+    .option('--pace <duration>', 'the mean time between faults (6 leases)')
     .addHelpText(
       'after',
       `
 Examples:
-  $ tenure simulate --seed 7                                   one world, line by line
-  $ tenure simulate --seeds 500                                many, with all faults
-  $ tenure simulate --lease 10s --heartbeat 3s --fault kill --seeds 500
-                                                               how long nobody leads after a crash, with these timings
-  $ tenure simulate --lease 10s --fault none --seeds 100       what they cost while nothing happens`,
+  $ tenure simulate --seed 7
+  $ tenure simulate --lease 10s --heartbeat 3s --fault kill --seeds 500   # failover times after a crash
+  $ tenure simulate --lease 10s --fault none --seeds 100                  # steady-state requests`,
     )
     .action(toAction(simulate));
 }
@@ -78,7 +73,7 @@ async function simulate(call: CommandCall<SimulateFlags>): Promise<number> {
   return call.options.seeds === undefined ? one(call, asked) : many(call, asked, call.options.seeds);
 }
 
-/** One world, in a thread of its own: what it leaves behind ends with the thread. */
+/** Runs one simulation in a worker thread, so that anything it leaks ends with the thread. */
 async function one({ options, print, json, style }: CommandCall<SimulateFlags>, asked: Constraints): Promise<number> {
   const { seed } = options;
   const totals = new Totals();
@@ -108,8 +103,8 @@ async function one({ options, print, json, style }: CommandCall<SimulateFlags>, 
       for (const line of [...worldLines(settings), '', ...timelineLines(timeline, style), '']) print(line);
       for (const line of [...injectedLines(totals), '', ...spreadLines(totals, true), '']) print(line);
     }
-    if (held) print(style.green(`Every invariant held, asked after each of ${grouped(totals.sums.events)} events.`));
-    else for (const line of [...violations.map((text) => style.red(text)), `repeat it: ${repeat}`]) print(line);
+    if (held) print(style.green(`Every invariant held after each of ${grouped(totals.sums.events)} events.`));
+    else for (const line of [...violations.map((text) => style.red(text)), `to reproduce: ${repeat}`]) print(line);
   }
   return held ? EXIT.done : EXIT.failed;
 }
@@ -119,7 +114,7 @@ async function many(call: CommandCall<SimulateFlags>, asked: Constraints, seeds:
   const { seed: from } = options;
   const totals = await runMany<Task>(WORKER, { from, end: from + seeds, options: asked }, note);
   const { sums, violated, spreads, readsAtRest } = totals;
-  // The promise about reads is for the library's own timings.
+  // "Bounded traffic" is only guaranteed for the default timings.
   const restless = asked.plan === undefined && totals.restless;
   const shown = violated.slice(0, MOST_SHOWN).map((one) => ({ ...one, repeat: repeating(Number(one.seed), options) }));
   if (options.json) {
@@ -137,16 +132,16 @@ async function many(call: CommandCall<SimulateFlags>, asked: Constraints, seeds:
       restless,
     });
   } else {
-    print(`${grouped(seeds)} worlds: seeds ${from} to ${from + seeds - 1}`);
+    print(`${grouped(seeds)} simulations: seeds ${from} to ${from + seeds - 1}`);
     if (asked.plan !== undefined) for (const line of planLines(asked.plan)) print(line);
     for (const line of [...totalsLines(totals), '', ...spreadLines(totals, asked.plan !== undefined), '']) print(line);
     for (const { seed, violations, repeat } of shown) {
       print(style.red(`seed ${seed}:\n  ${violations.join('\n  ')}`));
-      print(`  repeat it: ${repeat}`);
+      print(`  to reproduce: ${repeat}`);
     }
     if (restless) print(style.red(RESTLESS));
     else if (violated.length === 0) {
-      print(style.green(`Every invariant held, asked after each of ${grouped(sums.events)} events.`));
+      print(style.green(`Every invariant held after each of ${grouped(sums.events)} events.`));
     }
   }
   return violated.length === 0 && !restless ? EXIT.done : EXIT.failed;

@@ -1,4 +1,4 @@
-/** Following the office over HTTP: by requests that wait for the next change, or by a stream of events. */
+/** Leadership changes over HTTP, by long polling or server-sent events. */
 import type { SSEStreamingApi } from 'hono/streaming';
 import { firstOf, Latch, type Once } from '../../base/latch.js';
 import { pulse } from '../server/keep-alive.js';
@@ -7,21 +7,21 @@ import { SharedOffice } from './shared-observer.js';
 import type { ApiTable } from './table.js';
 
 export class Observers {
-  /** Those that somebody asks for at present, and no others. */
+  /** Only the elections with a request in flight. */
   readonly #offices = new Map<string, SharedOffice>();
 
-  /** @param closing ends all that waits */
+  /** @param closing ends all long polls and streams */
   constructor(
     private readonly table: ApiTable,
     private readonly closing: Once,
   ) {}
 
-  /** The office as it stands. */
+  /** The current status. */
   now(election: string): Promise<Answer<'OfficeState'>> {
     return this.#share(election, (office) => office.now());
   }
 
-  /** The office as soon as its `change` is another one than `after`, or as it stands when the time is up. */
+  /** Returns the status as soon as its `change` differs from `after`, or the current status after `waitMs`. */
   next(election: string, { after, waitMs = 0 }: Asked<'ObserveQuery'>, gone: AbortSignal) {
     return this.#share(election, async (office) => {
       const present = await office.now();
@@ -41,7 +41,7 @@ export class Observers {
     });
   }
 
-  /** Writes an event for the present office, unless the client has seen it, and for every change from then on. */
+  /** Writes an event for the current status, unless the client has seen it, and then one for each change. */
   stream(stream: SSEStreamingApi, election: string, after: string | undefined): Promise<void> {
     return this.#share(election, async (office) => {
       const over = new Latch();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The profile of the environment that none of the AWS files has; undefined if it is there, or if none is asked for. */
+/** The value of AWS_PROFILE, if no AWS configuration file defines that profile. */
 export function unknownProfile(env: Environment = process.env): string | undefined {
   const profile = env.AWS_PROFILE;
   if (!profile) return undefined;
@@ -16,7 +16,7 @@ export function unknownProfile(env: Environment = process.env): string | undefin
   return files.some((file) => profilesIn(file).includes(profile)) ? undefined : profile;
 }
 
-/** The names in the heads of its sections: `[name]`, or `[profile name]`. */
+/** The names in a file's section headers: `[name]` or `[profile name]`. */
 function profilesIn(file: string): string[] {
   try {
     const heads = readFileSync(file, 'utf8').matchAll(/^\s*\[\s*(?:profile\s+)?["']?([^\]"']+?)["']?\s*\]/gm);

@@ -1,25 +1,25 @@
 /** When `tenure run` does not stand at all, and when it ends although nothing has failed: `--try`, `--apart`, `--wait`, `--timeout`. */
 
-import { realClock } from '../../../../base/clock.js';
-import { showMs } from '../../../../base/durations.js';
-import { patienceMs } from '../../../../election/campaign/try-run.js';
-import type { Election, LeaderStatus } from '../../../../index.js';
-import type { Timings } from '../../../../lease/timing.js';
-import { EXIT } from '../../../failure.js';
-import { stateOf } from '../leader-state.js';
+import { realClock } from '../../../base/clock.js';
+import { showMs } from '../../../base/durations.js';
+import { patienceMs } from '../../../election/campaign/try-run.js';
+import type { Election, LeaderStatus } from '../../../index.js';
+import type { Timings } from '../../../lease/timing.js';
+import { EXIT } from '../../failure.js';
+import { stateOf } from './leader-state.js';
 
 export interface Limits {
-  /** Not where another leads, or has led since. */
+  /** `--try`: give up if another candidate leads or wins. */
   readonly tries: boolean;
-  /** Not where the last term ended less than this ago. */
+  /** `--apart`: give up if the last term ended within this time. */
   readonly apartMs: number;
-  /** Not if it is not elected for so long. */
+  /** `--wait`: give up if not elected within this time. */
   readonly waitMs: number | undefined;
-  /** For so long in any case. */
+  /** `--timeout`: the overall limit. */
   readonly timeoutMs: number | undefined;
 }
 
-/** Why it does not stand, as the office is now. Clocks of two hosts are compared: `apartMs` must be more than they differ. */
+/** The reason not to campaign, if there is one. Compares two hosts' clocks, so `apartMs` must exceed their skew. */
 export function whyNotNow(office: LeaderStatus, { tries, apartMs }: Limits, now: number): string | undefined {
   const { holder, term, previous, vacatedAt, reason } = office;
   if (!tries) return undefined;
@@ -32,11 +32,11 @@ export function whyNotNow(office: LeaderStatus, { tries, apartMs }: Limits, now:
 }
 
 /**
- * Ends the run where a limit is reached.
+ * Ends the run when a limit is reached.
  * @param own the candidate's timings
- * @param found the office before it stood
- * @param end is given the exit code, and why
- * @returns takes the limits away
+ * @param found the leader's status before the campaign
+ * @param end receives the exit code and the reason
+ * @returns a function that cancels the limits
  */
 export function keepLimits(
   election: Election,
@@ -47,7 +47,7 @@ export function keepLimits(
 ): () => void {
   let hasLed = false;
   let term = found?.term;
-  // A leader that looks silent may be alive: to see its lease run out takes a lease, and a little.
+  // A leader that appears unresponsive may be alive, and observing its expiry takes slightly more than one lease.
   const seenOutMs = patienceMs(Math.max(own.leaseMs, found?.leaseMs ?? 0), own);
   const patience = waitMs ?? (tries ? seenOutMs : undefined);
   const after = (ms: number | undefined, then: () => void) => (ms === undefined ? () => {} : realClock.after(ms, then));
@@ -60,15 +60,13 @@ export function keepLimits(
       const isLater = term !== undefined && office.term > term;
       term ??= office.term;
       if (tries && !hasLed && isLater && leader !== election.id) {
-        end(EXIT.notLeading, `${leader} was quicker: term ${office.term} is its own`);
+        end(EXIT.notLeading, `${leader} won term ${office.term} first`);
       }
     }),
-    after(patience, () => hasLed || end(EXIT.notLeading, `was not elected within ${showMs(patience!)}`)),
+    after(patience, () => hasLed || end(EXIT.notLeading, `not elected within ${showMs(patience!)}`)),
     after(timeoutMs, () => {
-      const [code, what] = hasLed
-        ? [EXIT.commandTimedOut, 'the command is ended']
-        : [EXIT.notLeading, 'was not elected'];
-      end(code, `${what}: --timeout ${showMs(timeoutMs!)} is over`);
+      const [code, what] = hasLed ? [EXIT.commandTimedOut, 'stopping the command'] : [EXIT.notLeading, 'not elected'];
+      end(code, `${what}: --timeout ${showMs(timeoutMs!)} has elapsed`);
     }),
   ];
   return () => {
