@@ -12,10 +12,9 @@ import { registerServe } from './commands/cell/serve.js';
 import { registerBrake } from './commands/cluster/brake.js';
 import { registerMember } from './commands/cluster/member.js';
 import { registerMembers } from './commands/cluster/members.js';
-import { registerChallenge } from './commands/election/challenge.js';
+import { registerChallenge, registerResign } from './commands/election/challenge.js';
 import { registerHistory } from './commands/election/history.js';
 import { registerList } from './commands/election/list.js';
-import { registerResign } from './commands/election/resign.js';
 import { registerRevoke } from './commands/election/revoke.js';
 import { registerRun } from './commands/election/run.js';
 import { registerStatus } from './commands/election/status.js';
@@ -36,32 +35,24 @@ import { checkOptions, commandChain } from './option-rules.js';
 import { styleOf } from './output/style.js';
 import { terminal, writeErr, writeOut } from './output/terminal.js';
 
-const COMMANDS: readonly RegisterCommand[] = [
-  registerStatus,
-  registerList,
-  registerWatch,
-  registerHistory,
-  registerRun,
-  registerChallenge,
-  registerResign,
-  registerTransfer,
-  registerRevoke,
-  registerMembers,
-  registerMember,
-  registerBrake,
-  registerPools,
-  registerTasks,
-  registerSubmit,
-  registerWork,
-  registerDev,
-  registerTable,
-  registerConsole,
-  registerSimulate,
-  registerAgent,
-  registerServe,
-  registerCell,
-  registerCompletion,
-];
+/** The commands, by their heading in `--help`. */
+const COMMANDS: Readonly<Record<string, readonly RegisterCommand[]>> = {
+  'Election Commands:': [
+    registerStatus,
+    registerList,
+    registerWatch,
+    registerHistory,
+    registerRun,
+    registerChallenge,
+    registerResign,
+    registerTransfer,
+    registerRevoke,
+  ],
+  'Cluster Commands:': [registerMembers, registerMember, registerBrake],
+  'Task Commands:': [registerSubmit, registerWork, registerPools, registerTasks],
+  'Cell Commands:': [registerServe, registerCell],
+  'Local Commands:': [registerDev, registerTable, registerAgent, registerConsole, registerSimulate, registerCompletion],
+};
 
 /** The connection and exit code of one invocation. */
 export interface Ending {
@@ -85,7 +76,6 @@ export function makeProgram(ending: Ending): Command {
     })
     .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError(true)
-    .helpCommand('help [command]', 'print the help of a command')
     .helpOption('-h, --help', 'print this help')
     .addHelpText(
       'after',
@@ -120,13 +110,17 @@ Credentials and Region come from the standard AWS configuration. Exit codes: doc
         connection.close();
       }
     };
-  for (const register of COMMANDS) register(program, toAction);
+  for (const [heading, commands] of Object.entries(COMMANDS)) {
+    program.commandsGroup(heading);
+    for (const register of commands) register(program, toAction);
+  }
   program
     .command('version')
     .summary('print the version')
     .description('Prints the version of tenure.')
     .addHelpText('after', '\nExamples:\n  $ tenure version')
     .action(() => terminal.print(version()));
+  program.helpCommand('help [command]', 'print the help of a command');
   for (const command of everyCommand(program)) command.exitOverride().showHelpAfterError(hintOf(command));
   return program;
 }

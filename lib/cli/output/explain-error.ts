@@ -1,8 +1,11 @@
 /** Turns errors into messages that say what failed, where, and how to fix it. */
+
+import { readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
 import { isTenureError } from '../../base/errors.js';
 import { EXIT, Failure } from '../failure.js';
-import { createCommandOf, type TableKind } from '../tables.js';
-import { unknownProfile } from './aws-profile.js';
+import { createCommandOf, type Environment, type TableKind } from '../tables.js';
 
 export interface Explanation {
   readonly message: string;
@@ -123,4 +126,25 @@ export function explainError(error: unknown, where: Where): Explanation {
 
 function* chain(error: unknown): Generator<NodeJS.ErrnoException> {
   for (let at = error, depth = 0; at instanceof Error && depth < 8; at = at.cause, depth += 1) yield at;
+}
+
+/** The value of AWS_PROFILE, if no AWS configuration file defines that profile. */
+function unknownProfile(env: Environment = process.env): string | undefined {
+  const profile = env.AWS_PROFILE;
+  if (!profile) return undefined;
+  const files = [
+    env.AWS_CONFIG_FILE || join(homedir(), '.aws', 'config'),
+    env.AWS_SHARED_CREDENTIALS_FILE || join(homedir(), '.aws', 'credentials'),
+  ];
+  return files.some((file) => profilesIn(file).includes(profile)) ? undefined : profile;
+}
+
+/** The names in a file's section headers: `[name]` or `[profile name]`. */
+function profilesIn(file: string): string[] {
+  try {
+    const heads = readFileSync(file, 'utf8').matchAll(/^\s*\[\s*(?:profile\s+)?["']?([^\]"']+?)["']?\s*\]/gm);
+    return Array.from(heads, ([, name]) => name!);
+  } catch {
+    return [];
+  }
 }

@@ -59,3 +59,15 @@ export const asTable = (
   rows: readonly (readonly string[])[],
   { dim }: Pick<Style, 'dim'>,
 ): string[] => inColumns([head, ...rows], (cell, row) => (row === 0 ? dim(cell) : cell));
+
+/** Longer text would push the other columns off the screen. */
+export const MAX_COLUMN_CHARS = 64;
+
+/** So many of a long list are shown, unless all are asked for. */
+const MOST_SHOWN = 50;
+
+/** Truncates a list, and appends the number of omitted entries. */
+export function shortened(texts: readonly string[], most = MOST_SHOWN): string[] {
+  if (texts.length <= most) return [...texts];
+  return [...texts.slice(0, most), `... and ${(texts.length - most).toLocaleString('en-US')} more`];
+}

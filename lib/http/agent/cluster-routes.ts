@@ -1,6 +1,6 @@
 /** The routes for clusters and task pools. They need a long-lived process, so only the agent serves them. */
 
-import type { Route } from '../api/route.js';
+import type { Route } from '../api/routes.js';
 import * as schemas from './cluster-schemas.js';
 
 const CLUSTER = '/clusters/{cluster}';

@@ -10,14 +10,12 @@ import type { Sessions } from '../agent/sessions.js';
 import { REFUSAL_STATUS } from '../server/guard.js';
 import { limitBody } from '../server/limits.js';
 import { acquire } from './acquire.js';
-import { fenceCheck } from './fence-check.js';
-import { heartbeat, proclaim, resign } from './holder-requests.js';
+import { fenceCheck, heartbeat, proclaim, resign } from './holder-requests.js';
 import { Observers } from './observers.js';
 import { documentOf } from './openapi.js';
 import { asProblem, Problem, problemResponse, unfit } from './problem.js';
 import { bodyOf, fitting, queryOf } from './request-parsing.js';
-import type { Route } from './route.js';
-import { type Answer, type Asked, ROUTES, type RouteName } from './routes.js';
+import { type Answer, type Asked, ROUTES, type Route, type RouteName } from './routes.js';
 import { electionName, NAMED } from './schemas.js';
 import { ApiTable, type LeaseApiOptions } from './table.js';
 

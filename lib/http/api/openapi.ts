@@ -1,6 +1,6 @@
 /** Generates the OpenAPI 3.1 document from the schemas that validate requests. */
 import * as z from 'zod';
-import type { Route } from './route.js';
+import type { Route } from './routes.js';
 import { electionName } from './schemas.js';
 
 /** The API version. The major number changes only with a breaking change. */

@@ -1,6 +1,6 @@
 /** `tenure simulate` as its users have it: no table, no credentials, real worlds. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { suggest } from '../../../lib/cli/commands/local/completion-suggestions.js';
+import { suggest } from '../../../lib/cli/commands/local/completion.js';
 import { makeProgram } from '../../../lib/cli/program.js';
 import { MUTANTS } from '../../robustness/mutants/mutants.js';
 import { bundle } from '../../support/simulation/build.js';

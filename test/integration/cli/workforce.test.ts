@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, describe, expect, inject, vi } from 'vitest';
-import { suggest } from '../../../lib/cli/commands/local/completion-suggestions.js';
+import { suggest } from '../../../lib/cli/commands/local/completion.js';
 import { makeProgram } from '../../../lib/cli/program.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { engineClient, engineEnv } from '../../../lib/local/engine/engine.js';

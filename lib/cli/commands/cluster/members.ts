@@ -7,9 +7,8 @@ import { MAX_REASON_BYTES } from '../../../cluster/override.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { explainError } from '../../output/explain-error.js';
-import { asTable } from '../../output/style.js';
+import { asTable, MAX_COLUMN_CHARS, shortened } from '../../output/style.js';
 import { terminationSignal } from '../../process/termination.js';
-import { shortened } from '../election/operator-command.js';
 
 interface MembersOptions {
   readonly watch?: boolean;
@@ -29,8 +28,6 @@ export function registerMembers(program: Command, toAction: ToAction): void {
     .action(toAction<MembersOptions>((call) => (call.options.watch ? watch(call) : list(call))));
 }
 
-/** A longer text would push the columns off the screen. */
-const MOST_CHARS = 64;
 const HEAD = ['ID', 'STATUS', 'ADDRESS', 'ZONE', 'FOR', 'METADATA'];
 
 async function list({ words, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
@@ -53,7 +50,7 @@ function overrideLine({ id, status, why, setAt }: Override, members: readonly Me
   const absent = members.some((member) => member.id === id) ? '' : ' (not currently a member)';
   const ago = setAt === undefined ? '' : ` ${showMs(Math.max(0, Date.now() - setAt))} ago`;
   const reason = why === undefined ? '.' : `: ${plainText(why, MAX_REASON_BYTES)}`;
-  return `An operator set ${plainText(id, MOST_CHARS)}${absent} to ${status}${ago}${reason}`;
+  return `An operator set ${plainText(id, MAX_COLUMN_CHARS)}${absent} to ${status}${ago}${reason}`;
 }
 
 async function watch({ words, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
@@ -69,19 +66,21 @@ async function watch({ words, connection, options, print, note, json, style }: C
 const changeLine = ({ what, member, why }: MemberChange): string =>
   [
     what.padEnd('changed'.length),
-    plainText(member.id, MOST_CHARS),
+    plainText(member.id, MAX_COLUMN_CHARS),
     what === 'left' ? (why ?? '') : said(member).join('  '),
   ]
     .join('  ')
     .trimEnd();
 
 const said = ({ status, address, zone, metadata }: Member): string[] =>
-  [status, address ?? '', zone ?? '', ...pairs(metadata)].filter(Boolean).map((text) => plainText(text, MOST_CHARS));
+  [status, address ?? '', zone ?? '', ...pairs(metadata)]
+    .filter(Boolean)
+    .map((text) => plainText(text, MAX_COLUMN_CHARS));
 
 const pairs = (metadata: Member['metadata']): string[] =>
   Object.entries(metadata).map(([name, value]) => `${name}=${value}`);
 
 function row({ id, status, address, zone, joinedAt, metadata }: Member): string[] {
-  const texts = [id, status, address ?? '-', zone ?? '-'].map((text) => plainText(text, MOST_CHARS));
-  return [...texts, showMs(Math.max(0, Date.now() - joinedAt)), plainText(pairs(metadata).join(' '), MOST_CHARS)];
+  const texts = [id, status, address ?? '-', zone ?? '-'].map((text) => plainText(text, MAX_COLUMN_CHARS));
+  return [...texts, showMs(Math.max(0, Date.now() - joinedAt)), plainText(pairs(metadata).join(' '), MAX_COLUMN_CHARS)];
 }

@@ -9,7 +9,7 @@ import { parseDurationMs } from '../../option-values.js';
 import { changeLine } from './leader-state.js';
 import { outcomePrinter, pollOffice } from './operator-command.js';
 
-export interface ChallengeOptions {
+interface ChallengeOptions {
   readonly why?: string;
   readonly wait?: boolean;
   readonly timeout?: string;
@@ -32,7 +32,7 @@ export function registerChallenge(program: Command, toAction: ToAction): void {
 }
 
 /** Sends the challenge and, if requested, waits for the term to end. */
-export async function challenge(
+async function challenge(
   call: CommandCall<ChallengeOptions>,
   { why, wait = false, timeout }: ChallengeOptions,
 ): Promise<number> {
@@ -63,4 +63,16 @@ export async function challenge(
   }
   answer('ended', after, `${leader} stepped down: ${changeLine(after)}.`);
   return EXIT.done;
+}
+
+export function registerResign(program: Command, toAction: ToAction): void {
+  program
+    .command('resign')
+    .summary('ask the leader to step down, and wait until it has')
+    .description('The same as `tenure challenge --wait`. An unresponsive leader keeps its lease: see `tenure revoke`.')
+    .argument('<election>', 'the election name')
+    .option('--why <text>', 'the reason, shown to the leader and by status; at most 64 bytes', 'resign')
+    .option('--timeout <duration>', "how long to wait (default: the leader's lease plus one heartbeat)")
+    .addHelpText('after', `\nExamples:\n  $ tenure resign billing\n  $ tenure resign billing --timeout 1m`)
+    .action(toAction<ChallengeOptions>((call) => challenge(call, { ...call.options, wait: true })));
 }

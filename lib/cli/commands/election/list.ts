@@ -5,9 +5,8 @@ import { plainText } from '../../../base/plain-text.js';
 import type { LeaderStatus } from '../../../index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
-import { asTable } from '../../output/style.js';
+import { asTable, MAX_COLUMN_CHARS, shortened } from '../../output/style.js';
 import { leaseLeftMs, officeJson, stateOf } from './leader-state.js';
-import { shortened } from './operator-command.js';
 import { allElections } from './table-scan.js';
 
 export function registerList(program: Command, toAction: ToAction): void {
@@ -27,8 +26,6 @@ export function registerList(program: Command, toAction: ToAction): void {
     .action(toAction(list));
 }
 
-/** A longer name would push the columns off the screen. */
-const MOST_CHARS = 64;
 const HEAD = ['ELECTION', 'STATE', 'TERM', 'LEADER', 'FOR', 'LEASE LEFT', 'PREVIOUS'];
 
 async function list({ connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
@@ -52,9 +49,9 @@ function row(office: LeaderStatus): string[] {
     election,
     stateOf(office),
     String(term),
-    plainText(holder ?? '-', MOST_CHARS),
+    plainText(holder ?? '-', MAX_COLUMN_CHARS),
     forMs === undefined ? '-' : showMs(Math.max(0, forMs)),
     left === undefined ? '-' : left > 0 ? `about ${showMs(left)}` : 'none',
-    previous === undefined ? '-' : plainText(`${previous}: ${reason ?? '?'}`, MOST_CHARS),
+    previous === undefined ? '-' : plainText(`${previous}: ${reason ?? '?'}`, MAX_COLUMN_CHARS),
   ];
 }

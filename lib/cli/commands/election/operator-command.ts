@@ -20,15 +20,6 @@ export function outcomePrinter(
   };
 }
 
-/** So many of a long list are shown, unless all are asked for. */
-const MOST_SHOWN = 50;
-
-/** Truncates a list, and appends the number of omitted entries. */
-export function shortened(texts: readonly string[], most = MOST_SHOWN): string[] {
-  if (texts.length <= most) return [...texts];
-  return [...texts.slice(0, most), `... and ${(texts.length - most).toLocaleString('en-US')} more`];
-}
-
 /** Polls the leader's status until `isWanted` accepts it. Returns undefined after `limitMs`. */
 export async function pollOffice(
   election: Election,

@@ -1,23 +1,28 @@
 /** `tenure run <election> -- command...`: runs a command only while this process leads. */
 import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
+import { realClock } from '../../../base/clock.js';
+import { showMs } from '../../../base/durations.js';
+import { show } from '../../../base/errors.js';
 import { leaseClientConfig } from '../../../dynamo/client.js';
+import { patienceMs } from '../../../election/campaign/try-run.js';
 import { Election } from '../../../election/election.js';
-import type { LeaderStatus } from '../../../index.js';
+import type { ElectionOptions, LeaderStatus } from '../../../index.js';
+import type { Timings } from '../../../lease/timing.js';
 import { lostSentence } from '../../../names/reasons.js';
-import { ORDERS } from '../../../names/succession.js';
+import { ORDERS, type Order } from '../../../names/succession.js';
 import type { CommandCall, ToAction } from '../../command.js';
-import { EXIT, Failure } from '../../failure.js';
+import { EXIT, Failure, usage } from '../../failure.js';
+import { parseDurationMs } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
 import { newsOnly } from '../../output/terminal.js';
 import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.js';
 import { checkCommand, refuseSwallowedFlags } from '../../process/find-command.js';
 import { exitCodeOf, howItEnded } from '../../process/process-group.js';
 import { onEnding } from '../../process/termination.js';
+import { timingsFromFlags } from '../../timing-flags.js';
 import { LeaderCommand } from './leader-command.js';
-import { changeLine } from './leader-state.js';
-import { keepLimits, whyNotNow } from './run-limits.js';
-import { type RunFlags, settingsOf } from './run-settings.js';
+import { changeLine, stateOf } from './leader-state.js';
 
 /** Signals that are forwarded to the command. */
 const PASSED = ['SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
@@ -219,5 +224,131 @@ function catchSignals(command: LeaderCommand, onSignal: (signal: NodeJS.Signals,
   return () => {
     release();
     for (const signal of PASSED) process.off(signal, passing);
+  };
+}
+
+interface RunFlags {
+  readonly id?: string;
+  readonly lease: string;
+  readonly heartbeat?: string;
+  readonly grace?: string;
+  readonly priority: string;
+  readonly succession?: Order;
+  readonly value?: string;
+  readonly once?: boolean;
+  readonly onLost: 'restart' | 'exit';
+  readonly try?: boolean;
+  readonly wait?: string;
+  readonly apart?: string;
+  readonly timeout?: string;
+  readonly quiet?: boolean;
+}
+
+interface RunSettings {
+  readonly candidate: Partial<ElectionOptions> & Timings;
+  /** The time from SIGTERM to SIGKILL, and the margin for SIGKILL to take effect. Both end before the lease does. */
+  readonly graceMs: number;
+  readonly killMs: number;
+  /** Whether to exit when the command exits. */
+  readonly once: boolean;
+  readonly endsWhenLost: boolean;
+  readonly limits: Limits;
+}
+
+const FLAGS = { leaseMs: '--lease', renewMs: '--heartbeat', stepDownMs: '--grace' };
+
+/** @throws Failure naming the invalid flag */
+function settingsOf(flags: RunFlags): RunSettings {
+  const { id, succession, value, priority } = flags;
+  const duration = (name: 'heartbeat' | 'grace' | 'wait' | 'apart' | 'timeout') => {
+    const text = flags[name];
+    return text === undefined ? undefined : parseDurationMs(`--${name}`, text);
+  };
+  if (!/^\d+$/.test(priority)) throw usage(`--priority must be a non-negative integer, but is ${show(priority)}.`);
+  const [renewMs, grace, waitMs] = [duration('heartbeat'), duration('grace'), duration('wait')];
+  // The step-down margin is the time that stopping the command can take.
+  const graceFor = (leaseMs: number) => grace ?? Math.floor(leaseMs * 0.1);
+  const killFor = (leaseMs: number) => Math.max(20, Math.floor(leaseMs * 0.02));
+  const timings = timingsFromFlags(
+    parseDurationMs('--lease', flags.lease),
+    (leaseMs) => ({ leaseMs, renewMs, stepDownMs: graceFor(leaseMs) + killFor(leaseMs) }),
+    FLAGS,
+  );
+  const tries = flags.try === true || flags.apart !== undefined;
+  const single = tries || waitMs !== undefined;
+  return {
+    candidate: { id, succession, value, priority: Number(priority), ...timings },
+    graceMs: graceFor(timings.leaseMs),
+    killMs: killFor(timings.leaseMs),
+    once: single || flags.once === true,
+    endsWhenLost: single || flags.onLost === 'exit',
+    limits: { tries, apartMs: duration('apart') ?? 0, waitMs, timeoutMs: duration('timeout') },
+  };
+}
+
+/** The flags that end a run although nothing has failed. */
+interface Limits {
+  /** `--try`: give up if another candidate leads or wins. */
+  readonly tries: boolean;
+  /** `--apart`: give up if the last term ended within this time. */
+  readonly apartMs: number;
+  /** `--wait`: give up if not elected within this time. */
+  readonly waitMs: number | undefined;
+  /** `--timeout`: the overall limit. */
+  readonly timeoutMs: number | undefined;
+}
+
+/** The reason not to campaign, if there is one. Compares two hosts' clocks, so `apartMs` must exceed their skew. */
+function whyNotNow(office: LeaderStatus, { tries, apartMs }: Limits, now: number): string | undefined {
+  const { holder, term, previous, vacatedAt, reason } = office;
+  if (!tries) return undefined;
+  if (stateOf(office) === 'led') return `${holder} leads term ${term}`;
+  if (holder !== undefined || vacatedAt === undefined || reason !== 'resigned') return undefined;
+  const agoMs = Math.abs(now - vacatedAt);
+  return agoMs < apartMs
+    ? `${previous} ended term ${term} ${showMs(agoMs)} ago, and --apart is ${showMs(apartMs)}`
+    : undefined;
+}
+
+/**
+ * Ends the run when a limit is reached.
+ * @param own the candidate's timings
+ * @param found the leader's status before the campaign
+ * @param end receives the exit code and the reason
+ * @returns a function that cancels the limits
+ */
+function keepLimits(
+  election: Election,
+  { tries, waitMs, timeoutMs }: Limits,
+  own: Timings,
+  found: LeaderStatus | undefined,
+  end: (exitCode: number, why: string) => void,
+): () => void {
+  let hasLed = false;
+  let term = found?.term;
+  // A leader that appears unresponsive may be alive, and observing its expiry takes slightly more than one lease.
+  const seenOutMs = patienceMs(Math.max(own.leaseMs, found?.leaseMs ?? 0), own);
+  const patience = waitMs ?? (tries ? seenOutMs : undefined);
+  const after = (ms: number | undefined, then: () => void) => (ms === undefined ? () => {} : realClock.after(ms, then));
+  const undo = [
+    election.on('elected', () => {
+      hasLed = true;
+    }),
+    election.on('office', (office) => {
+      const leader = office.holder ?? office.previous;
+      const isLater = term !== undefined && office.term > term;
+      term ??= office.term;
+      if (tries && !hasLed && isLater && leader !== election.id) {
+        end(EXIT.notLeading, `${leader} won term ${office.term} first`);
+      }
+    }),
+    after(patience, () => hasLed || end(EXIT.notLeading, `not elected within ${showMs(patience!)}`)),
+    after(timeoutMs, () => {
+      const [code, what] = hasLed ? [EXIT.commandTimedOut, 'stopping the command'] : [EXIT.notLeading, 'not elected'];
+      end(code, `${what}: --timeout ${showMs(timeoutMs!)} has elapsed`);
+    }),
+  ];
+  return () => {
+    for (const take of undo) take();
   };
 }

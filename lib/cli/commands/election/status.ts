@@ -8,10 +8,9 @@ import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import type { Style } from '../../output/style.js';
-import { inColumns } from '../../output/style.js';
+import { inColumns, shortened } from '../../output/style.js';
 import { changeJson, changeRow, lastChanges } from './leader-changes.js';
 import { leaseLeftMs, officeJson, stateOf, whenFree } from './leader-state.js';
-import { shortened } from './operator-command.js';
 import { allElections } from './table-scan.js';
 
 const CHANGES_SHOWN = 4;

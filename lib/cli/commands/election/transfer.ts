@@ -1,12 +1,14 @@
 /** `tenure transfer <election> --to <candidate>`: hands leadership to a chosen candidate. */
+
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
 import type { Election } from '../../../index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
+import { shortened } from '../../output/style.js';
 import { changeLine } from './leader-state.js';
-import { outcomePrinter, pollOffice, shortened } from './operator-command.js';
+import { outcomePrinter, pollOffice } from './operator-command.js';
 
 interface TransferOptions {
   readonly to: string;

@@ -1,10 +1,11 @@
 /** `tenure watch [election...]`: prints each leadership change until interrupted. */
 import type { Command } from 'commander';
 import { realClock, sleep } from '../../../base/clock.js';
-import type { Election, LeaderStatus } from '../../../index.js';
+import type { LeaderStatus } from '../../../index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { explainError } from '../../output/explain-error.js';
+import { newsOnly } from '../../output/terminal.js';
 import { terminationSignal } from '../../process/termination.js';
 import { changeLine, officeJson } from './leader-state.js';
 import { electionNames } from './table-scan.js';
@@ -43,7 +44,10 @@ async function watch(call: CommandCall<object>): Promise<number> {
   const follow = async (name: string) => {
     await using election = connection.election(name);
     await election.leader(); // fail fast if the election cannot be read at all
-    reportErrors(election, (error) => note(`tenure: ${explainError(error, connection).message}`));
+    const isNews = newsOnly();
+    election.on('error', (error) => {
+      if (isNews(error.message)) note(`tenure: ${explainError(error, connection).message}`);
+    });
     for await (const office of election.observe({ signal: termination })) show(office);
   };
   if (words.length > 0) await Promise.all(words.map(follow));
@@ -78,14 +82,4 @@ async function followAll(
   }
   if (failure !== undefined) throw failure;
   await Promise.all(followed.values());
-}
-
-/** The same error is not reported again, until another was or a while has passed. */
-function reportErrors(election: Election, report: (error: Error) => void): void {
-  let last = { message: '', at: 0 };
-  election.on('error', (error) => {
-    if (error.message === last.message && Date.now() - last.at < SEARCH_EVERY_MS) return;
-    last = { message: error.message, at: Date.now() };
-    report(error);
-  });
 }

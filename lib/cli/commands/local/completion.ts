@@ -3,14 +3,14 @@
  * Suggestions are derived from the command definitions.
  */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { Argument, type Command } from 'commander';
+import { Argument, type Command, type Option } from 'commander';
+import { isPlain } from '../../../base/plain-text.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { Connection, type SharedOptions } from '../../connection.js';
 import { EXIT } from '../../failure.js';
 import { writeOut } from '../../output/terminal.js';
 import { electionNames } from '../election/table-scan.js';
 import { COMPLETION_SCRIPTS } from './completion-scripts.js';
-import { type Names, suggest } from './completion-suggestions.js';
 
 /** The time limit for fetching names from the table. */
 const PATIENCE_MS = 1_500;
@@ -97,3 +97,116 @@ async function quietly(
     connection?.close();
   }
 }
+
+interface Suggestion {
+  readonly value: string;
+  readonly about: string;
+}
+
+/** Looks up names in the table, only when they are needed. `given` holds the preceding words. */
+interface Names {
+  elections(given: readonly string[]): Promise<string[]>;
+  /** The standbys of an election that has a roster. */
+  standbys(given: readonly string[], election: string): Promise<string[]>;
+}
+
+/** @param written the words after the program name, as typed; the last may be empty */
+export async function suggest(program: Command, written: readonly string[], names: Names): Promise<Suggestion[]> {
+  const words = written.map(unquoted);
+  const current = words.at(-1) ?? '';
+  const { command, operands, awaiting, verbatim } = walk(program, words.slice(0, -1));
+  if (verbatim) return []; // the user's own command
+  const matching = (found: Suggestion[]) => found.filter(({ value }) => value.startsWith(current));
+  const given = words.slice(0, -1);
+  if (awaiting?.long === '--to' && operands[0] !== undefined) {
+    return matching(asWords(await names.standbys(given, operands[0]), 'a standby'));
+  }
+  if (awaiting !== undefined) return matching(choices(awaiting));
+  const [, flag, start] = /^(--[^=]+)=(.*)$/.exec(current) ?? [];
+  if (flag !== undefined) {
+    const option = optionsOf(command).find(({ long }) => long === flag);
+    return choices(option)
+      .map((choice) => ({ ...choice, value: `${flag}=${choice.value}` }))
+      .filter(({ value }) => value.startsWith(`${flag}=${start}`));
+  }
+  if (current.startsWith('-')) {
+    return matching(
+      optionsOf(command).map((option) => ({ value: option.long ?? option.short!, about: option.description })),
+    );
+  }
+  const subcommands = command.createHelp().visibleCommands(command);
+  if (subcommands.length > 0) {
+    return matching(subcommands.map((sub) => ({ value: sub.name(), about: sub.summary() || sub.description() })));
+  }
+  const argument = argumentAt(command, operands.length);
+  if (argument === undefined) return [];
+  if (argument.argChoices) return matching(choices(argument));
+  const kind = KINDS[argument.name()];
+  if (kind === undefined) return [];
+  const found = (await names.elections(given)).flatMap((name) => kind.of(name) ?? []);
+  return matching(
+    asWords(
+      found.filter((name) => !operands.includes(name)),
+      kind.about,
+    ),
+  );
+}
+
+/** Derives the values of an argument from election names. Every cluster and pool has an election of its own. */
+const KINDS: Readonly<Record<string, { about: string; of(election: string): string | undefined }>> = {
+  election: { about: 'an election', of: (name) => name },
+  cluster: { about: 'a cluster', of: (name) => /^cluster\.(.+)$/.exec(name)?.[1] },
+  pool: { about: 'a pool', of: (name) => /^work\.(.+\.[^.]+)$/.exec(name)?.[1]?.replace(/\.(?=[^.]+$)/, '/') },
+};
+
+/** Names are untrusted: drops those with invisible characters and those that look like options. */
+const asWords = (names: readonly string[], about: string): Suggestion[] =>
+  names.filter((name) => isPlain(name) && !name.startsWith('-')).map((value) => ({ value, about }));
+
+/** Removes shell quoting without evaluating anything. */
+const unquoted = (word: string): string => word.replace(/\\(.)|['"]/g, '$1');
+
+/** Parses the words before the current one. */
+function walk(program: Command, words: readonly string[]) {
+  let command = program;
+  const operands: string[] = [];
+  let awaiting: Option | undefined;
+  for (const word of words) {
+    if (awaiting !== undefined) {
+      awaiting = undefined;
+      continue;
+    }
+    if (word === '--') return { command, operands, awaiting, verbatim: true };
+    if (word.startsWith('-')) {
+      const option = optionsOf(command).find(({ long, short }) => long === word || short === word);
+      if (option?.required) awaiting = option;
+      continue;
+    }
+    const next = command.commands.find((sub) => sub.name() === word || sub.aliases().includes(word));
+    if (next !== undefined) command = next;
+    else operands.push(word);
+  }
+  return { command, operands, awaiting, verbatim: false };
+}
+
+/** The command's options, including inherited ones. */
+function optionsOf(command: Command): Option[] {
+  const help = command.createHelp();
+  return [...help.visibleOptions(command), ...globalOptions(command)];
+}
+
+function globalOptions(command: Command): Option[] {
+  const parent = command.parent;
+  return parent === null
+    ? []
+    : [...parent.options.filter(({ hidden, long }) => !hidden && long !== '--version'), ...globalOptions(parent)];
+}
+
+function argumentAt(command: Command, n: number): Argument | undefined {
+  const known = command.registeredArguments;
+  const last = known.at(-1);
+  return known[n] ?? (last?.variadic ? last : undefined);
+}
+
+const choices = (of: { argChoices?: readonly string[] } | undefined): Suggestion[] =>
+  (of?.argChoices ?? []).map((value) => ({ value, about: '' }));

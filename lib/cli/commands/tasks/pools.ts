@@ -5,7 +5,7 @@ import { plainText } from '../../../base/plain-text.js';
 import type { LaneView } from '../../../workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
-import { asTable } from '../../output/style.js';
+import { asTable, MAX_COLUMN_CHARS } from '../../output/style.js';
 import { POOL_HELP, withPool } from './pool.js';
 
 export function registerPools(program: Command, toAction: ToAction): void {
@@ -47,7 +47,7 @@ async function listAll({ words, connection, options, print, note, json, style }:
   else {
     const head = ['POOL', 'LANES', 'WORKERS', 'MOVING', 'UNOWNED', 'OPEN', 'OLDEST', 'TASKS IN'];
     const rows = pools.map((pool) => [
-      plainText(pool.name, MOST_CHARS),
+      plainText(pool.name, MAX_COLUMN_CHARS),
       ...[pool.lanes, pool.workers, pool.moving, pool.unowned].map(String),
       ...backlog(pool),
       plainText(pool.tableName),
@@ -77,7 +77,7 @@ function listLanes(call: CommandCall<object>): Promise<number> {
     else {
       const rows = lanes.map((lane) => [
         String(lane.number),
-        plainText(lane.owner ?? '-', MOST_CHARS),
+        plainText(lane.owner ?? '-', MAX_COLUMN_CHARS),
         lane.isMoving ? 'moving' : lane.owner === undefined ? 'unowned' : 'owned',
         ...backlog(lane),
       ]);
@@ -86,9 +86,6 @@ function listLanes(call: CommandCall<object>): Promise<number> {
     return EXIT.done;
   });
 }
-
-/** A longer id would push the columns off the screen. */
-const MOST_CHARS = 64;
 
 const backlog = ({ open, isMore, oldestMs }: Pick<LaneView, 'open' | 'isMore' | 'oldestMs'>): string[] => [
   `${open}${isMore ? '+' : ''}`,

@@ -10,7 +10,7 @@ import type { Priority, SubmitOptions, Submitted } from '../../../workforce/inde
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, usage } from '../../failure.js';
 import { parseCount, parseDurationMs } from '../../option-values.js';
-import { ProgressLine } from '../../output/progress-line.js';
+import { ProgressLine } from '../../output/terminal.js';
 import { terminationSignal } from '../../process/termination.js';
 import { requestedTasksTable } from '../../tables.js';
 import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from './pool.js';

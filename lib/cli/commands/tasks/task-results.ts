@@ -8,7 +8,7 @@ import type { TaskResult } from '../../../workforce/index.js';
 import type { CommandCall } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
-import { ProgressLine } from '../../output/progress-line.js';
+import { ProgressLine } from '../../output/terminal.js';
 import { terminationSignal } from '../../process/termination.js';
 import type { OpenPool } from './pool.js';
 

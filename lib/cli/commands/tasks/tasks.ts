@@ -7,8 +7,7 @@ import type { TaskView } from '../../../workforce/overview.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseCount } from '../../option-values.js';
-import { asTable } from '../../output/style.js';
-import { shortened } from '../election/operator-command.js';
+import { asTable, MAX_COLUMN_CHARS, shortened } from '../../output/style.js';
 import { POOL_HELP, withPool } from './pool.js';
 import { printResults, type WaitFlags } from './task-results.js';
 
@@ -63,8 +62,6 @@ export function registerTasks(program: Command, toAction: ToAction): void {
     .action(toAction(cancel));
 }
 
-/** A longer text would push the columns off the screen. */
-const MOST_CHARS = 64;
 const HEAD = ['KEY', 'STATE', 'FOR', 'PRIORITY', 'FAILED', 'DEATHS', 'WORKER', 'ERROR'];
 
 function list(call: CommandCall<{ readonly most: number; readonly dead?: boolean }>): Promise<number> {
@@ -94,9 +91,9 @@ function progressOf({ state, worker, dueAt = 0 }: TaskView): [string, string] {
 
 function row(task: TaskView): string[] {
   const { key, priority, tries, deaths, worker, error } = task;
-  const texts = [worker ?? '-', error ?? '-'].map((text) => plainText(text, MOST_CHARS));
+  const texts = [worker ?? '-', error ?? '-'].map((text) => plainText(text, MAX_COLUMN_CHARS));
   return [
-    plainText(key, MOST_CHARS),
+    plainText(key, MAX_COLUMN_CHARS),
     ...progressOf(task),
     ...[priority ?? '-', tries || '-', deaths || '-'].map(String),
     ...texts,
