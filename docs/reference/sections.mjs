@@ -9,10 +9,10 @@ export const ENTRIES = [
     page: 'tenure.md',
     about: "Leader election: `import { Election } from 'tenure'`. See the [guide](../../guides/election.md).",
     sections: {
-      Campaigning: ['Election', 'ElectionOptions', 'HealthCheck', 'YieldTo', 'Order', 'TryOptions', 'TryResult'],
+      Campaigning: ['Election', 'ElectionOptions', 'HealthCheck', 'YieldTo', 'Order', 'WakeOptions', 'UntilOptions', 'CampaignOptions', 'TryOptions', 'TryResult'],
       Leading: ['Work', 'Leadership', 'Released', 'LostReason'],
-      Fencing: ['Fence', 'FenceCheck', 'StampableInput', 'Stamped'],
-      'Observing and operating': ['LeaderStatus', 'Challenger', 'RosterMember', 'Revocation', 'ChallengeOptions'],
+      Fencing: ['Fence', 'FenceCheck', 'StampableInput', 'StampOptions', 'Stamped'],
+      'Observing and operating': ['LeaderStatus', 'Challenger', 'RosterMember', 'Revocation', 'ChallengeOptions', 'Challenged'],
       'Events and errors': [
         'ElectionEvents',
         'EventName',
@@ -24,7 +24,7 @@ export const ENTRIES = [
         'isTenureError',
       ],
       'Table and client': ['createTable', 'leaseClientConfig', 'AnyDynamoDBClient', 'MAX_LEASE_MS'],
-      'Simulations and tests': ['Effects', 'ExpiryTimer', 'ExpiryTimerSender', 'RosterStore', 'Member'],
+      'Simulations and tests': ['Effects', 'GivenEffects', 'ExpiryTimer', 'ExpiryTimerSender', 'RosterStore', 'Member'],
     },
   },
   {
@@ -64,7 +64,7 @@ export const ENTRIES = [
         'CandidateSettings',
         'Timings',
         'FunctionSettings',
-        'Connectable',
+        'Connectable', 'ConnectOptions', 'PassedProps', 'IElection', 'ElectionAttributes', 'ElectionParameter',
         'MultiRegion',
       ],
       Clusters: [
@@ -79,7 +79,8 @@ export const ENTRIES = [
         'ClusterMonitoringOptions',
         'ClusterAlarmName',
       ],
-      Tables: ['LeaseTable', 'LeaseTableProps', 'ILeaseTable', 'ExistingTableOptions'],
+      Cells: ['Cell', 'CellProps', 'Gateways', 'CellMonitoring', 'CellMonitoringOptions', 'CellAlarmName'],
+      Tables: ['LeaseTable', 'LeaseTableProps', 'ILeaseTable', 'ExistingTableOptions', 'SharedParts', 'SharedSettings'],
       'Lambda candidates': ['Heartbeater', 'HeartbeaterProps', 'HeartbeaterOptions', 'Mode', 'Work'],
       'Failure detection and events': [
         'Watchdog',
@@ -96,6 +97,7 @@ export const ENTRIES = [
         'StandbyCounterProps',
       ],
       'HTTP API': ['LeaseApi', 'LeaseApiProps'],
+      'Template validation': ['TenureRules', 'checkTemplates', 'StackTemplate', 'RuleId', 'Violation', 'NagPackName'],
       Monitoring: [
         'Monitoring',
         'MonitoringProps',
@@ -118,7 +120,7 @@ export const ENTRIES = [
       "Membership and discovery: `import { Cluster } from 'tenure/cluster'`. See the [guide](../../guides/cluster.md).",
     sections: {
       Cluster: ['Cluster', 'ClusterOptions', 'ClusterEvents', 'ClusterEventName'],
-      Joining: ['JoinOptions', 'MemberDetails', 'MemberStatus', 'Membership'],
+      Joining: ['JoinOptions', 'MemberDetails', 'GivenDetails', 'MemberStatus', 'Membership'],
       'Watching and discovery': [
         'Member',
         'WatchOptions',
