@@ -3,8 +3,7 @@
  * from them alone, in their order: so a page that was disconnected and comes back is sent what it missed, and no more.
  */
 
-import type { FencedBy } from '../demo/election/candidate-messages.js';
-import type { LostReason } from '../index.js';
+import type { LostReason } from '../lease/outcome.js';
 
 /** How one leader came after another: what was waited for. */
 export type Passing = 'failover' | 'hand-over';
@@ -49,7 +48,7 @@ export type ConsoleEvent = EventHead &
     /** A leader reports that its term is over. */
     | { is: 'lost'; term: number; id: string; reason: LostReason }
     /** A fenced write of an old term was refused. */
-    | { is: 'refused'; id: string; by: FencedBy; term: number; found?: number }
+    | { is: 'refused'; id: string; by: 'stamp' | 'check'; term: number; found?: number }
     /** A candidate on this machine is in another state; one that is cut off reports its own view alone. */
     | { is: 'candidate'; id: string; status: string; isCutOff: boolean; pid: number }
     | { is: 'roster'; line: readonly RosterEntry[] }

@@ -6,10 +6,10 @@
 
 import { show } from '../base/errors.js';
 import { plainText } from '../base/plain-text.js';
-import type { LeaderStatus } from '../index.js';
+import type { LeaderStatus } from '../election/leader-status.js';
 import { endingOf } from '../names/reasons.js';
 import type { EmitEvent, Passing } from './console-events.js';
-import { whyTermBegan, whyVacant } from './event-sentences.js';
+import { whyTermBegan, whyVacant } from './event-text.js';
 
 /** A term that began. */
 export interface TermBegan {

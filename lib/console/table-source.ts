@@ -1,10 +1,11 @@
 /** The elections of a table, on AWS as on an engine of this machine: those that are named, or all that are found. */
 
 import { type Clock, realClock, sleep } from '../base/clock.js';
-import { show } from '../base/errors.js';
+import { show, TenureError } from '../base/errors.js';
 import { registrarOf } from '../cluster/context.js';
+import type { AnyDynamoDBClient } from '../dynamo/client.js';
+import { Election } from '../election/election.js';
 import { OUTSIDE } from '../election/options.js';
-import { type AnyDynamoDBClient, Election, TenureError } from '../index.js';
 import type { EmitEvent } from './console-events.js';
 import { type Action, type ActionName, type ConsoleSource, ImpossibleAction } from './console-source.js';
 import type { ElectionTracker } from './election-tracker.js';

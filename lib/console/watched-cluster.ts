@@ -6,7 +6,7 @@ import { Cluster } from '../cluster/cluster.js';
 import { registrarOf } from '../cluster/context.js';
 import { Expiry } from '../cluster/expiry.js';
 import { isLive } from '../cluster/member.js';
-import type { AnyDynamoDBClient } from '../index.js';
+import type { AnyDynamoDBClient } from '../dynamo/client.js';
 import { electionPlace } from '../lease/key.js';
 import { listPools, Workforce } from '../workforce/index.js';
 import { dealerOf } from '../workforce/worker.js';

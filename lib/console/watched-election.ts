@@ -4,10 +4,12 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Clock, realClock, sleep } from '../base/clock.js';
+import type { TenureError } from '../base/errors.js';
 import { isTenureError } from '../base/errors.js';
 import { failureOf } from '../dynamo/failure.js';
+import type { Election } from '../election/election.js';
+import type { LeaderStatus } from '../election/leader-status.js';
 import { failureInWords, TABLE_SILENT } from '../http/api/table-errors.js';
-import type { Election, LeaderStatus, TenureError } from '../index.js';
 import type { EmitEvent, RosterEntry } from './console-events.js';
 import { ImpossibleAction } from './console-source.js';
 import { ElectionTracker } from './election-tracker.js';

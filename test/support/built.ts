@@ -20,7 +20,7 @@ export const built = (source: string): string => join(PACKAGE, 'dist', source.re
 
 async function buildInto(folder: string): Promise<void> {
   cpSync(join(ROOT, 'package.json'), join(folder, 'package.json'));
-  for (const path of ['lib/console/public', 'lib/local/engines'])
+  for (const path of ['lib/console/public', 'lib/local/engine/assets'])
     cpSync(join(ROOT, path), join(folder, path), { recursive: true });
   for (const path of ['node_modules', '.engines'])
     if (existsSync(join(ROOT, path))) symlinkSync(join(ROOT, path), join(folder, path));

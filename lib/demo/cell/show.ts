@@ -1,7 +1,7 @@
 /** What `npm start -- --cell` shows: ZooKeeper's own clients on a table, while a gateway and a leader are killed. */
 import { createTable } from '../../index.js';
 import type { LocalPage, Stage } from '../stage.js';
-import { CellCensus } from './census.js';
+import { CellCensus } from './log-reader.js';
 import { CellTour } from './tour.js';
 
 /** @returns true: what went wrong is thrown */

@@ -7,8 +7,8 @@ import { realClock, sleep } from '../../base/clock.js';
 import { exactMs } from '../../base/durations.js';
 import { packageRoot } from '../../base/package-root.js';
 import { LineProcess } from '../../local/process/line-process.js';
-import { PATIENCE_MS } from '../../local/process/process-group.js';
-import type { CellCensus, Standing } from './census.js';
+import { PATIENCE_MS } from '../process-group.js';
+import type { CellCensus, Standing } from './log-reader.js';
 import { countWatches } from './watch-count.js';
 
 const GATEWAYS = 3;

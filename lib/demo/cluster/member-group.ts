@@ -2,8 +2,8 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Election } from '../../index.js';
 import type { Timings } from '../../lease/timing.js';
-import { ProcessGroup, type ProcessGroupOptions } from '../../local/process/process-group.js';
 import { dealerOf } from '../../workforce/worker.js';
+import { ProcessGroup, type ProcessGroupOptions } from '../process-group.js';
 import type { MemberReport, MemberSettings } from './member-messages.js';
 import { MemberProcess } from './member-process.js';
 

@@ -4,8 +4,8 @@ import { createWorkTable, Workforce } from '../../workforce/index.js';
 import type { Stage } from '../stage.js';
 import { LiveScreen } from '../terminal/live-screen.js';
 import { MemberGroup } from './member-group.js';
+import { countUp } from './summary.js';
 import { ClusterTour } from './tour.js';
-import { countUp } from './verdict.js';
 import { layOutCluster } from './view-layout.js';
 
 const POOL = 'payments';

@@ -5,8 +5,8 @@
 import { realClock, sleep } from '../../base/clock.js';
 import { exactMs } from '../../base/durations.js';
 import { isTenureError } from '../../base/errors.js';
-import { PATIENCE_MS } from '../../local/process/process-group.js';
 import type { Workforce } from '../../workforce/index.js';
+import { PATIENCE_MS } from '../process-group.js';
 import { count } from '../terminal/layout.js';
 import type { MemberGroup } from './member-group.js';
 import type { MemberProcess } from './member-process.js';

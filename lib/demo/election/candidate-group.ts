@@ -3,8 +3,8 @@
  * the invariants.
  */
 import type { Timings } from '../../lease/timing.js';
-import { ProcessGroup, type ProcessGroupOptions } from '../../local/process/process-group.js';
 import { canProxy } from '../../local/process/tcp-proxy.js';
+import { ProcessGroup, type ProcessGroupOptions } from '../process-group.js';
 import type { CandidateReport } from './candidate-messages.js';
 import { CandidateProcess } from './candidate-process.js';
 import { Invariants } from './invariants.js';

@@ -4,8 +4,8 @@ import { Election } from '../../index.js';
 import type { LocalPage, Stage } from '../stage.js';
 import { CandidateGroup } from './candidate-group.js';
 import { showLive } from './live-view.js';
+import { verdict } from './summary.js';
 import { GuidedTour } from './tour.js';
-import { verdict } from './tour-summary.js';
 
 /** @returns whether all invariants held */
 export async function showElection(stage: Stage): Promise<boolean> {

@@ -5,13 +5,13 @@
 
 import { exactMs } from '../../base/durations.js';
 import type { Election, LeaderStatus } from '../../index.js';
-import { PATIENCE_MS } from '../../local/process/process-group.js';
+import { PATIENCE_MS } from '../process-group.js';
 import type { CandidateGroup } from './candidate-group.js';
 import type { CandidateReport } from './candidate-messages.js';
 import type { CandidateProcess } from './candidate-process.js';
 import { EventLog, refusalText } from './event-log.js';
 import { ALLOWANCE_MS, failoverBoundMs } from './invariants.js';
-import { type Findings, tourSummary } from './tour-summary.js';
+import { type Findings, tourSummary } from './summary.js';
 
 /** Heartbeats before requests are counted: the standbys find the rhythm meanwhile. */
 const BEATS_TO_SETTLE = 4;

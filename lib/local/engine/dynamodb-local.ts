@@ -6,9 +6,10 @@ import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
-import { basename, delimiter, dirname, join } from 'node:path';
+import { homedir } from 'node:os';
+import { basename, delimiter, dirname, join, sep } from 'node:path';
 import { promisify } from 'node:util';
-import { downloadsFolder, enginesFolder } from '../../base/package-root.js';
+import { packageRoot } from '../../base/package-root.js';
 import { endWithParent } from '../process/end-with-parent.js';
 import { type EngineProbe, tailOf } from './server.js';
 
@@ -20,6 +21,16 @@ const UNFINISHED = '.unfinished-';
 const MAIN_CLASS = 'org.eclipse.jetty.xml.XmlConfiguration';
 
 const run = promisify(execFile);
+
+/** The files that pin and configure DynamoDB Local. They ship with the package. */
+const assetsFolder = (): string => join(packageRoot(), 'lib', 'local', 'engine', 'assets');
+
+/** The download folder. An installed package uses the user's cache: node_modules may be read-only, and npm wipes it. */
+function downloadsFolder(): string {
+  const root = packageRoot();
+  if (!root.split(sep).includes('node_modules')) return join(root, '.engines');
+  return join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'tenure');
+}
 
 export async function findDynamoDbLocal(): Promise<EngineProbe> {
   const version = pinnedVersion();
@@ -84,7 +95,7 @@ async function sweep(folder: string, mine: string): Promise<void> {
 }
 
 async function copyWithMaven(folder: string): Promise<void> {
-  const pom = join(enginesFolder(), 'pom.xml');
+  const pom = join(assetsFolder(), 'pom.xml');
   // `-C`: a file that does not fit the checksum beside it is an error, and no warning.
   const goal = ['-C', 'dependency:copy-dependencies', `-DoutputDirectory=${folder}`, '-DincludeScope=runtime'];
   const maven = run('mvn', ['-q', '-B', '-f', pom, ...goal], { timeout: MAVEN_LIMIT_MS, killSignal: 'SIGKILL' });
@@ -115,7 +126,7 @@ interface PinnedFiles {
 
 /** Every file that the engine consists of, as `sha256sum` writes them. */
 function pinnedFiles(): PinnedFiles {
-  const text = readFileSync(join(enginesFolder(), 'dynamodb-local.sha256'), 'utf8');
+  const text = readFileSync(join(assetsFolder(), 'dynamodb-local.sha256'), 'utf8');
   const lines = text.trim().split('\n');
   const sums = new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)] as const));
   return { id: hash('sha256', text).slice(0, 8), sums };
@@ -128,7 +139,7 @@ async function checkSums(folder: string, sums: PinnedFiles['sums']): Promise<voi
     if (found === sums.get(name)) continue;
     throw new Error(
       `Maven brought a file that is not the pinned one: ${name} must have SHA-256 ${sums.get(name) ?? '(no such file)'}, but has ` +
-        `${found}. Nothing was kept. If the version was changed on purpose, update lib/local/engines/dynamodb-local.sha256.`,
+        `${found}. Nothing was kept. If the version was changed on purpose, update lib/local/engine/assets/dynamodb-local.sha256.`,
     );
   }
 }
@@ -151,15 +162,15 @@ const FOR_A_SHORT_LIFE = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 function javaArguments(folder: string, port: number, host: string, dataFolder?: string): string[] {
   const storage = dataFolder === undefined ? [] : ['-DinMemory=false', `-DdbPath=${dataFolder}`];
   const settings = [`-Djava.library.path=${folder}`, `-Dhost=${host}`, `-Dport=${port}`, ...storage];
-  const server = join(enginesFolder(), 'dynamodb-local.xml');
+  const server = join(assetsFolder(), 'dynamodb-local.xml');
   return [...FOR_A_SHORT_LIFE, ...settings, '-cp', join(folder, '*'), MAIN_CLASS, server];
 }
 
 /** The version is pinned in one place only, where Maven reads it. */
 function pinnedVersion(): string {
-  const pom = readFileSync(join(enginesFolder(), 'pom.xml'), 'utf8');
+  const pom = readFileSync(join(assetsFolder(), 'pom.xml'), 'utf8');
   const version = /<artifactId>DynamoDBLocal<\/artifactId>\s*<version>([^<]+)</.exec(pom)?.[1];
-  if (version === undefined) throw new Error('lib/local/engines/pom.xml names no version of DynamoDBLocal.');
+  if (version === undefined) throw new Error('lib/local/engine/assets/pom.xml names no version of DynamoDBLocal.');
   return version;
 }
 

@@ -16,7 +16,7 @@ const EXPECTED: readonly RegExp[] = [
   /^(package\.json|README\.md|LICENSE|CHANGELOG\.md|CONTRIBUTING\.md|SECURITY\.md)$/,
   /^dist\/lib\/console\/vendor\/(d3\.min\.js|plot\.umd\.min\.js|d3\.LICENSE|plot\.LICENSE)$/,
   /^lib\/console\/public\/[\w-]+\.(js|css|html|svg)$/,
-  /^lib\/local\/engines\/(pom\.xml|dynamodb-local\.(xml|sha256))$/,
+  /^lib\/local\/engine\/assets\/(pom\.xml|dynamodb-local\.(xml|sha256))$/,
   /^docs\/([\w-]+|reference\/\w+)\.md$/,
   /^docs\/(openapi\.json|events\/[\w-]+\.schema\.json|img\/[\w-]+\.(svg|webp))$/,
   /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md)|requirements\.txt|package\.json|Dockerfile)$/,

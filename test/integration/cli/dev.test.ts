@@ -52,7 +52,7 @@ const start = (cli: Cli, ...args: string[]) => ready(cli.start([...ARGS, ...args
 /** A copy of the built package in a project's node_modules, without the optional dependency. */
 function installWithoutDynoxide(cli: Cli): string {
   const [built, modules] = [join(dirname(PROGRAM), '../..'), cli.file('node_modules')];
-  for (const path of ['package.json', 'dist/bin', 'dist/lib', 'lib/local/engines']) {
+  for (const path of ['package.json', 'dist/bin', 'dist/lib', 'lib/local/engine/assets']) {
     cpSync(join(built, path), join(modules, 'tenure', path), { recursive: true });
   }
   for (const name of ['@aws-sdk', '@smithy', '@hono', 'commander', 'hono', 'zod']) {

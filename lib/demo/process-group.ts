@@ -3,9 +3,9 @@
  * Waiting is for a condition, with a limit, and ends at once when anything is wrong.
  */
 import { EventEmitter, once } from 'node:events';
-import { realClock } from '../../base/clock.js';
-import { anySignal } from '../../base/latch.js';
-import type { SupervisedProcess } from './supervised-process.js';
+import { realClock } from '../base/clock.js';
+import { anySignal } from '../base/latch.js';
+import type { SupervisedProcess } from '../local/process/supervised-process.js';
 
 const NAMES = ['ada', 'ben', 'cleo', 'dora', 'emil', 'fay', 'gus', 'hal', 'ida'];
 /** A process on a busy machine answers within this time. */

@@ -2,7 +2,7 @@
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { ledgerKey } from '../../../lib/demo/cluster/member-messages.js';
-import { countUp } from '../../../lib/demo/cluster/verdict.js';
+import { countUp } from '../../../lib/demo/cluster/summary.js';
 import { freshTable } from '../../support/table.js';
 
 test('a payment that was booked twice fails it', async () => {
