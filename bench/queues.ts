@@ -1,15 +1,13 @@
 /**
  * Runs the same workload on a pool, BullMQ and SQS, one after the other. Each has one submitter and one worker process.
  */
-import { spawn } from 'node:child_process';
+import { Subprocess } from '../lib/local/process/subprocess.js';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createTable } from '../lib/dynamo/table.js';
 import { engineClient, startEngine } from '../lib/local/engine/engine.js';
-import { endWithParent } from '../lib/local/process/end-with-parent.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import { createWorkTable } from '../lib/workforce/index.js';
 import { EMULATOR, startEmulator } from '../test/e2e/aws/emulator.js';
@@ -45,12 +43,9 @@ const SERVERS: Record<QueueName, (say: (line: string) => void, engine: Options['
   bullmq: async () => {
     const redisPort = 20_000 + Math.floor(Math.random() * 10_000);
     const args = ['--port', `${redisPort}`, '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'];
-    const redis = spawn('redis-server', args, { stdio: 'ignore' });
-    await once(redis, 'spawn').catch(() => {
-      throw new LeftOut('there is no redis-server on the PATH');
-    });
-    endWithParent(redis);
-    const stop = async () => redis.kill() && (await once(redis, 'exit'));
+    const redis = new Subprocess('redis-server', args, { output: 'ignore' });
+    if (redis.pid === 0) throw new LeftOut('there is no redis-server on the PATH');
+    const stop = () => redis.end('SIGTERM');
     return { label: 'Redis, without persistence', redisPort, stop };
   },
 

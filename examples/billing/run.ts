@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { DynamoDBDocumentClient, QueryCommand } from '@aws-sdk/lib-dynamodb';
 import { engineClient, engineEnv } from '../../lib/local/engine/engine.js';
 import { endWithParent } from '../../lib/local/process/end-with-parent.js';
-import { programBeside } from '../../lib/local/process/supervised-process.js';
+import { programBeside } from '../../lib/base/thread.js';
 
 const SUBSCRIBERS = ['ann', 'bob', 'cat', 'dan', 'eve', 'fay', 'gus'];
 const KILLED_AT = 'cat';

@@ -8,7 +8,8 @@ import { createTable } from 'tenure';
 import { Cluster } from 'tenure/cluster';
 import { createWorkTable, Workforce } from 'tenure/workforce';
 import { engineClient, startEngine } from '../../lib/local/engine/engine.js';
-import { programBeside, SupervisedProcess } from '../../lib/local/process/supervised-process.js';
+import { programBeside } from '../../lib/base/thread.js';
+import { SupervisedProcess } from '../../lib/local/process/supervised-process.js';
 
 const AMOUNT = 10;
 const LEASE_MS = 3_000;

@@ -3,7 +3,7 @@
  * them in every way, in both directions. Each release is built from its commit, which needs the full git history;
  * `TENURE_RELEASES` can name a folder that already holds a built checkout for each.
  */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { Subprocess } from '../../lib/local/process/subprocess.js';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { engineEnv } from '../../lib/local/engine/engine.js';
@@ -18,16 +18,16 @@ const LEASE_MS = 10_000;
 
 class Candidate {
   readonly reports: Report[] = [];
-  readonly process: ChildProcess;
+  readonly process: Subprocess<Report, CandidateCommand>;
 
   constructor(build: Build, id: string, { tableName, endpoint }: TestTable) {
     const options = { name: ELECTION, tableName, id, leaseMs: LEASE_MS, succession: 'seniority', value: { id } };
     const env = { ...process.env, ...engineEnv(endpoint) };
-    this.process = spawn(process.execPath, programArgs('candidate.ts', build, options), {
+    this.process = new Subprocess(process.execPath, programArgs('candidate.ts', build, options), {
       env,
-      stdio: [0, 1, 2, 'ipc'],
+      output: 'show errors',
+      onMessage: (report) => this.reports.push(report),
     });
-    this.process.on('message', (report: Report) => this.reports.push(report));
     onTestFinished(() => void this.process.kill('SIGKILL'));
   }
 

@@ -11,7 +11,8 @@ import { basename, delimiter, dirname, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { packageRoot } from '../../base/package-root.js';
 import { endWithParent } from '../process/end-with-parent.js';
-import { type EngineProbe, tailOf } from './server.js';
+import { tailOf } from '../process/subprocess.js';
+import type { EngineProbe } from './server.js';
 
 const JAVA_NEEDED = 17;
 const JAVA_LIMIT_MS = 30_000;

@@ -2,22 +2,20 @@
  * Runs a server of this machine as a child process: on a free port of a loopback address, until it answers, silent in the
  * terminal, ended by `stop()` or with this process.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { createServer } from 'node:net';
 import { scheduler } from 'node:timers/promises';
-import { stripVTControlCharacters } from 'node:util';
-import { endWithParent } from '../process/end-with-parent.js';
+import { describeExit, Subprocess, tailOf } from '../process/subprocess.js';
 
 const ANSWER_LIMIT_MS = 60_000;
 const PROBE_LIMIT_MS = 2_000;
 const PROBE_EVERY_MS = 20;
 const SHUTDOWN_LIMIT_MS = 5_000;
 const PORT_ATTEMPTS = 5;
-const TAIL_CHARS = 4_000;
+const MAX_OUTPUT_CHARS = 4_000;
 
 interface Command {
   readonly file: string;
@@ -95,11 +93,6 @@ export async function untilAnswers(endpoint: string, check: () => void = () => {
   }
 }
 
-/** The last part of what a program said, without colours, to be quoted in an error. */
-export function tailOf(output: string, lines = 20): string {
-  const said = stripVTControlCharacters(output).trim().split('\n').slice(-lines).join('\n');
-  return said === '' ? 'It said nothing.' : `Its last words:\n${said}`;
-}
 
 class EarlyExit extends Error {
   constructor(
@@ -117,61 +110,41 @@ async function startOn(host: string, port: number, options: ServerOptions): Prom
   // Detached: Ctrl-C in the terminal is for this process, which may still need the server for an orderly end.
   // On Windows a hidden console does the same, and only a child that is not detached ends with its parent.
   const detached = process.platform !== 'win32';
-  const child = spawn(file, args, { detached, windowsHide: true, stdio: ['ignore', 'pipe', 'pipe'] });
-  endWithParent(child);
-  const stop = () => kill(child, isPersistent);
-  const output = collect(child);
-  let ended: string | undefined;
-  child.once('error', (error) => {
-    ended = error.message;
+  let failure: string | undefined;
+  const server = new Subprocess(file, args, {
+    detached,
+    maxOutputChars: MAX_OUTPUT_CHARS,
+    onError: (error) => {
+      failure = error.message;
+    },
   });
-  child.once('close', (code, signal) => {
-    ended ??= signal ?? `exit code ${code}`;
-  });
-
+  server.unref();
+  const stop = () => kill(server, isPersistent);
   const endpoint = `http://${host}:${port}`;
   try {
     await untilAnswers(endpoint, () => {
-      if (ended !== undefined) throw new EarlyExit(title, ended, output());
+      if (server.isClosed) throw new EarlyExit(title, failure ?? describeExit(server.exit!), server.output);
     });
   } catch (error) {
     await stop();
     if (error instanceof EarlyExit) throw error;
-    throw new Error(`${title} did not start: ${(error as Error).message}. ${tailOf(output())}`, { cause: error });
+    throw new Error(`${title} did not start: ${(error as Error).message}. ${server.lastOutput}`, { cause: error });
   }
   const untilExit = async () => {
-    child.ref();
-    if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
-    return `${title} ended (${child.signalCode ?? `exit code ${child.exitCode}`}). ${tailOf(output())}`;
+    server.child.ref();
+    return `${title} ended (${describeExit(await server.exited)}). ${server.lastOutput}`;
   };
-  return { endpoint, pid: child.pid as number, stop, untilExit };
+  return { endpoint, pid: server.pid, stop, untilExit };
 }
 
-/** Keeps the end of what the child says, and keeps the child from holding this process's event loop. */
-function collect(child: ChildProcess): () => string {
-  let tail = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream?.setEncoding('utf8').on('data', (text: string) => {
-      tail = (tail + text).slice(-TAIL_CHARS);
-    });
-    (stream as unknown as { unref(): void } | null)?.unref();
-  }
-  child.unref();
-  return () => tail;
-}
-
-async function kill(child: ChildProcess, gracefully: boolean): Promise<void> {
-  if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
-  child.ref();
-  const exit = once(child, 'exit');
+async function kill(server: Subprocess, gracefully: boolean): Promise<void> {
+  server.child.ref();
   if (gracefully) {
     // On SIGTERM SQLite moves its write-ahead log into the database file, so a copy of that file alone is complete.
-    child.kill('SIGTERM');
-    await Promise.race([exit, once(AbortSignal.timeout(SHUTDOWN_LIMIT_MS), 'abort')]);
+    await Promise.race([server.end('SIGTERM'), once(AbortSignal.timeout(SHUTDOWN_LIMIT_MS), 'abort')]);
   }
   // SIGKILL also ends a process that is stopped or stuck.
-  child.kill('SIGKILL');
-  await exit;
+  await server.end('SIGKILL');
 }
 
 /** Asks once; says why nothing answered, or nothing at all. */

@@ -6,14 +6,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { isatty } from 'node:tty';
 
-/**
- * Whether programs get a session of their own. In a terminal they must: Ctrl-C is for this process, which then ends them itself. Elsewhere
- * they should not. Linux shares the processors between sessions first (autogroup), so ten busy programs would leave an eleventh to this
- * process and all others of its session together.
- */
-export const DETACHED = [0, 1, 2].some((descriptor) => isatty(descriptor));
 
 // Signals are ignored because the reaper has to outlive whatever ends its parent. It cannot linger: the pipe ends.
 // SIGKILL is the one signal that also ends a process stopped by SIGSTOP.
@@ -27,7 +20,7 @@ while read -r line; do
     -*) case $pids in *" $pid "*) pids="\${pids%%" $pid "*} \${pids#*" $pid "}" ;; esac ;;
   esac
 done
-for pid in $pids; do kill -9 "$pid"; done
+for pid in $pids; do kill -s KILL -- "$pid"; done
 `;
 
 const tied = new Set<number>();
@@ -37,14 +30,14 @@ let pipe: Socket | undefined;
  * Kills `child` when this process ends, in whatever way. Call it right after `spawn`; a child that ends by itself is
  * let go. Keeps no event loop alive. Needs `sh`: without one (Windows) the child is not tied.
  */
-export function endWithParent(child: ChildProcess): void {
-  const { pid } = child;
-  if (pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
+export function endWithParent(child: ChildProcess, { group = false } = {}): void {
+  if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
+  const pid = group ? -child.pid : child.pid;
   pipe ??= startReaper();
   tied.add(pid);
   pipe.write(`+${pid}\n`);
-  child.once('exit', () => {
-    // At once: the system may give the pid to somebody else, who must not be killed for it.
+  // Deregister promptly, because the system may reuse the pid. A group can outlive its leader, and then holds its pipes.
+  child.once(group ? 'close' : 'exit', () => {
     tied.delete(pid);
     pipe?.write(`-${pid}\n`);
   });

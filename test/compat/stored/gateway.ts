@@ -1,8 +1,6 @@
 /** `tenure serve` of a build, and a stock ZooKeeper client on it. */
-import { spawn } from 'node:child_process';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { createInterface } from 'node:readline';
 import zookeeper from 'node-zookeeper-client';
 import { type Build, TSX } from '../builds.js';
 import { LEASE_MS } from './deployment.js';
@@ -26,10 +24,8 @@ export type Gateway = Awaited<ReturnType<typeof startGateway>>;
 /** Starts a gateway and connects to it, in a new session or in the given one. */
 export async function startGateway(build: Build, flags: string[], resume?: Session) {
   const args = [...TSX, build.cli, 'serve', '--zookeeper', '0', '--lease', `${LEASE_MS}ms`, '--json', ...flags];
-  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  const exited = once(child, 'exit');
-  const { value: line } = await createInterface(child.stdout)[Symbol.asyncIterator]().next();
-  if (line === undefined) throw new Error(`tenure serve ${flags.join(' ')} ended with code ${(await exited)[0]}.`);
+  const child = new Subprocess(process.execPath, args, { output: 'show errors' });
+  const [line] = await child.waitFor(/.*\n/);
 
   const client = zookeeper.createClient(JSON.parse(line).zookeeper, { sessionTimeout: 40_000 });
   const connection = (client as unknown as { connectionManager: object }).connectionManager;
@@ -41,8 +37,7 @@ export async function startGateway(build: Build, flags: string[], resume?: Sessi
   }
   /** The session outlives the gateway: the client is closed afterwards. */
   const stop = async (signal: NodeJS.Signals) => {
-    child.kill(signal);
-    await exited;
+    await child.end(signal);
     client.close();
   };
   client.connect();

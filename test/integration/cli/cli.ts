@@ -2,15 +2,13 @@
  * The command line as its users have it: built as it ships, and run by node as a process of its own. Whatever was started
  * is killed when the test ends, and what the commands left behind is seen.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
-import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { built } from '../../support/built.js';
 import { type Scene, test as staged } from '../../support/scene.js';
-import { until } from '../../support/until.js';
 import { type Said, tenure } from './in-process.js';
 
 export interface Ended {
@@ -24,54 +22,23 @@ export interface Ended {
 export const PROGRAM = built('bin/tenure.ts');
 
 /** One call of `tenure`, under way. */
-export class Tenure {
-  readonly child: ChildProcess;
-  readonly ended: Promise<Ended>;
-  out = '';
-  err = '';
+export class Tenure extends Subprocess {
+  readonly ended: Promise<Ended> = this.closed.then((exit) => ({ ...exit, out: this.out, err: this.err }));
 
   constructor(args: readonly string[], env: NodeJS.ProcessEnv, input?: string, program = PROGRAM) {
-    this.child = spawn(process.execPath, [program, ...args], { env, stdio: ['pipe', 'pipe', 'pipe'] });
-    endWithParent(this.child);
-    this.child.stdout!.setEncoding('utf8').on('data', (text: string) => {
-      this.out += text;
-    });
-    this.child.stderr!.setEncoding('utf8').on('data', (text: string) => {
-      this.err += text;
-    });
-    this.child.stdin!.on('error', () => {});
+    super(process.execPath, [program, ...args], { env, stdin: 'pipe', detached: false });
     if (input !== undefined) this.child.stdin!.end(input);
-    this.ended = new Promise((resolve) => {
-      this.child.once('close', (code, signal) => resolve({ code, signal, out: this.out, err: this.err }));
-    });
   }
 
-  get pid(): number {
-    return this.child.pid!;
-  }
-
-  /** Waits until it has said that; what has ended will not say it any more. */
+  /** Waits for a message, by default on standard error. */
   async says(text: string, where: 'out' | 'err' = 'err'): Promise<void> {
-    const said = () => this[where].includes(text);
-    const hasEnded = () => this.child.exitCode !== null || this.child.signalCode !== null;
-    await until(`"${text}"`, () => said() || hasEnded());
-    if (!said()) await this.ended; // its last words may be on their way
-    if (!said()) throw new Error(`It has ended and did not say "${text}", but: ${this.out}${this.err}`);
+    await this.waitFor(text, where);
   }
 
-  /** Kills it. What it should have ended and did not may hold its pipes: the test is to fail for that, not to hang. */
+  /** Kills it and closes its pipes. A leaked descendant may hold them, which should fail the test instead of hanging it. */
   async stop(): Promise<void> {
-    const { child } = this;
-    if (child.exitCode === null && child.signalCode === null) {
-      const exited = new Promise((resolve) => child.once('exit', resolve));
-      child.kill('SIGKILL');
-      await exited;
-    }
-    for (const stream of [child.stdin, child.stdout, child.stderr]) stream?.destroy();
-  }
-
-  kill(signal: NodeJS.Signals): void {
-    this.child.kill(signal);
+    await this.end();
+    for (const stream of this.child.stdio) stream?.destroy();
   }
 }
 

@@ -13,7 +13,8 @@ import { MemberGroup } from '../../../lib/demo/cluster/member-group.js';
 import { openClusterConsole } from '../../../lib/demo/console/cluster-console.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { resolveTimings } from '../../../lib/lease/timing.js';
-import { LineProcess } from '../../../lib/local/process/line-process.js';
+import { runnable } from '../../../lib/local/process/runnable.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { until } from '../../support/until.js';
@@ -122,20 +123,20 @@ async function cell(): Promise<void> {
     client,
     title: 'dynoxide on this machine',
   });
-  const candidates: LineProcess[] = [];
+  const candidates: Subprocess[] = [];
   try {
     const page = await browser.newPage({ viewport: { width: 1280, height: 1040 }, colorScheme: 'light' });
     await page.goto(seen.url);
     const program = join(packageRoot(), 'examples', 'zookeeper', 'candidate.ts');
     for (const [at, name] of ['ada', 'ben', 'cleo'].entries()) {
-      candidates.push(new LineProcess(program, [gateways[at]!.address, name], local.group.options.endpoint));
+      candidates.push(new Subprocess(process.execPath, [runnable(program), gateways[at]!.address, name]));
     }
     const rows = page.locator('#tree [data-kind="ephemeral"]');
     await until('three candidates', async () => (await rows.count()) === 3);
     await picture(page, 'cell');
   } finally {
     await seen.close();
-    await Promise.all(candidates.map((one) => one.kill()));
+    await Promise.all(candidates.map((one) => one.end()));
     await Promise.all(gateways.map((gateway) => gateway.close()));
   }
 }

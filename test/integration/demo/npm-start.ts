@@ -1,15 +1,8 @@
 /** `npm start` as a process of its own, for the tests. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
-
-export interface Started {
-  readonly child: ChildProcess;
-  readonly exit: Promise<unknown[]>;
-  output(): string;
-}
 
 export const PROGRAM = [process.execPath, join(packageRoot(), 'bin', 'start.mjs')] as const;
 
@@ -23,7 +16,7 @@ const OWN_ENV = Object.fromEntries(
   ),
 );
 
-export function start(test: Test, ...argv: string[]): Started {
+export function start(test: Test, ...argv: string[]): Subprocess {
   return launch(test, [...PROGRAM, ...argv]);
 }
 
@@ -31,14 +24,8 @@ export function launch(
   { onTestFinished }: Test,
   [file, ...argv]: readonly string[],
   env: NodeJS.ProcessEnv = {},
-): Started {
-  const child = spawn(file as string, argv, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...OWN_ENV, ...env } });
-  onTestFinished(() => void child.kill('SIGKILL'));
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8').on('data', (text: string) => {
-      output += text;
-    });
-  }
-  return { child, exit: once(child, 'close'), output: () => output };
+): Subprocess {
+  const launched = new Subprocess(file as string, argv, { env: { ...OWN_ENV, ...env } });
+  onTestFinished(() => launched.kill('SIGKILL'));
+  return launched;
 }

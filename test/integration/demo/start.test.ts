@@ -2,7 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { until } from '../../support/until.js';
 import { isDead, isGone } from '../local/helpers.js';
-import { launch, PROGRAM, type Started, start } from './npm-start.js';
+import { launch, PROGRAM, start } from './npm-start.js';
+import type { Subprocess } from '../../../lib/local/process/subprocess.js';
 
 /** For several at a time: a request has as much longer to be answered, and the first election waits for no lease. */
 const PATIENT = ['--tour', '--lease', '15000', '--engine', 'dynoxide'];
@@ -12,10 +13,10 @@ const AS_NPM = `const { spawn } = require('node:child_process');
   spawn('sh', ['-c', '"$0" "$@"; exit $?', ...process.argv.slice(1)], { stdio: 'inherit' }).on('exit', process.exit);`;
 
 /** Waits until a leader has been elected; gives the candidates' processes and the engine's endpoint. */
-async function elected({ output }: Started): Promise<{ pids: number[]; endpoint: string }> {
-  await until('an election', () => /is elected: term 1/.test(output()));
-  const pids = [...output().matchAll(/\(process (\d+)\)/g)].map((match) => Number(match[1]));
-  const endpoint = /on (http:\S+)/.exec(output())?.[1] as string;
+async function elected(tour: Subprocess): Promise<{ pids: number[]; endpoint: string }> {
+  await tour.waitFor('is elected: term 1');
+  const pids = [...output.matchAll(/\(process (\d+)\)/g)].map((match) => Number(match[1]));
+  const endpoint = /on (http:\S+)/.exec(tour.output)?.[1] as string;
   return { pids, endpoint };
 }
 
@@ -29,7 +30,7 @@ describe('npm start without a terminal', () => {
   test('prints the whole tour, sums it up, and ends with exit code 0', async (context) => {
     const tour = start(context, '--tour', '--engine', 'dynoxide');
     const ends = await elected(tour);
-    expect(await tour.exit, tour.output()).toEqual([0, null]);
+    expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const steps = [
       /engine: dynoxide .*it was asked for/,
       /lease 3,000 ms, heartbeat every 900 ms/,
@@ -65,7 +66,7 @@ describe('npm start without a terminal', () => {
       /one leader at a time +\d+ passings/,
       /All went as it should/,
     ];
-    let rest = tour.output();
+    let rest = tour.output;
     for (const step of steps) {
       expect(rest).toMatch(step);
       rest = rest.slice(rest.search(step) + 1);
@@ -73,7 +74,7 @@ describe('npm start without a terminal', () => {
     // Both terms of each refusal, in whatever order they came.
     for (const where of ['the item carries', 'the fence is at']) {
       const refusal = new RegExp(`fenced write is refused: it carried term (\\d+), and ${where} term (\\d+)`);
-      const [, carried, met] = refusal.exec(tour.output()) ?? [];
+      const [, carried, met] = refusal.exec(tour.output) ?? [];
       expect(Number(met)).toBeGreaterThan(Number(carried));
     }
     await untilAllGone(ends);
@@ -90,8 +91,8 @@ describe.concurrent('npm start that does not come to its end', () => {
     const ends = await elected(tour);
     // One that stands still can hear nothing, and has to go all the same.
     process.kill(ends.pids[0] as number, 'SIGSTOP');
-    tour.child.kill(signal);
-    expect(await tour.exit).toEqual([code, code === null ? signal : null]);
+    tour.kill(signal);
+    expect(await tour.closed).toEqual({ code, signal: code === null ? signal : null });
     await untilAllGone(ends);
   });
 
@@ -102,11 +103,11 @@ describe.concurrent('npm start that does not come to its end', () => {
         npm_lifecycle_event: 'start',
       });
       const ends = await elected(npm);
-      npm.child.kill(signal);
+      npm.kill(signal);
       await untilAllGone(ends);
       // The output ends when the last that holds it has ended.
-      await npm.exit;
-      expect(npm.output()).not.toMatch(/What was measured/);
+      await npm.closed;
+      expect(npm.output).not.toMatch(/What was measured/);
     },
   );
 
@@ -114,9 +115,9 @@ describe.concurrent('npm start that does not come to its end', () => {
     const tour = start(context, ...PATIENT);
     const ends = await elected(tour);
     process.kill(ends.pids[1] as number, 'SIGKILL');
-    expect(await tour.exit).toEqual([1, null]);
-    expect(tour.output()).toMatch(/ben ended by itself \(SIGKILL\)/);
-    expect(tour.output()).toMatch(/To see it again: npm start -- --tour --lease 15000 --engine dynoxide/);
+    expect(await tour.closed).toEqual({ code: 1, signal: null });
+    expect(tour.output).toMatch(/ben ended by itself \(SIGKILL\)/);
+    expect(tour.output).toMatch(/To see it again: npm start -- --tour --lease 15000 --engine dynoxide/);
     await untilAllGone(ends);
   });
 });
@@ -124,15 +125,15 @@ describe.concurrent('npm start that does not come to its end', () => {
 describe.concurrent('arguments that cannot be used', () => {
   // What is said of each of them is in start-options.test.ts.
   test('end with exit code 2 and one sentence', async (context) => {
-    const { exit, output } = start(context, '--lease', '50');
-    expect(await exit).toEqual([2, null]);
-    expect(output().trim()).toBe('`leaseMs` must be a whole number of milliseconds from 100 to 900000, but is 50.');
+    const tour = start(context, '--lease', '50');
+    expect(await tour.closed).toEqual({ code: 2, signal: null });
+    expect(tour.output.trim()).toBe('`leaseMs` must be a whole number of milliseconds from 100 to 900000, but is 50.');
   });
 
   test('--help shows what there is', async (context) => {
-    const { exit, output } = start(context, '--help');
-    expect(await exit).toEqual([0, null]);
+    const tour = start(context, '--help');
+    expect(await tour.closed).toEqual({ code: 0, signal: null });
     for (const option of ['--tour', '--lease', '--heartbeat', '--engine', '--candidates'])
-      expect(output()).toContain(option);
+      expect(tour.output).toContain(option);
   });
 });

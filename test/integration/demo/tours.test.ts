@@ -7,7 +7,7 @@ import { start } from './npm-start.js';
 describe.concurrent('a tour', () => {
   test('members are killed and paused, others join, and each task has one result', async (context) => {
     const tour = start(context, '--cluster', '--tour', '--tasks', '50', '--lease', '4000', '--engine', 'dynoxide');
-    expect(await tour.exit, tour.output()).toEqual([0, null]);
+    expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const steps = [
       /all are members, and (\w+) leads/,
       /has divided the work into lanes: (\w+ \d+(, )?){4}/,
@@ -21,19 +21,19 @@ describe.concurrent('a tour', () => {
       /Counted from the table/,
       /50 tasks, 50 results, 50 payments, each booked once: 2 processes killed/,
     ];
-    let rest = tour.output();
+    let rest = tour.output;
     for (const step of steps) {
-      expect(rest, tour.output()).toMatch(step);
+      expect(rest, tour.output).toMatch(step);
       rest = rest.slice(rest.search(step) + 1);
     }
-    const pids = [...tour.output().matchAll(/\(process (\d+)\)/g)].map(([, pid]) => Number(pid));
+    const pids = [...tour.output.matchAll(/\(process (\d+)\)/g)].map(([, pid]) => Number(pid));
     await until('all processes to be gone', () => pids.every(isGone));
   });
 
   test("a stock client's election outlives its gateway, and a dead leader is followed by the next", async (context) => {
     const tour = start(context, '--cell', '--lease', '6000', '--engine', 'dynoxide');
-    expect(await tour.exit, tour.output()).toEqual([0, null]);
-    const said = tour.output();
+    expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
+    const said = tour.output;
     const [, leader] = /(\w+) leads: no node is before candidate-0000000000/.exec(said)!;
     expect(said).toMatch(new RegExp(`gateway \\d \\(process \\d+\\), which serves ${leader}, is killed`));
     expect(said).toMatch(new RegExp(`${leader} is connected to gateway \\d after .*: the same session, the same node`));

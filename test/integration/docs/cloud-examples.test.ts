@@ -1,5 +1,5 @@
 /** Runs the AWS examples: invokes the handlers, starts the server as a process, and synthesises the stacks. */
-import { spawn } from 'node:child_process';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { App, Stack } from 'aws-cdk-lib';
 import type { Template } from 'aws-cdk-lib/assertions';
@@ -23,7 +23,6 @@ import {
 import { ServerlessElection } from '../../../lib/cloud/index.js';
 import { Election } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
-import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { OFFICE_EVENTS } from '../../../lib/names/leadership-events.js';
 import { heartbeater } from '../../../lib/serverless/index.js';
 import { built } from '../../support/built.js';
@@ -133,33 +132,25 @@ describe('functions', () => {
 
 test('ecs.ts: leads under its task id, emits metrics, and releases the lease on SIGTERM', async () => {
   const taskId = 'c13b4cb40f1f4fe4a2971f76ae5a47ad';
-  const child = spawn(process.execPath, [built('examples/ecs.ts')], {
+  const child = new Subprocess(process.execPath, [built('examples/ecs.ts')], {
     env: {
       ...process.env,
       ...environment('served'),
       ECS_CONTAINER_METADATA_URI_V4: `http://169.254.170.2/v4/${taskId}-1234567890`,
     },
   });
-  endWithParent(child);
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (chunk) => {
-      output += chunk;
-    });
-  }
-  const exited = new Promise((resolve) => child.once('exit', (code) => resolve(code)));
   try {
-    await until('the first term', () => output.includes('leads term 1'));
-    expect(output).toContain(`task-${taskId}-`);
+    await child.waitFor('leads term 1');
+    expect(child.output).toContain(`task-${taskId}-`);
     await until('a heartbeat', async () => Number((await table.item('served'))?.beat?.N) > 0);
     child.kill('SIGTERM');
-    expect(await exited, output).toBe(0);
+    expect((await child.closed).code, child.output).toBe(0);
   } finally {
     child.kill('SIGKILL');
   }
-  expect(output).toContain('term 1 is over: closed');
+  expect(child.output).toContain('term 1 is over: closed');
   expect((await table.item('served'))?.reason?.S).toBe('resigned');
-  const metrics = output.split('\n').find((line) => line.includes('HeartbeatLatency')) ?? '{}';
+  const metrics = child.output.split('\n').find((line) => line.includes('HeartbeatLatency')) ?? '{}';
   const [directive] = JSON.parse(metrics)._aws.CloudWatchMetrics;
   expect(directive).toMatchObject({ Namespace: 'Tenure', Dimensions: [['Election']] });
 });

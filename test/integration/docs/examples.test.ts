@@ -1,18 +1,17 @@
 /** Runs the library's examples against a local DynamoDB. */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { byHand, fenced, following, guarded, operating, standing } from '../../../examples/api.js';
 import { Election } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
-import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { built } from '../../support/built.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 
 let table: TestTable;
 let documents: DynamoDBDocumentClient;
-const children: ChildProcess[] = [];
+const children: Subprocess[] = [];
 
 beforeAll(async () => {
   table = await freshTable();
@@ -24,27 +23,18 @@ afterEach(() => {
 });
 
 test('leader.ts: leads, makes fenced writes, and releases the lease on SIGTERM', async () => {
-  const child = spawn(process.execPath, [built('examples/leader.ts')], {
+  const child = new Subprocess(process.execPath, [built('examples/leader.ts')], {
     env: { ...process.env, ...engineEnv(table.endpoint), TENURE_TABLE: table.tableName },
   });
   children.push(child);
-  endWithParent(child);
-  let output = '';
-  child.stdout.on('data', (chunk) => {
-    output += chunk;
-  });
-  child.stderr.on('data', (chunk) => {
-    output += chunk;
-  });
-  const exited = new Promise((resolve) => child.once('exit', (code) => resolve(code)));
-  await until('the first term', () => output.includes('leading term 1'));
+  await child.waitFor('leading term 1');
   const key = { pk: 'work#billing', sk: 'invoices' };
   const work = async () => (await documents.send(new GetCommand({ TableName: table.tableName, Key: key }))).Item;
   const item = await until('a charge', work);
   expect(item['fence:billing']).toBe(1);
   child.kill('SIGTERM');
-  expect(await exited).toBe(0);
-  expect(output).toContain('term 1 is over: closed');
+  expect((await child.closed).code).toBe(0);
+  expect(child.output).toContain('term 1 is over: closed');
   const record = await table.item('billing');
   expect(record?.holder).toBeUndefined();
   expect(record?.reason?.S).toBe('resigned');

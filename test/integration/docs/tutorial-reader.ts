@@ -1,6 +1,5 @@
 /** Follows a tutorial as its reader would: takes its code blocks in order, and runs each in a terminal of its own. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import {
   chmodSync,
   copyFileSync,
@@ -16,9 +15,7 @@ import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { freePort } from '../../../lib/local/engine/server.js';
-import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { built } from '../../support/built.js';
-import { until } from '../../support/until.js';
 
 const ROOT = packageRoot();
 const CLONE = 'git+file:///path/to/tenure';
@@ -26,50 +23,32 @@ const CLONE = 'git+file:///path/to/tenure';
 const BLOCK = /^(<!-- not run: \S.* -->\n)? *```(\w*).*\n([\s\S]*?)^ *```$/gm;
 
 /** A shell that runs one block. Its process group stands for the terminal's foreground job. */
-export class Terminal {
-  output = '';
-  readonly #shell: ChildProcess;
-  readonly #closed: Promise<unknown[]>;
-  #isClosed = false;
-
+export class Terminal extends Subprocess {
   constructor(
     readonly commands: string,
     cwd: string,
     env: NodeJS.ProcessEnv,
   ) {
-    this.#shell = spawn('sh', ['-ec', commands], { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
-    endWithParent(this.#shell);
-    for (const stream of [this.#shell.stdout!, this.#shell.stderr!]) {
-      stream.setEncoding('utf8').on('data', (text: string) => {
-        this.output += text;
-      });
-    }
-    this.#closed = once(this.#shell, 'close').finally(() => {
-      this.#isClosed = true;
-    });
+    super('sh', ['-ec', commands], { cwd, env, group: true });
   }
 
+  /** Waits for a text, and returns the terminal. */
   async prints(text: string): Promise<this> {
-    await until(`"${text}" from ${this.commands}`, () => this.output.includes(text) || this.#isClosed);
-    expect(this.output, this.commands).toContain(text);
+    await this.waitFor(text);
     return this;
   }
 
   /** Waits for the block to end without an error, and returns its output. */
   async succeeds(): Promise<string> {
-    const [code] = await this.#closed;
+    const { code } = await this.closed;
     expect(code, `${this.commands}\n${this.output}`).toBe(0);
     return this.output;
   }
 
   /** Signals the whole job, as Ctrl-C does, and waits for it to end. */
   async stop(signal: NodeJS.Signals = 'SIGINT'): Promise<void> {
-    try {
-      if (!this.#isClosed) process.kill(-this.#shell.pid!, signal);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
-    }
-    await this.#closed;
+    if (!this.isClosed) this.kill(signal);
+    await this.closed;
   }
 }
 

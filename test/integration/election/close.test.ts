@@ -1,5 +1,5 @@
 /** A closed election leaves no open handle. */
-import { spawn } from 'node:child_process';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { expect } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { built } from '../../support/built.js';
@@ -10,21 +10,15 @@ test('elections share a client of their own, and after the last close the proces
   scene,
 }) => {
   const program = built('test/support/shared-client.ts');
-  const child = spawn(process.execPath, [program, scene.table.tableName, scene.name], {
+  const child = new Subprocess(process.execPath, [program, scene.table.tableName, scene.name], {
     env: { ...process.env, ...engineEnv(scene.table.endpoint) },
-    stdio: ['ignore', 'pipe', 'inherit'],
+    output: 'show errors',
   });
   scene.afterwards(() => child.kill('SIGKILL'));
-  let said = '';
-  child.stdout.setEncoding('utf8').on('data', (text) => {
-    said += text;
-  });
-  const [code, signal] = await new Promise<[number | null, string | null]>((resolve) => {
-    child.once('exit', (...how) => resolve(how));
-  });
-  expect({ code, signal, said: said.trim().split('\n') }).toEqual({
+  const { code, signal } = await child.closed;
+  expect({ code, signal, lines: child.out.trim().split('\n') }).toEqual({
     code: 0,
     signal: null,
-    said: ['leading 1 1', 'after the first close: 1 goes on', 'closed'],
+    lines: ['leading 1 1', 'after the first close: 1 goes on', 'closed'],
   });
 });

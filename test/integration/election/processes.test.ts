@@ -1,9 +1,8 @@
 /** Real processes and real signals: what no simulated clock can promise. All share one monotonic clock, so claims are compared exactly. */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { type DynamoDBDocumentClient, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
-import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { bundled } from '../../support/bundled.js';
 import type { CandidateTask, Report } from '../../support/candidate.js';
 import { type Scene, TIMINGS, test, WAIT_MS } from '../../support/scene.js';
@@ -14,7 +13,7 @@ type Of<W extends Report['what']> = Extract<Report, { what: W }>;
 
 interface Member {
   readonly id: string;
-  readonly child: ChildProcess;
+  readonly child: Subprocess<Report>;
   readonly exited: Promise<{ code: number | null; signal: string | null }>;
   of<W extends Report['what']>(what: W): Of<W>[];
 }
@@ -30,20 +29,17 @@ class Cluster {
   start(id: string): Member {
     const { table, name } = this.scene;
     const task: CandidateTask = { name, tableName: table.tableName, id, ...TIMINGS };
-    const child = spawn(process.execPath, [PROGRAM, JSON.stringify(task)], {
-      env: { ...process.env, ...engineEnv(table.endpoint) },
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-    });
-    endWithParent(child);
-    this.scene.afterwards(() => child.kill('SIGKILL'));
     const reports: Report[] = [];
-    child.on('message', (report: Report) => reports.push(report));
+    const child = new Subprocess<Report>(process.execPath, [PROGRAM, JSON.stringify(task)], {
+      env: { ...process.env, ...engineEnv(table.endpoint) },
+      output: 'show errors',
+      onMessage: (report) => reports.push(report),
+    });
+    this.scene.afterwards(() => child.kill('SIGKILL'));
     const member: Member = {
       id,
       child,
-      exited: new Promise((resolve) => {
-        child.once('exit', (code, signal) => resolve({ code, signal }));
-      }),
+      exited: child.exited,
       of: <W extends Report['what']>(what: W) => reports.filter((report): report is Of<W> => report.what === what),
     };
     this.members.push(member);
@@ -186,7 +182,7 @@ describe.concurrent('processes', () => {
     for (let round = 0; round < 2; round += 1) {
       const term = latestTerm(leader);
       await until('it writes', () => leader.of('wrote').filter((wrote) => wrote.term === term).length >= 10);
-      const other = cluster.members.find((member) => member !== leader && member.child.exitCode === null)!;
+      const other = cluster.members.find((member) => member !== leader && member.child.isAlive)!;
       expect(other.of('lost')).toEqual([]);
       leader.child.kill('SIGKILL');
       const killedAt = nowMs();

@@ -12,7 +12,7 @@ afterAll(endPrograms); // the stories run side by side: most of the time they wa
 test.concurrent('story.ts: without the fence eve is charged twice, with it everybody once', async () => {
   const table = await freshTable();
   const story = new Program('billing/story.ts', table.endpoint, { TENURE_TABLE: table.tableName });
-  expect(await story.exited, story.output).toEqual({ code: 0, signal: null });
+  expect(await story.closed, story.output).toEqual({ code: 0, signal: null });
 
   const documents = DynamoDBDocumentClient.from(table.client);
   const [unfenced, fenced] = await Promise.all(
@@ -46,7 +46,7 @@ test.concurrent('story.ts: without the fence eve is charged twice, with it every
 test.concurrent('thousand.ts: workers are lost; without the fence some are charged twice, with it each once', async () => {
   const { endpoint } = await freshTable();
   const story = new Program('billing/thousand.ts', endpoint, { SUBSCRIBERS: '300' });
-  expect(await story.exited, story.output).toEqual({ code: 0, signal: null });
+  expect(await story.closed, story.output).toEqual({ code: 0, signal: null });
   expect(story.output).toMatch(/Without the fence.+ 300 subscribers are charged, [1-9]\d* of them twice/s);
   expect(story.output).toMatch(/With the fence.+ 300 subscribers are charged, 0 of them twice/s);
 });

@@ -39,7 +39,7 @@ test('three members join; one is killed and one ends by SIGTERM: the third sees 
   }
   killed.child.kill('SIGKILL');
   ended.child.kill('SIGTERM');
-  expect(await ended.exited).toEqual({ code: 0, signal: null });
+  expect(await ended.closed).toEqual({ code: 0, signal: null });
   const of = (program: Program) => ids.get(program)!;
   await until('the third has seen both leave', () => third.output.match(/^left /gm)?.length === 2);
   expect(printed(third, of(killed))).toEqual(['joined', 'left expired']);

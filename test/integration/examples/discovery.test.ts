@@ -66,7 +66,7 @@ test('a client follows the office through kill, pause and SIGTERM; an old leader
   expect(await late.json()).toEqual({ term: third.term, address: byId(third.id).address });
 
   byId(third.id).program.child.kill('SIGTERM');
-  expect(await byId(third.id).program.exited).toEqual({ code: 0, signal: null });
+  expect(await byId(third.id).program.closed).toEqual({ code: 0, signal: null });
   const fourth = await ask();
   expect(fourth.id).toBe(second.id); // the paused one: it went back to the line
   expect(caller.leader).toEqual({ term: fourth.term, address: paused.address });
@@ -77,7 +77,7 @@ test('a client follows the office through kill, pause and SIGTERM; an old leader
     return members[0]?.id === fourth.id && killed?.present !== true && members.every(({ id }) => id !== third.id);
   });
   const list = new Program('discovery/list.ts', table.endpoint, { TENURE_TABLE: tableName });
-  expect(await list.exited, list.output).toEqual({ code: 0, signal: null });
+  expect(await list.closed, list.output).toEqual({ code: 0, signal: null });
   expect(list.output).toContain(`${paused.address}  leads  ${fourth.id}`);
 
   stop.abort();

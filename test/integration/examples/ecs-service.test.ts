@@ -73,7 +73,7 @@ test('SIGTERM, twice: the other takes over without waiting for the lease, and ea
     const { term } = await elected(old);
     await works(term!);
     old.child.kill('SIGTERM');
-    expect(await old.exited, old.output).toEqual({ code: 0, signal: null });
+    expect(await old.closed, old.output).toEqual({ code: 0, signal: null });
     const lost = await old.line<Line>('it says why', ({ event }) => event === 'lost');
     expect(lost).toMatchObject({ term, reason: 'closed' });
     const successor = await elected(next);
@@ -86,7 +86,7 @@ test('SIGTERM, twice: the other takes over without waiting for the lease, and ea
     await works(successor.term!);
   }
   tasks[2]!.child.kill('SIGTERM');
-  expect(await tasks[2]!.exited, tasks[2]!.output).toEqual({ code: 0, signal: null });
+  expect(await tasks[2]!.closed, tasks[2]!.output).toEqual({ code: 0, signal: null });
 
   const processed = await orders();
   expect(processed.map(({ order }) => order)).toEqual(processed.map((_, n) => n + 1)); // none left out

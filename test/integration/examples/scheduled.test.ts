@@ -1,11 +1,10 @@
 /** The scheduled function, in execution environments that are processes: doubled, overlapping, cut off, frozen. */
-import { type ChildProcess, fork } from 'node:child_process';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb';
 import { App } from 'aws-cdk-lib';
 import { expect, type TestContext, test } from 'vitest';
 import { StatementsStack } from '../../../examples/scheduled/stack.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
-import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { built } from '../../support/built.js';
 import { freshTable, type TestTable, workTableOf } from '../../support/table.js';
 import { until } from '../../support/until.js';
@@ -16,11 +15,13 @@ const TODAY = { time: '2026-11-21T06:00:00Z' };
 const TOMORROW = { time: '2026-11-22T06:00:00Z' };
 
 class Environment {
-  readonly child: ChildProcess;
+  readonly child: Subprocess<Answer, { time: string }>;
   readonly #answers: Answer[] = [];
 
   constructor({ endpoint, tableName }: TestTable, workTable: string) {
-    this.child = fork(built('test/integration/examples/environment.ts'), {
+    this.child = new Subprocess(process.execPath, [built('test/integration/examples/environment.ts')], {
+      output: 'show errors',
+      onMessage: (answer) => this.#answers.push(answer),
       env: {
         ...process.env,
         ...engineEnv(endpoint),
@@ -31,8 +32,6 @@ class Environment {
         WORK_TABLE: workTable,
       },
     });
-    endWithParent(this.child);
-    this.child.on('message', (answer) => this.#answers.push(answer as Answer));
   }
 
   async invoke(event: { time: string }): Promise<Answer> {

@@ -28,7 +28,7 @@ test('tasks are submitted, and a worker does them; it ends in order', async () =
   await submitting(pool, (line) => lines.push(line));
   expect(lines).toEqual(['order-17 is done: 6', 'done: 2', 'done: 4', 'done: 6']);
   worker.child.kill('SIGTERM');
-  expect(await worker.exited, worker.output).toEqual({ code: 0, signal: null });
+  expect(await worker.closed, worker.output).toEqual({ code: 0, signal: null });
   expect(await cluster.members()).toEqual([]);
   await cluster.close();
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { OUTSIDE, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
-import { file, folder, run, says } from './client-processes.js';
+import { file, folder, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
 
 describe.concurrent('worker.py', () => {
@@ -17,16 +17,16 @@ describe.concurrent('worker.py', () => {
     const { url } = await agentHost(scene);
     const ledger = join(folder(scene), 'ledger.sqlite');
     const a = worker(scene, url, 'a', ledger);
-    await says(a, 'charged in term 1');
+    await a.waitFor('charged in term 1');
     const b = worker(scene, url, 'b', ledger);
     await until('b asking', () => b.child.pid !== undefined);
     await until('heartbeats of a', async () => Number((await scene.item())?.beat?.N) > 1);
     expect((await scene.item())?.holder).toEqual({ S: 'a' });
-    expect(b.output()).toBe('');
+    expect(b.output).toBe('');
     a.child.kill('SIGTERM');
     expect(await a.ended).toBe(0);
-    expect(a.output()).toContain('term 1 is over: resigned');
-    await says(b, 'charged in term 2');
+    expect(a.output).toContain('term 1 is over: resigned');
+    await b.waitFor('charged in term 2');
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
   });
 
@@ -35,15 +35,15 @@ describe.concurrent('worker.py', () => {
     const ledger = join(folder(scene), 'ledger.sqlite');
     // Its work takes long enough that the pause meets it there, and not in the write.
     const a = worker(scene, url, 'a', ledger, { STEP_S: '1' });
-    await says(a, 'charged in term 1');
+    await a.waitFor('charged in term 1');
     a.child.kill('SIGSTOP');
     const b = worker(scene, url, 'b', ledger);
-    await says(b, 'charged in term 2');
+    await b.waitFor('charged in term 2');
     expect((await scene.item())?.reason).toEqual({ S: 'expired' });
-    const before = a.output();
+    const before = a.output;
     a.child.kill('SIGCONT');
-    await says(a, 'term 1 is over');
-    const after = a.output().slice(before.length);
+    await a.waitFor('term 1 is over');
+    const after = a.output.slice(before.length);
     // It was paused in its work, between asking and writing, but for the instants of the writes themselves.
     expect(after).not.toContain('charged in term 1');
     expect(after).toContain('refused: the ledger has seen a later term than 1');
@@ -89,38 +89,38 @@ describe.concurrent('lease.sh', () => {
   test('a paused one stops its command when it goes on', async ({ scene }) => {
     const { url } = await agentHost(scene);
     const a = lease(scene, url, 'a', LOOP);
-    await says(a, 'began 1');
+    await a.waitFor('began 1');
     const b = lease(scene, url, 'b', LOOP);
     await until('heartbeats of a', async () => Number((await scene.item())?.beat?.N) > 1);
     a.child.kill('SIGSTOP');
-    await says(b, 'began 2');
+    await b.waitFor('began 2');
     expect((await scene.item())?.reason).toEqual({ S: 'expired' });
     a.child.kill('SIGCONT');
     expect(await a.ended).toBe(75);
-    expect(a.output()).toMatch(/term 1 is over: (expired|superseded)/);
+    expect(a.output).toMatch(/term 1 is over: (expired|superseded)/);
     expect((await scene.item())?.holder).toEqual({ S: 'b' });
   });
 
   test('at SIGTERM its command is stopped, and the office is given back', async ({ scene }) => {
     const { url } = await agentHost(scene);
     const a = lease(scene, url, 'a', LOOP);
-    await says(a, 'began 1');
+    await a.waitFor('began 1');
     a.child.kill('SIGTERM');
     expect(await a.ended).toBe(0);
-    expect(a.output()).toContain('stopped');
+    expect(a.output).toContain('stopped');
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
   });
 
   test('says what is wrong with what it is given', async ({ scene }) => {
     const usage = run(scene, file('lease.sh'), ['http://127.0.0.1:1']);
     expect(await usage.ended).toBe(64);
-    expect(usage.output()).toContain('usage: lease.sh URL ELECTION ID COMMAND');
+    expect(usage.output).toContain('usage: lease.sh URL ELECTION ID COMMAND');
     const id = run(scene, file('lease.sh'), ['http://127.0.0.1:1', 'x', 'a"b', 'true']);
     expect(await id.ended).toBe(64);
     const { url } = await agentHost(scene);
     const bad = run(scene, file('lease.sh'), [url, 'x', 'a', 'true'], { LEASE_MS: '50' });
     expect(await bad.ended).toBe(70);
-    expect(bad.output()).toContain('`leaseMs` must be a whole number of milliseconds from 100');
+    expect(bad.output).toContain('`leaseMs` must be a whole number of milliseconds from 100');
   });
 });
 
@@ -137,5 +137,5 @@ test('the ledger of worker.py refuses lower terms in the write itself', async ({
   writeFileSync(path, `import sys\nsys.path.insert(0, ${JSON.stringify(file(''))})\n${code}\n${check.join('\n')}\n`);
   const checking = run(scene, 'python3', [path]);
   expect(await checking.ended).toBe(0);
-  expect(checking.output().trim()).toBe('[True, True, False, True, True]');
+  expect(checking.output.trim()).toBe('[True, True, False, True, True]');
 });

@@ -6,7 +6,7 @@ import { engineClient } from '../../../lib/local/engine/engine.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
-import { file, run, says } from './client-processes.js';
+import { file, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
 
 const tasksTable = `tasks-${randomBytes(4).toString('hex')}`;
@@ -172,9 +172,9 @@ describe.concurrent('a cluster', () => {
     expect(await waiting).toEqual({ key, state: 'done', value: 3, tries: 0 });
     const submitting = run(scene, 'python3', [...client, 'order-18', '4', '5']);
     await submitting.ended;
-    expect(submitting.output()).toContain("'value': 9");
+    expect(submitting.output).toContain("'value': 9");
     worker.child.kill('SIGINT');
-    await says(worker, 'left');
+    await worker.waitFor('left');
     expect((await host.ask('POST', `${task}/cancel`, {})).body).toEqual({ key, cancelled: false });
     expect((await host.ask('GET', `${path}/none`)).body.code).toBe('NoTask');
     const long = await host.ask('POST', path, { payload: 'x'.repeat(8_191) });

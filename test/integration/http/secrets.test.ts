@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, write
 import { join } from 'node:path';
 import { afterEach, describe, expect, vi } from 'vitest';
 import { type Scene, test } from '../../support/scene.js';
-import { file, folder, run, says } from './client-processes.js';
+import { file, folder, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
 
 afterEach(() => vi.unstubAllEnvs());
@@ -49,14 +49,14 @@ describe('the token', () => {
     });
     const env = { HOME: at, PATH: `${at}:${process.env.PATH}`, LEASE_MS: '20000' };
     const shell = run(scene, file('lease.sh'), [url, scene.name, 'a', 'true'], env);
-    await says(shell, 'a leads term 1');
+    await shell.waitFor('a leads term 1');
     expect(await shell.ended).toBe(0);
     const called = readFileSync(calls, 'utf8');
     expect(called).toContain('/acquire');
     expect(called).not.toContain(token);
     expect(called).not.toContain('attempt');
     const python = run(scene, 'python3', [file('worker.py'), url, scene.name, 'b', join(at, 'ledger.sqlite')], env);
-    await says(python, 'charged in term 2');
+    await python.waitFor('charged in term 2');
     python.child.kill('SIGTERM');
     await python.ended;
   });

@@ -6,7 +6,7 @@ import { describe, expect } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
-import { file, folder, run, says } from './client-processes.js';
+import { file, folder, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
 import { CREDENTIALS, CREDENTIALS_ENV, expectedAuthorization, REGION, signedGate } from './signatures.js';
 
@@ -105,13 +105,13 @@ describe.concurrent('before a gate that lets through what is signed', () => {
     const args = [file('worker.py'), url, scene.name, 'a', join(folder(scene), 'ledger.sqlite')];
     const unsigned = run(scene, PYTHON, args, CREDENTIALS_ENV);
     expect(await unsigned.ended).toBe(1);
-    expect(unsigned.output()).toContain('Problem: Forbidden');
+    expect(unsigned.output).toContain('Problem: Forbidden');
     expect(refused).toEqual(['acquire unsigned']);
     const signed = run(scene, PYTHON, args, { ...CREDENTIALS_ENV, SIGN: 'aws' });
-    await says(signed, 'charged in term 1');
+    await signed.waitFor('charged in term 1');
     signed.child.kill('SIGTERM');
     expect(await signed.ended).toBe(0);
-    expect(signed.output()).toContain('term 1 is over: resigned');
+    expect(signed.output).toContain('term 1 is over: resigned');
     expect(new Set(passed.map((one) => one.split(' ')[0]))).toEqual(new Set(['acquire', 'heartbeat', 'resign']));
     expect(refused).toHaveLength(1);
   });
@@ -139,7 +139,7 @@ describe.concurrent('before a gate that lets through what is signed', () => {
       () => passed.filter((each) => each.startsWith('heartbeat')).length > 1,
     );
     expect(await one.ended).toBe(0);
-    expect(one.output()).toContain('in 1');
+    expect(one.output).toContain('in 1');
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
     expect(refused).toEqual([]);
   });

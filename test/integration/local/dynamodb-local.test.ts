@@ -47,7 +47,7 @@ describe('fetching with Maven', () => {
     await program(bin, 'mvn', `echo '[ERROR] Unknown host repo.example'; exit 1`);
     vi.stubEnv('PATH', bin);
     await expect(fetchDynamoDbLocal(join(folder, 'engine'), () => {})).rejects.toThrow(
-      /^Maven failed \(1\) while fetching DynamoDB Local 3\.1\.0\..* Its last words:\n\[ERROR\] Unknown host repo\.example$/,
+      /^Maven failed \(1\) while fetching DynamoDB Local 3\.1\.0\..* Its last output:\n\[ERROR\] Unknown host repo\.example$/,
     );
     expect(await readdir(folder)).toEqual([]);
   });

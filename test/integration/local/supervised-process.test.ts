@@ -1,32 +1,19 @@
 /** The one way to run a candidate as a process: its task, reports and orders, pauses, ends, and what it leaves behind. */
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
-import { packageRoot } from '../../../lib/base/package-root.js';
-import { type Exit, SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
+import { programBeside } from '../../../lib/base/thread.js';
+import type { Exit } from '../../../lib/local/process/subprocess.js';
+import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { until } from '../../support/until.js';
-import { afterwards, eachOnItsOwn, isGone, tempFolder } from './helpers.js';
+import { afterwards, eachOnItsOwn, isGone } from './helpers.js';
 
 eachOnItsOwn();
 afterEach(() => vi.restoreAllMocks());
 
-/** Answers orders, reports its task and its engine first, and at SIGTERM what it was asked to. */
-const PROGRAM = `
-  import { givenTask, SupervisorChannel } from '${packageRoot()}/lib/local/supervisor-channel.ts';
-  const channel = new SupervisorChannel();
-  channel.report({ task: givenTask(), engine: process.env.AWS_ENDPOINT_URL_DYNAMODB, mark: process.env.MARK });
-  channel.onOrder((order) => {
-    if (order === 'crash') { console.error('its last words'); process.exit(3); }
-    if (order === 'finish') channel.close();
-    else channel.report({ echo: order });
-  });
-  channel.onEnd(() => { channel.report('ending'); channel.close(); });
-`;
+const PROGRAM = programBeside(import.meta.url, 'echo-program');
 
 async function start(options: { program?: string; env?: Record<string, string> } = {}) {
-  const program = options.program ?? join(await tempFolder(), 'program.ts');
-  if (options.program === undefined) await writeFile(program, PROGRAM);
+  const program = options.program ?? PROGRAM;
   const reports: unknown[] = [];
   const exits: Exit[] = [];
   const errors: Error[] = [];
@@ -91,7 +78,7 @@ test('one that crashes is distinguished from one that was ended, with its last o
   await Promise.all([begun(crashed), begun(killed)]);
   crashed.child.send('crash');
   expect(await crashed.child.exited).toEqual({ code: 3, signal: null });
-  await until('its output', () => crashed.child.lastOutput.includes('its last words'));
+  await until('its output', () => crashed.child.lastOutput.includes('about to crash'));
   expect(crashed.child.endRequested).toBe(false);
   killed.child.pause(); // SIGKILL also ends a stopped process
   expect(await killed.child.end()).toEqual({ code: null, signal: 'SIGKILL' });

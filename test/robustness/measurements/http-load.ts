@@ -4,7 +4,7 @@
  * It prints the table of docs/guides/other-languages.md.
  */
 import '../../support/no-aws.js';
-import { type ChildProcess, spawn } from 'node:child_process';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { readFileSync } from 'node:fs';
 import { Agent, get } from 'node:http';
 import { join } from 'node:path';
@@ -13,7 +13,6 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import { OUTSIDE } from '../../../lib/election/options.js';
 import { createTable, Election } from '../../../lib/index.js';
 import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/engine.js';
-import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { startProxy } from '../../support/fault-proxy.js';
 import { until } from '../../support/until.js';
 
@@ -25,7 +24,7 @@ const engine = await startEngine({ engine: 'dynoxide' });
 const proxy = await startProxy({ target: engine.endpoint });
 const direct = engineClient(engine.endpoint);
 await createTable({ client: direct, tableName: 'tenure' });
-const children: ChildProcess[] = [];
+const children: Subprocess[] = [];
 
 interface Figures {
   readonly server: string;
@@ -38,18 +37,13 @@ interface Figures {
 }
 
 /** A command that serves, as a process of its own, with the table behind the proxy that counts. */
-async function serve(command: string, ...flags: string[]): Promise<{ child: ChildProcess; url: URL }> {
+async function serve(command: string, ...flags: string[]): Promise<{ child: Subprocess; url: URL }> {
   const args = ['--import', 'tsx', join(packageRoot(), 'bin/tenure.ts'), command, ELECTION, '--port', '0', '--json'];
   const env = { ...process.env, ...engineEnv(proxy.endpoint), TENURE_TABLE: 'tenure' };
-  const child = spawn(process.execPath, [...args, ...flags], { env, stdio: ['ignore', 'pipe', 'inherit'] });
-  endWithParent(child);
+  const child = new Subprocess(process.execPath, [...args, ...flags], { env, output: 'show errors' });
   children.push(child);
-  let out = '';
-  child.stdout!.setEncoding('utf8').on('data', (text: string) => {
-    out += text;
-  });
-  await until('its address', () => out.includes('\n'), { limitMs: 60_000 });
-  return { child, url: new URL(JSON.parse(out).url) };
+  await child.waitFor('\n');
+  return { child, url: new URL(JSON.parse(child.out).url) };
 }
 
 /** A stream, and what came on it. */
@@ -88,7 +82,7 @@ async function flood(url: URL): Promise<{ answers: number; refused: number }> {
   return count;
 }
 
-const megabytesOf = ({ pid }: ChildProcess): number =>
+const megabytesOf = ({ pid }: Subprocess): number =>
   Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024);
 
 const reads = () => Object.values(proxy.requests).reduce((sum, one) => sum + one, 0);

@@ -1,6 +1,4 @@
 /** A real ZooKeeper server on this machine: one JVM, which ends with this process. Maven fetches it once into `.engines`. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -8,8 +6,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { findDynamoDbLocal } from '../../../../lib/local/engine/dynamodb-local.js';
-import { freePort, tailOf } from '../../../../lib/local/engine/server.js';
-import { endWithParent } from '../../../../lib/local/process/end-with-parent.js';
+import { freePort } from '../../../../lib/local/engine/server.js';
+import { Subprocess } from '../../../../lib/local/process/subprocess.js';
 import { ensureJars, missingJars } from '../../../support/maven.js';
 import { until } from '../../../support/until.js';
 
@@ -82,30 +80,21 @@ export async function startZooKeeper({
   };
   const args = [...java, ...Object.entries(set).map((pair) => `-Dzookeeper.${pair.join('=')}`)];
   const server = 'org.apache.zookeeper.server.ZooKeeperServerMain';
-  const child = spawn('java', [...args, '-cp', join(jars, '*'), server, join(folder, 'zoo.cfg')], {
-    stdio: ['ignore', 'pipe', 'pipe'],
+  const child = new Subprocess('java', [...args, '-cp', join(jars, '*'), server, join(folder, 'zoo.cfg')], {
+    maxOutputChars: 4_000,
   });
-  endWithParent(child);
-  let output = '';
-  for (const stream of [child.stdout, child.stderr])
-    stream.setEncoding('utf8').on('data', (said: string) => {
-      output = (output + said).slice(-4_000);
-    });
   const stop = async () => {
-    if (child.exitCode === null && child.signalCode === null) {
-      child.kill('SIGKILL');
-      await once(child, 'exit');
-    }
+    await child.end();
     await rm(folder, { recursive: true, force: true });
   };
   try {
     // It says `imok` before it takes clients.
-    const isServing = async () => child.exitCode !== null || (await ask(port, 'srvr')).includes('Mode: standalone');
+    const isServing = async () => !child.isAlive || (await ask(port, 'srvr')).includes('Mode: standalone');
     await until('ZooKeeper to serve clients', isServing, { limitMs: START_LIMIT_MS });
-    if (child.exitCode !== null) throw new Error(`ZooKeeper ended (exit code ${child.exitCode}) before it answered.`);
+    if (!child.isAlive) throw new Error(`ZooKeeper ended (exit code ${child.exit?.code}) before it answered.`);
   } catch (error) {
     await stop();
-    throw new Error(`${(error as Error).message} ${tailOf(output)}`, { cause: error });
+    throw new Error(`${(error as Error).message} ${child.lastOutput}`, { cause: error });
   }
   return { port, pid: child.pid!, stop };
 }

@@ -1,0 +1,17 @@
+/** A supervised program that reports its task and environment, and then echoes commands. */
+import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
+
+const channel = new SupervisorChannel<unknown, string>();
+channel.report({ task: givenTask(), engine: process.env.AWS_ENDPOINT_URL_DYNAMODB, mark: process.env.MARK });
+channel.onOrder((command) => {
+  if (command === 'crash') {
+    console.error('about to crash');
+    process.exit(3);
+  }
+  if (command === 'finish') channel.close();
+  else channel.report({ echo: command });
+});
+channel.onEnd(() => {
+  channel.report('ending');
+  channel.close();
+});
