@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * `npm start`: from a fresh clone, with Node alone. Installs what is missing, then runs `start.ts` in this very process, so that
+ * `npm start`: from a fresh clone, with Node alone. Installs what is missing, then runs `lib/demo/start.ts` in this very process, so that
  * signals, exit code and terminal are its own.
  */
 import { dirname, join } from 'node:path';
@@ -15,8 +15,8 @@ try {
   process.exit(1);
 }
 const { runnable } = await loadRunnable(join(root, 'lib/local/process/runnable.ts'));
-const { start } = await import(pathToFileURL(runnable(join(root, 'bin/start.ts'))).href);
-process.exitCode = await start(process.argv.slice(2));
+const { main } = await import(pathToFileURL(runnable(join(root, 'lib/demo/start.ts'))).href);
+process.exitCode = await main(process.argv.slice(2));
 
 /** What makes programs of TypeScript is TypeScript itself. It is small, and needs no file: it is imported from its text. */
 async function loadRunnable(file) {

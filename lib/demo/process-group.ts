@@ -1,63 +1,59 @@
-/**
- * Processes on this machine that make up one thing: what may be done to each, what they report, and a way to wait for it.
- * Waiting is for a condition, with a limit, and ends at once when anything is wrong.
- */
+/** The processes of one demo: injects faults into them, relays their reports, and waits for conditions on them. */
 import { EventEmitter, once } from 'node:events';
 import { realClock } from '../base/clock.js';
-import { anySignal } from '../base/latch.js';
-import type { SupervisedProcess } from '../local/process/supervised-process.js';
+import { describeExit, type Subprocess } from '../local/process/subprocess.js';
 
 const NAMES = ['ada', 'ben', 'cleo', 'dora', 'emil', 'fay', 'gus', 'hal', 'ida'];
-/** A process on a busy machine answers within this time. */
-export const PATIENCE_MS = 20_000;
+/** For conditions that no report announces, such as the contents of a table. */
+const POLL_MS = 50;
 
-/** One process of a group, as its parent sees it. */
 export interface GroupedProcess {
   readonly id: string;
-  /** What it does, in a word, as people see it. */
+  /** Its state in a word or two, for display. */
   readonly status: string;
-  readonly process: Pick<
-    SupervisedProcess<never, never>,
-    'exit' | 'endRequested' | 'lastOutput' | 'isAlive' | 'isPaused' | 'end' | 'pause' | 'resume'
-  >;
+  readonly process: Subprocess<unknown, never>;
 }
 
 export interface ProcessGroupOptions {
-  /** Ends every waiting. */
+  readonly timings: { readonly leaseMs: number };
+  /** Aborts all waiting. */
   readonly signal?: AbortSignal;
-  /** Whether processes may be ended from outside, as people do from another terminal. Default: that is a failure. */
-  readonly strangersMayKill?: boolean;
+  /** Allows processes to be killed from outside, such as from another terminal. By default that fails the group. */
+  readonly allowExternalKill?: boolean;
 }
 
-/** Each report as it came in, and each end of a process. */
 interface GroupEvents<P, Report> {
   report: [P, Report];
   ended: [P];
-  /** Anything changed that a view may show. */
+  /** Any change that a view may show. */
   change: [];
 }
+
+type Truthy<T> = Exclude<T, false | null | undefined>;
 
 export abstract class ProcessGroup<
   P extends GroupedProcess,
   Report,
   Options extends ProcessGroupOptions,
 > extends EventEmitter<GroupEvents<P, Report>> {
-  /** In the order of their start, also those that have ended. */
+  /** In start order, including those that have exited. */
   readonly all: P[] = [];
+  /** The default timeout of {@link until}: ample for a failover on a busy machine. */
+  readonly timeoutMs: number;
   readonly #closed = new AbortController();
-  #crash: string | undefined;
+  #failure: string | undefined;
 
   constructor(readonly options: Options) {
     super();
     this.setMaxListeners(0);
+    this.timeoutMs = 60_000 + 10 * options.timings.leaseMs;
   }
 
-  /** What is wrong, in a sentence; nothing while all is well. */
+  /** The message of the first failure, if there was one. */
   get failure(): string | undefined {
-    return this.#crash;
+    return this.#failure;
   }
 
-  /** Nothing is waited for any more. */
   get isClosed(): boolean {
     return this.#closed.signal.aborted;
   }
@@ -66,65 +62,67 @@ export abstract class ProcessGroup<
     return this.all.filter(({ process }) => process.isAlive);
   }
 
-  /** SIGKILL. Resolves when it has ended. */
+  /** Sends SIGKILL, and resolves when the process has exited. */
   async kill(one: P): Promise<void> {
     await one.process.end('SIGKILL');
   }
 
-  /** SIGTERM: it closes in order, and ends. */
+  /** Sends SIGTERM, and resolves when the process has shut down. */
   async stop(one: P): Promise<void> {
     const ended = one.process.end('SIGTERM');
-    this.emit('change'); // a paused one was continued for it
+    this.emit('change'); // A paused process has just been resumed.
     await ended;
   }
 
-  /** SIGSTOP: it stands still, as under a long garbage collection. */
+  /** Sends SIGSTOP, which imitates a long garbage collection. */
   async pause(one: P): Promise<void> {
     one.process.pause();
     this.emit('change');
   }
 
-  /** SIGCONT: it continues where it was. */
+  /** Sends SIGCONT. */
   resume(one: P): void {
     one.process.resume();
     this.emit('change');
   }
 
   /**
-   * Waits until `probe` gives something, asking again with everything that happens.
-   * @throws Error naming `what`, after `limitMs`; or what is wrong, as soon as anything is
+   * Waits until `probe` returns a truthy value, and returns that value.
+   * @throws Error on timeout, or as soon as the group fails
    */
-  async when<T>(what: string, probe: () => T, limitMs = PATIENCE_MS): Promise<NonNullable<T>> {
-    const { signal } = this.options;
-    const limit = new AbortController();
-    const cancel = realClock.after(limitMs, () => limit.abort());
-    const until = anySignal(signal, limit.signal, this.#closed.signal);
-    try {
-      for (;;) {
-        signal?.throwIfAborted();
-        this.#closed.signal.throwIfAborted();
-        if (this.failure !== undefined) throw new Error(this.failure);
-        const found = probe();
-        if (found) return found;
-        if (limit.signal.aborted) {
-          const states = this.all.map(({ id, status }) => `${id} ${status}`).join(', ');
-          throw new Error(`Waited ${limitMs} ms for ${what}, which did not happen; the processes: ${states}.`);
-        }
-        await once(this, 'change', { signal: until.signal }).catch(() => {});
+  async until<T>(what: string, probe: () => T | Promise<T>, timeoutMs = this.timeoutMs): Promise<Truthy<T>> {
+    const deadline = performance.now() + timeoutMs;
+    for (;;) {
+      this.throwIfFailed();
+      const found = await probe();
+      if (found) return found as Truthy<T>;
+      if (performance.now() > deadline) {
+        const states = this.all.map(({ id, status }) => `${id} ${status}`).join(', ');
+        throw new Error(`Timed out after ${timeoutMs} ms waiting for ${what}. Processes: ${states}.`);
       }
-    } finally {
-      cancel();
-      until.release();
+      await this.#nextChange();
     }
   }
 
-  /** Kills all of them, and ends all waiting. */
+  /** Also throws if the group was closed or its signal has aborted. */
+  throwIfFailed(): void {
+    this.options.signal?.throwIfAborted();
+    this.#closed.signal.throwIfAborted();
+    if (this.failure !== undefined) throw new Error(this.failure);
+  }
+
+  /** Fails all current and future waits. */
+  fail(message: string): void {
+    this.#failure ??= message;
+    this.emit('change');
+  }
+
+  /** Kills all processes, and aborts all waiting. */
   async close(): Promise<void> {
     this.#closed.abort();
     await Promise.all(this.alive.map((one) => this.kill(one)));
   }
 
-  /** A name for the next process. */
   protected nextId(): string {
     const round = Math.floor(this.all.length / NAMES.length);
     return `${NAMES[this.all.length % NAMES.length]}${round === 0 ? '' : round + 1}`;
@@ -142,17 +140,17 @@ export abstract class ProcessGroup<
 
   protected ended(one: P): void {
     const { exit, endRequested, lastOutput } = one.process;
-    const mayEnd = endRequested || this.options.strangersMayKill === true;
-    const isOrderly = mayEnd && (exit?.signal === 'SIGKILL' || exit?.code === 0);
-    if (!isOrderly) {
-      this.crashed(`${one.id} ended by itself (${exit?.signal ?? `exit code ${exit?.code}`}). ${lastOutput}`);
-    }
+    const mayEnd = endRequested || this.options.allowExternalKill === true;
+    const isExpected = mayEnd && (exit?.signal === 'SIGKILL' || exit?.code === 0);
+    if (!isExpected) this.fail(`${one.id} exited unexpectedly (${describeExit(exit!)}). ${lastOutput}`);
     this.emit('ended', one);
     this.emit('change');
   }
 
-  protected crashed(sentence: string): void {
-    this.#crash ??= sentence;
-    this.emit('change');
+  async #nextChange(): Promise<void> {
+    const poll = new AbortController();
+    const cancel = realClock.after(POLL_MS, () => poll.abort());
+    await once(this, 'change', { signal: poll.signal }).catch(() => {});
+    cancel();
   }
 }

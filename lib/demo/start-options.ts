@@ -6,10 +6,10 @@ import { BadArguments, oneOf, parseArguments, unusable, wholeNumber } from '../l
 
 /** Shorter than the library's own, so that a failover is a matter of seconds and the tour brisk. */
 const DEFAULT_LEASE_MS = 3_000;
-const MOST_CANDIDATES = 9;
+const MAX_CANDIDATES = 9;
 const ENGINES: readonly EngineName[] = ['dynoxide', 'dynamodb-local', 'endpoint'];
 
-const MOST_TASKS = 100_000;
+const MAX_TASKS = 100_000;
 
 const OPTIONS = {
   tour: { type: 'boolean' },
@@ -49,8 +49,8 @@ export const HELP = `Tenure on this machine: real processes elect a leader on Dy
   --lease MS                      the lease, in ms (${DEFAULT_LEASE_MS}; the library's own default is 10000)
   --heartbeat MS                  the heartbeat period, in ms (3/10 of the lease)
   --engine NAME                   ${ENGINES.join(', ')} (dynoxide, or AWS_ENDPOINT_URL_DYNAMODB if on loopback)
-  --candidates N                  how many candidates to start with, 2 to ${MOST_CANDIDATES} (3)
-  --tasks N                       with --cluster: how many tasks, 10 to ${MOST_TASKS} (1000)
+  --candidates N                  how many candidates to start with, 2 to ${MAX_CANDIDATES} (3)
+  --tasks N                       with --cluster: how many tasks, 10 to ${MAX_TASKS} (1000)
   --help                          this text
 `;
 
@@ -68,13 +68,13 @@ export function parseOptions(argv: readonly string[]): StartOptions {
     const other = cluster ? '--cluster' : '--cell';
     throw new BadArguments(`--candidates is for npm start without ${other}: leave one of them out.`);
   }
-  const candidates = wholeNumber('--candidates', given.candidates ?? '3', 2, MOST_CANDIDATES);
+  const candidates = wholeNumber('--candidates', given.candidates ?? '3', 2, MAX_CANDIDATES);
   return {
     tour: given.tour ?? false,
     help: given.help ?? false,
     cluster,
     cell,
-    tasks: wholeNumber('--tasks', given.tasks ?? '1000', 10, MOST_TASKS),
+    tasks: wholeNumber('--tasks', given.tasks ?? '1000', 10, MAX_TASKS),
     timings: timings(leaseMs ?? DEFAULT_LEASE_MS, renewMs),
     engine: oneOf('--engine', given.engine, ENGINES),
     candidates,

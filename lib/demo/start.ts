@@ -1,7 +1,7 @@
 /** `npm start`: starts a DynamoDB and processes on this machine, shows them, and leaves nothing behind. */
 import { constants } from 'node:os';
 import { exactMs } from '../base/durations.js';
-import { createTable } from '../index.js';
+import { createTable } from '../dynamo/table.js';
 import { ENDPOINT_VARIABLE } from '../local/engine/client.js';
 import { type Engine, engineClient, startEngine } from '../local/engine/engine.js';
 import { isolateFromAws } from '../local/engine/isolate-from-aws.js';
@@ -10,17 +10,15 @@ import { watchNpmParent } from '../local/process/npm-parent.js';
 import { showCell } from './cell/show.js';
 import { showCluster } from './cluster/show.js';
 import { showElection } from './election/show.js';
-import type { OpenPages } from './stage.js';
 import { HELP, parseOptions, type StartOptions } from './start-options.js';
 
 const TABLE = 'tenure-start';
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /**
- * @param openPages is called where there is a terminal to show the page's address on
  * @returns the exit code: 0, 1 if anything went wrong, 2 for arguments that cannot be used, 128 + n for signal n
  */
-export async function main(argv: readonly string[], openPages: OpenPages): Promise<number> {
+export async function main(argv: readonly string[]): Promise<number> {
   let options: StartOptions;
   try {
     options = parseOptions(argv);
@@ -46,30 +44,31 @@ export async function main(argv: readonly string[], openPages: OpenPages): Promi
   const stop = new AbortController();
   const release = catchSignals(stop);
   try {
-    return await start(options, openPages, stop.signal);
+    return await start(options, stop.signal);
   } finally {
     release();
   }
 }
 
-async function start(options: StartOptions, openPages: OpenPages, signal: AbortSignal): Promise<number> {
-  const say = stamped();
+async function start(options: StartOptions, signal: AbortSignal): Promise<number> {
+  const log = timestampedLogger();
   const isLive = !options.tour && isTerminal();
   let engine: Engine | undefined;
   try {
-    engine = await startEngine({ engine: options.engine, prefer: 'dynoxide', say });
-    say(engine.line);
-    say(timingsLine(options));
-    const client = engineClient(engine.endpoint);
+    engine = await startEngine({ engine: options.engine, prefer: 'dynoxide', say: log });
+    log(engine.line);
+    log(timingsLine(options));
+    const { endpoint } = engine;
+    const client = engineClient(endpoint);
     await createTable({ client, tableName: TABLE });
     // A table that was there before has a history of its own: an election of that name may have terms already.
     const name = engine.name === 'endpoint' ? `demo-${Date.now().toString(36)}` : 'demo';
     const show = options.cell ? showCell : options.cluster ? showCluster : showElection;
     const title = engine.line.replace(/ \(.*/, '');
-    const stage = { options, engine, title, client, tableName: TABLE, name, isLive, say, openPages, signal };
-    const isGood = await show(stage);
+    const stage = { options, endpoint, title, client, tableName: TABLE, name, isLive, log, print: console.log, signal };
+    const passed = await show(stage);
     client.destroy();
-    return isGood ? 0 : 1;
+    return passed ? 0 : 1;
   } catch (error) {
     if (signal.aborted) return 128 + (constants.signals[signal.reason as NodeJS.Signals] ?? 0);
     console.error(`\n${error instanceof Error ? error.message : error}`);
@@ -91,10 +90,10 @@ function isTerminal(): boolean {
 }
 
 /** Prints lines with the time since the start. */
-function stamped(): (line: string) => void {
-  const begin = performance.now();
+function timestampedLogger(): (line: string) => void {
+  const startedAt = performance.now();
   return (line) => {
-    const seconds = ((performance.now() - begin) / 1000).toFixed(1);
+    const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
     console.log(`[${seconds.padStart(5)} s] ${line}`);
   };
 }
@@ -108,13 +107,13 @@ function catchSignals(stop: AbortController): () => void {
     if (stop.signal.aborted) process.exit(128 + constants.signals[signal]);
     stop.abort(signal);
   };
-  const gone = () => stop.abort('SIGPIPE');
+  const onBrokenPipe = () => stop.abort('SIGPIPE');
   for (const signal of SIGNALS) process.on(signal, caught);
-  process.stdout.on('error', gone);
+  process.stdout.on('error', onBrokenPipe);
   const unwatch = watchNpmParent(() => stop.abort('SIGTERM'));
   return () => {
     unwatch();
     for (const signal of SIGNALS) process.off(signal, caught);
-    process.stdout.off('error', gone);
+    process.stdout.off('error', onBrokenPipe);
   };
 }

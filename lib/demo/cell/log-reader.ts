@@ -10,7 +10,7 @@ import type { AnyCommand, Result, TreeEvent } from '../../zookeeper/machine/type
 /** Where the candidates of the example stand. */
 const ELECTION = '/election';
 
-export interface Standing {
+export interface ElectionNode {
   /** What its node says. */
   readonly name: string;
   readonly node: string;
@@ -19,7 +19,7 @@ export interface Standing {
   readonly gateway: number;
 }
 
-export class CellCensus {
+export class CellLogReader {
   /** Sessions that have gone on at another gateway. */
   readonly moved = new Set<number>();
   expired = 0;
@@ -29,21 +29,21 @@ export class CellCensus {
   readonly #gateways = new Map<number, number>();
   #cell: ObservedCell<Tree, AnyCommand, Result, TreeEvent> | undefined;
 
-  constructor(private readonly place: CellTable & { readonly name: string }) {}
+  constructor(private readonly cell: CellTable & { readonly name: string }) {}
 
   /** Who stands, in the order of succession, and the gateways that take part. */
-  async look(): Promise<{ readonly standing: readonly Standing[]; readonly gateways: readonly number[] }> {
+  async read(): Promise<{ readonly nodes: readonly ElectionNode[]; readonly gateways: readonly number[] }> {
     // An observer has no lease to lose: the longest one only gives its reads time on a busy machine.
-    this.#cell ??= await observeCell({ ...this.place, leaseMs: 60_000 }, zookeeper, (ran) => this.#count(ran));
-    if (this.#cell === undefined) return { standing: [], gateways: [] };
+    this.#cell ??= await observeCell({ ...this.cell, leaseMs: 60_000 }, zookeeper, (ran) => this.#count(ran));
+    if (this.#cell === undefined) return { nodes: [], gateways: [] };
     const { state, sessions, gateways, slot } = await this.#cell.observer.look();
     this.slots = slot;
-    const standing = [...(state.at(ELECTION)?.children ?? [])].sort().map((node) => {
+    const nodes = [...(state.at(ELECTION)?.children ?? [])].sort().map((node) => {
       const { data, session } = state.at(`${ELECTION}/${node}`)!;
       const name = Buffer.from(data ?? '', 'base64').toString();
       return { name, node, session, gateway: sessions.get(session)?.gateway ?? 0 };
     });
-    return { standing, gateways: [...gateways.keys()] };
+    return { nodes, gateways: [...gateways.keys()] };
   }
 
   /** How many sessions were opened. */

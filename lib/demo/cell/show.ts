@@ -1,34 +1,38 @@
-/** What `npm start -- --cell` shows: ZooKeeper's own clients on a table, while a gateway and a leader are killed. */
-import { createTable } from '../../index.js';
-import type { LocalPage, Stage } from '../stage.js';
-import { CellCensus } from './log-reader.js';
-import { CellTour } from './tour.js';
+/** `npm start -- --cell`: stock ZooKeeper clients elect a leader, while a gateway and the leader are killed. */
+import { anySet } from '../../base/latch.js';
+import { createTable } from '../../dynamo/table.js';
+import type { Stage } from '../stage.js';
+import { runTour } from '../tour.js';
+import { CellGroup } from './cell-group.js';
+import { CellLogReader } from './log-reader.js';
+import { CELL_TOUR } from './tour.js';
 
-/** @returns true: what went wrong is thrown */
+/** @returns true, because every failure is thrown */
 export async function showCell(stage: Stage): Promise<boolean> {
-  const { engine, client, name: cell, signal, say, options, isLive } = stage;
+  const { endpoint, client, name: cell, signal, log, print, options, isLive } = stage;
   const tableName = `${stage.tableName}-cells`;
   await createTable({ client, tableName, stream: false });
-  const census = new CellCensus({ tableName, client, name: cell });
-  const title = (line: string) => console.log(`\n${line}`);
-  const { leaseMs } = options.timings;
-  const tour = new CellTour({ endpoint: engine.endpoint, tableName, cell, leaseMs, census, say, title, signal });
-  let page: LocalPage | undefined;
+  const reader = new CellLogReader({ tableName, client, name: cell });
+  const group = new CellGroup({ endpoint, tableName, cell, timings: options.timings, reader, signal });
+  const page = isLive ? await openPage(stage, group) : undefined;
   try {
-    if (isLive) {
-      const watchesAt = (gateway: number) => tour.watchesAt(gateway);
-      page = await stage.openPages.ofCell({ cell, tableName, client, title: stage.title, watchesAt });
-      say(`the cell, as it goes: ${page.url}`);
-    }
-    await tour.run();
+    if (page) log(`console: ${page.url}`);
+    await runTour(CELL_TOUR, { group, reader, leaders: [], log, print });
     if (page) {
-      say(`The gateways go on, for your own clients too: ${tour.servers}. Ctrl-C ends all.`);
-      await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
+      log(`The gateways keep running, so you can connect your own clients to ${group.servers}. Press Ctrl-C to stop.`);
+      await anySet(signal);
     }
     return true;
   } finally {
     await page?.close();
-    await tour.close();
-    census.close();
+    await group.close();
+    reader.close();
   }
+}
+
+async function openPage({ client, title }: Stage, group: CellGroup) {
+  const { openCellConsole } = await import('../../console/cell-source.js');
+  const { zookeeperProtocol: protocol } = await import('../../zookeeper/protocol.js');
+  const { cell, tableName } = group.options;
+  return openCellConsole({ protocol, cell, tableName, client, title, watchesAt: (gateway) => group.watchesAt(gateway) });
 }

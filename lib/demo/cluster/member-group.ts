@@ -1,6 +1,6 @@
 /** The members of a cluster on this machine: real processes that share the tasks of one pool, and elect the leader that deals them. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { Election } from '../../index.js';
+import { Election } from '../../election/election.js';
 import type { Timings } from '../../lease/timing.js';
 import { dealerOf } from '../../workforce/worker.js';
 import { ProcessGroup, type ProcessGroupOptions } from '../process-group.js';
@@ -19,43 +19,43 @@ interface MemberGroupOptions extends ProcessGroupOptions {
 }
 
 export class MemberGroup extends ProcessGroup<MemberProcess, MemberReport, MemberGroupOptions> {
-  /** How often each task was begun. */
-  readonly begun = new Map<string, number>();
+  /** How often each task was started. */
+  readonly started = new Map<string, number>();
   /** The tasks that have ended. */
   readonly done = new Set<string>();
-  readonly #onlooker: Election;
-  #office: { leader: string | undefined; term: number } = { leader: undefined, term: 0 };
+  readonly #observer: Election;
+  #leadership: { leader: string | undefined; term: number } = { leader: undefined, term: 0 };
 
   constructor(options: MemberGroupOptions) {
     super(options);
     const { client, timings, work } = options;
     const name = dealerOf(work.cluster, work.pool);
-    this.#onlooker = new Election({ name, tableName: work.tableName, client, id: 'onlooker', ...timings });
-    void this.#watch();
+    this.#observer = new Election({ name, tableName: work.tableName, client, id: 'observer', ...timings });
+    void this.#observe();
   }
 
   /** The member that leads, by the table; undefined if nobody does, or its process does not run. */
   get leader(): MemberProcess | undefined {
-    return this.all.findLast(({ id, isAtWork }) => id === this.#office.leader && isAtWork);
+    return this.all.findLast(({ id, isActive }) => id === this.#leadership.leader && isActive);
   }
 
   /** The term of the leader, or of the last one. */
   get term(): number {
-    return this.#office.term;
+    return this.#leadership.term;
   }
 
   /** The members that run. */
-  get atWork(): MemberProcess[] {
-    return this.all.filter(({ isAtWork }) => isAtWork);
+  get active(): MemberProcess[] {
+    return this.all.filter(({ isActive }) => isActive);
   }
 
   /** How many tasks are being done. */
   get running(): number {
-    return this.atWork.reduce((sum, { running }) => sum + running.size, 0);
+    return this.active.reduce((sum, { running }) => sum + running.size, 0);
   }
 
   /** A task has ended, as the table shows. */
-  sawEnd(key: string): void {
+  markDone(key: string): void {
     this.done.add(key);
     this.emit('change');
   }
@@ -67,27 +67,27 @@ export class MemberGroup extends ProcessGroup<MemberProcess, MemberReport, Membe
     const { leaseMs, renewMs } = timings;
     const zone = ZONES[this.all.length % ZONES.length]!;
     const member: MemberProcess = new MemberProcess({ ...work, id, zone, leaseMs, renewMs }, endpoint, {
-      report: (report) => this.#see(member, report),
+      report: (report) => this.#record(member, report),
       exit: () => this.ended(member),
-      error: (error) => this.crashed(`${id} could not be started: ${error.message}`),
+      error: (error) => this.fail(`${id} could not be started: ${error.message}`),
     });
     this.joined(member);
     return member;
   }
 
   override async close(): Promise<void> {
-    await Promise.all([super.close(), this.#onlooker.close()]);
+    await Promise.all([super.close(), this.#observer.close()]);
   }
 
-  async #watch(): Promise<void> {
-    for await (const { holder, term } of this.#onlooker.observe()) {
-      this.#office = { leader: holder, term };
+  async #observe(): Promise<void> {
+    for await (const { holder, term } of this.#observer.observe()) {
+      this.#leadership = { leader: holder, term };
       this.emit('change');
     }
   }
 
-  #see(member: MemberProcess, report: MemberReport): void {
-    if (report.is === 'begun') this.begun.set(report.key, (this.begun.get(report.key) ?? 0) + 1);
+  #record(member: MemberProcess, report: MemberReport): void {
+    if (report.is === 'started') this.started.set(report.key, (this.started.get(report.key) ?? 0) + 1);
     if (report.is === 'ended' && report.how === 'paid') this.done.add(report.key);
     this.reported(member, report);
   }

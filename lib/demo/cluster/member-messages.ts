@@ -24,7 +24,7 @@ export type MemberReport =
   /** It has these lanes now, by its own clock. */
   | { is: 'lanes'; lanes: readonly number[] }
   /** It begins a task. */
-  | { is: 'begun'; key: string }
+  | { is: 'started'; key: string }
   /** The task has ended by this process; or the table has refused that, because another one has the task. */
   | { is: 'ended'; key: string; how: 'paid' | 'refused' | 'failed' }
   | { is: 'error'; message: string };

@@ -14,8 +14,8 @@ export class MemberProcess {
   joins = 0;
   /** The lanes that it has, by its own last report. */
   lanes: readonly number[] = [];
-  /** How many tasks it has begun. */
-  begun = 0;
+  /** How many tasks it has started. */
+  started = 0;
   /** The tasks that it is at. */
   readonly running = new Set<string>();
   paid = 0;
@@ -34,7 +34,7 @@ export class MemberProcess {
       task: settings,
       endpoint,
       onReport: (report) => {
-        this.#see(report);
+        this.#onReport(report);
         on.report(report);
       },
       onExit: on.exit,
@@ -42,7 +42,7 @@ export class MemberProcess {
     });
   }
 
-  get isAtWork(): boolean {
+  get isActive(): boolean {
     return this.process.isAlive && !this.process.isPaused && this.joins > 0;
   }
 
@@ -53,7 +53,7 @@ export class MemberProcess {
     return this.joins > 0 ? 'up' : 'starting';
   }
 
-  #see(report: MemberReport): void {
+  #onReport(report: MemberReport): void {
     switch (report.is) {
       case 'member':
         this.joins += 1;
@@ -61,8 +61,8 @@ export class MemberProcess {
       case 'lanes':
         this.lanes = report.lanes;
         break;
-      case 'begun':
-        this.begun += 1;
+      case 'started':
+        this.started += 1;
         this.running.add(report.key);
         break;
       case 'ended':

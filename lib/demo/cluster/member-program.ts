@@ -11,7 +11,7 @@ import { type Task, Workforce } from '../../workforce/index.js';
 import { ledgerKey, type MemberReport, type MemberSettings } from './member-messages.js';
 
 /** How often it looks at what it has. */
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 const settings = givenTask<MemberSettings>();
 const { id, zone, cluster: name, tableName, workTable, leaseMs, renewMs, pollMs, concurrency, workMs } = settings;
@@ -23,7 +23,7 @@ cluster.on('error', ({ message }) => channel.report({ is: 'error', message }));
 
 /** Books a payment in the transaction that ends the task. It does not look whether it still has the task: the table does. */
 async function pay({ key, fence }: Task): Promise<void> {
-  channel.report({ is: 'begun', key });
+  channel.report({ is: 'started', key });
   await sleep(workMs);
   const payment = {
     TableName: workTable,
@@ -55,4 +55,4 @@ setInterval(() => {
   if (now.join() === lanes) return;
   lanes = now.join();
   channel.report({ is: 'lanes', lanes: now });
-}, LOOK_MS);
+}, POLL_MS);

@@ -4,8 +4,9 @@ import { createWorkTable, Workforce } from '../../workforce/index.js';
 import type { Stage } from '../stage.js';
 import { LiveScreen } from '../terminal/live-screen.js';
 import { MemberGroup } from './member-group.js';
-import { countUp } from './summary.js';
-import { ClusterTour } from './tour.js';
+import { CLUSTER_TOUR } from './tour.js';
+import { TaskFeed } from './task-feed.js';
+import { type Narrator, runTour } from '../tour.js';
 import { layOutCluster } from './view-layout.js';
 
 const POOL = 'payments';
@@ -14,12 +15,9 @@ const LANES = 16;
 /** So a fifth of a thousand tasks takes about as long as it takes to notice a death. */
 const PACE = { concurrency: 5, workMs: 500, pollMs: 500 };
 
-/** Plays the story. @returns its last line, which is counted from the table */
-type Play = (say: Stage['say'], title: Stage['say']) => Promise<string>;
-
 /** @returns true: what went wrong is thrown */
 export async function showCluster(stage: Stage): Promise<boolean> {
-  const { engine, client, tableName, name, signal, options } = stage;
+  const { endpoint, client, tableName, name, signal, options } = stage;
   const { timings, tasks } = options;
   const workTable = `${tableName}-tasks`;
   await createWorkTable({ client, tableName: workTable });
@@ -27,19 +25,12 @@ export async function showCluster(stage: Stage): Promise<boolean> {
   const cluster = new Cluster({ name, tableName, client, leaseMs, renewMs });
   const pool = new Workforce({ cluster, name: POOL, tableName: workTable, lanes: LANES });
   const work = { cluster: name, pool: POOL, lanes: LANES, tableName, workTable, ...PACE };
-  const shared = { endpoint: engine.endpoint, client, timings, signal };
-  const group = new MemberGroup({ ...shared, work, strangersMayKill: stage.isLive });
-  const play: Play = async (say, title) => {
-    const tour = new ClusterTour({ group, pool, tasks, say, title });
-    await tour.run();
-    title('Counted from the table');
-    const found = await countUp(tour.results, group, client);
-    say(found);
-    return found;
-  };
+  const shared = { endpoint, client, timings, signal };
+  const group = new MemberGroup({ ...shared, work, allowExternalKill: stage.isLive });
+  const play = ({ log, print }: Narrator) =>
+    runTour(CLUSTER_TOUR, { group, client, tasks: new TaskFeed(group, pool, tasks), log, print });
   try {
-    if (stage.isLive) await playLive(stage, group, play);
-    else await play(stage.say, (line) => console.log(`\n${line}`));
+    await (stage.isLive ? playLive(stage, group, play) : play(stage));
     return true;
   } finally {
     await group.close();
@@ -49,30 +40,31 @@ export async function showCluster(stage: Stage): Promise<boolean> {
 }
 
 /** The same on a terminal, with a page in the browser: both stay until the user quits. */
-async function playLive(stage: Stage, group: MemberGroup, play: Play): Promise<void> {
+async function playLive(stage: Stage, group: MemberGroup, play: (narrator: Narrator) => Promise<string[]>): Promise<void> {
   const { options, client, signal } = stage;
   const { cluster, pool, tableName } = group.options.work;
-  const page = await stage.openPages.ofCluster({ cluster, pool, tableName, client, title: stage.title });
+  const { openClusterConsole } = await import('../console/cluster-console.js');
+  const page = await openClusterConsole({ cluster, pool, tableName, client, title: stage.title });
   const state = () => ({
     title: page.url,
     leader: group.leader && { id: group.leader.id, term: group.term },
     tasks: { all: options.tasks, ended: group.done.size, running: group.running },
     lanes: LANES,
-    members: group.all.map(({ id, status, process, zone, paid, lanes, isAtWork }) => {
-      return { id, status, pid: process.pid, zone, paid, lanes: isAtWork ? lanes : [] };
+    members: group.all.map(({ id, status, process, zone, paid, lanes, isActive }) => {
+      return { id, status, pid: process.pid, zone, paid, lanes: isActive ? lanes : [] };
     }),
     events: screen.events,
   });
   const screen = new LiveScreen((terminal) => layOutCluster(state(), terminal));
-  const note = (line: string) => screen.note(line);
-  let found = 'It was ended before all tasks had their result.';
+  const log = (line: string) => void (line && screen.note(line));
+  let summary = ['The demo was stopped before all tasks had finished.'];
   try {
     await screen.run(signal, async () => {
-      found = await play(note, note);
-      note('That was all: q quits.');
+      summary = await play({ log, print: log });
+      log('The tour has finished. Press q to quit.');
     });
   } finally {
     await page.close();
   }
-  console.log(found);
+  for (const line of summary) stage.print(line);
 }

@@ -9,7 +9,7 @@ import { ledgerKey } from './member-messages.js';
  * @returns one line for people
  * @throws Error if a task has failed, or its payment was booked twice, or not at all
  */
-export async function countUp(
+export async function auditPayments(
   results: ReadonlyMap<string, string>,
   group: MemberGroup,
   client: DynamoDBClient,
@@ -23,10 +23,10 @@ export async function countUp(
     );
   }
   const killed = group.all.filter(({ process }) => process.exit?.signal === 'SIGKILL').length;
-  const again = [...group.begun.values()].filter((times) => times > 1).length;
+  const again = [...group.started.values()].filter((times) => times > 1).length;
   return (
     `${count(results.size)} tasks, ${count(results.size)} results, ${count(payments.size)} payments, each booked once: ` +
-    `${killed} processes killed, ${again} ${again === 1 ? 'task' : 'tasks'} begun more than once`
+    `${killed} processes killed, ${again} ${again === 1 ? 'task' : 'tasks'} started more than once`
   );
 }
 

@@ -16,8 +16,8 @@ import { refusalText } from '../election/event-log.js';
 import { PROCESS_ACTIONS, type ProcessAction } from './process-actions.js';
 
 /** Each is a process with a runtime of its own. */
-const MOST_ALIVE = 12;
-const EVERYWHERE: readonly ActionName[] = ['challenge', 'transfer', 'revoke', 'kill', 'pause', 'resume', 'end', 'add'];
+const MAX_ALIVE = 12;
+const BASE_ACTIONS: readonly ActionName[] = ['challenge', 'transfer', 'revoke', 'kill', 'pause', 'resume', 'end', 'add'];
 
 export interface LocalSourceOptions {
   readonly group: CandidateGroup;
@@ -59,14 +59,14 @@ class LocalSource implements ConsoleSource {
     const { tableName, election } = group.options;
     this.title = title;
     this.#group = group;
-    this.actions = group.canCutOff ? [...EVERYWHERE, 'cut', 'join'] : EVERYWHERE;
+    this.actions = group.canCutOff ? [...BASE_ACTIONS, 'cut', 'join'] : BASE_ACTIONS;
     this.#table = tableSource({ tableName, client, elections: [election], oneClock: true });
   }
 
   start(emit: EmitEvent): void {
     this.#emit = emit;
     this.#table.start(emit);
-    this.#group.on('report', this.#see);
+    this.#group.on('report', this.#onReport);
     this.#group.on('ended', this.#ended);
     this.#group.on('change', this.#changed);
     this.#changed();
@@ -85,7 +85,7 @@ class LocalSource implements ConsoleSource {
   }
 
   async close(): Promise<void> {
-    this.#group.off('report', this.#see);
+    this.#group.off('report', this.#onReport);
     this.#group.off('ended', this.#ended);
     this.#group.off('change', this.#changed);
     await this.#table.close();
@@ -106,8 +106,8 @@ class LocalSource implements ConsoleSource {
   }
 
   #add(): string {
-    if (this.#group.alive.length >= MOST_ALIVE) {
-      throw new ImpossibleAction(`${MOST_ALIVE} candidates are enough for one machine: end or kill one first.`);
+    if (this.#group.alive.length >= MAX_ALIVE) {
+      throw new ImpossibleAction(`${MAX_ALIVE} candidates are enough for one machine: end or kill one first.`);
     }
     const { id } = this.#group.add();
     const sentence = `${id} joins as a candidate`;
@@ -115,11 +115,11 @@ class LocalSource implements ConsoleSource {
     return sentence;
   }
 
-  readonly #see = (candidate: CandidateProcess, report: CandidateReport): void => {
+  readonly #onReport = (candidate: CandidateProcess, report: CandidateReport): void => {
     const { id } = candidate;
     const tracker = this.#table.tracker(this.#name);
     switch (report.is) {
-      case 'office': {
+      case 'leadership': {
         const { term, holder, previous, reason, acquiredAt, vacatedAt } = report;
         const { leaseMs } = this.#group.options.timings;
         if (holder === undefined) tracker?.vacated({ term, previous, reason, at: vacatedAt ?? this.#now });

@@ -51,7 +51,7 @@ export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateRepo
         this.reported(candidate, report);
       },
       onExit: () => this.ended(candidate),
-      onError: (error) => this.crashed(`${id} could not be started: ${error.message}`),
+      onError: (error) => this.fail(`${id} could not be started: ${error.message}`),
     });
     this.joined(candidate);
     return candidate;
@@ -108,14 +108,14 @@ export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateRepo
     if (!candidate.isLeading || candidate.prepared > 0) return;
     candidate.process.send('prepare');
     const isDone = () => candidate.prepared > 0 || !candidate.isLeading;
-    await this.when(`${candidate.id} to prepare its writes`, isDone);
+    await this.until(`${candidate.id} to prepare its writes`, isDone);
   }
 
   /** Not before it runs and reaches the engine. */
   #sendPrepared(candidate: CandidateProcess): void {
     if (candidate.prepared === 0 || candidate.isPaused || candidate.isCutOff) return;
     candidate.prepared = 0;
-    candidate.process.send('send what is prepared');
+    candidate.process.send('sendPrepared');
   }
 }
 

@@ -1,5 +1,6 @@
 /** The messages between a candidate's process and its parent. */
-import type { CandidateState, LostReason } from '../../index.js';
+import type { CandidateState } from '../../election/events.js';
+import type { LostReason } from '../../lease/outcome.js';
 
 /** What a candidate process is started with. */
 export interface CandidateSettings {
@@ -35,7 +36,7 @@ export type CandidateReport =
   /** Another process guards it from now on. */
   | { is: 'guarded'; by: number }
   | {
-      is: 'office';
+      is: 'leadership';
       term: number;
       holder?: string;
       previous?: string;
@@ -56,4 +57,4 @@ export interface EngineAddress {
   readonly endpoint: string;
 }
 
-export type CandidateOrder = EngineAddress | 'resign' | 'prepare' | 'send what is prepared';
+export type CandidateCommand = EngineAddress | 'resign' | 'prepare' | 'sendPrepared';

@@ -1,11 +1,12 @@
 /** One candidate on this machine, seen from its parent: its process, and what it has reported of itself. */
 import { join } from 'node:path';
 import { packageRoot } from '../../base/package-root.js';
-import type { CandidateState, LostReason } from '../../index.js';
+import type { CandidateState } from '../../election/events.js';
+import type { LostReason } from '../../lease/outcome.js';
 import { hostMs } from '../../local/process/host-clock.js';
 import { SupervisedProcess } from '../../local/process/supervised-process.js';
 import { canProxy, openTcpProxy, type TcpProxy } from '../../local/process/tcp-proxy.js';
-import type { CandidateOrder, CandidateReport, CandidateSettings, FencedBy } from './candidate-messages.js';
+import type { CandidateCommand, CandidateReport, CandidateSettings, FencedBy } from './candidate-messages.js';
 
 const PROGRAM = join(packageRoot(), 'lib', 'demo', 'election', 'candidate-program.ts');
 
@@ -25,7 +26,7 @@ export interface CandidateListeners {
 export class CandidateProcess {
   readonly id: string;
   readonly priority: number;
-  readonly process: SupervisedProcess<CandidateReport, CandidateOrder>;
+  readonly process: SupervisedProcess<CandidateReport, CandidateCommand>;
   state: CandidateState | 'starting' = 'starting';
   /** The term that it leads, or last led. */
   term = 0;
@@ -42,7 +43,7 @@ export class CandidateProcess {
   prepared = 0;
   accepted: Record<FencedBy, number> = { stamp: 0, check: 0 };
   /** The last term whose stamped write was accepted. */
-  wroteIn = 0;
+  lastWriteTerm = 0;
   readonly refusals: Refusal[] = [];
   /** Terms of writes that were sent late, and accepted all the same. */
   readonly lateAccepted: number[] = [];
@@ -56,7 +57,7 @@ export class CandidateProcess {
       task: settings,
       endpoint,
       onReport: (report) => {
-        this.#see(report);
+        this.#onReport(report);
         onReport(report);
       },
       onExit: () => {
@@ -65,7 +66,7 @@ export class CandidateProcess {
       },
       onError,
     });
-    this.#begin(endpoint).catch(onError);
+    this.#connect(endpoint).catch(onError);
   }
 
   get pid(): number {
@@ -115,13 +116,13 @@ export class CandidateProcess {
   }
 
   /** Lets it begin: it waits for the address of the engine, which is that of a proxy of its own. */
-  async #begin(endpoint: string): Promise<void> {
+  async #connect(endpoint: string): Promise<void> {
     if (canProxy(endpoint)) this.#proxy = await openTcpProxy(endpoint);
     if (!this.isAlive) this.#proxy?.close();
     this.process.send({ endpoint: this.#proxy?.endpoint ?? endpoint });
   }
 
-  #see(report: CandidateReport): void {
+  #onReport(report: CandidateReport): void {
     switch (report.is) {
       case 'state':
         this.state = report.state;
@@ -151,7 +152,7 @@ export class CandidateProcess {
         break;
       case 'accepted':
         this.accepted[report.by] += 1;
-        if (report.by === 'stamp') this.wroteIn = report.term;
+        if (report.by === 'stamp') this.lastWriteTerm = report.term;
         if (report.seq === undefined) this.lateAccepted.push(report.term);
         break;
       case 'refused':

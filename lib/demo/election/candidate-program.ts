@@ -8,72 +8,72 @@ import { Election, type Fence, type Leadership } from '../../index.js';
 import { ENDPOINT_VARIABLE } from '../../local/engine/client.js';
 import { hostMs } from '../../local/process/host-clock.js';
 import { givenTask, SupervisorChannel } from '../../local/process/supervisor-channel.js';
-import type { CandidateOrder, CandidateReport, CandidateSettings, EngineAddress } from './candidate-messages.js';
-import { FencedJournal, type Ready } from './fenced-journal.js';
+import type { CandidateCommand, CandidateReport, CandidateSettings, EngineAddress } from './candidate-messages.js';
+import { FencedJournal, type PreparedWrite } from './fenced-journal.js';
 
 /** How often it asks whether it may still lead. */
-const CLAIM_EVERY_MS = 20;
+const CHECK_HELD_EVERY_MS = 20;
 /** So many stamped writes to one that is checked in a transaction. */
 const STAMPED_PER_CHECKED = 5;
 const RETRY_MS = 50;
 
 const { election: name, tableName, ...settings } = givenTask<CandidateSettings>();
 const { id, leaseMs, requestTimeoutMs } = settings;
-const channel = new SupervisorChannel<CandidateReport, CandidateOrder>();
+const channel = new SupervisorChannel<CandidateReport, CandidateCommand>();
 const { endpoint } = await channel.nextOrder<EngineAddress>();
 process.env[ENDPOINT_VARIABLE] = endpoint;
 const journal = new FencedJournal({ tableName, election: name, requestTimeoutMs });
 const election = new Election({ name, tableName, ...settings, value: `process ${process.pid}` });
 const stop = new AbortController();
 let leadership: Leadership | undefined;
-let prepared: Ready[] = [];
-/** Ordered to have writes ready, when its work had not begun. */
+let prepared: PreparedWrite[] = [];
+/** Ordered to have writes ready, when its work had not started. */
 let mustPrepare = false;
 
-const report = (news: CandidateReport) => channel.report(news);
+const report = (message: CandidateReport) => channel.report(message);
 const reportError = (error: unknown) =>
   report({ is: 'error', message: error instanceof Error ? error.message : String(error) });
 /** Of the journal's own writes: what the SDK says of them is not for those that watch. */
-const reportWrite = (error: unknown) => {
+const reportWriteError = (error: unknown) => {
   const { name, message } = error as Error;
   const how = name === 'TimeoutError' ? `got no answer within ${requestTimeoutMs} ms` : `failed: ${message}`;
   reportError(`A fenced write ${how}`);
 };
 
-async function work(mine: Leadership): Promise<void> {
-  leadership = mine;
-  if (mustPrepare) prepare(mine.fence);
+async function work(current: Leadership): Promise<void> {
+  leadership = current;
+  if (mustPrepare) prepare(current.fence);
   let seq: number | undefined;
-  for (let n = 1; !mine.signal.aborted; n += 1) {
+  for (let n = 1; !current.signal.aborted; n += 1) {
     try {
       seq ??= await journal.lastChecked();
-      await write(journal.stamped(mine.fence, id));
+      await write(journal.stamped(current.fence, id));
       if (n % STAMPED_PER_CHECKED === 0) {
         seq += 1;
-        await write(journal.checked(mine.fence, id, seq));
+        await write(journal.checked(current.fence, id, seq));
       }
     } catch (error) {
       // Its fate is unknown: where the journal ends has to be read again.
       seq = undefined;
-      reportWrite(error);
+      reportWriteError(error);
       await sleep(RETRY_MS);
     }
-    await sleep(leaseMs / 10, undefined, { signal: mine.signal }).catch(() => {});
+    await sleep(leaseMs / 10, undefined, { signal: current.signal }).catch(() => {});
   }
 }
 
-async function write(ready: Ready): Promise<void> {
-  const { accepted, ...verdict } = await ready();
-  report({ is: accepted ? 'accepted' : 'refused', ...verdict });
+async function write(send: PreparedWrite): Promise<void> {
+  const { accepted, ...outcome } = await send();
+  report({ is: accepted ? 'accepted' : 'refused', ...outcome });
 }
 
 /** Sent until its fate is known: what is to be shown is whether it is refused, not that this machine is busy. */
-async function sendLate(ready: Ready): Promise<void> {
+async function sendLate(send: PreparedWrite): Promise<void> {
   while (!stop.signal.aborted) {
     try {
-      return await write(ready);
+      return await write(send);
     } catch (error) {
-      reportWrite(error);
+      reportWriteError(error);
       await sleep(RETRY_MS, undefined, { signal: stop.signal }).catch(() => {});
     }
   }
@@ -99,14 +99,14 @@ function claim(): void {
   report({ is: 'claim', term: leadership.term, before, after, remainingMs: leadership.remainingMs() });
 }
 
-function obey(order: CandidateOrder): void {
-  if (order === 'resign') void leadership?.resign();
-  if (order === 'prepare') {
+function execute(command: CandidateCommand): void {
+  if (command === 'resign') void leadership?.resign();
+  if (command === 'prepare') {
     if (leadership === undefined || leadership.signal.aborted) mustPrepare = true;
     else prepare(leadership.fence);
   }
-  if (order === 'send what is prepared') {
-    for (const ready of prepared.splice(0)) void sendLate(ready);
+  if (command === 'sendPrepared') {
+    for (const send of prepared.splice(0)) void sendLate(send);
   }
 }
 
@@ -134,12 +134,12 @@ election.on('heartbeat', (heartbeat) => {
   report({ is: 'heartbeat', ...heartbeat });
 });
 election.on('office', ({ term, holder, previous, reason, acquiredAt, vacatedAt }) =>
-  report({ is: 'office', term, holder, previous, reason, acquiredAt, vacatedAt }),
+  report({ is: 'leadership', term, holder, previous, reason, acquiredAt, vacatedAt }),
 );
 election.on('error', reportError);
-channel.onOrder(obey);
+channel.onOrder(execute);
 
-const claiming = setInterval(claim, CLAIM_EVERY_MS);
+const claiming = setInterval(claim, CHECK_HELD_EVERY_MS);
 channel.onEnd(() => stop.abort());
 await election.run(work, { signal: stop.signal });
 await election.close();

@@ -35,8 +35,8 @@ export class EventLog {
   /** Takes a report. @returns a sentence, if the report is of an event that people should see */
   describe(candidate: CandidateProcess, report: CandidateReport): string | undefined {
     switch (report.is) {
-      case 'office':
-        this.#office(report);
+      case 'leadership':
+        this.#recordLeadership(report);
         return undefined;
       case 'heartbeat':
         this.#term(report.term).heartbeatAt = report.sentAt;
@@ -55,7 +55,7 @@ export class EventLog {
     }
   }
 
-  #office({ term, holder, vacatedAt, ...office }: Extract<CandidateReport, { is: 'office' }>): void {
+  #recordLeadership({ term, holder, vacatedAt, ...office }: Extract<CandidateReport, { is: 'leadership' }>): void {
     const known = this.#term(term);
     if (holder === undefined) known.vacatedAt ??= vacatedAt;
     else Object.assign(known, office);

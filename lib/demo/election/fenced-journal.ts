@@ -19,12 +19,12 @@ import { type Fence, leaseClientConfig } from '../../index.js';
 import type { FencedBy } from './candidate-messages.js';
 
 /** What came of a fenced write. */
-type Verdict =
+type WriteOutcome =
   | { accepted: true; by: FencedBy; term: number; seq: number | undefined }
   | { accepted: false; by: FencedBy; term: number; found: number | undefined };
 
 /** A write that is prepared and not sent. */
-export type Ready = () => Promise<Verdict>;
+export type PreparedWrite = () => Promise<WriteOutcome>;
 
 export class FencedJournal {
   readonly #documents: DynamoDBDocumentClient;
@@ -41,7 +41,7 @@ export class FencedJournal {
   }
 
   /** A write that carries the term on its own item, at the price of one write. */
-  stamped(fence: Fence, by: string): Ready {
+  stamped(fence: Fence, by: string): PreparedWrite {
     const { tableName, election } = this.options;
     const command = new UpdateCommand(
       fence.stamp({
@@ -66,10 +66,10 @@ export class FencedJournal {
   }
 
   /**
-   * A write in a transaction with the fence itself: refused as soon as a later term's work may have begun.
+   * A write in a transaction with the fence itself: refused as soon as a later term's work may have started.
    * @param seq its place; without one it goes to an item beside, for a write that may come late and out of order
    */
-  checked(fence: Fence, by: string, seq?: number): Ready {
+  checked(fence: Fence, by: string, seq?: number): PreparedWrite {
     const { tableName } = this.options;
     const input: TransactWriteCommandInput = {
       TransactItems: [

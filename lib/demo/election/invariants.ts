@@ -11,7 +11,7 @@ type Of<K extends CandidateReport['is']> = Extract<CandidateReport, { is: K }>;
 /** For requests on this machine: what a round trip takes at most, when it is not busy. */
 const ROUND_TRIP_MS = 50;
 /** The longest random part of the courtesy at a vacancy; candidates of equal priority wait no longer. */
-const COURTESY_MS = 50;
+const MAX_STAGGER_MS = 50;
 /** A busy machine may be late by this much, and nothing is wrong with the protocol. */
 export const ALLOWANCE_MS = 3_000;
 
@@ -34,7 +34,7 @@ interface Written {
  */
 export function failoverBoundMs({ leaseMs, renewMs, drift }: Timings): number {
   const lag = renewMs + ROUND_TRIP_MS;
-  return Math.ceil(lag + (leaseMs * (1 + drift)) / (1 - drift) + COURTESY_MS + 3 * ROUND_TRIP_MS);
+  return Math.ceil(lag + (leaseMs * (1 + drift)) / (1 - drift) + MAX_STAGGER_MS + 3 * ROUND_TRIP_MS);
 }
 
 export class Invariants {

@@ -25,7 +25,7 @@ export interface LiveViewState {
   readonly title: string;
   readonly timings: { readonly leaseMs: number; readonly renewMs: number };
   /** The leader, or the last one: then `gone` says why it leads no more. */
-  readonly office?: { leader: string; term: number; forMs: number; gone?: 'paused' | 'dead' | 'over' };
+  readonly leadership?: { leader: string; term: number; forMs: number; gone?: 'paused' | 'dead' | 'over' };
   /** What is left of the lease, by its holder's last report. */
   readonly leftMs: number;
   /** How long ago each of the last heartbeats landed. */
@@ -70,9 +70,9 @@ export function layOut(state: LiveViewState, terminal: TerminalTraits): string[]
   const blocks: Line[] = [
     [['bold', 'Tenure'], `  ${state.title}`],
     [],
-    officeLine(state),
+    leaderLine(state),
     leaseLine(state, terminal),
-    pulseLine(state, terminal),
+    heartbeatLine(state, terminal),
     [],
     ...candidateLines(state.candidates),
     [],
@@ -84,14 +84,14 @@ export function layOut(state: LiveViewState, terminal: TerminalTraits): string[]
 }
 
 /** Nobody leads from the end of the lease on, or from its release: not from a crash on. */
-function officeLine({ office, leftMs }: LiveViewState): Line {
-  if (office === undefined) return ['  nobody leads yet'];
-  const { leader, term, forMs, gone } = office;
+function leaderLine({ leadership, leftMs }: LiveViewState): Line {
+  if (leadership === undefined) return ['  nobody leads yet'];
+  const { leader, term, forMs, gone } = leadership;
   if (gone === undefined) return [['green', `  ${leader} leads term ${term}`], `, for ${seconds(forMs)}`];
-  const fate = { paused: 'is paused', dead: 'is dead', over: 'leads no more' }[gone];
+  const state = { paused: 'is paused', dead: 'is dead', over: 'leads no more' }[gone];
   if (leftMs > 0)
-    return [['yellow', `  ${leader}, leader of term ${term}, ${fate}`], `; its lease ends in ${seconds(leftMs)}`];
-  return [['yellow', '  nobody leads'], `: ${leader}, leader of term ${term}, ${fate}`];
+    return [['yellow', `  ${leader}, leader of term ${term}, ${state}`], `; its lease ends in ${seconds(leftMs)}`];
+  return [['yellow', '  nobody leads'], `: ${leader}, leader of term ${term}, ${state}`];
 }
 
 function leaseLine({ leftMs, timings: { leaseMs, renewMs } }: LiveViewState, terminal: TerminalTraits): Line {
@@ -101,7 +101,7 @@ function leaseLine({ leftMs, timings: { leaseMs, renewMs } }: LiveViewState, ter
 }
 
 /** The last heartbeats as they landed, on a line of time that moves to the left. */
-function pulseLine({ heartbeatAges, timings: { renewMs } }: LiveViewState, terminal: TerminalTraits): Line {
+function heartbeatLine({ heartbeatAges, timings: { renewMs } }: LiveViewState, terminal: TerminalTraits): Line {
   const width = barWidth(terminal);
   const [mark, none] = terminal.unicode ? ['\u2665', '\u00b7'] : ['*', '.'];
   const cells = new Array<string>(width).fill(none);

@@ -1,6 +1,7 @@
 /** The live view: the candidates on a terminal, and keys that do things to it. */
 
 import { hostMs } from '../../local/process/host-clock.js';
+import { describeExit } from '../../local/process/subprocess.js';
 import { LiveScreen } from '../terminal/live-screen.js';
 import type { CandidateGroup } from './candidate-group.js';
 import type { CandidateReport } from './candidate-messages.js';
@@ -8,9 +9,9 @@ import type { CandidateProcess } from './candidate-process.js';
 import { EventLog } from './event-log.js';
 import { type LiveViewState, layOut } from './live-view-layout.js';
 
-const MOST_BEATS = 60;
+const MAX_HEARTBEATS = 60;
 /** Each is a process with a runtime of its own. */
-const MOST_ALIVE = 12;
+const MAX_ALIVE = 12;
 
 export interface LiveOptions {
   readonly group: CandidateGroup;
@@ -30,14 +31,14 @@ class LiveView {
   /** When heartbeats landed, on the host's clock. */
   readonly #beats: number[] = [];
   /** The leader that was elected last, and when. */
-  #office: { leader: CandidateProcess; term: number; since: number; over: boolean } | undefined;
+  #leadership: { leader: CandidateProcess; term: number; since: number; over: boolean } | undefined;
   #help = false;
   readonly #screen = new LiveScreen((terminal) => layOut(this.#state(), terminal), {
-    k: () => this.#toLeader('kill', (leader) => void this.#do(this.group.kill(leader))),
-    m: () => this.#toLeader('lose', (leader) => void this.#do(this.group.loseMachine(leader))),
-    p: () => this.#toLeader('pause', (leader) => void this.#do(this.group.pause(leader))),
-    e: () => this.#toLeader('ask to resign', (leader) => this.group.resign(leader)),
-    t: () => this.#toLeader('terminate', (leader) => void this.#do(this.group.stop(leader))),
+    k: () => this.#onLeader('SIGKILL to', (leader) => this.group.kill(leader)),
+    m: () => this.#onLeader('SIGKILL to the guardian and to', (leader) => this.group.loseMachine(leader)),
+    p: () => this.#onLeader('SIGSTOP to', (leader) => this.group.pause(leader)),
+    e: () => this.#onLeader('resignation requested of', async (leader) => this.group.resign(leader)),
+    t: () => this.#onLeader('SIGTERM to', (leader) => this.group.stop(leader)),
     c: () => this.#cutOff(),
     j: () => this.#join(),
     r: () => this.#resume(),
@@ -55,23 +56,23 @@ class LiveView {
 
   async run(): Promise<void> {
     const { group, candidates, signal } = this.options;
-    group.on('report', (candidate, report) => this.#see(candidate, report));
-    group.on('ended', (candidate) => this.#note(`${candidate.id} has ended (${howEnded(candidate)})`));
+    group.on('report', (candidate, report) => this.#onReport(candidate, report));
+    group.on('ended', (candidate) => this.#note(`${candidate.id} has exited (${describeExit(candidate.process.exit!)})`));
     await this.#screen.run(signal, () => {
       for (let n = 0; n < candidates; n += 1) group.add();
       this.#note(`${candidates} candidates start, each a process of its own`);
     });
   }
 
-  #see(candidate: CandidateProcess, report: CandidateReport): void {
+  #onReport(candidate: CandidateProcess, report: CandidateReport): void {
     if (report.is === 'heartbeat') {
       this.#beats.push(hostMs());
-      this.#beats.splice(0, this.#beats.length - MOST_BEATS);
+      this.#beats.splice(0, this.#beats.length - MAX_HEARTBEATS);
     }
     if (report.is === 'elected') {
-      this.#office = { leader: candidate, term: report.term, since: report.at, over: false };
+      this.#leadership = { leader: candidate, term: report.term, since: report.at, over: false };
     }
-    if (report.is === 'lost' && this.#office?.term === report.term) this.#office.over = true;
+    if (report.is === 'lost' && this.#leadership?.term === report.term) this.#leadership.over = true;
     const sentence = this.#eventLog.describe(candidate, report);
     if (sentence !== undefined) this.#note(sentence);
   }
@@ -80,22 +81,15 @@ class LiveView {
     this.#screen.note(text);
   }
 
-  #toLeader(what: string, act: (leader: CandidateProcess) => void): void {
+  /** Applies an action to the current leader. A failure is logged, and the view keeps running. */
+  #onLeader(description: string, act: (leader: CandidateProcess) => Promise<void>): void {
     const { leader } = this.group;
     if (leader === undefined) {
-      this.#note(`there is no leader to ${what} at the moment`);
+      this.#note('there is no leader at the moment');
       return;
     }
-    const signal =
-      {
-        kill: 'SIGKILL to',
-        lose: 'SIGKILL to the guardian and to',
-        pause: 'SIGSTOP to',
-        terminate: 'SIGTERM to',
-        'cut off': 'the connection to the table is cut for',
-      }[what] ?? 'the end of office for';
-    this.#note(`${signal} ${leader.id}, leader of term ${leader.term}`);
-    act(leader);
+    this.#note(`${description} ${leader.id}, leader of term ${leader.term}`);
+    act(leader).catch((error: Error) => this.#note(error.message));
   }
 
   #resume(): void {
@@ -110,7 +104,7 @@ class LiveView {
   }
 
   #cutOff(): void {
-    if (this.group.canCutOff) this.#toLeader('cut off', (leader) => void this.#do(this.group.cutOff(leader)));
+    if (this.group.canCutOff) this.#onLeader('network partition of', (leader) => this.group.cutOff(leader));
     else this.#note('nobody can be cut off here: the way to the engine is encrypted');
   }
 
@@ -124,28 +118,23 @@ class LiveView {
   }
 
   #add(): void {
-    const isFull = this.group.alive.length >= MOST_ALIVE;
-    this.#note(isFull ? `${MOST_ALIVE} candidates are enough for one machine` : `${this.group.add().id} starts`);
-  }
-
-  /** A failure is noted, and the view goes on. */
-  async #do(action: Promise<void>): Promise<void> {
-    await action.catch((error: Error) => this.#note(error.message));
+    const isFull = this.group.alive.length >= MAX_ALIVE;
+    this.#note(isFull ? `${MAX_ALIVE} candidates are enough for one machine` : `${this.group.add().id} starts`);
   }
 
   #state(): LiveViewState {
     const { group, options } = this;
     const now = hostMs();
-    const office = this.#office;
+    const leadership = this.#leadership;
     // Of those that have ended, only the last are shown.
     const gone = group.all.filter((candidate) => !candidate.isAlive).slice(-3);
     return {
       title: options.title,
       timings: group.options.timings,
-      ...(office && {
-        office: { leader: office.leader.id, term: office.term, forMs: now - office.since, gone: fate(office) },
+      ...(leadership && {
+        leadership: { leader: leadership.leader.id, term: leadership.term, forMs: now - leadership.since, gone: whyGone(leadership) },
       }),
-      leftMs: office === undefined || office.over ? 0 : Math.max(0, office.leader.leaseEndsAt - now),
+      leftMs: leadership === undefined || leadership.over ? 0 : Math.max(0, leadership.leader.leaseEndsAt - now),
       heartbeatAges: this.#beats.map((at) => now - at),
       candidates: group.all
         .filter((candidate) => candidate.isAlive || gone.includes(candidate))
@@ -157,12 +146,8 @@ class LiveView {
   }
 }
 
-function fate({ leader, over }: { leader: CandidateProcess; over: boolean }): 'paused' | 'dead' | 'over' | undefined {
+function whyGone({ leader, over }: { leader: CandidateProcess; over: boolean }): 'paused' | 'dead' | 'over' | undefined {
   if (!leader.isAlive) return 'dead';
   if (leader.isPaused) return 'paused';
   return over ? 'over' : undefined;
-}
-
-function howEnded({ process: { exit } }: CandidateProcess): string {
-  return exit?.signal ?? `exit code ${exit?.code}`;
 }

@@ -1,35 +1,43 @@
-/** What `npm start` shows: candidates that elect a leader. On a terminal the user acts on them, else a tour does. */
+/** `npm start`: candidates elect a leader. In a terminal the user injects the faults; otherwise the tour does. */
+import { Election } from '../../election/election.js';
 import { OUTSIDE } from '../../election/options.js';
-import { Election } from '../../index.js';
-import type { LocalPage, Stage } from '../stage.js';
+import type { Stage } from '../stage.js';
+import { runTour } from '../tour.js';
 import { CandidateGroup } from './candidate-group.js';
 import { showLive } from './live-view.js';
-import { verdict } from './summary.js';
-import { GuidedTour } from './tour.js';
+import { invariantSummary } from './summary.js';
+import { ELECTION_TOUR, ElectionTourContext } from './tour.js';
 
 /** @returns whether all invariants held */
 export async function showElection(stage: Stage): Promise<boolean> {
-  const { engine, client, tableName, name: election, isLive, say, signal, options, title, openPages } = stage;
-  const { timings, candidates } = options;
-  const { endpoint } = engine;
+  const { endpoint, tableName, name: election, isLive, signal } = stage;
+  const { timings } = stage.options;
   const shared = { endpoint, tableName, election, timings, signal };
-  const group = new CandidateGroup({ ...shared, guarded: true, strangersMayKill: isLive });
-  let page: LocalPage | undefined;
+  const group = new CandidateGroup({ ...shared, guarded: true, allowExternalKill: isLive });
   try {
-    if (isLive) {
-      page = await openPages.ofElection({ group, client, title });
-      await showLive({ group, candidates, title: page.url, signal });
-      for (const line of verdict(group)) console.log(line);
-    } else {
-      const onlooker = new Election({ name: election, tableName, client, id: 'onlooker', ...OUTSIDE });
-      await new GuidedTour({ group, onlooker, candidates, say, print: console.log }).run();
-      await onlooker.close();
-      console.log('');
-      say('All went as it should. On a terminal, npm start lets you do all this by hand.');
-    }
+    await (isLive ? runInteractively(stage, group) : runNarrated(stage, group));
     return group.invariants.violations.length === 0;
   } finally {
-    await page?.close();
     await group.close();
   }
+}
+
+async function runInteractively({ client, title, options, signal, print }: Stage, group: CandidateGroup) {
+  const { openLocalConsole } = await import('../console/local-source.js');
+  const page = await openLocalConsole({ group, client, title });
+  try {
+    await showLive({ group, candidates: options.candidates, title: page.url, signal });
+    for (const line of invariantSummary(group)) print(line);
+  } finally {
+    await page.close();
+  }
+}
+
+async function runNarrated(stage: Stage, group: CandidateGroup) {
+  const { name, tableName, client, options, log, print } = stage;
+  const observer = new Election({ name, tableName, client, id: 'observer', ...OUTSIDE });
+  await runTour(ELECTION_TOUR, new ElectionTourContext(group, observer, options.candidates, log, print));
+  await observer.close();
+  print('');
+  log('The tour passed. Run npm start in a terminal to inject these faults yourself.');
 }

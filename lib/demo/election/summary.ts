@@ -5,21 +5,21 @@ import type { CandidateGroup } from './candidate-group.js';
 import type { CandidateProcess } from './candidate-process.js';
 import { ALLOWANCE_MS, failoverBoundMs } from './invariants.js';
 
-export interface Findings {
+export interface Measurements {
   /** From the last heartbeat that landed to the next leader's acquisition. */
-  readonly failovers: { what: string; tookMs: number }[];
+  readonly failovers: { cause: string; tookMs: number }[];
   /** From the SIGKILL of a guarded leader to the next leader's acquisition; undefined where there are no guardians. */
-  crashMs: number | undefined;
+  crashMs?: number;
   /** From the vacancy to the next leader's acquisition. */
   handOverMs: number;
-  quiet: { heartbeats: number; standbys: number; reads: number; writes: number } | undefined;
+  traffic?: { heartbeats: number; standbys: number; reads: number; writes: number };
 }
 
-export function tourSummary({ failovers, crashMs, handOverMs, quiet }: Findings, group: CandidateGroup): string[] {
+export function tourSummary({ failovers, crashMs, handOverMs, traffic }: Measurements, group: CandidateGroup): string[] {
   const { timings } = group.options;
   const { leaseMs } = timings;
-  const rows = failovers.map(({ what, tookMs }) => [
-    what,
+  const rows = failovers.map(({ cause, tookMs }) => [
+    cause,
     exactMs(tookMs),
     exactMs(leaseMs),
     `+${exactMs(tookMs - leaseMs)}`,
@@ -29,8 +29,8 @@ export function tourSummary({ failovers, crashMs, handOverMs, quiet }: Findings,
   lines.push(`  (at most ${exactMs(bound)} by bound L1; ${exactMs(ALLOWANCE_MS)} more are allowed for a busy machine)`);
   const facts = [['hand-over', `nobody led for ${exactMs(handOverMs)}`]];
   if (crashMs !== undefined) facts.unshift(['guarded crash', `the next leader after ${exactMs(crashMs)}`]);
-  if (quiet !== undefined) {
-    const { heartbeats, standbys, reads, writes } = quiet;
+  if (traffic !== undefined) {
+    const { heartbeats, standbys, reads, writes } = traffic;
     facts.push(
       [
         'reads',
@@ -47,11 +47,11 @@ export function tourSummary({ failovers, crashMs, handOverMs, quiet }: Findings,
     'fenced writes',
     `${stamped + checked} accepted (${stamped} by stamp, ${checked} by check), ${refused} refused`,
   ]);
-  return [...lines, '', ...table(facts), '', ...verdict(group)];
+  return [...lines, '', ...table(facts), '', ...invariantSummary(group)];
 }
 
 /** What was checked all the while, and how much of it. */
-export function verdict({ invariants: { counts, violations } }: CandidateGroup): string[] {
+export function invariantSummary({ invariants: { counts, violations } }: CandidateGroup): string[] {
   const rows = [
     ['one leader at a time', `${count(counts.claims)} passings of assertHeld() compared`],
     ['terms only rise', `${count(counts.terms)} elections`],

@@ -1,248 +1,201 @@
-/**
- * The narrated tour: real processes elect a leader, lose it by SIGKILL, with its machine, by a pause, and by an orderly end,
- * and the next one takes over each time. Each step waits for what it describes; one that does not happen fails the tour.
- */
-
+/** The election tour: the leader crashes, loses its machine, is paused and shuts down, and a standby takes over each time. */
 import { exactMs } from '../../base/durations.js';
-import type { Election, LeaderStatus } from '../../index.js';
-import { PATIENCE_MS } from '../process-group.js';
+import type { Election } from '../../election/election.js';
+import type { Narrator, Tour } from '../tour.js';
 import type { CandidateGroup } from './candidate-group.js';
 import type { CandidateReport } from './candidate-messages.js';
 import type { CandidateProcess } from './candidate-process.js';
 import { EventLog, refusalText } from './event-log.js';
-import { ALLOWANCE_MS, failoverBoundMs } from './invariants.js';
-import { type Findings, tourSummary } from './summary.js';
+import { ALLOWANCE_MS } from './invariants.js';
+import { type Measurements, tourSummary } from './summary.js';
 
-/** Heartbeats before requests are counted: the standbys find the rhythm meanwhile. */
-const BEATS_TO_SETTLE = 4;
-const BEATS_COUNTED = 8;
-/** S12 promises 1.2 at rest; so few heartbeats, counted from outside, cannot be judged more finely than this. */
-const MOST_READS_PER_HEARTBEAT = 2;
-const BEATS_SHOWN = 3;
-const MOST_UNPLANNED = 3;
+const HEARTBEATS_SHOWN = 3;
+/** Standbys need a few heartbeats to align their polls with the leader's. */
+const WARM_UP_HEARTBEATS = 4;
+const HEARTBEATS_COUNTED = 8;
+/** The bounded traffic guarantee is 1.2, but a sample this small cannot be checked more tightly. */
+const MAX_READS_PER_HEARTBEAT = 2;
+const MAX_UNPLANNED_FAILOVERS = 3;
 
-export interface TourOptions {
-  readonly group: CandidateGroup;
-  /** Reads the record, and never campaigns. */
-  readonly onlooker: Pick<Election, 'leader'>;
-  readonly candidates: number;
-  /** Shows a line with its time. */
-  readonly say: (line: string) => void;
-  /** Shows a title or a table as it is. */
-  readonly print: (line: string) => void;
+export const ELECTION_TOUR: Tour<ElectionTourContext> = {
+  steps: [
+    { title: 'An election: each candidate is a separate process', run: elect },
+    { title: 'Steady state: counting the requests per heartbeat', run: countRequests },
+    { title: 'SIGKILL: the leader crashes, and its guardian releases the lease', run: killLeader },
+    { title: 'Machine loss: the guardian dies too, so the lease has to expire', run: loseMachine },
+    { title: 'SIGSTOP: the leader pauses just before a write, and resumes after it was replaced', run: pauseLeader },
+    { title: 'SIGTERM: the leader releases its lease, and wakes the standbys', run: handOver },
+  ],
+  summary: {
+    title: 'Measurements',
+    async lines({ group, measurements }) {
+      group.throwIfFailed();
+      return tourSummary(measurements, group);
+    },
+  },
+};
+
+/** The state that the steps share. It also narrates the candidates' reports as they arrive. */
+export class ElectionTourContext implements Narrator {
+  readonly events = new EventLog();
+  readonly measurements: Measurements = { failovers: [], handOverMs: Number.NaN };
+  heartbeatsToShow = HEARTBEATS_SHOWN;
+
+  /** @param observer reads the lease record, and never campaigns */
+  constructor(
+    readonly group: CandidateGroup,
+    readonly observer: Pick<Election, 'leader'>,
+    readonly candidates: number,
+    readonly log: Narrator['log'],
+    readonly print: Narrator['print'],
+  ) {
+    group.on('report', (candidate, report) => this.#narrate(candidate, report));
+  }
+
+  #narrate(candidate: CandidateProcess, report: CandidateReport): void {
+    const text = this.events.describe(candidate, report);
+    if (text !== undefined) this.log(text);
+    if (report.is !== 'heartbeat' || this.heartbeatsToShow === 0) return;
+    this.heartbeatsToShow -= 1;
+    const { beat, latencyMs, leftMs } = report;
+    this.log(`heartbeat ${beat} of ${candidate.id} took ${exactMs(latencyMs)}, with ${exactMs(leftMs)} of lease left`);
+  }
 }
 
-export class GuidedTour {
-  readonly #eventLog = new EventLog();
-  readonly #findings: Findings = { failovers: [], crashMs: undefined, handOverMs: Number.NaN, quiet: undefined };
-  #beatsToShow = 0;
-  readonly #patienceMs: number;
+async function elect(context: ElectionTourContext): Promise<void> {
+  const { group, observer, log } = context;
+  const candidates = Array.from({ length: context.candidates }, () => group.add());
+  log(`started ${candidates.map(({ id, pid }) => `${id} (process ${pid})`).join(', ')}`);
+  const leader = await stableLeader(group);
+  const { holder, term, value, leaseMs = 0, renewMs = 0 } = await observer.leader();
+  log(
+    `the lease record: ${holder} leads term ${term} and proclaims ${JSON.stringify(value)}; ` +
+      `the lease is ${exactMs(leaseMs)}, with a heartbeat every ${exactMs(renewMs)}`,
+  );
+  await group.until(`heartbeats of ${leader.id}`, () => context.heartbeatsToShow === 0 || !leader.isLeading);
+}
 
-  constructor(private readonly options: TourOptions) {
-    const { group } = options;
-    group.on('report', (candidate, report) => this.#report(candidate, report));
-    this.#patienceMs = failoverBoundMs(group.options.timings) + ALLOWANCE_MS + PATIENCE_MS;
+async function countRequests({ group, measurements, log }: ElectionTourContext): Promise<void> {
+  for (let attempt = 1; attempt <= MAX_UNPLANNED_FAILOVERS; attempt += 1) {
+    const leader = await stableLeader(group, WARM_UP_HEARTBEATS);
+    const standbys = group.alive.filter((candidate) => candidate !== leader);
+    const totalReads = () => standbys.reduce((sum, { requests }) => sum + requests.reads, 0);
+    const before = { heartbeats: leader.heartbeats, writes: leader.requests.writes, reads: totalReads() };
+    const isDone = () => leader.heartbeats >= before.heartbeats + HEARTBEATS_COUNTED;
+    await group.until(`${HEARTBEATS_COUNTED} heartbeats`, () => isDone() || !leader.isLeading);
+    if (!leader.isLeading) continue; // The machine is busy, and the leader lost its lease. That is already narrated.
+    const heartbeats = leader.heartbeats - before.heartbeats;
+    const [reads, writes] = [totalReads() - before.reads, leader.requests.writes - before.writes];
+    measurements.traffic = { heartbeats, standbys: standbys.length, reads, writes };
+    log(`${heartbeats} heartbeats: ${writes} writes by the leader, ${reads} reads by ${standbys.length} standbys`);
+    const rate = reads / heartbeats / standbys.length;
+    if (rate <= MAX_READS_PER_HEARTBEAT) return;
+    throw new Error(`S12: each standby made ${rate.toFixed(2)} reads per heartbeat, but the guarantee is at most 1.2.`);
   }
+  throw new Error(`The leader changed ${MAX_UNPLANNED_FAILOVERS} times without any fault. Is this machine overloaded?`);
+}
 
-  /** @throws Error that says in a sentence what went wrong */
-  async run(): Promise<void> {
-    await this.#elect();
-    await this.#rest();
-    await this.#kill();
-    await this.#loseMachine();
-    await this.#pause();
-    await this.#handOver();
-    const { group } = this.options;
-    await group.when('nothing', () => true);
-    this.#title('What was measured');
-    for (const line of tourSummary(this.#findings, group)) this.options.print(line);
-  }
+async function killLeader(context: ElectionTourContext): Promise<void> {
+  const { group, measurements, log } = context;
+  const victim = await stableLeader(group);
+  if (victim.guardian === undefined) return log('skipped: guardians are not available on this machine');
+  const killedAt = Date.now();
+  await group.kill(victim);
+  log(`${victim.id} (process ${victim.pid}), leader of term ${victim.term}, is killed`);
+  const { acquiredAt } = await nextLeader(context, victim.term);
+  measurements.crashMs = acquiredAt - killedAt;
+  await addStandby(context);
+}
 
-  async #elect(): Promise<void> {
-    const { group, onlooker, candidates: count, say } = this.options;
-    this.#title(`1. An election: ${count} candidates, each a process of its own, stand for one office`);
-    const candidates = Array.from({ length: count }, () => group.add());
-    say(`started ${candidates.map((candidate) => `${candidate.id} (process ${candidate.pid})`).join(', ')}`);
-    this.#beatsToShow = BEATS_SHOWN;
-    const leader = await this.#steady();
-    const office = await onlooker.leader();
-    say(
-      `the record, as anyone may read it: ${office.holder} leads term ${office.term} and proclaims ` +
-        `${JSON.stringify(office.value)}; its lease is ${exactMs(office.leaseMs ?? 0)}, a heartbeat is due every ${exactMs(office.renewMs ?? 0)}`,
-    );
-    await group.when(`heartbeats of ${leader.id}`, () => this.#beatsToShow === 0 || !leader.isLeading);
-  }
+async function loseMachine(context: ElectionTourContext): Promise<void> {
+  const { group, log } = context;
+  const victim = await stableLeader(group);
+  await group.loseMachine(victim);
+  log(`${victim.id}, leader of term ${victim.term}, and its guardian are killed together`);
+  await measureFailover(context, `loss of ${victim.id}`, victim);
+  await addStandby(context);
+}
 
-  /** A quiet stretch, in which requests are counted. */
-  async #rest(): Promise<void> {
-    const { group, say } = this.options;
-    say(`a quiet stretch: ${BEATS_COUNTED} heartbeats in which nothing happens, and requests are counted`);
-    for (let tries = 1; tries <= MOST_UNPLANNED; tries += 1) {
-      const leader = await this.#steady(BEATS_TO_SETTLE);
-      const standbys = group.alive.filter((candidate) => candidate !== leader);
-      const count = () => ({
-        beats: leader.heartbeats,
-        writes: leader.requests.writes,
-        reads: standbys.reduce((sum, candidate) => sum + candidate.requests.reads, 0),
-      });
-      const from = count();
-      const patience = this.#patienceMs + BEATS_COUNTED * group.options.timings.renewMs;
-      const done = () => leader.heartbeats >= from.beats + BEATS_COUNTED;
-      await group.when(`${BEATS_COUNTED} heartbeats`, () => done() || !leader.isLeading, patience);
-      if (!leader.isLeading) continue; // reported already: the machine is busy, and the leader lost its lease
-      const to = count();
-      const heartbeats = to.beats - from.beats;
-      const [reads, writes] = [to.reads - from.reads, to.writes - from.writes];
-      this.#findings.quiet = { heartbeats, standbys: standbys.length, reads, writes };
-      const each = reads / heartbeats / standbys.length;
-      say(`${heartbeats} heartbeats: ${writes} writes by the leader, ${reads} reads by ${standbys.length} standbys`);
-      if (each <= MOST_READS_PER_HEARTBEAT) return;
-      throw new Error(`S12: ${each.toFixed(2)} reads per heartbeat and standby at rest, and at most 1.2 are promised.`);
-    }
-    throw new Error(
-      `The leader changed ${MOST_UNPLANNED} times while nothing was done to it: is this machine very busy?`,
-    );
+async function pauseLeader(context: ElectionTourContext): Promise<void> {
+  const { group, log } = context;
+  const victim = await stableLeader(group);
+  await group.pause(victim);
+  const { id, term } = victim;
+  log(`${id}, leader of term ${term}, prepares two fenced writes, and is paused before it sends them`);
+  const next = await measureFailover(context, `SIGSTOP of ${id}`, victim);
+  // A stamp protects an item only once the new leader has written to it.
+  await group.until(`the first fenced write of ${next.id}`, () => next.lastWriteTerm > term);
+  log(`${next.id} has written in term ${next.term}; ${id} is resumed (SIGCONT), and sends its stale writes`);
+  group.resume(victim);
+  await group.until(`${id} to step down`, () => victim.lost?.term === term);
+  for (const by of ['stamp', 'check'] as const) {
+    const refusal = await group.until(`the rejection of ${id}'s late write (${by})`, () => {
+      if (victim.lateAccepted.includes(term)) throw new Error(`S5: a late write of ${id} in term ${term} was accepted.`);
+      return victim.refusals.find((one) => one.by === by && one.term === term);
+    });
+    if ((refusal.found ?? 0) > term) continue;
+    throw new Error(`${id}'s late write was rejected, but not because of a later term: ${refusalText(refusal)}.`);
   }
+  await group.until(`${id} to campaign again`, () => victim.state === 'standby' || victim.isLeading);
+  log(`both stale writes were rejected, and ${id} is a standby again`);
+}
 
-  async #kill(): Promise<void> {
-    const { group, say } = this.options;
-    this.#title('2. SIGKILL: the leader is gone without a word, but its guardian sees it die, and vacates the office');
-    const victim = await this.#steady();
-    if (victim.guardian === undefined) {
-      say('no process can be guarded here: what this step shows is left out');
-      return;
-    }
-    const at = Date.now();
-    await group.kill(victim);
-    say(`${victim.id} (process ${victim.pid}), leader of term ${victim.term}, is killed`);
-    const next = await this.#next(victim.term);
-    const acquired = await group.when(`the record of term ${next.term}`, () => this.#eventLog.acquiredAt(next.term));
-    this.#findings.crashMs = acquired - at;
-    await this.#addStandby();
+async function handOver(context: ElectionTourContext): Promise<void> {
+  const { group, events, measurements, log } = context;
+  const victim = await stableLeader(group, 2);
+  const { id, term } = victim;
+  log(`${id}, leader of term ${term}, is asked to shut down`);
+  const signalledAt = Date.now();
+  void group.stop(victim);
+  const { leader, acquiredAt } = await nextLeader(context, term);
+  await group.until(`${id} to exit`, () => !victim.isAlive);
+  log(`${id} has exited with code ${victim.process.exit?.code}`);
+  if (!events.wasResigned(term)) {
+    throw new Error(`${id} exited without releasing its lease, so ${leader.id} had to wait for it to expire.`);
   }
+  const gapMs = acquiredAt - (events.vacatedAt(term) ?? signalledAt);
+  measurements.handOverMs = gapMs;
+  const maxMs = group.options.timings.renewMs + ALLOWANCE_MS;
+  if (gapMs > maxMs) {
+    throw new Error(`L2: the hand-over left ${exactMs(gapMs)} without a leader, but the limit is ${exactMs(maxMs)}.`);
+  }
+}
 
-  async #loseMachine(): Promise<void> {
-    const { group, say } = this.options;
-    this.#title('3. The machine is gone, guardian and all: now the lease has to run out');
-    const victim = await this.#steady();
-    await group.loseMachine(victim);
-    say(`${victim.id}, leader of term ${victim.term}, and its guardian are killed at the same moment`);
-    await this.#failover(`loss of ${victim.id}`, victim);
-    await this.#addStandby();
-  }
+async function addStandby({ group, log }: ElectionTourContext): Promise<void> {
+  const added = group.add();
+  await group.until(`${added.id} to campaign`, () => added.state === 'standby' || added.isLeading);
+  log(`a new candidate, ${added.id} (process ${added.pid}), joins as a standby`);
+}
 
-  async #addStandby(): Promise<void> {
-    const { group, say } = this.options;
-    const newcomer = group.add();
-    await group.when(`${newcomer.id} to stand`, () => newcomer.state === 'standby' || newcomer.isLeading);
-    say(`a new candidate, ${newcomer.id} (process ${newcomer.pid}), joins the line as a standby`);
-  }
+/** Measures from the record's own timestamps: the last heartbeat, and the next acquisition. @returns the next leader */
+async function measureFailover(
+  context: ElectionTourContext,
+  cause: string,
+  victim: CandidateProcess,
+): Promise<CandidateProcess> {
+  const { group, observer, measurements, log } = context;
+  const last = await observer.leader();
+  if (last.holder !== victim.id) throw new Error(`The leader changed during the ${cause}. Run the tour again.`);
+  log(`the record still names ${last.holder}, whose last heartbeat was ${exactMs(last.ageMs ?? 0)} ago`);
+  const { leader, acquiredAt } = await nextLeader(context, last.term);
+  const tookMs = acquiredAt - (last.renewedAt ?? Number.NaN);
+  measurements.failovers.push({ cause, tookMs });
+  group.invariants.failover(cause, tookMs);
+  group.throwIfFailed();
+  return leader;
+}
 
-  async #pause(): Promise<void> {
-    const { group, say } = this.options;
-    this.#title('4. SIGSTOP: the leader stands still with a write ready, and wakes up deposed');
-    const victim = await this.#steady();
-    await group.pause(victim);
-    const { term } = victim;
-    say(`${victim.id}, leader of term ${term}, has two fenced writes ready, and is stopped before it can send them`);
-    const next = await this.#failover(`SIGSTOP of ${victim.id}`, victim);
-    // A stamp protects an item from the moment the new leader has touched it.
-    await group.when(`the first fenced write of ${next.id}`, () => next.wroteIn > term, this.#patienceMs);
-    say(
-      `${next.id} has written under term ${next.term}; ${victim.id} is continued (SIGCONT), and sends what it had ready`,
-    );
-    group.resume(victim);
-    await group.when(`${victim.id} to find itself deposed`, () => victim.lost?.term === term, this.#patienceMs);
-    for (const by of ['stamp', 'check'] as const) {
-      const refusal = await group.when(
-        `the refusal of ${victim.id}'s late write (${by})`,
-        () => {
-          if (!victim.lateAccepted.includes(term)) return victim.refusals.find((r) => r.by === by && r.term === term);
-          throw new Error(
-            `S5: a write of ${victim.id} that was checked against the fence of term ${term} was accepted late.`,
-          );
-        },
-        this.#patienceMs,
-      );
-      if ((refusal.found ?? 0) > term) continue;
-      throw new Error(`${victim.id}'s late write was refused, but not by a later term: ${refusalText(refusal)}.`);
-    }
-    await group.when(`${victim.id} to follow`, () => victim.state === 'standby' || victim.isLeading, this.#patienceMs);
-    say(`neither late write did any harm, and ${victim.id} is back in the line as a standby`);
-  }
+async function nextLeader({ group, events }: ElectionTourContext, term: number) {
+  const leader = await group.until(`a leader after term ${term}`, () => (group.leader?.term ?? 0) > term && group.leader);
+  const acquiredAt = await group.until(`the record of term ${leader.term}`, () => events.acquiredAt(leader.term));
+  return { leader, acquiredAt };
+}
 
-  async #handOver(): Promise<void> {
-    const { group, say } = this.options;
-    this.#title('5. SIGTERM: the leader gives its office back, and wakes the standbys');
-    const victim = await this.#steady(2);
-    const { term } = victim;
-    say(`${victim.id}, leader of term ${term}, is asked to end`);
-    const askedAt = Date.now();
-    void group.stop(victim);
-    const next = await this.#next(term);
-    await group.when(`${victim.id} to end`, () => !victim.isAlive, this.#patienceMs);
-    say(`${victim.id} has ended with exit code ${victim.process.exit?.code}`);
-    const acquired = this.#eventLog.acquiredAt(next.term);
-    if (!this.#eventLog.wasResigned(term) || acquired === undefined) {
-      throw new Error(
-        `${victim.id} ended, but did not give its office back: ${next.id} had to wait for its lease to end.`,
-      );
-    }
-    const took = acquired - (this.#eventLog.vacatedAt(term) ?? askedAt);
-    this.#findings.handOverMs = took;
-    const most = group.options.timings.renewMs + ALLOWANCE_MS;
-    if (took > most)
-      throw new Error(`L2: nobody led for ${exactMs(took)} after a timed close; at most ${exactMs(most)} are allowed.`);
-  }
-
-  /** Measures from the record: when its last heartbeat was sent, and when the next leader took it. */
-  async #failover(what: string, victim: CandidateProcess): Promise<CandidateProcess> {
-    const { group, onlooker, say } = this.options;
-    const last: LeaderStatus = await onlooker.leader();
-    if (last.holder !== victim.id) {
-      throw new Error(`The office changed hands at the very moment of the ${what}: run the tour again.`);
-    }
-    say(`the record still names ${last.holder}; its last heartbeat was sent ${exactMs(last.ageMs ?? 0)} ago`);
-    const next = await this.#next(last.term);
-    const acquired = await group.when(`the record of term ${next.term}`, () => this.#eventLog.acquiredAt(next.term));
-    const tookMs = acquired - (last.renewedAt ?? Number.NaN);
-    this.#findings.failovers.push({ what, tookMs });
-    group.invariants.failover(what, tookMs);
-    await group.when('the bound to be kept', () => true);
-    return next;
-  }
-
-  #next(term: number): Promise<CandidateProcess> {
-    const { group } = this.options;
-    const later = () => (group.leader && group.leader.term > term ? group.leader : undefined);
-    return group.when(`a leader after term ${term}`, later, this.#patienceMs);
-  }
-
-  /** A leader that has landed heartbeats, with everybody else in the line. */
-  #steady(beats = 1): Promise<CandidateProcess> {
-    const { group } = this.options;
-    const settled = () => {
-      const { leader } = group;
-      const others = group.alive.filter((candidate) => candidate !== leader);
-      const landed = leader?.heartbeat?.term === leader?.term ? (leader?.heartbeat?.beat ?? 0) : 0;
-      return landed >= beats && others.every((candidate) => candidate.state === 'standby') ? leader : undefined;
-    };
-    const { renewMs } = group.options.timings;
-    return group.when('a leader with standbys', settled, this.#patienceMs + (beats + 1) * renewMs);
-  }
-
-  #report(candidate: CandidateProcess, report: CandidateReport): void {
-    const { say } = this.options;
-    const sentence = this.#eventLog.describe(candidate, report);
-    if (sentence !== undefined) say(sentence);
-    if (report.is !== 'heartbeat' || this.#beatsToShow === 0) return;
-    this.#beatsToShow -= 1;
-    say(
-      `heartbeat ${report.beat} of ${candidate.id} landed in ${exactMs(report.latencyMs)}, when ${exactMs(report.leftMs)} of its lease were left`,
-    );
-  }
-
-  #title(text: string): void {
-    this.options.print(`\n${text}`);
-  }
+/** Waits for a leader that has sent this many heartbeats, while all other candidates are standbys. */
+function stableLeader(group: CandidateGroup, heartbeats = 1): Promise<CandidateProcess> {
+  return group.until('a leader with standbys', () => {
+    const { leader, alive } = group;
+    const sent = leader?.heartbeat?.term === leader?.term ? (leader?.heartbeat?.beat ?? 0) : 0;
+    return sent >= heartbeats && alive.every((one) => one === leader || one.state === 'standby') && leader;
+  });
 }

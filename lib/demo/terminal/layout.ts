@@ -26,10 +26,10 @@ export interface TimedText {
 }
 
 /** With fewer lines left for events than this, blank ones go first. */
-const LEAST_EVENTS = 5;
-const MOST_BAR = 50;
+const MIN_EVENTS = 5;
+const MAX_BAR_WIDTH = 50;
 /** Beside a bar: its name and its number. */
-const BESIDE_BAR = 30;
+const BAR_LABEL_WIDTH = 30;
 
 /** A view, from the top down. */
 export interface View {
@@ -45,7 +45,7 @@ export interface View {
 /** @returns at most `rows` lines of at most `columns` seen characters each */
 export function linesOf({ blocks, events, help, keys }: View, terminal: TerminalTraits): string[] {
   const { rows } = terminal;
-  const isTight = blocks.length + (help?.length ?? LEAST_EVENTS) + 2 > rows;
+  const isTight = blocks.length + (help?.length ?? MIN_EVENTS) + 2 > rows;
   const above = (isTight ? blocks.filter((line) => line.length > 0) : blocks).slice(0, Math.max(0, rows - 1));
   const below: Line[] = isTight ? [[['bold', keys]]] : [[], [['bold', keys]]];
   const room = Math.max(0, rows - above.length - below.length);
@@ -55,7 +55,7 @@ export function linesOf({ blocks, events, help, keys }: View, terminal: Terminal
 }
 
 /** How long a bar is on this terminal, in characters. */
-export const barWidth = ({ columns }: TerminalTraits): number => Math.max(5, Math.min(MOST_BAR, columns - BESIDE_BAR));
+export const barWidth = ({ columns }: TerminalTraits): number => Math.max(5, Math.min(MAX_BAR_WIDTH, columns - BAR_LABEL_WIDTH));
 
 /** A bar that is full to this part, from 0 to 1. */
 export function bar(part: number, style: Style, terminal: TerminalTraits): Line {

@@ -5,7 +5,7 @@ import { TerminalScreen } from './screen.js';
 
 /** Often enough for a bar to shrink smoothly. */
 const REDRAW_EVERY_MS = 100;
-const MOST_EVENTS = 200;
+const MAX_EVENTS = 200;
 
 export class LiveScreen {
   /** The latest last. */
@@ -29,7 +29,7 @@ export class LiveScreen {
   note(text: string): void {
     const time = new Date().toTimeString().slice(0, 8);
     this.events.push({ time, text });
-    this.events.splice(0, this.events.length - MOST_EVENTS);
+    this.events.splice(0, this.events.length - MAX_EVENTS);
   }
 
   /**

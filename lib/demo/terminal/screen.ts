@@ -14,7 +14,7 @@ const REST_OF_SCREEN = '\x1b[J';
 export class TerminalScreen {
   #isOpen = false;
   readonly #close = () => this.close();
-  readonly #hear = (text: string) => {
+  readonly #onInput = (text: string) => {
     for (const key of text) this.onKey(key);
   };
 
@@ -32,7 +32,7 @@ export class TerminalScreen {
     this.output.write(OPEN);
     this.output.on('resize', this.onResize);
     this.input.setRawMode(true);
-    this.input.setEncoding('utf8').on('data', this.#hear).resume();
+    this.input.setEncoding('utf8').on('data', this.#onInput).resume();
   }
 
   /** May be called again. */
@@ -41,7 +41,7 @@ export class TerminalScreen {
     this.#isOpen = false;
     process.off('exit', this.#close);
     this.output.off('resize', this.onResize);
-    this.input.off('data', this.#hear).pause();
+    this.input.off('data', this.#onInput).pause();
     this.input.setRawMode(false);
     this.output.write(CLOSE);
   }

@@ -35,7 +35,7 @@ class Stage {
   /** A page that has caught up: while a new one reads the history, it may show the leader of an earlier test. */
   async open(): Promise<Page> {
     const page = await this.pages.open(this.shown.url);
-    await this.atWork(page);
+    await this.active(page);
     return page;
   }
 
@@ -45,11 +45,11 @@ class Stage {
     await until('standbys', () => group.alive.filter(({ status }) => status === 'standby').length >= enough);
   }
 
-  /** The leader that the page shows, once its work has begun: on a busy machine another may come to office before that. */
-  atWork(page: Page): Promise<{ id: string; term: number }> {
+  /** The leader that the page shows, once its work has started: on a busy machine another may come to office before that. */
+  active(page: Page): Promise<{ id: string; term: number }> {
     return until('a leader at work', async () => {
       const shownNow = await leader(page);
-      return this.local.group.leader?.wroteIn === shownNow.term ? shownNow : undefined;
+      return this.local.group.leader?.lastWriteTerm === shownNow.term ? shownNow : undefined;
     });
   }
 
@@ -147,7 +147,7 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
     const line = await openTcpProxy(stage.shown.viewUrl);
     try {
       const page = await stage.pages.open(stage.shown.url.replace(stage.shown.viewUrl, `${line.endpoint}/`));
-      await stage.atWork(page);
+      await stage.active(page);
       const before = await log(page);
       line.cut();
       await page.waitForSelector('#link:not([data-state="live"])');
@@ -236,13 +236,13 @@ describe.skipIf(chromium === undefined)('the page, when a lease has to run out',
   test.sequential('a paused leader is deposed, and resumed its late writes are refused: all of it is seen', async () => {
     const page = await stage.open();
     await stage.standbys(1);
-    // Its work has begun: so it has writes ready when it is paused.
-    const { id, term } = await stage.atWork(page);
+    // Its work has started: so it has writes ready when it is paused.
+    const { id, term } = await stage.active(page);
     await page.click(`${row(id)} [data-action="pause"]`);
     await page.waitForSelector(`${row(id)}[data-status="paused"]`);
     const after = await leader(page, term);
     // Late are those writes that come after one of a later term.
-    await until('a write of a later term', () => (stage.local.group.leader?.wroteIn ?? 0) >= after.term);
+    await until('a write of a later term', () => (stage.local.group.leader?.lastWriteTerm ?? 0) >= after.term);
     await page.click(`${row(id)} [data-action="resume"]`);
     await until('two refused writes', async () => {
       if ((await page.locator('#log [data-is="refused"]').count()) >= 2) return true;
@@ -258,7 +258,7 @@ describe.skipIf(chromium === undefined)('the page of a leader that is cut off', 
   test.sequential('a leader that is cut off keeps its process and loses its term; joined again, it follows', async () => {
     const page = await stage.open();
     await stage.standbys(1);
-    const { id, term } = await stage.atWork(page);
+    const { id, term } = await stage.active(page);
     const { pid } = stage.local.group.leader!;
     await page.focus(`${row(id)} [data-action="cut"]`);
     await page.keyboard.press('Enter');
@@ -274,7 +274,7 @@ describe.skipIf(chromium === undefined)('the page of a leader that is cut off', 
       (await log(page)).some((text) => text.includes(`${id} knows that its term ${term} is over`)),
     );
     await until('the cut in its lane', async () => (await shapes(page, 'path', 'ink')) > 0);
-    await until('a write of a later term', () => (stage.local.group.leader?.wroteIn ?? 0) >= after.term);
+    await until('a write of a later term', () => (stage.local.group.leader?.lastWriteTerm ?? 0) >= after.term);
     const refused = await page.locator('#log [data-is="refused"]').count();
     await page.keyboard.press('Enter');
     await page.waitForSelector(`${row(id)}:not([data-cut])[data-status="standby"]`);

@@ -45,7 +45,7 @@ export async function startTestGroup({
     tableName: TABLE,
     election,
     timings,
-    strangersMayKill: true,
+    allowExternalKill: true,
   });
   for (let n = 0; n < candidates; n += 1) group.add();
   return {

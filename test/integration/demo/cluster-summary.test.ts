@@ -2,20 +2,20 @@
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { ledgerKey } from '../../../lib/demo/cluster/member-messages.js';
-import { countUp } from '../../../lib/demo/cluster/summary.js';
+import { auditPayments } from '../../../lib/demo/cluster/summary.js';
 import { freshTable } from '../../support/table.js';
 
 test('a payment that was booked twice fails it', async () => {
   const { client, tableName } = await freshTable();
-  const group = { all: [], begun: new Map([['a', 2]]), options: { work: { cluster: 'demo', workTable: tableName } } };
-  const count = (results: [string, string][]) => countUp(new Map(results), group as never, client);
+  const group = { all: [], started: new Map([['a', 2]]), options: { work: { cluster: 'demo', workTable: tableName } } };
+  const count = (results: [string, string][]) => auditPayments(new Map(results), group as never, client);
   const book = (key: string, times: number) => {
     const Item = { pk: { S: ledgerKey('demo') }, sk: { S: key }, times: { N: `${times}` } };
     return client.send(new PutItemCommand({ TableName: tableName, Item }));
   };
   await book('a', 1);
   expect(await count([['a', 'done']])).toBe(
-    '1 tasks, 1 results, 1 payments, each booked once: 0 processes killed, 1 task begun more than once',
+    '1 tasks, 1 results, 1 payments, each booked once: 0 processes killed, 1 task started more than once',
   );
   await expect(count([['a', 'failed']])).rejects.toThrow('1 of 1 tasks went wrong; a is failed');
   await book('b', 2);

@@ -17,8 +17,8 @@ const settled = (group: CandidateGroup) =>
   until('a leader with standbys', () => {
     const { leader, alive } = group;
     const others = alive.filter((candidate) => candidate !== leader);
-    const isAtWork = leader?.wroteIn === leader?.term && others.every(({ status }) => status === 'standby');
-    return isAtWork ? leader : undefined;
+    const isActive = leader?.lastWriteTerm === leader?.term && others.every(({ status }) => status === 'standby');
+    return isActive ? leader : undefined;
   });
 
 const successorOf = (group: CandidateGroup, { term }: CandidateProcess) =>
@@ -35,8 +35,8 @@ test.concurrent('a leader that is cut off loses its term by its own clock, anoth
   await until('the end of its term', () => leader.lost?.term === term);
   expect(leader.lost?.reason).toBe('expired');
   expect(next).not.toBe(leader);
-  await until('a write of the next term', () => next.wroteIn > term);
-  expect(leader.wroteIn).toBe(term);
+  await until('a write of the next term', () => next.lastWriteTerm > term);
+  expect(leader.lastWriteTerm).toBe(term);
   expect(leader).toMatchObject({ isAlive: true, isCutOff: true, pid });
   group.rejoin(leader);
   await until('a follower', () => leader.status === 'standby');

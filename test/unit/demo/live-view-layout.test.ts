@@ -39,7 +39,7 @@ describe('the live view', () => {
     ['dead', 'ada, leader of term 3, is dead', '; its lease ends in 1.5 s'],
     ['over', 'ada, leader of term 3, leads no more', '; its lease ends in 1.5 s'],
   ] as const)('a leader that is %s holds its lease to the end; then nobody leads', (gone, fate, left) => {
-    const office = { ...state.office!, gone };
+    const office = { ...state.leadership!, gone };
     expect(layOut({ ...state, office }, terminal)).toContain(`  ${fate}${left}`);
     expect(layOut({ ...state, office, leftMs: 0 }, terminal)).toContain(`  nobody leads: ${fate}`);
   });
@@ -61,7 +61,7 @@ describe('the live view', () => {
     expect(text.filter((line) => line.includes('event '))).not.toHaveLength(0);
   });
 
-  test('shows what a terminal would obey', () => {
+  test('shows what a terminal would execute', () => {
     const events = [{ time: '12:00:00', text: 'a\u001b[2Jb\nc' }];
     expect(layOut({ ...state, events }, terminal)).toContain('12:00:00  a\\u001b[2Jb\\u000ac');
   });

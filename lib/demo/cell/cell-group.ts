@@ -1,0 +1,71 @@
+/** The processes of the cell demo. They are unmodified programs, so they are observed through their output and the log. */
+import { join } from 'node:path';
+import { packageRoot } from '../../base/package-root.js';
+import { engineEnv } from '../../local/engine/client.js';
+import { runnable } from '../../local/process/runnable.js';
+import { Subprocess } from '../../local/process/subprocess.js';
+import { type GroupedProcess, ProcessGroup, type ProcessGroupOptions } from '../process-group.js';
+import type { CellLogReader } from './log-reader.js';
+import { countWatches } from './watch-count.js';
+
+interface CellGroupOptions extends ProcessGroupOptions {
+  readonly endpoint: string;
+  readonly tableName: string;
+  readonly cell: string;
+  readonly reader: CellLogReader;
+}
+
+export interface GatewayProcess extends GroupedProcess {
+  readonly address: string;
+}
+
+export class CellGroup extends ProcessGroup<GroupedProcess, never, CellGroupOptions> {
+  /** By their number in the log, including killed ones. */
+  readonly gateways = new Map<number, GatewayProcess>();
+  /** By name. */
+  readonly candidates = new Map<string, GroupedProcess>();
+
+  /** The ZooKeeper connection string of the live gateways. */
+  get servers(): string {
+    const alive = [...this.gateways.values()].filter(({ process }) => process.isAlive);
+    return alive.map(({ address }) => address).join(',');
+  }
+
+  /** Starts `tenure serve`, and resolves when it listens. */
+  async addGateway(): Promise<GatewayProcess> {
+    const { tableName, cell, timings, reader } = this.options;
+    const flags = ['--table', tableName, '--cell', cell, '--lease', `${timings.leaseMs}ms`, '--zookeeper', '0'];
+    const started = this.#start(`gateway ${this.gateways.size + 1}`, 'bin/tenure.ts', ['serve', ...flags, '--json']);
+    const [line] = await this.until(`${started.id} to listen`, () => /.*\n/.exec(started.process.out));
+    const number = (await reader.read()).gateways.find((one) => !this.gateways.has(one)) ?? 0;
+    const gateway = Object.assign(started, { address: JSON.parse(line).zookeeper as string });
+    this.gateways.set(number, gateway);
+    return gateway;
+  }
+
+  /** Starts the example that campaigns with node-zookeeper-client. */
+  addCandidate(name: string): void {
+    this.candidates.set(name, this.#start(name, 'examples/zookeeper/candidate.ts', [this.servers, name]));
+  }
+
+  /** The number of watches on a gateway, or undefined if it does not answer. */
+  async watchesAt(number: number): Promise<number | undefined> {
+    const gateway = this.gateways.get(number);
+    return gateway?.process.isAlive ? countWatches(gateway.address) : undefined;
+  }
+
+  #start(id: string, program: string, args: readonly string[]): GroupedProcess {
+    const one: GroupedProcess = {
+      id,
+      process: new Subprocess(process.execPath, [runnable(join(packageRoot(), program)), ...args], {
+        env: { ...process.env, ...engineEnv(this.options.endpoint) },
+        onExit: () => this.ended(one),
+      }),
+      get status() {
+        return this.process.isAlive ? 'running' : 'dead';
+      },
+    };
+    this.joined(one);
+    return one;
+  }
+}
