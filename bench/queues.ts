@@ -1,13 +1,14 @@
 /**
  * Runs the same workload on a pool, BullMQ and SQS, one after the other. Each has one submitter and one worker process.
  */
-import { Subprocess } from '../lib/local/process/subprocess.js';
+
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createTable } from '../lib/dynamo/table.js';
 import { engineClient, startEngine } from '../lib/local/engine/engine.js';
+import { Subprocess } from '../lib/local/process/subprocess.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import { createWorkTable } from '../lib/workforce/index.js';
 import { EMULATOR, startEmulator } from '../test/e2e/aws/emulator.js';

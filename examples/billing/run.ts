@@ -2,9 +2,9 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { DynamoDBDocumentClient, QueryCommand } from '@aws-sdk/lib-dynamodb';
+import { programBeside } from '../../lib/base/thread.js';
 import { engineClient, engineEnv } from '../../lib/local/engine/engine.js';
 import { endWithParent } from '../../lib/local/process/end-with-parent.js';
-import { programBeside } from '../../lib/base/thread.js';
 
 const SUBSCRIBERS = ['ann', 'bob', 'cat', 'dan', 'eve', 'fay', 'gus'];
 const KILLED_AT = 'cat';

@@ -7,8 +7,8 @@ import { type DynamoDBClient, paginateQuery } from '@aws-sdk/client-dynamodb';
 import { createTable } from 'tenure';
 import { Cluster } from 'tenure/cluster';
 import { createWorkTable, Workforce } from 'tenure/workforce';
-import { engineClient, startEngine } from '../../lib/local/engine/engine.js';
 import { programBeside } from '../../lib/base/thread.js';
+import { engineClient, startEngine } from '../../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../../lib/local/process/supervised-process.js';
 
 const AMOUNT = 10;

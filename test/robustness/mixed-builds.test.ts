@@ -3,10 +3,11 @@
  * them in every way, in both directions. Each release is built from its commit, which needs the full git history;
  * `TENURE_RELEASES` can name a folder that already holds a built checkout for each.
  */
-import { Subprocess } from '../../lib/local/process/subprocess.js';
+
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { engineEnv } from '../../lib/local/engine/engine.js';
+import { Subprocess } from '../../lib/local/process/subprocess.js';
 import { type Build, buildRelease, programArgs, TSX, workingTree } from '../compat/builds.js';
 import type { CandidateCommand, Report } from '../compat/programs/candidate.js';
 import { releases } from '../compat/snapshots.js';

@@ -34,5 +34,12 @@ async function openPage({ client, title }: Stage, group: CellGroup) {
   const { openCellConsole } = await import('../../console/cell-source.js');
   const { zookeeperProtocol: protocol } = await import('../../zookeeper/protocol.js');
   const { cell, tableName } = group.options;
-  return openCellConsole({ protocol, cell, tableName, client, title, watchesAt: (gateway) => group.watchesAt(gateway) });
+  return openCellConsole({
+    protocol,
+    cell,
+    tableName,
+    client,
+    title,
+    watchesAt: (gateway) => group.watchesAt(gateway),
+  });
 }

@@ -3,10 +3,10 @@ import { Cluster } from '../../cluster/index.js';
 import { createWorkTable, Workforce } from '../../workforce/index.js';
 import type { Stage } from '../stage.js';
 import { LiveScreen } from '../terminal/live-screen.js';
-import { MemberGroup } from './member-group.js';
-import { CLUSTER_TOUR } from './tour.js';
-import { TaskFeed } from './task-feed.js';
 import { type Narrator, runTour } from '../tour.js';
+import { MemberGroup } from './member-group.js';
+import { TaskFeed } from './task-feed.js';
+import { CLUSTER_TOUR } from './tour.js';
 import { layOutCluster } from './view-layout.js';
 
 const POOL = 'payments';
@@ -40,7 +40,11 @@ export async function showCluster(stage: Stage): Promise<boolean> {
 }
 
 /** The same on a terminal, with a page in the browser: both stay until the user quits. */
-async function playLive(stage: Stage, group: MemberGroup, play: (narrator: Narrator) => Promise<string[]>): Promise<void> {
+async function playLive(
+  stage: Stage,
+  group: MemberGroup,
+  play: (narrator: Narrator) => Promise<string[]>,
+): Promise<void> {
   const { options, client, signal } = stage;
   const { cluster, pool, tableName } = group.options.work;
   const { openClusterConsole } = await import('../console/cluster-console.js');

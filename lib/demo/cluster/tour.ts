@@ -138,6 +138,7 @@ async function taskStarted(group: MemberGroup, member: MemberProcess): Promise<v
 
 const leaderOf = (group: MemberGroup): Promise<MemberProcess> => group.until('a leader', () => group.leader);
 
-const laneCounts = ({ active }: MemberGroup): string => active.map(({ id, lanes }) => `${id} ${lanes.length}`).join(', ');
+const laneCounts = ({ active }: MemberGroup): string =>
+  active.map(({ id, lanes }) => `${id} ${lanes.length}`).join(', ');
 
 const plural = (n: number, noun: string): string => `${n} ${noun}${n === 1 ? '' : 's'}`;

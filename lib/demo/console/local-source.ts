@@ -17,7 +17,16 @@ import { PROCESS_ACTIONS, type ProcessAction } from './process-actions.js';
 
 /** Each is a process with a runtime of its own. */
 const MAX_ALIVE = 12;
-const BASE_ACTIONS: readonly ActionName[] = ['challenge', 'transfer', 'revoke', 'kill', 'pause', 'resume', 'end', 'add'];
+const BASE_ACTIONS: readonly ActionName[] = [
+  'challenge',
+  'transfer',
+  'revoke',
+  'kill',
+  'pause',
+  'resume',
+  'end',
+  'add',
+];
 
 export interface LocalSourceOptions {
   readonly group: CandidateGroup;

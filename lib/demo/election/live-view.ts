@@ -57,7 +57,9 @@ class LiveView {
   async run(): Promise<void> {
     const { group, candidates, signal } = this.options;
     group.on('report', (candidate, report) => this.#onReport(candidate, report));
-    group.on('ended', (candidate) => this.#note(`${candidate.id} has exited (${describeExit(candidate.process.exit!)})`));
+    group.on('ended', (candidate) =>
+      this.#note(`${candidate.id} has exited (${describeExit(candidate.process.exit!)})`),
+    );
     await this.#screen.run(signal, () => {
       for (let n = 0; n < candidates; n += 1) group.add();
       this.#note(`${candidates} candidates start, each a process of its own`);
@@ -132,7 +134,12 @@ class LiveView {
       title: options.title,
       timings: group.options.timings,
       ...(leadership && {
-        leadership: { leader: leadership.leader.id, term: leadership.term, forMs: now - leadership.since, gone: whyGone(leadership) },
+        leadership: {
+          leader: leadership.leader.id,
+          term: leadership.term,
+          forMs: now - leadership.since,
+          gone: whyGone(leadership),
+        },
       }),
       leftMs: leadership === undefined || leadership.over ? 0 : Math.max(0, leadership.leader.leaseEndsAt - now),
       heartbeatAges: this.#beats.map((at) => now - at),
@@ -146,7 +153,13 @@ class LiveView {
   }
 }
 
-function whyGone({ leader, over }: { leader: CandidateProcess; over: boolean }): 'paused' | 'dead' | 'over' | undefined {
+function whyGone({
+  leader,
+  over,
+}: {
+  leader: CandidateProcess;
+  over: boolean;
+}): 'paused' | 'dead' | 'over' | undefined {
   if (!leader.isAlive) return 'dead';
   if (leader.isPaused) return 'paused';
   return over ? 'over' : undefined;

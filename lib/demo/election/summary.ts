@@ -15,7 +15,10 @@ export interface Measurements {
   traffic?: { heartbeats: number; standbys: number; reads: number; writes: number };
 }
 
-export function tourSummary({ failovers, crashMs, handOverMs, traffic }: Measurements, group: CandidateGroup): string[] {
+export function tourSummary(
+  { failovers, crashMs, handOverMs, traffic }: Measurements,
+  group: CandidateGroup,
+): string[] {
   const { timings } = group.options;
   const { leaseMs } = timings;
   const rows = failovers.map(({ cause, tookMs }) => [

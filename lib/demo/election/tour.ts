@@ -130,7 +130,8 @@ async function pauseLeader(context: ElectionTourContext): Promise<void> {
   await group.until(`${id} to step down`, () => victim.lost?.term === term);
   for (const by of ['stamp', 'check'] as const) {
     const refusal = await group.until(`the rejection of ${id}'s late write (${by})`, () => {
-      if (victim.lateAccepted.includes(term)) throw new Error(`S5: a late write of ${id} in term ${term} was accepted.`);
+      if (victim.lateAccepted.includes(term))
+        throw new Error(`S5: a late write of ${id} in term ${term} was accepted.`);
       return victim.refusals.find((one) => one.by === by && one.term === term);
     });
     if ((refusal.found ?? 0) > term) continue;
@@ -186,7 +187,10 @@ async function measureFailover(
 }
 
 async function nextLeader({ group, events }: ElectionTourContext, term: number) {
-  const leader = await group.until(`a leader after term ${term}`, () => (group.leader?.term ?? 0) > term && group.leader);
+  const leader = await group.until(
+    `a leader after term ${term}`,
+    () => (group.leader?.term ?? 0) > term && group.leader,
+  );
   const acquiredAt = await group.until(`the record of term ${leader.term}`, () => events.acquiredAt(leader.term));
   return { leader, acquiredAt };
 }

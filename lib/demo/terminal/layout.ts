@@ -55,7 +55,8 @@ export function linesOf({ blocks, events, help, keys }: View, terminal: Terminal
 }
 
 /** How long a bar is on this terminal, in characters. */
-export const barWidth = ({ columns }: TerminalTraits): number => Math.max(5, Math.min(MAX_BAR_WIDTH, columns - BAR_LABEL_WIDTH));
+export const barWidth = ({ columns }: TerminalTraits): number =>
+  Math.max(5, Math.min(MAX_BAR_WIDTH, columns - BAR_LABEL_WIDTH));
 
 /** A bar that is full to this part, from 0 to 1. */
 export function bar(part: number, style: Style, terminal: TerminalTraits): Line {

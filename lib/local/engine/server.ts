@@ -93,7 +93,6 @@ export async function untilAnswers(endpoint: string, check: () => void = () => {
   }
 }
 
-
 class EarlyExit extends Error {
   constructor(
     title: string,

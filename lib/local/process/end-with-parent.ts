@@ -7,7 +7,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 
-
 // Signals are ignored because the reaper has to outlive whatever ends its parent. It cannot linger: the pipe ends.
 // SIGKILL is the one signal that also ends a process stopped by SIGSTOP.
 const SCRIPT = `

@@ -1,7 +1,8 @@
 /** `tenure serve` of a build, and a stock ZooKeeper client on it. */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import { createHash } from 'node:crypto';
 import zookeeper from 'node-zookeeper-client';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { type Build, TSX } from '../builds.js';
 import { LEASE_MS } from './deployment.js';
 

@@ -2,11 +2,12 @@
  * The command line as its users have it: built as it ships, and run by node as a process of its own. Whatever was started
  * is killed when the test ends, and what the commands left behind is seen.
  */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { type Scene, test as staged } from '../../support/scene.js';
 import { type Said, tenure } from './in-process.js';

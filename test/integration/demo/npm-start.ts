@@ -1,8 +1,9 @@
 /** `npm start` as a process of its own, for the tests. */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 
 export const PROGRAM = [process.execPath, join(packageRoot(), 'bin', 'start.mjs')] as const;
 

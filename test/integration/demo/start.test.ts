@@ -1,9 +1,9 @@
 /** `npm start` as a newcomer runs it: a process of its own, with candidates of its own, and what is left of it after. */
 import { describe, expect, test } from 'vitest';
+import type { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { until } from '../../support/until.js';
 import { isDead, isGone } from '../local/helpers.js';
 import { launch, PROGRAM, start } from './npm-start.js';
-import type { Subprocess } from '../../../lib/local/process/subprocess.js';
 
 /** For several at a time: a request has as much longer to be answered, and the first election waits for no lease. */
 const PATIENT = ['--tour', '--lease', '15000', '--engine', 'dynoxide'];

@@ -1,5 +1,5 @@
 /** Runs the AWS examples: invokes the handlers, starts the server as a process, and synthesises the stacks. */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { App, Stack } from 'aws-cdk-lib';
 import type { Template } from 'aws-cdk-lib/assertions';
@@ -23,6 +23,7 @@ import {
 import { ServerlessElection } from '../../../lib/cloud/index.js';
 import { Election } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { OFFICE_EVENTS } from '../../../lib/names/leadership-events.js';
 import { heartbeater } from '../../../lib/serverless/index.js';
 import { built } from '../../support/built.js';

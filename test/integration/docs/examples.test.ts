@@ -1,10 +1,11 @@
 /** Runs the library's examples against a local DynamoDB. */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { byHand, fenced, following, guarded, operating, standing } from '../../../examples/api.js';
 import { Election } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';

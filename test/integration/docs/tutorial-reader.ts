@@ -1,5 +1,5 @@
 /** Follows a tutorial as its reader would: takes its code blocks in order, and runs each in a terminal of its own. */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import {
   chmodSync,
   copyFileSync,
@@ -15,6 +15,7 @@ import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { freePort } from '../../../lib/local/engine/server.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 
 const ROOT = packageRoot();

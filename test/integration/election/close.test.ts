@@ -1,7 +1,8 @@
 /** A closed election leaves no open handle. */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import { expect } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { test } from '../../support/scene.js';
 

@@ -1,8 +1,9 @@
 /** Real processes and real signals: what no simulated clock can promise. All share one monotonic clock, so claims are compared exactly. */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import { type DynamoDBDocumentClient, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { bundled } from '../../support/bundled.js';
 import type { CandidateTask, Report } from '../../support/candidate.js';
 import { type Scene, TIMINGS, test, WAIT_MS } from '../../support/scene.js';

@@ -1,7 +1,8 @@
 /** An example as a real process: what it prints, and its end. It goes when the tests go. */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import { fileURLToPath } from 'node:url';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { until } from '../../support/until.js';
 

@@ -1,10 +1,11 @@
 /** The scheduled function, in execution environments that are processes: doubled, overlapping, cut off, frozen. */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb';
 import { App } from 'aws-cdk-lib';
 import { expect, type TestContext, test } from 'vitest';
 import { StatementsStack } from '../../../examples/scheduled/stack.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { freshTable, type TestTable, workTableOf } from '../../support/table.js';
 import { until } from '../../support/until.js';

@@ -1,9 +1,10 @@
 /** The clients that users copy, as processes of a test. */
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import type { Scene } from '../../support/scene.js';
 
 /** The path of a client. */

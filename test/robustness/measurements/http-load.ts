@@ -4,7 +4,6 @@
  * It prints the table of docs/guides/other-languages.md.
  */
 import '../../support/no-aws.js';
-import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { readFileSync } from 'node:fs';
 import { Agent, get } from 'node:http';
 import { join } from 'node:path';
@@ -13,6 +12,7 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import { OUTSIDE } from '../../../lib/election/options.js';
 import { createTable, Election } from '../../../lib/index.js';
 import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/engine.js';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { startProxy } from '../../support/fault-proxy.js';
 import { until } from '../../support/until.js';
 
