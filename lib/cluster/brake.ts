@@ -1,43 +1,43 @@
 /**
- * The brake on mass expiry. When many members fall silent at once, as a rule it is the network, the table or the registrar that
- * has failed, and not the members: so none is expired at first, and then only a few at a time. Pure.
+ * The brake on mass expiry. When many members stop sending heartbeats at once, the cause is usually the network, the
+ * table or the registrar. So the brake first holds all expiries, and then lets them through at a limited rate.
  */
 
-/** Of all members, so many may be expired within a lease: but always one. */
+/** The share of the members that may be expired per lease. One member may always be expired. */
 const SHARE = 0.2;
-/** For so many leases none is expired, if more than that are silent. */
+/** For how many leases all expiries are held once more than that share is missing. */
 const PATIENCE_LEASES = 2;
 
 /**
- * Whether a member counts towards the brake. Members that fall silent together sent their last heartbeats at different moments, so
- * their leases end one by one. When the first one ends, the others have been still for half a lease. No healthy member ever is.
+ * Whether a member counts towards the brake. Members that fail together sent their last heartbeats at different times,
+ * so their leases end one by one. When the first ends, the others have been silent for half a lease, which no healthy
+ * member is.
  */
 export const isMissing = (stillMs: number, leaseMs: number): boolean => stillMs >= leaseMs / 2;
 
-/** What the registrar sees. Times are its own monotonic clock, in ms. */
+/** The registrar's view of the members. Times are milliseconds on its monotonic clock. */
 export interface Silence {
-  /** The members that have shown no heartbeat for a whole lease. */
+  /** Members without a heartbeat for a whole lease. */
   readonly silent: number;
-  /** Those of which {@link isMissing} holds, the silent ones among them. */
+  /** Members for which {@link isMissing} holds, including the silent ones. */
   readonly missing: number;
-  /** Those that hold their lease, the silent ones among them. */
+  /** Members that hold a lease, including the silent ones. */
   readonly held: number;
-  /** Those that were expired within the last lease, by any registrar. */
+  /** Members expired within the last lease, by any registrar. */
   readonly spent: number;
   readonly now: number;
-  /** The longest time that a silent member was waited for: `leaseMs * (1 + drift)`. */
+  /** The longest expiry timeout among the silent members: `leaseMs * (1 + drift)`. */
   readonly waitMs: number;
 }
 
-/** What may be done. */
 export interface Braked {
   /** How many of the silent members may be expired now. */
   readonly allowed: number;
-  /** Since when too many have been silent; undefined while that is not so. Given back at the next look. */
+  /** When the brake engaged; undefined while it is off. The caller passes it to the next call. */
   readonly since: number | undefined;
 }
 
-/** @param since what the last look returned */
+/** @param since the `since` of the previous decision */
 export function brake({ silent, missing, held, spent, now, waitMs }: Silence, since: number | undefined): Braked {
   const share = Math.max(1, Math.floor((held + spent) * SHARE));
   const began = silent > 0 && missing > share ? (since ?? now) : undefined;

@@ -1,45 +1,46 @@
 /**
- * What the log of a cluster says: which members joined, changed and left, worked out from their items. Pure. Each incarnation
- * joins once, then leaves once, whichever registrar wrote it, because:
+ * The entries of the membership log, and how they are derived from the members' items. Each incarnation joins once and
+ * then leaves once, whichever registrar writes the log (gapless membership log), because:
  *
- * - a registrar appends slot n + 1 only after it has read slot n and noted every change of it on the items;
- * - and what is noted on an item is not said again.
+ * - a registrar appends slot n + 1 only after it has read slot n and recorded its changes on the members' items;
+ * - a change that is recorded on an item is never logged again.
  */
 import { show, TenureError } from '../base/errors.js';
 import type { Slot } from '../log/store.js';
 import { type Entry, isLive, isSame, isStatus, isTexts, type Member } from './member.js';
 
 /**
- * Why a member left: it said so (`left`), its lease ran out (`expired`), or a later registration has its id (`superseded`): that of
- * another process, or its own after it had lost its lease.
+ * The reason a member left: voluntarily (`left`), because its lease ran out (`expired`), or because a newer
+ * registration has its id (`superseded`). That registration may be another process's, or its own after it lost its
+ * lease.
  */
 export type LeftWhy = 'left' | 'expired' | 'superseded';
 
-/** One change, as the log holds it. */
+/** One membership change in the log. */
 export interface Change {
-  /** `changed`: the member says something else of itself, or an operator has set another status. */
+  /** `changed` means that the member updated its details, or an operator overrode its status. */
   readonly what: 'joined' | 'changed' | 'left';
-  /** The member after the change; one that left, as it was last known. */
+  /** The member after the change. For `left`, its last known state. */
   readonly member: Member;
-  /** Why it left; undefined for other changes. */
+  /** The reason for `left`; undefined for other changes. */
   readonly why?: LeftWhy | undefined;
 }
 
-/** A slot holds so many changes at most. */
+/** The maximum number of changes in one slot. */
 const CHANGES_PER_SLOT = 50;
-/** A cursor is a slot times this, plus how many of its changes are handled. */
+/** A cursor is `slot * CURSOR_STRIDE` plus the number of that slot's changes already handled. */
 export const PLACES = 64;
 
-/** The cursor after the change at this place of a slot: places count from 0. */
+/** The cursor after the change at this zero-based index of a slot. */
 export const cursorAfter = (slot: number, place: number): number => slot * PLACES + place + 1;
 
 type Field = readonly [expected: string, fits: (value: unknown) => boolean];
 
-const TEXT: Field = ['a text', (value) => typeof value === 'string'];
+const TEXT: Field = ['a string', (value) => typeof value === 'string'];
 const oneOf = (...words: unknown[]): Field => [`one of ${words.join(', ')}`, (value) => words.includes(value)];
 const optional = ([expected, fits]: Field): Field => [expected, (value) => value === undefined || fits(value)];
 
-// Without a library of schemas: that would be a tenth of each function that is a member.
+// Validated by hand: a schema library would add a tenth to the bundle of every Lambda function that is a member.
 const CHANGE = { what: oneOf('joined', 'changed', 'left'), why: optional(oneOf('left', 'expired', 'superseded')) };
 const MEMBER: Record<keyof Member, Field> = {
   id: TEXT,
@@ -48,11 +49,14 @@ const MEMBER: Record<keyof Member, Field> = {
   status: ['a status', isStatus],
   address: optional(TEXT),
   zone: optional(TEXT),
-  metadata: ['a map of texts', isTexts],
+  metadata: ['a map of strings', isTexts],
   peersAt: optional(TEXT),
 };
 
-/** Fields that this version does not know are left out. @throws TenureError `MalformedRecord` for a slot that holds anything else */
+/**
+ * Parses the changes in a slot, ignoring unknown fields.
+ * @throws TenureError `MalformedRecord`
+ */
 export function changesIn(cluster: string, { slot, body }: Slot): readonly Change[] {
   function read<T>(from: unknown, fields: Record<keyof T, Field>, path = ''): T {
     const found = Object.entries<Field>(fields).flatMap(([name, [expected, fits]]) => {
@@ -61,7 +65,7 @@ export function changesIn(cluster: string, { slot, body }: Slot): readonly Chang
       throw new TenureError(
         'MalformedRecord',
         `Slot ${slot} of the log of cluster ${show(cluster)} is malformed: ${path}${name} must be ${expected}, but is ${show(value)}. ` +
-          'Nothing is appended after it. Repair the item by hand, and the cluster goes on by itself.',
+          'Nothing can be appended after it. Repair the item by hand, and the cluster resumes automatically.',
         { details: { slot, body } },
       );
     });
@@ -75,8 +79,8 @@ export function changesIn(cluster: string, { slot, body }: Slot): readonly Chang
 }
 
 /**
- * The changes that the log does not have yet, at most a slot of them. Those that left come first.
- * @param orphans members that the log has, but that have no item any more: the slot with their joining landed late
+ * The changes that are not in the log yet, leaves first, up to one slot's worth.
+ * @param orphans members that are in the log but have no item, because the slot with their join landed late
  */
 export function difference(entries: readonly Entry[], orphans: Iterable<Member> = []): Change[] {
   const changes = [
@@ -94,7 +98,7 @@ function changeOf(entry: Entry): Change | undefined {
     if (logged === undefined) return { what: 'joined', member: entry.member };
     return isSame(logged.member, entry.member) ? undefined : { what: 'changed', member: entry.member };
   }
-  // Without a note it came and went between two looks, and the log never had it.
+  // A member that was never logged joined and left between two polls, so there is nothing to report.
   return logged && { what: 'left', member: logged.member, why: whyOf(record.reason) };
 }
 
@@ -104,8 +108,8 @@ function whyOf(reason: string | undefined): LeftWhy {
 }
 
 /**
- * Of several live members with one id, all but the newest: a process was restarted, or two are configured alike. What the log has
- * is older than what it does not have.
+ * All but the newest of the live members that share an id, after a restart or a misconfiguration. A logged member
+ * counts as older than one that is not logged yet.
  */
 export function superseded(entries: readonly Entry[]): Entry[] {
   const newest = new Map<string, Entry>();

@@ -1,4 +1,4 @@
-/** The face of a cluster, as users call it. It checks what comes in and wires the parts; they do the work. */
+/** The public `Cluster` class, which validates input and wires the components together. */
 
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { anySet, firstOf, Latch } from '../base/latch.js';
@@ -20,22 +20,25 @@ import { Registrar, registrarElection } from './registrar.js';
 import { Registration } from './registration.js';
 import { type MemberChange, Watcher } from './watch.js';
 
-/** Set in the bundles of Tenure's functions alone (lib/cloud/shared/function.ts): they carry nothing that a function cannot use. */
+/**
+ * Defined only in the bundles of Tenure's Lambda functions (lib/cloud/shared/function.ts), so that the bundler drops
+ * peers.
+ */
 declare const TENURE_IN_FUNCTION: true | undefined;
 
-/** More are refused. Those that join at the same moment may exceed it a little. */
+/** A soft limit: concurrent joins may exceed it slightly. */
 const MAX_MEMBERS = 2_000;
 
-/** Where `Cluster.watch` begins, and when it ends. */
+/** Options of {@link Cluster.watch}. */
 export interface WatchOptions {
-  /** The `cursor` of the last change that you have handled: go on after it. Default: begin with the members that are there. */
+  /** Resumes after the change with this `cursor`. Default: start with the current members. */
   readonly from?: number | undefined;
-  /** Ends the watch. Default: only {@link Cluster.close} does. */
+  /** Ends the watch. Default: it runs until {@link Cluster.close}. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * A group of processes that know each other: which are there, and which join and leave. Making one sends nothing.
+ * Membership and discovery for a group of processes. The constructor sends no request.
  *
  * @example
  * await using cluster = new Cluster({ name: 'shop', tableName: 'tenure' });
@@ -53,11 +56,11 @@ export class Cluster implements AsyncDisposable {
   #closing: Promise<void> | undefined;
 
   /**
-   * The cluster that the environment names: `TENURE_CLUSTER`, `TENURE_TABLE` and its timings, which `connect()` of the CDK construct
-   * sets, alike for all members.
+   * Creates a cluster from `TENURE_CLUSTER`, `TENURE_TABLE` and the timing variables, as set by the CDK construct's
+   * `connect()`.
    *
-   * @param overrides replace what the environment says
-   * @throws TenureError `BadOption` that names the variable
+   * @param overrides options that take precedence over the environment
+   * @throws TenureError `BadOption`, naming the variable
    * @example await using cluster = Cluster.fromEnvironment();
    */
   static fromEnvironment(overrides: Partial<ClusterOptions> = {}, env = process.env): Cluster {
@@ -66,10 +69,10 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * @param options see {@link ClusterOptions}
-   * @throws TenureError `BadOption`: what was expected, what came, what to do
+   * @throws TenureError `BadOption` for an invalid option
    */
   constructor(options: ClusterOptions);
-  /** @internal For simulations: replaces the stores, the clock and the source of chance. */
+  /** @internal For simulations: replaces the stores, the clock and the random source. */
   constructor(options: ClusterOptions, effects: ClusterEffects);
   constructor(options: ClusterOptions, effects?: ClusterEffects) {
     this.#context = clusterContext(options, effects);
@@ -77,17 +80,18 @@ export class Cluster implements AsyncDisposable {
     this.#directory = new Directory(this.#context);
   }
 
-  /** @internal For the rooms that build on a cluster. */
+  /** @internal For the modules that build on a cluster. */
   get context(): ClusterContext {
     return this.#context;
   }
 
   /**
-   * Makes this process a member. Resolves once its lease is in the table and was renewed once; watchers see it within two polls.
+   * Registers this process as a member. Resolves once its lease has been created and renewed once. Watchers see the
+   * member within two polls.
    *
-   * @param options what the member says of itself; see {@link JoinOptions}
-   * @throws TenureError `BadOption`, `RecordTooLarge`, `Closed`; `ClusterFull` if it has 2 000 members; a permanent failure such as
-   *   `TableMissing` or `AccessDenied`. Or the reason of `signal`
+   * @param options see {@link JoinOptions}
+   * @throws TenureError `BadOption`, `RecordTooLarge`, `Closed`, `ClusterFull` at 2,000 members, or a permanent failure
+   * such as `TableMissing` or `AccessDenied`. Rejects with the reason of `signal` if that aborts.
    * @example
    * await using me = await cluster.join({ id: 'web-1', address: '10.0.0.7:8080', zone: 'eu-west-1a' });
    */
@@ -107,10 +111,10 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * The members that hold their lease, sorted by id, by one strongly consistent read. A member that has just died is among them
-   * until its lease has run out. An item that cannot be read is an `error` event, and left out.
+   * Lists the members, sorted by id, with a strongly consistent read. A crashed member is listed until it is expired. A
+   * malformed item is skipped and emitted as an `error` event.
    *
-   * @param filter only members of this status, of this zone. Default: all
+   * @param filter restricts the list to a status or a zone. Default: all members
    * @throws TenureError `RequestFailed`, or a permanent failure
    * @example for (const { id, address } of await cluster.members({ status: 'up' })) console.log(id, address);
    */
@@ -127,11 +131,11 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Yields the members that are there, then each join and leave, once and in order. A poll costs half a read unit, however many
-   * members there are. A read that fails is an `error` event, and is tried again.
+   * Yields the current members, then every change, exactly once and in order. A poll costs half a read unit regardless
+   * of the cluster's size. A failed read is emitted as an `error` event and retried.
    *
    * @param options see {@link WatchOptions}
-   * @throws TenureError `BadOption`; or a permanent failure, such as `TableMissing`, if nothing could be read yet
+   * @throws TenureError `BadOption`, or a permanent failure such as `TableMissing` before the first successful read
    * @example
    * for await (const { what, member, why, cursor } of cluster.watch({ from: saved, signal })) console.log(what, member.id, why);
    */
@@ -144,13 +148,13 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Chooses a member for the next request: by default each in turn, without those that are not `up`, have missed two heartbeats, failed in
-   * the last 10 s, or are suspected by their peers. If no other is left, it chooses among all. It reads the table at most once in
-   * `renewMs`.
+   * Picks a member for the next request, round-robin by default. Skips members that are not `up`, have missed two
+   * heartbeats, failed in the last 10 s, or are suspected by their peers; if that excludes everyone, picks among all.
+   * The member list is cached for `renewMs`.
    *
    * @param options see {@link DiscoverOptions}
    * @returns undefined if the cluster has no members
-   * @throws TenureError `BadOption`; `RequestFailed`, or a permanent failure, if the members could never be read
+   * @throws TenureError `BadOption`; `RequestFailed` or a permanent failure before the first successful read
    * @example
    * const target = await cluster.discover({ zone: 'eu-west-1a' });
    * await fetch(`http://${target?.member.address}/`).catch(() => target?.failed());
@@ -160,11 +164,11 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Sets the status of a member as an operator, whatever the member says itself: `discover` then leaves it out. It holds for the id,
-   * so after a restart too, until it is taken back. The member and its lease are not touched.
+   * Overrides the status that a member publishes, so that `discover` skips it. The override belongs to the id and
+   * survives restarts until it is cleared. It affects neither the process nor its lease.
    *
-   * @param id the member's id; it need not be there
-   * @param status `undefined` takes the last one back
+   * @param id the member's id, which need not be in use
+   * @param status `undefined` clears the override
    * @param options see {@link OverrideOptions}
    * @throws TenureError `BadOption`, `RequestFailed`, or a permanent failure
    * @example await cluster.override('web-1', 'down', { why: 'its disk is full' });
@@ -175,7 +179,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * What operators have set, sorted by id: also for ids that no member has at present.
+   * Lists the status overrides, sorted by id, including those for ids that are not in use.
    *
    * @throws TenureError `RequestFailed`, or a permanent failure
    * @example for (const { id, status, why } of await cluster.overrides()) console.log(id, status, why);
@@ -185,11 +189,11 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Expires all members that send no heartbeat for a whole lease, however many: for an operator who knows that they are dead, while the
-   * brake holds the registrar back. It takes one lease, in which it watches them: a member that lives is never expired.
+   * Observes the members for one lease, then expires all that sent no heartbeat, bypassing the brake. Use it when you
+   * know that they are dead. A member whose heartbeats arrive is never expired.
    *
-   * @param options.signal ends the watching: then no member is expired
-   * @returns the members that were expired
+   * @param options.signal cancels the observation, in which case nobody is expired
+   * @returns the expired members
    * @throws TenureError `RequestFailed`, or a permanent failure
    * @example const dead = await cluster.releaseBrake();
    */
@@ -202,7 +206,7 @@ export class Cluster implements AsyncDisposable {
   /**
    * Adds a listener; see {@link ClusterEvents}.
    *
-   * @returns a function that removes it again
+   * @returns a function that removes the listener
    * @throws TenureError `BadOption`
    * @example cluster.on('error', (error) => console.error(error.code, error.message));
    */
@@ -210,7 +214,7 @@ export class Cluster implements AsyncDisposable {
     return this.#context.emitter.on(event, listener);
   }
 
-  /** Ends the memberships that were joined here and all watches, and closes the connections. Idempotent; never throws. */
+  /** Ends this instance's memberships and watches, and closes its connections. Idempotent; never throws. */
   close(): Promise<void> {
     this.#closed.set();
     const leaves = [...this.#memberships].map((membership) => membership.leave());
@@ -225,7 +229,8 @@ export class Cluster implements AsyncDisposable {
 
   async #openPeers(options: WakeOptions): Promise<Peers | undefined> {
     if (typeof TENURE_IN_FUNCTION === 'undefined') return Peers.open(this.#context, options);
-    const message = 'A Lambda function has no peers: others cannot reach it by UDP. It is a member without them.';
+    const message =
+      'Peers are unavailable in a Lambda function, which cannot be reached by UDP. It joins without them.';
     this.#context.emitter.emit('error', new TenureError('PeersFailed', message));
     return undefined;
   }
@@ -241,7 +246,7 @@ export class Cluster implements AsyncDisposable {
     const registrar = joining.registrar ? this.#standAsRegistrar(joining) : undefined;
     const membership: Membership = new Membership(this.#context, registration, registered, peers, async () => {
       await registrar?.close();
-      void membership.leave().then(() => this.#memberships.delete(membership)); // until then, a close waits for it
+      void membership.leave().then(() => this.#memberships.delete(membership)); // until then, close() waits for it
     });
     this.#memberships.add(membership);
     if (this.#closed.isSet) await membership.leave();
@@ -266,18 +271,18 @@ export class Cluster implements AsyncDisposable {
     return election;
   }
 
-  /** All items of a cluster are in one partition, which takes 1 000 writes a second: heartbeats must not be throttled. */
+  /** A cluster is one partition, limited to 1,000 writes a second, and heartbeats must not be throttled. */
   async #checkRoom(): Promise<void> {
     const count = await this.#context.store.count().catch((error) => {
       if (!isTenureError(error, 'RequestFailed')) throw error;
-      return 0; // the joining goes on until the table can be reached
+      return 0; // registration retries until the table is reachable
     });
     if (count < MAX_MEMBERS) return;
-    const message = `Cluster ${show(this.name)} has ${count} members, and ${MAX_MEMBERS} at most can join. Divide it into several.`;
+    const message = `Cluster ${show(this.name)} has ${count} members, and the limit is ${MAX_MEMBERS}. Split it into several clusters.`;
     throw new TenureError('ClusterFull', message, { details: { count, most: MAX_MEMBERS } });
   }
 
   #closedError(): TenureError {
-    return new TenureError('Closed', `Cluster ${show(this.name)} is closed: make a new Cluster.`);
+    return new TenureError('Closed', `Cluster ${show(this.name)} is closed. Create a new Cluster.`);
   }
 }

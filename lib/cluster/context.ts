@@ -1,4 +1,4 @@
-/** What every part of one cluster is given: its options, checked, and its effects on the world. */
+/** A cluster's options, and the context that its components share. */
 
 import { type Clock, realClock } from '../base/clock.js';
 import { show } from '../base/errors.js';
@@ -17,49 +17,54 @@ import { DynamoClusterStore } from './dynamodb.js';
 import { ClusterEmitter } from './events.js';
 import type { ClusterStore } from './store.js';
 
-/** How many slots the log of changes has. It must never change: the places of the slots come from it. */
+/** The number of slots in the membership log. It must never change, because the slots' keys are derived from it. */
 const RING = 4096;
 
-/** The least time that a request of the registrar, or of a watcher, is given with its second try. */
+/** The minimum timeout of a registrar's or watcher's request, including its retry. */
 const PATIENCE_MS = 3_000;
 
-/** The options of a {@link Cluster}. Only `name` and `tableName` are needed. */
+/** Options of a {@link Cluster}. Only `name` and `tableName` are required. */
 export interface ClusterOptions {
   /** The name of the cluster: 1 to 56 letters, digits, `.`, `_`, `-`. */
   readonly name: string;
-  /** The DynamoDB table (`pk`, `sk`, both text), or its ARN. It may be the table of your elections. */
+  /** The name or ARN of a DynamoDB table with the string keys `pk` and `sk`. It may be shared with elections. */
   readonly tableName: string;
-  /** Your `DynamoDBClient` or `DynamoDBDocumentClient`, used as an election uses it. Default: one by the SDK's configuration. */
+  /**
+   * A `DynamoDBClient` or `DynamoDBDocumentClient`, as for an election. Default: a client with the SDK's default
+   * configuration.
+   */
   readonly client?: AnyDynamoDBClient | undefined;
   /**
-   * After how long without a heartbeat a member counts as gone, in ms: 100 to 900 000. Default 30 000. Give all members the same one; it
-   * may differ during a deployment.
+   * The time without a heartbeat after which a member is expired, in ms: 100 to 900,000. Default 30,000. Use the same
+   * value for all members, except during a deployment that changes it.
    */
   readonly leaseMs?: number | undefined;
-  /** How often a member renews its lease, in ms. Default `leaseMs * 0.3` (9 000). Each heartbeat is one write unit. */
+  /** The heartbeat interval, in ms. Default `leaseMs * 0.3` (9,000). Each heartbeat costs one write unit. */
   readonly renewMs?: number | undefined;
-  /** By what part of a lease any clock may err: 0.0001 to 0.25. Default 0.01. **The same for all members.** */
+  /**
+   * The maximum clock drift, as a fraction of a lease: 0.0001 to 0.25. Default 0.01. **Must be the same for all
+   * members.**
+   */
   readonly drift?: number | undefined;
   /**
-   * How often the registrar looks at the members, and each watcher at the log, in ms: 10 to a fifth of `leaseMs`, and 60 000 at most.
-   * Default 1 000, or a tenth of a shorter lease than 10 000.
+   * The interval at which the registrar polls the members and watchers poll the log, in ms: from 10 to a fifth of
+   * `leaseMs`, and at most 60,000. Default 1,000, or a tenth of `leaseMs` if that is less.
    */
   readonly pollMs?: number | undefined;
 }
 
-/** Replaces what reaches the world, for simulations and tests. */
+/** The I/O, time and randomness that simulations and tests replace. */
 export interface ClusterEffects {
   readonly clock: Clock;
   readonly chance: Chance;
   readonly store: ClusterStore;
   readonly log: Pick<LogStore, 'ring' | 'put' | 'read'>;
-  /** The lease of a member, or of the registrar's office. */
+  /** The store of a member's or the registrar's lease. */
   readonly leaseAt: (place: Place) => LeaseStore;
-  /** Where peers send and hear datagrams. Default: UDP. */
+  /** Opens the socket for peers. Default: UDP. */
   readonly openSocket?: OpenSocket | undefined;
 }
 
-/** One cluster, as one process sees it. */
 export interface ClusterContext extends ClusterEffects {
   readonly name: string;
   readonly tableName: string;
@@ -67,21 +72,23 @@ export interface ClusterContext extends ClusterEffects {
   readonly timings: Timings;
   readonly pollMs: number;
   readonly emitter: ClusterEmitter;
-  /** Each says whether the peers of a membership suspect this incarnation: a hint where one is to be chosen, and nothing more. */
+  /**
+   * One predicate per membership with peers: whether they suspect this incarnation. Only a hint for choosing members.
+   */
   readonly doubts: Set<(incarnation: string) => boolean>;
-  /** Given back when the cluster is closed; undefined in a simulation. */
+  /** Released when the cluster is closed; undefined in a simulation. */
   readonly lent: Lent | undefined;
-  /** For the election of the registrar, which has a client of its own outside of a simulation. */
+  /** The effects of the registrar's election. Empty outside simulations, where it has its own client. */
   readonly ofElection: GivenEffects;
 }
 
 export const isDoubted = ({ doubts }: Pick<ClusterContext, 'doubts'>, incarnation: string): boolean =>
   [...doubts].some((suspects) => suspects(incarnation));
 
-/** The election whose leader keeps the log. Any member may stand. */
+/** The name of the election whose leader is the registrar. */
 export const registrarOf = (cluster: string): string => `cluster.${cluster}`;
 
-/** @throws TenureError `BadOption`: what was expected, what came, what to do */
+/** @throws TenureError `BadOption` */
 export function clusterContext(options: ClusterOptions, effects?: ClusterEffects): ClusterContext {
   checkKeys('A Cluster', options, ['name', 'tableName', 'client', 'leaseMs', 'renewMs', 'drift', 'pollMs']);
   const { name, tableName, client, leaseMs = 30_000, renewMs, drift } = options;
@@ -103,7 +110,7 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
     const ofElection = { clock, chance, store: leaseAt(electionPlace(registrarOf(name))) };
     return { ...common, ...effects, lent: undefined, ofElection };
   }
-  // Heartbeats have limits of their own. All else is patient: no lease counts from it.
+  // Heartbeats have their own timeout. Other requests may take longer, because no lease depends on them.
   const requestTimeoutMs = Math.max(PATIENCE_MS, timings.requestTimeoutMs);
   const lent = lendClient({ tableName, requestTimeoutMs, client });
   const ofLog = { title: `cluster ${show(name)}`, pk: clusterKey(name) };

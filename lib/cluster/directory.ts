@@ -1,4 +1,4 @@
-/** The members as this process last saw them, to choose one for a request: to read the table for each request would cost too much. */
+/** Client-side load balancing over a cached member list. */
 
 import { sleep } from '../base/clock.js';
 import { Latch } from '../base/latch.js';
@@ -8,29 +8,31 @@ import { type ClusterContext, isDoubted } from './context.js';
 import { isLive, type Member } from './member.js';
 import { Sightings } from './sightings.js';
 
-/** For so long a member that failed a request gets no other. */
+/** For how long a member is skipped after a failed request. */
 const FAILED_MS = 10_000;
-/** After so many heartbeat periods without a change, a member gets no request. That proves nothing: it may be slow. */
+/** After how many missed heartbeats a member is skipped. It may merely be slow. */
 const SILENT_PERIODS = 2;
-/** For so long requests wait for a new look: what a process knows that seldom asks may be very old. */
+/** For how long a request waits for a refresh before it uses the cached list, which may be very old. */
 const PATIENCE_MS = 250;
 
 /** A member to send a request to. */
 export interface Target extends Disposable {
   readonly member: Member;
-  /** Call it when the member did not answer: this process then leaves it out for 10 s. */
+  /** Reports that the request failed. This process then skips the member for 10 s. */
   failed(): void;
-  /** With `two-choices`, call it when the request has ended. `using` does that, and so does {@link failed}. Idempotent. */
+  /**
+   * Reports that the request has ended, which `two-choices` requires. `using` and {@link failed} call it. Idempotent.
+   */
   done(): void;
 }
 
-/** Which members `Cluster.discover` chooses from. */
+/** Options of `Cluster.discover`. */
 export interface DiscoverOptions {
-  /** Prefer members of this zone, as long as one of them is up. Default: no preference. */
+  /** Prefers members in this zone while any of them is available. Default: no preference. */
   readonly zone?: string | undefined;
   /**
-   * `round-robin`: each member in turn. `two-choices`: of two at random, the one at which this process has fewer requests that are not
-   * {@link Target.done}, so a slow member gets fewer. Default `round-robin`.
+   * The load-balancing policy. `two-choices` picks two random members and takes the one with fewer requests from this
+   * process that are not {@link Target.done}, so slow members get fewer. Default `round-robin`.
    */
   readonly by?: 'round-robin' | 'two-choices' | undefined;
 }
@@ -44,11 +46,11 @@ export class Directory {
   #members: readonly Seen[] = [];
   #lookedAt = Number.NEGATIVE_INFINITY;
   #looking: Promise<void> | undefined;
-  /** By the zone that is chosen from. */
+  /** Round-robin positions, by zone. */
   readonly #turns = new Map<string | undefined, number>();
-  /** When each member last failed a request, by incarnation: monotonic ms. */
+  /** The monotonic time of each incarnation's last failed request. */
   readonly #failed = new Map<string, number>();
-  /** The requests by `two-choices` that have not ended, by incarnation. */
+  /** The number of `two-choices` requests in flight, by incarnation. */
   readonly #open = new Map<string, number>();
   readonly #sightings: Sightings;
 
@@ -56,11 +58,11 @@ export class Directory {
     this.#sightings = new Sightings(context.timings.drift);
   }
 
-  /** The next member in turn. Undefined if the cluster has none. */
+  /** Picks a member; undefined if the cluster has none. */
   async next(options: DiscoverOptions): Promise<Target | undefined> {
     checkKeys('discover()', options, ['zone', 'by']);
     const { zone, by = 'round-robin' } = options;
-    if (zone !== undefined && typeof zone !== 'string') throw bad('`zone`', 'a text', zone);
+    if (zone !== undefined && typeof zone !== 'string') throw bad('`zone`', 'a string', zone);
     if (by !== 'round-robin' && by !== 'two-choices') throw bad('`by`', 'round-robin or two-choices', by);
     const { clock, timings } = this.context;
     if (clock.now().mono - this.#lookedAt >= timings.renewMs) {
@@ -80,7 +82,7 @@ export class Directory {
     return this.#target(choice[turn % choice.length]!, 0);
   }
 
-  /** Of two different members, if there are two. */
+  /** The less busy of two random members, which are distinct if possible. */
   #lessBusy(choice: readonly Member[]): Member {
     const draw = (count: number) => Math.floor(this.context.chance.unit() * count);
     const first = draw(choice.length);
@@ -92,7 +94,7 @@ export class Directory {
     return this.#open.get(incarnation) ?? 0;
   }
 
-  /** @param counts how much its request counts until it is done: callers that take turns do not say when that is */
+  /** @param counts the request's weight until it is done: 0 for round-robin, whose callers need not call `done()` */
   #target(member: Member, counts: 0 | 1): Target {
     const { incarnation } = member;
     this.#open.set(incarnation, this.#openAt(member) + counts);
@@ -108,7 +110,7 @@ export class Directory {
     return { member, failed, done, [Symbol.dispose]: done };
   }
 
-  /** Resolves when the look has ended; or, if members are known, when it is late. */
+  /** Resolves when the list has been reloaded, or after a timeout if a cached list exists. */
   #refresh(): Promise<void> {
     const ended = new Latch();
     const look = this.#look().finally(() => {
@@ -124,7 +126,7 @@ export class Directory {
     return member.status === 'up' && isWell && now - failedAt >= FAILED_MS;
   }
 
-  /** A look that fails changes nothing if there was one before: old addresses are better than none. */
+  /** Keeps the cached list if the read fails: stale addresses are better than none. */
   async #look(): Promise<void> {
     const { store, clock, emitter } = this.context;
     try {
@@ -140,9 +142,9 @@ export class Directory {
       for (const known of [this.#failed, this.#open])
         for (const incarnation of known.keys()) if (!there.has(incarnation)) known.delete(incarnation);
     } catch (cause) {
-      const error = asTenureError(cause, 'Looking for members');
+      const error = asTenureError(cause, 'Listing the members');
       if (this.#lookedAt === Number.NEGATIVE_INFINITY) throw error;
-      this.#lookedAt = clock.now().mono; // not again for each request
+      this.#lookedAt = clock.now().mono; // do not retry on every request
       emitter.emit('error', error);
     }
   }

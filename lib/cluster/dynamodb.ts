@@ -1,4 +1,4 @@
-/** The `ClusterStore` on DynamoDB: what the registrar reads and notes beside the members' leases, with its conditions. */
+/** The `ClusterStore` on DynamoDB. */
 
 import type { QueryCommandInput, QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
@@ -18,17 +18,17 @@ import { MAX_REASON_BYTES, type Override } from './override.js';
 import type { ClusterStore, Listed } from './store.js';
 
 const OVERRIDE_PREFIX = 'override#';
-/** The first key after all overrides: members and overrides are next to each other, and read by one query. */
+/** The first key after all overrides. Members and overrides are adjacent, so one query reads both. */
 const AFTER_OVERRIDES = 'override$';
 const AFTER_MEMBERS = 'member$';
 
 const OVERRIDE: Attributes = { status: must(text(1, 16)), why: may(text(1, MAX_REASON_BYTES)), setAt: may(time) };
 
-/** The sort key of the item with the secret of the peers. */
+/** The sort key of the peers' secret. */
 const PEERS_SK = 'peers';
 const SECRET: Attributes = { secret: must(text(16, 128)) };
 
-/** An item that cannot be read is neither written nor removed. */
+/** Conditions that keep a malformed item from being overwritten or deleted. */
 const READABLE = [...shapeOf(RECORD), ...shapeOf(NOTED)];
 
 export class DynamoClusterStore implements ClusterStore {
@@ -55,7 +55,7 @@ export class DynamoClusterStore implements ClusterStore {
       });
     const overrides = new Map(read(OVERRIDE_PREFIX, (item) => this.#override(item)));
     const entries = read(MEMBER_PREFIX, (item) => parseEntry(this.cluster, item, overrides));
-    return { entries: entries.filter((entry) => entry.id === (id ?? entry.id)), overrides, malformed }; // an id may hold any sign
+    return { entries: entries.filter((entry) => entry.id === (id ?? entry.id)), overrides, malformed }; // an id may contain `#`
   }
 
   async count(): Promise<number> {
@@ -68,7 +68,7 @@ export class DynamoClusterStore implements ClusterStore {
   async note(slot: number, { what, member }: Change): Promise<boolean> {
     const place = memberPlace(this.cluster, member.id, member.incarnation);
     const key = keyOf(place, place.sk);
-    // No attempt is compared: an incarnation is never used again, so neither is its item.
+    // No owner token is compared: an incarnation is never reused, so neither is its item.
     const when = [either(absent('logged'), below('logged.slot', slot)), ...READABLE];
     const update = { when, set: { logged: noteOf(slot, member, what === 'left') }, remove: [] };
     const { applied, item } = await this.#twice(() => sendUpdate(this.client, this.tableName, key, update));
@@ -105,7 +105,7 @@ export class DynamoClusterStore implements ClusterStore {
       await this.#twice(() => this.client.send(new DeleteItemCommand(target)));
       return;
     }
-    const remove = set.why === undefined ? ['why'] : []; // of the one before
+    const remove = set.why === undefined ? ['why'] : []; // the previous override's reason
     const { update, names, values } = rendered({ when: [], set, remove });
     const how = {
       UpdateExpression: update,
@@ -150,7 +150,7 @@ export class DynamoClusterStore implements ClusterStore {
     throw malformed(what, OVERRIDE, item, 'status', 'down or draining');
   }
 
-  /** For what does no harm when it is done again: one lost request is not the caller's concern. */
+  /** Retries an idempotent request once, to hide a single lost request from the caller. */
   #twice<T>(send: () => Promise<T>): Promise<T> {
     return this.#sent(send).catch((error) => {
       if (!isTenureError(error, 'RequestFailed')) throw error;

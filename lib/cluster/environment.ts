@@ -2,7 +2,10 @@
 import { variablesOf } from '../election/environment.js';
 import type { ClusterOptions } from './context.js';
 
-/** @throws TenureError `BadOption` that names the variable, what was expected, and what came */
+/**
+ * Reads a cluster's options from the environment variables that the constructs' `connect()` sets.
+ * @throws TenureError `BadOption`, naming the variable
+ */
 export function clusterFromEnvironment(env: Readonly<Record<string, string | undefined>>): ClusterOptions {
   const { number, required } = variablesOf(env);
   return {

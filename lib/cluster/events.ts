@@ -1,26 +1,26 @@
-/** The events of a cluster. A listener can stop nothing: what it throws becomes an `error` event. */
+/** The events of a cluster. An exception in a listener becomes an `error` event and stops nothing. */
 import { show, TenureError } from '../base/errors.js';
 import type { Member } from './member.js';
 
-/** Every event of a {@link Cluster}, by name. */
+/** The events of a {@link Cluster}, by name. */
 export interface ClusterEvents {
   /**
-   * Only in the process that is the registrar: so many members fell silent at once that none of them is expired for now (`on: true`),
-   * or that is over (`on: false`). As a rule the network or the table has failed then, and not the members. Alert on it.
-   * It also goes off, with counts of 0, when the registrar's term ends: the next one judges anew.
+   * The brake engaged (`on: true`) because many members stopped sending heartbeats at once, or it disengaged (`on:
+   * false`). The usual cause is the network or the table, so alert on it. Only the registrar emits it. When the
+   * registrar's term ends, it emits `on: false` with counts of 0, and its successor decides afresh.
    */
   brake: { readonly on: boolean; readonly silent: number; readonly members: number };
   /**
-   * Only in a member that joined with `peers`: a member answers none of the others (`on: true`), or it does so again (`on: false`). A
-   * hint: it keeps its lease and its lanes, and may be well. If it leaves, `watch()` says so. A member that leaves or joins again
-   * takes its reports back.
+   * A member answers none of its peers (`on: true`), or answers again (`on: false`). Only members that joined with
+   * `peers` emit it. It is a hint: the member keeps its lease and lanes, and may be healthy. If that member leaves,
+   * `watch()` reports it. A reporting member withdraws its reports when it leaves or rejoins.
    */
   unreachable: { readonly on: boolean; readonly member: Member };
-  /** Something went wrong; its `code` says what. The cluster goes on. Without a listener it is dropped. */
+  /** A background failure, identified by its `code`. The cluster keeps running. Dropped if there is no listener. */
   error: TenureError;
 }
 
-/** The name of an event of a cluster. */
+/** The name of a cluster event. */
 export type ClusterEventName = keyof ClusterEvents;
 
 type Listener<N extends ClusterEventName> = (event: ClusterEvents[N]) => unknown;
@@ -32,7 +32,7 @@ export class ClusterEmitter {
     error: new Set<Listener<'error'>>(),
   };
 
-  /** Returns the way to take the listener off again. */
+  /** Returns a function that removes the listener. */
   on<N extends ClusterEventName>(name: N, listener: Listener<N>): () => void {
     const listeners = this.#of(name);
     if (listeners === undefined || typeof listener !== 'function') {
@@ -46,7 +46,7 @@ export class ClusterEmitter {
   emit<N extends ClusterEventName>(name: N, event: ClusterEvents[N]): void {
     for (const listener of [...this.#of(name)!]) {
       void (async () => listener(event))().catch((cause) => {
-        if (name === 'error') return; // reported to itself, it would never end
+        if (name === 'error') return; // avoids infinite recursion
         const message = `A listener of \`${name}\` failed and was ignored: ${show(cause?.message ?? cause)}`;
         this.emit('error', new TenureError('ListenerFailed', message, { cause }));
       });

@@ -1,4 +1,4 @@
-/** Which members are silent, and which of them may be expired now: by the reader's own clock, and within the brake. */
+/** Decides which members to expire, by the reader's own clock and subject to the brake. */
 import { type Instant, sleep } from '../base/clock.js';
 import type { Once } from '../base/latch.js';
 import { waitMs } from '../lease/timing.js';
@@ -10,34 +10,34 @@ import { Sightings } from './sightings.js';
 const isHeld = ({ record }: Entry): boolean => record.holder !== undefined;
 const isExpired = (entry: Entry): boolean => !isHeld(entry) && entry.record.reason === 'expired';
 
-/** Members are judged by the leases that they declare. */
+/** Each member is judged by the lease that it declares. */
 const longestWaitMs = (entries: readonly Entry[], { timings }: ClusterContext): number =>
   waitMs(Math.max(0, ...entries.map(({ record }) => record.leaseMs)), timings.drift);
 
-/** What one registrar has seen of the members' heartbeats. */
+/** The expiry state of one registrar term. */
 export class Expiry {
   readonly #sightings: Sightings;
-  /** Since when too many are silent: monotonic ms. */
+  /** The monotonic time at which the brake engaged. */
   #braked: number | undefined;
 
   constructor(private readonly context: ClusterContext) {
     this.#sightings = new Sightings(context.timings.drift);
   }
 
-  /** @param now a moment after the read had returned */
+  /** @param now a time after the read returned */
   look(entries: readonly Entry[], now: Instant): void {
     this.#sightings.look(entries, now);
   }
 
-  /** Nothing was seen to change for a whole lease. */
+  /** Whether the item has been observed unchanged for a whole lease. */
   isStill(entry: Entry, now: Instant): boolean {
     return this.#sightings.isStill(entry, now);
   }
 
   /**
-   * The silent members to expire now: as many as the brake allows. What was expired is counted by the members' items, so it counts
-   * whichever registrar has done it, and whatever was answered. A member whose expiry is still on its way is due again: the order of
-   * the items stays, so no other one takes its place.
+   * The members to expire now, as many as the brake allows. Past expiries are counted from the items, so they count
+   * even if another registrar made them or the response was lost. A member whose expiry is still in flight is returned
+   * again, and since the order of items is stable, no other takes its place.
    */
   due(entries: readonly Entry[], now: Instant): readonly Entry[] {
     const held = entries.filter(isHeld);
@@ -53,12 +53,12 @@ export class Expiry {
     return silent.slice(0, allowed);
   }
 
-  /** Until the next look, in ms. */
+  /** The delay until the next poll. */
   pauseMs(): number {
     return this.#sightings.pauseMs(this.context.clock.now(), this.context.pollMs);
   }
 
-  /** The registrar's term is over, and so is its brake. */
+  /** Disengages the brake at the end of the registrar's term. */
   end(): void {
     this.#tell(undefined, 0, 0);
   }
@@ -71,8 +71,8 @@ export class Expiry {
 }
 
 /**
- * Watches the members for a whole lease, and expires all that were silent for as long: what the registrar does, without the brake.
- * @returns those that were expired: none if `stop` was set first
+ * Observes the members for a whole lease, then expires all that sent no heartbeat, ignoring the brake.
+ * @returns the expired members; none if `stop` was set first
  */
 export async function expireSilent(context: ClusterContext, stop: Once): Promise<readonly Entry[]> {
   const { store, clock, timings, leaseAt } = context;

@@ -1,5 +1,5 @@
 /**
- * The entry `tenure/cluster`: processes that know each other. An election needs none of it.
+ * `tenure/cluster`: cluster membership and service discovery. Elections do not depend on it.
  * @module
  */
 

@@ -1,4 +1,4 @@
-/** A member of a cluster: what others see of it, and how that is read from its item. */
+/** The `Member` type, and how it is parsed from its item. */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Item } from '../dynamo/item.js';
@@ -7,61 +7,61 @@ import { any, parseRecord } from '../lease/attributes.js';
 import { MEMBER_PREFIX, memberPlace, type Place } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
 
-/** Whether a member takes requests. Only an operator sets `down`, by `Cluster.override`. */
+/** Whether a member accepts requests. Only an operator can set `down`, with `Cluster.override`. */
 export type MemberStatus = 'starting' | 'up' | 'draining' | 'down';
 
-/** What a member says of itself: at most 256 bytes in all, because every heartbeat rewrites it. */
+/** The details that a member publishes. Limited to 256 bytes in total, because every heartbeat rewrites them. */
 export interface MemberDetails {
   /** `starting`, `up` or `draining`. Default `up`. */
   readonly status: Exclude<MemberStatus, 'down'>;
-  /** How callers reach it, in any form that they understand: `10.0.0.7:8080`. */
+  /** The member's address, in any form that its callers understand, such as `10.0.0.7:8080`. */
   readonly address?: string | undefined;
   /** Its availability zone, or any other group that callers may prefer. */
   readonly zone?: string | undefined;
-  /** Anything else, as text: a version, a role. */
+  /** Arbitrary strings, such as a version or a role. */
   readonly metadata: Readonly<Record<string, string>>;
-  /** Where its peers reach it by UDP, if it has joined with `peers`. Part of the 256 bytes, of which it takes some 30. */
+  /** Its UDP address, if it joined with `peers`. Takes about 30 of the 256 bytes. */
   readonly peersAt?: string | undefined;
 }
 
-/** Any of them; what is left out, or `undefined`, stays as it is or has its default. */
+/** Member details to publish. A field that is omitted or `undefined` keeps its current or default value. */
 export type GivenDetails = {
   readonly [name in keyof MemberDetails as Exclude<name, 'peersAt'>]?: MemberDetails[name] | undefined;
 };
 
-/** One registration of one process, as others see it. */
+/** One registration of a process. */
 export interface Member extends Omit<MemberDetails, 'status'> {
-  /** The name of the process. After a restart it may have the same one. */
+  /** The name of the process, which may be reused after a restart. */
   readonly id: string;
-  /** Drawn for this registration, and never used again. */
+  /** A random identifier of this registration, never reused. */
   readonly incarnation: string;
-  /** What the member says, unless an operator has overridden it. */
+  /** The published status, unless an operator has overridden it. */
   readonly status: MemberStatus;
-  /** When it joined, in epoch ms by its own clock: for people, not for decisions. */
+  /** The join time in epoch ms, by the member's own clock. For display only. */
   readonly joinedAt: number;
 }
 
-/** What the log says of a member, as it is noted on the member's item. */
+/** A member's last logged state, which the registrar records on its item. */
 export interface Logged {
-  /** The last slot that names it. */
+  /** The last slot that mentions the member. */
   readonly slot: number;
   readonly member: Member;
-  /** That slot says that it has left. Nothing follows. */
+  /** Whether that slot logs its leave, which is final. */
   readonly left: boolean;
 }
 
-/** A member's item: its lease, and what is noted on it. */
+/** A member's item: its lease and its last logged state. */
 export interface Entry {
   readonly id: string;
   readonly incarnation: string;
   readonly place: Place;
   readonly record: LeaseRecord;
-  /** As it is now; undefined once its lease has ended. */
+  /** The current state; undefined once the lease has ended. */
   readonly member: Member | undefined;
   readonly logged: Logged | undefined;
 }
 
-/** What operators have set, by the ids of members. */
+/** Status overrides, by member id. */
 export type Overrides = ReadonlyMap<string, Pick<Member, 'status'>>;
 
 const STATUSES: readonly string[] = ['starting', 'up', 'draining', 'down'] satisfies MemberStatus[];
@@ -81,26 +81,26 @@ const DETAILS = {
 
 const VALUE: Attributes = { value: must(DETAILS) };
 
-/** What the registrar notes on the item of a member, beside its lease. */
+/** The attributes that the registrar adds to a member's lease item. */
 export const NOTED: Attributes = {
   logged: may({ type: 'M', of: { slot: must(whole(1)), left: must({ type: 'BOOL' }), details: must(DETAILS) } }),
 };
 
 type Details = Omit<Member, 'id' | 'incarnation' | 'joinedAt'>;
 
-/** What is noted once that slot names the member. */
+/** The value of the `logged` attribute once this slot mentions the member. */
 export function noteOf(slot: number, { id, incarnation, joinedAt, ...details }: Member, left: boolean) {
   return { slot, left, details };
 }
 
-/** Which registration has this sort key. An id may hold any sign. */
+/** Splits a sort key into id and incarnation. An id may contain `#`. */
 export function registrationAt(sk: string): Pick<Member, 'id' | 'incarnation'> {
   const at = sk.lastIndexOf('#');
   return { id: sk.slice(MEMBER_PREFIX.length, at), incarnation: sk.slice(at + 1) };
 }
 
 /**
- * Reads a member from its item.
+ * Parses a member's item.
  * @throws TenureError `MalformedRecord` or `NewerFormat`, with the item in `details.item`
  */
 export function parseEntry(cluster: string, item: Item, overrides: Overrides): Entry {
@@ -110,7 +110,7 @@ export function parseEntry(cluster: string, item: Item, overrides: Overrides): E
   const record = parseRecord(place, item);
   const memberOf = (attributes: Attributes, name: string, details: Details): Member => {
     if (!isStatus(details.status)) throw malformed(what, attributes, item, name, `a status of ${STATUSES.join(', ')}`);
-    if (!isTexts(details.metadata)) throw malformed(what, attributes, item, name, 'metadata that is a map of texts');
+    if (!isTexts(details.metadata)) throw malformed(what, attributes, item, name, 'metadata that is a map of strings');
     return { id, incarnation, joinedAt: record.acquiredAt, ...details };
   };
   const read = (attributes: Attributes) => parse(what, attributes, item);
@@ -130,13 +130,13 @@ export function parseEntry(cluster: string, item: Item, overrides: Overrides): E
   };
 }
 
-/** What an operator says of a member comes first. */
+/** Applies the operator's override, if there is one. */
 export const overridden = (member: Member, overrides: Overrides): Member => ({
   ...member,
   status: overrides.get(member.id)?.status ?? member.status,
 });
 
-/** True for a plain object whose values are texts. */
+/** Whether the value is a plain object of strings. */
 export const isTexts = (value: unknown): value is Readonly<Record<string, string>> =>
   typeof value === 'object' &&
   value !== null &&
@@ -145,6 +145,6 @@ export const isTexts = (value: unknown): value is Readonly<Record<string, string
 
 export const isSame = (a: Member, b: Member): boolean => isDeepStrictEqual(a, b);
 
-/** It holds its lease, and has renewed it once: the ghost of a registration that landed late never does. */
+/** Whether the member holds its lease and has renewed it. An abandoned registration that landed late never has. */
 export const isLive = (entry: Entry): entry is Entry & { readonly member: Member } =>
   entry.member !== undefined && entry.record.beat > 0;

@@ -1,4 +1,4 @@
-/** The membership of this process, from `join` to `leave`: it outlives its registrations, of which each is a lease. */
+/** This process's membership from `join` to `leave`. It spans one or more registrations, each of which is a lease. */
 
 import { sleep } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
@@ -16,34 +16,35 @@ import { type GivenDetails, isTexts, type MemberDetails } from './member.js';
 import type { Peers, PeersReport } from './peers/peers.js';
 import type { Registered, Registration } from './registration.js';
 
-/** What a member says of itself, and how it joins. All of it is optional. */
+/** Options of `Cluster.join`, including the details to publish. All are optional. */
 export interface JoinOptions extends GivenDetails {
   /**
-   * The name of this process, 1 to 64 bytes. Default: host name, process id and four random bytes; on Fargate the id of the task and
-   * four random bytes. If two processes use one name,
-   * the one that joined last stays, and the membership of the other ends with `IdTaken`.
+   * The name of this process, 1 to 64 bytes. Default: the host name, the process id and four random bytes; on Fargate,
+   * the task id and four random bytes. If two processes use one id, the later one stays and the other's membership ends
+   * with `IdTaken`.
    */
   readonly id?: string | undefined;
   /**
-   * Whether this process may become the registrar. Default `true`. At least one member must; in a cluster of more than 20, let only
-   * three to five: each of them reads the registrar's record every 3 s.
+   * Whether this process campaigns to be the registrar. Default `true`. At least one member must. Above 20 members,
+   * limit it to between three and five, because each candidate reads the registrar's lease every 3 s.
    */
   readonly registrar?: boolean | undefined;
   /**
-   * Finds out within seconds which members do not answer: each pings others by UDP, at random. `discover()` then leaves them out; their
-   * leases and lanes stay as they are. For 50 members and more, with long leases, in one network. `port` (default: a free one, for members
-   * of one machine), `host` and `advertise` are as in `ElectionOptions.wake`. Default: no peers.
+   * Enables SWIM failure detection over UDP, so that `discover()` skips unresponsive members within seconds. Their
+   * leases and lanes are unaffected. Intended for 50 or more members with long leases in one network. `port`, `host`
+   * and `advertise` are as in `ElectionOptions.wake`; the default is a free port, for members on one machine. Default:
+   * disabled.
    */
   readonly peers?: WakeOptions | undefined;
-  /** Ends the joining, not the membership. Default: it tries until the cluster is closed. */
+  /** Cancels joining, but not an established membership. Default: retry until the cluster is closed. */
   readonly signal?: AbortSignal | undefined;
 }
 
 const MAX_ID_BYTES = 64;
-/** A member's item has this twice, as it is and as it was logged, and a heartbeat must cost one write unit. */
+/** An item holds the details twice, current and logged, and a heartbeat must still cost one write unit. */
 const MAX_DETAILS_BYTES = 256;
 
-/** The options of a `join`, complete and checked. */
+/** Validated join options, with defaults applied. */
 export interface Joining {
   readonly id: string;
   readonly details: MemberDetails;
@@ -57,7 +58,7 @@ export function resolveJoining(options: JoinOptions): Joining {
   const { id, registrar = true, peers, signal, ...details } = options;
   if (signal !== undefined && !(signal instanceof AbortSignal)) throw bad('`signal`', 'an AbortSignal', signal);
   const name = id === undefined ? (fargateId(process.env) ?? ownId().slice(-MAX_ID_BYTES)) : checkId('id', id);
-  if (Buffer.byteLength(name) > MAX_ID_BYTES) throw bad('`id`', `a text of at most ${MAX_ID_BYTES} bytes`, id);
+  if (Buffer.byteLength(name) > MAX_ID_BYTES) throw bad('`id`', `a string of at most ${MAX_ID_BYTES} bytes`, id);
   return {
     id: name,
     details: checkDetails(details),
@@ -71,29 +72,32 @@ export function checkDetails(given: GivenDetails & Pick<MemberDetails, 'peersAt'
   const { status = 'up', address, zone, metadata = {}, peersAt } = given;
   if (!['starting', 'up', 'draining'].includes(status)) throw bad('`status`', 'starting, up or draining', status);
   for (const [name, text] of Object.entries({ address, zone })) {
-    if (text !== undefined && (typeof text !== 'string' || text === '')) throw bad(`\`${name}\``, 'a text', text);
+    if (text !== undefined && (typeof text !== 'string' || text === '')) throw bad(`\`${name}\``, 'a string', text);
   }
-  if (!isTexts(metadata)) throw bad('`metadata`', 'an object of texts', metadata);
+  if (!isTexts(metadata)) throw bad('`metadata`', 'an object of strings', metadata);
   if (hasReservedKey(metadata)) throw bad('`metadata`', 'without the keys `__proto__` and `constructor`', metadata);
   const details = { status, ...(address && { address }), ...(zone && { zone }), metadata, ...(peersAt && { peersAt }) };
   const bytes = itemBytes(toItem(details));
   if (bytes <= MAX_DETAILS_BYTES) return copyValue(details) as MemberDetails;
   throw new TenureError(
     'RecordTooLarge',
-    `Status, address, zone and metadata take ${bytes} bytes, and at most ${MAX_DETAILS_BYTES} fit: every heartbeat rewrites ` +
-      'them. Shorten them, or keep the rest in an item of its own.',
+    `Status, address, zone and metadata take ${bytes} bytes, but the limit is ${MAX_DETAILS_BYTES}, because every heartbeat rewrites ` +
+      'them. Shorten them, or store the rest in a separate item.',
     { details: { bytes, most: MAX_DETAILS_BYTES } },
   );
 }
 
 /**
- * What a process holds while it is a member. If its lease runs out, as in a long outage of the table, it joins again by itself, as a
- * new incarnation. Made by `Cluster.join`.
+ * This process's membership of a cluster, returned by `Cluster.join`. If the lease expires, for example in a long
+ * outage of the table, the process rejoins automatically as a new incarnation.
  */
 export class Membership implements AsyncDisposable {
-  /** The name under which it joined. */
+  /** The id under which it joined. */
   readonly id: string;
-  /** Aborts when the membership is over for good: it has left, or another process joined under its id (`IdTaken` in `reason`). */
+  /**
+   * Aborts when the membership ends permanently: the member left, or another process joined under its id (`reason` is
+   * `IdTaken`).
+   */
   readonly signal: AbortSignal;
   readonly #over = new AbortController();
   readonly #stop = new Latch();
@@ -102,7 +106,7 @@ export class Membership implements AsyncDisposable {
   readonly #keeping: Promise<void>;
   #leaving: Promise<void> | undefined;
 
-  /** @internal Made by `Cluster.join` alone. */
+  /** @internal Created by `Cluster.join`. */
   constructor(
     private readonly context: ClusterContext,
     private readonly registration: Registration,
@@ -122,31 +126,31 @@ export class Membership implements AsyncDisposable {
     return this.context.name;
   }
 
-  /** Drawn for each registration, and never used again: it tells this one from an earlier one under the same id. */
+  /** The random identifier of the current registration, which distinguishes it from earlier ones under the same id. */
   get incarnation(): string {
     return this.#registered.incarnation;
   }
 
-  /** What this member has found out about the others by itself; undefined if it has not joined with `peers`. */
+  /** The state of this member's failure detector; undefined if it did not join with `peers`. */
   get peers(): PeersReport | undefined {
     return this.among?.report();
   }
 
-  /** For how long this process is surely still a member without another heartbeat, in ms; 0 while it has to join again. */
+  /** For how many ms the membership is guaranteed without another heartbeat; 0 while rejoining. */
   remainingMs(): number {
     return this.#registered.leadership.remainingMs();
   }
 
   /**
-   * Passes while this process holds its lease, by its own clocks.
-   * @throws TenureError `MembershipLost`, or `IdTaken`
+   * Throws unless this process holds its lease, judged by its own clocks.
+   * @throws TenureError `MembershipLost` or `IdTaken`
    */
   assertHeld(): void {
     if (this.remainingMs() <= 0) throw this.#lostError();
   }
 
   /**
-   * Changes what the member says of itself; what is left out stays as it is. Resolves once the table has it. Watchers see it within
+   * Updates the published details, keeping omitted fields. Resolves once the update is stored. Watchers see it within
    * two polls.
    *
    * @param details any of `status`, `address`, `zone`, `metadata`
@@ -159,11 +163,11 @@ export class Membership implements AsyncDisposable {
     const before = registration.details;
     const given = Object.fromEntries(Object.entries(details).filter(([, value]) => value !== undefined));
     const next = checkDetails({ ...before, ...given });
-    registration.details = next; // if it has to join again, it does so with this
+    registration.details = next; // a rejoin publishes these details
     while (!this.#stop.isSet) {
       const { leadership, incarnation } = this.#registered;
       try {
-        return await leadership.proclaim(registration.details); // with what later calls have set meanwhile
+        return await leadership.proclaim(registration.details); // includes the updates of later calls
       } catch (error) {
         if (!isTenureError(error, 'LeadershipLost')) {
           if (registration.details === next) registration.details = before;
@@ -177,7 +181,7 @@ export class Membership implements AsyncDisposable {
     throw this.#lostError();
   }
 
-  /** Leaves at once: the others need not wait until its lease has run out. Idempotent; never throws. */
+  /** Leaves immediately, so that others need not wait for the lease to expire. Idempotent; never throws. */
   leave(): Promise<void> {
     this.#leaving ??= this.#leave('has left');
     return this.#leaving;
@@ -193,10 +197,10 @@ export class Membership implements AsyncDisposable {
     this.#over.abort(this.#lostError(how));
     this.among?.close();
     await Promise.all([this.#registered.leadership.resign(), this.left()]);
-    await this.#keeping; // a registration that was under way is given back
+    await this.#keeping; // releases a registration that was in flight
   }
 
-  /** Joins again whenever a registration has ended, until it leaves, or another process has its id. */
+  /** Rejoins whenever a registration ends, until the member leaves or another process takes its id. */
   async #keep(): Promise<void> {
     while (!this.#stop.isSet) {
       const { leadership, over } = this.#registered;
@@ -204,7 +208,7 @@ export class Membership implements AsyncDisposable {
       if (this.#stop.isSet) return;
       this.#isTaken = over() === 'revoked';
       if (!this.#isTaken) {
-        this.context.emitter.emit('error', this.#lostError('joins again, because its lease has run out'));
+        this.context.emitter.emit('error', this.#lostError('is rejoining because its lease expired'));
         await leadership.resign();
         const next = await this.#again();
         this.#registered = next ?? this.#registered;
@@ -215,7 +219,10 @@ export class Membership implements AsyncDisposable {
     }
   }
 
-  /** Undefined if it leaves meanwhile, or if another process has its id: as a rule the one that replaced it while it stood still. */
+  /**
+   * Registers again. Undefined if the member leaves meanwhile or its id is taken, usually by a replacement started
+   * while it was paused.
+   */
   #again(): Promise<Registered | undefined> {
     const { timings, emitter } = this.context;
     const register = async () => {
@@ -232,10 +239,10 @@ export class Membership implements AsyncDisposable {
     });
   }
 
-  #lostError(how = 'holds no lease at present, and joins again by itself'): TenureError {
+  #lostError(how = 'currently holds no lease, and rejoins automatically'): TenureError {
     const member = `Member ${show(this.id)} of cluster ${show(this.context.name)}`;
     if (!this.#isTaken) return new TenureError('MembershipLost', `${member} ${how}.`);
-    const message = `${member} has ended: another process joined under the same id. Give each process an id of its own.`;
+    const message = `${member} has ended: another process joined under the same id. Give each process a unique id.`;
     return new TenureError('IdTaken', message);
   }
 }

@@ -1,13 +1,13 @@
-/** A status that an operator sets for a member, whatever the member says itself. */
+/** Operators' overrides of the status that a member publishes. */
 import { bad, checkKeys } from '../base/option-checks.js';
 import { isPlain, PLAINLY } from '../base/plain-text.js';
 import type { MemberStatus } from './member.js';
 
 export const MAX_REASON_BYTES = 200;
 
-/** A status that an operator has set, by `Cluster.override`. */
+/** A status set by an operator with `Cluster.override`. */
 export interface Override {
-  /** The id of the member. No member need have it at present. */
+  /** The member's id, which need not be in use. */
   readonly id: string;
   /** `down` or `draining`. */
   readonly status: MemberStatus;
@@ -17,14 +17,14 @@ export interface Override {
   readonly setAt?: number | undefined;
 }
 
-/** What `Cluster.override` keeps beside the status. */
+/** Options of `Cluster.override`. */
 export interface OverrideOptions {
-  /** For the next operator: at most 200 bytes. `Cluster.overrides`, `tenure members` and the console show it. Default: no reason. */
+  /** The reason, at most 200 bytes, shown by `Cluster.overrides`, `tenure members` and the console. Default: none. */
   readonly why?: string | undefined;
 }
 
 /**
- * @returns undefined if the last one is to be taken back
+ * @returns undefined if the override is to be cleared
  * @throws TenureError `BadOption`
  */
 export function resolveOverride(
@@ -35,7 +35,7 @@ export function resolveOverride(
   checkKeys('override()', options, ['why']);
   const { why } = options;
   const isReason = typeof why === 'string' && why !== '' && Buffer.byteLength(why) <= MAX_REASON_BYTES && isPlain(why);
-  if (why !== undefined && !isReason) throw bad('`why`', `a text of 1 to ${MAX_REASON_BYTES} bytes ${PLAINLY}`, why);
+  if (why !== undefined && !isReason) throw bad('`why`', `a string of 1 to ${MAX_REASON_BYTES} bytes ${PLAINLY}`, why);
   if (status === 'down' || status === 'draining') return { status, why, setAt: Math.round(now) };
   if (status !== undefined) throw bad('`status`', 'down, draining or undefined', status);
   return undefined;

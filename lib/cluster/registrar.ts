@@ -1,7 +1,7 @@
 /**
- * The registrar: the leader of an election that any member may stand for. It expires the silent, and keeps the log of joins
- * and leaves. It holds nothing that another could not read from the table: a new one goes on at the next slot, and the slot's own
- * condition keeps the order, even against a registrar that does not know yet that it leads no more.
+ * The registrar is an elected member that expires unresponsive members and writes the membership log. All its state can
+ * be rebuilt from the table, so a successor continues at the next slot. The condition on each slot preserves the order
+ * even against a deposed registrar that is still writing.
  */
 
 import { sleep } from '../base/clock.js';
@@ -17,10 +17,10 @@ import { type ClusterContext, registrarOf } from './context.js';
 import { Expiry } from './expiry.js';
 import type { Member } from './member.js';
 
-/** The registrar's lease is no longer than this, in ms: while there is no registrar, watchers hear of no change. */
+/** The upper bound of the registrar's lease. Watchers see no changes while there is no registrar. */
 const REGISTRAR_LEASE_MS = 10_000;
 
-/** The election whose leader is the registrar, for the candidate of this id. */
+/** The election for the registrar, with this id as the candidate. */
 export function registrarElection(context: ClusterContext, id: string): Election {
   const { name, tableName, client, timings, emitter, ofElection } = context;
   const leaseMs = Math.min(REGISTRAR_LEASE_MS, timings.leaseMs);
@@ -32,12 +32,12 @@ export function registrarElection(context: ClusterContext, id: string): Election
 
 /** One term of the registrar. */
 export class Registrar {
-  /** The last slot, once all that it says is noted on the members' items; undefined while that is not known. */
+  /** The last slot, once all its changes are recorded on the members' items; undefined while that is unknown. */
   #noted: number | undefined;
-  /** Members that the log has, but that have no item any more, by incarnation. */
+  /** Members that are in the log but no longer have an item, by incarnation. */
   readonly #orphans = new Map<string, Member>();
   readonly #expiry: Expiry;
-  /** When items that cannot be read were last reported: monotonic ms. */
+  /** The monotonic times at which malformed items were last reported. */
   readonly #reportedAt = { log: Number.NEGATIVE_INFINITY, members: Number.NEGATIVE_INFINITY };
 
   constructor(
@@ -48,8 +48,8 @@ export class Registrar {
   }
 
   /**
-   * Keeps the cluster until the leadership ends. It also ends when no round was finished for a whole lease, whatever its heartbeats
-   * do: a registrar that leads and does nothing would be worse than none.
+   * Runs until the leadership ends, or until no round has completed for a whole lease. A stuck registrar whose
+   * heartbeats continue would otherwise block every successor.
    */
   async run(): Promise<void> {
     const { clock, timings, emitter, name } = this.context;
@@ -64,7 +64,7 @@ export class Registrar {
     cancel();
     this.#expiry.end();
     if (!stuck.isSet) return;
-    const message = `The registrar of cluster "${name}" has finished no round for ${timings.leaseMs} ms, and resigns.`;
+    const message = `The registrar of cluster "${name}" has completed no round for ${timings.leaseMs} ms, and resigns.`;
     emitter.emit('error', new TenureError('RequestFailed', message));
   }
 
@@ -84,11 +84,11 @@ export class Registrar {
     }
   }
 
-  /** One step forward. True if the next one can wait. */
+  /** Runs one round. Returns false if the next should follow immediately. */
   async #round(): Promise<boolean> {
     const { store, clock, leaseAt } = this.context;
     this.leadership.assertHeld();
-    // Before the members are read: what their items show of the log is complete then.
+    // Catch up before reading the members, so that their items reflect the whole log.
     const isReadable = await this.#onLog(() => this.#catchUp());
     const { entries, malformed } = await store.list();
     const now = clock.now();
@@ -101,18 +101,18 @@ export class Registrar {
       ...this.#expiry.due(entries, now).map(({ place, record }) => leaseAt(place).expire({ seen: record, at })),
     ];
     const replies = await Promise.all(ended);
-    // A refusal shows that a member lives after all; it is looked at again with the next round.
+    // A refused write means that the member is alive after all. The next round reads it again.
     if (replies.length > 0) return !replies.every(({ applied }) => applied);
     if (!isReadable) return true;
     const changes = difference(entries, this.#orphans.values());
     if (changes.length > 0) return !(await this.#onLog(() => this.#append(changes)));
-    // All is in the log. An item stays for a lease after its end, so that what was sent in its name has landed by then.
+    // The log is up to date. Keep an item for a lease after it ends, so that its delayed writes have landed.
     const gone = entries.filter((entry) => entry.record.holder === undefined && this.#expiry.isStill(entry, now));
     await Promise.all(gone.map((entry) => store.remove(entry)));
     return true;
   }
 
-  /** False if a slot cannot be read: the log has to wait until it is repaired, and all else goes on. */
+  /** Returns false if a slot is malformed. The log then waits for a repair, while expiry continues. */
   async #onLog(step: () => Promise<void>): Promise<boolean> {
     try {
       await step();
@@ -124,7 +124,7 @@ export class Registrar {
     }
   }
 
-  /** Notes what is new in the log. A slot that another registrar had sent may land at any time, however late. */
+  /** Records new slots on the members' items. A previous registrar's slot may land arbitrarily late. */
   async #catchUp(): Promise<void> {
     const { log } = this.context;
     if (this.#noted !== undefined) {
@@ -132,18 +132,18 @@ export class Registrar {
       if (next?.slot === this.#noted + 1) await this.#note(next);
       return;
     }
-    // What the last slot says may not be noted yet: its writer may have died in between.
+    // The last slot's writer may have crashed before recording its changes.
     const newest = await findNewest(log.ring, async (place) => (await log.read(place + 1))?.slot);
     const slot = newest === 0 ? undefined : await log.read(newest);
     if (slot === undefined) this.#noted = 0;
     else await this.#note(slot);
   }
 
-  /** Whichever registrar has written that slot, what stands there counts. It is noted before anything else is appended. */
+  /** Tries to write the next slot, then records whichever content won it, before anything else is appended. */
   async #append(changes: readonly Change[]): Promise<void> {
     const { log, chance } = this.context;
     const slot = this.#noted! + 1;
-    this.#noted = undefined; // where the answer is lost, the end of the log is looked for again
+    this.#noted = undefined; // if the response is lost, search for the end of the log again
     const { found } = await log.put({ slot, by: chance.attempt(), body: { changes } });
     if (found?.slot === slot) await this.#note(found);
   }
@@ -161,7 +161,7 @@ export class Registrar {
     this.#noted = slot.slot;
   }
 
-  /** What cannot be read stays so until somebody repairs it: it is reported once in a lease. */
+  /** Reports malformed items at most once per lease, since they persist until someone repairs them. */
   #report(what: 'log' | 'members', faults: readonly TenureError[]): void {
     const { clock, emitter, timings } = this.context;
     const { mono } = clock.now();

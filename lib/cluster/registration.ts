@@ -1,6 +1,6 @@
 /**
- * The registration of a process: a campaign for a place of its own, by the same candidate that stands for an office. Heartbeats, lost
- * answers, the deadline by its own clock and the resignation are those of a leader.
+ * Registers a process by campaigning for a lease item of its own. It reuses the election's `Candidate`, so heartbeats,
+ * lost responses, the local deadline and resignation work as they do for a leader.
  */
 
 import { sleep } from '../base/clock.js';
@@ -15,20 +15,20 @@ import { type ClusterContext, registrarOf } from './context.js';
 import { type Entry, isLive, type MemberDetails } from './member.js';
 import { Sightings } from './sightings.js';
 
-/** A registration that the table has confirmed twice: created, and renewed. */
+/** A registration whose lease has been created and renewed once. */
 export interface Registered {
   readonly leadership: Leadership;
   readonly incarnation: string;
-  /** Why it has ended; undefined as long as it has not. */
+  /** The reason it ended; undefined while it lasts. */
   readonly over: () => string | undefined;
 }
 
-/** Registers one process, each time as a new incarnation. */
+/** Registers one process, as a new incarnation each time. */
 export class Registration {
-  /** All incarnations that were tried: an item under one of them is this process's own. */
+  /** Every incarnation that this process has tried. */
   readonly #own = new Set<string>();
 
-  /** @param details what the member says of itself: each incarnation begins with it */
+  /** @param details the details that each incarnation starts with */
   constructor(
     private readonly context: ClusterContext,
     readonly id: string,
@@ -36,8 +36,8 @@ export class Registration {
   ) {}
 
   /**
-   * One incarnation is tried for a lease at most, then another: what was sent for the first may still land, but it is never renewed,
-   * and so it never counts as a member.
+   * Tries each incarnation for at most one lease. A write for an abandoned incarnation may still land, but is never
+   * renewed and so never counts as a member.
    *
    * @returns undefined if `stop` was set first
    * @throws TenureError a permanent failure
@@ -51,8 +51,8 @@ export class Registration {
   }
 
   /**
-   * Whether another process lives under this id. An item alone does not say so: it may be that of the dead process before this one.
-   * So it is watched until it shows a heartbeat, or for its whole lease. False if `stop` was set first.
+   * Whether another live process uses this id. An item alone may belong to a dead predecessor, so it is observed until
+   * it shows a heartbeat or its lease ends. False if `stop` was set first.
    */
   async isTaken(stop: Once): Promise<boolean> {
     const { store, clock, timings, pollMs } = this.context;
@@ -83,13 +83,13 @@ export class Registration {
     base.emitter.on('error', (error) => emitter.emit('error', error));
     const enough = new Latch();
     const cancel = clock.after(timings.leaseMs, () => enough.set());
-    // An incarnation is never acquired a second time: one that was registered and has ended is over.
+    // Never acquire an incarnation twice: once its lease has ended, move on to another.
     base.emitter.on('office', ({ term, holder }) => term > 0 && holder === undefined && enough.set());
     const led = await candidate.elect({ stop, keepTrying: false }, enough).finally(cancel);
     if (led === undefined) return undefined;
     const { leadership, term } = led;
     try {
-      await leadership.proclaim(value); // the first heartbeat: until then it does not count as a member
+      await leadership.proclaim(value); // the first heartbeat, which makes it a member
       return { leadership, incarnation, over: () => term.over };
     } catch (error) {
       if (isTenureError(error, 'LeadershipLost')) return undefined;

@@ -1,4 +1,7 @@
-/** Since when each member's item has been at the same version, by the reader's own clock: so silence is found, without comparing clocks. */
+/**
+ * Tracks for how long each member's item has been unchanged, on the reader's own clock. This detects missed heartbeats
+ * without comparing the clocks of two machines.
+ */
 import type { Instant } from '../base/clock.js';
 import { versionKey } from '../lease/record.js';
 import { judgeWatch, waitMs } from '../lease/timing.js';
@@ -15,7 +18,7 @@ export class Sightings {
 
   constructor(private readonly drift: number) {}
 
-  /** @param at a moment after the read had returned */
+  /** @param at a time after the read returned */
   look(entries: readonly Entry[], at: Instant): void {
     this.#seen = new Map(
       entries.map((entry) => {
@@ -27,19 +30,19 @@ export class Sightings {
     );
   }
 
-  /** Nothing was seen to change for a whole lease of that member. */
+  /** Whether the item has been observed unchanged for the member's whole lease. */
   isStill({ incarnation }: Entry, now: Instant): boolean {
     const sighting = this.#seen.get(incarnation);
     return sighting !== undefined && this.#judge(sighting, now) === 'expired';
   }
 
-  /** For how long nothing was seen to change, in ms. */
+  /** For how many ms the item has been observed unchanged. */
   stillMs({ incarnation }: Entry, now: Instant): number {
     const sighting = this.#seen.get(incarnation);
     return sighting === undefined ? 0 : now.mono - sighting.since.mono;
   }
 
-  /** The lease of this member is held, and runs out within `beforeMs`, or has within the last `afterMs`. */
+  /** Whether the member's lease is held, and expires within `beforeMs` or did so within the last `afterMs`. */
   isExpiring(incarnation: string, now: Instant, beforeMs: number, afterMs = beforeMs): boolean {
     const sighting = this.#seen.get(incarnation);
     if (sighting?.entry.record.holder === undefined) return false;
@@ -48,8 +51,8 @@ export class Sightings {
   }
 
   /**
-   * How long to wait for the next look, in ms. While a member's lease is about to run out, or just has, it is a tenth of a poll: tasks
-   * wait for that. In a large cluster each look costs more, so it is longer, and a whole poll from a thousand members on.
+   * The delay until the next poll. Around a member's expiry it drops to a tenth of `pollMs`, because tasks wait for the
+   * expiry. Polling a large cluster costs more, so the delay grows with its size, up to `pollMs` at 1,000 members.
    */
   pauseMs(now: Instant, pollMs: number): number {
     const isUrgent = [...this.#seen.keys()].some((member) => this.isExpiring(member, now, pollMs, 2 * pollMs));

@@ -1,37 +1,37 @@
-/** The items of one cluster, as an interface: `dynamodb.ts` is the one that ships, a simulation brings its own. */
+/** The storage interface of a cluster, implemented by `dynamodb.ts` and by the simulation. */
 import type { TenureError } from '../base/errors.js';
 import type { Change } from './changes.js';
 import type { Entry } from './member.js';
 import type { Override } from './override.js';
 
-/** What one strongly consistent look shows. */
+/** The result of a strongly consistent listing. */
 export interface Listed {
-  /** The members, with what operators have set. */
+  /** The members, with overrides applied. */
   readonly entries: readonly Entry[];
-  /** By the ids of members. */
+  /** By member id. */
   readonly overrides: ReadonlyMap<string, Override>;
-  /** One for each item that cannot be read. */
+  /** One error per malformed item. */
   readonly malformed: readonly TenureError[];
 }
 
-/** What cannot be reached rejects with a `TenureError`, as of a `LeaseStore`. The leases themselves are written through that. */
+/** Failed requests reject with a `TenureError`, as in `LeaseStore`, through which the leases themselves are written. */
 export interface ClusterStore {
-  /** @param id only the registrations under this id, of which there are few, and no overrides. Default: all */
+  /** @param id lists only the registrations under this id, and no overrides. Default: everything */
   list(id?: string): Promise<Listed>;
-  /** How many registrations there are, some of which may have just ended. Eventually consistent. */
+  /** The number of registrations, including recently ended ones. Eventually consistent. */
   count(): Promise<number>;
   /**
-   * Notes on a member's item that this slot names it. An older note never replaces a newer one.
-   * @returns false if there is no such item any more
+   * Records on a member's item that this slot mentions it. An older slot never replaces a newer one.
+   * @returns false if the item no longer exists
    */
   note(slot: number, change: Change): Promise<boolean>;
-  /** Removes the item of a member that has left, if lease and note are still as they were seen. */
+  /** Deletes the item of a member that has left, if its lease and logged state are unchanged. */
   remove(entry: Entry): Promise<void>;
   /**
-   * The secret by which the peers of this cluster know each other's datagrams.
-   * @param drawn becomes the secret if there is none yet
+   * The secret that authenticates the peers' datagrams.
+   * @param candidate becomes the secret if there is none yet
    */
   secret(drawn: string): Promise<string>;
-  /** Sets the status of this id, or takes that back. The last one wins. */
+  /** Sets or clears the override for this id. The last write wins. */
   override(id: string, set: Omit<Override, 'id'> | undefined): Promise<void>;
 }

@@ -1,4 +1,6 @@
-/** Following the log of a cluster: the members that are there, then each join and leave once, in order. A watcher only reads. */
+/**
+ * Follows the membership log: yields the current members, then every change once and in order. A watcher never writes.
+ */
 
 import { sleep } from '../base/clock.js';
 import type { Once } from '../base/latch.js';
@@ -9,22 +11,22 @@ import { type Change, changesIn, cursorAfter, PLACES } from './changes.js';
 import type { ClusterContext } from './context.js';
 import { isSame, type Logged } from './member.js';
 
-/** What a watcher yields. */
+/** A change yielded by `Cluster.watch`. */
 export interface MemberChange extends Change {
   /**
-   * The place after this change: pass it as `from` to go on there. Undefined for the members that were there at the beginning, but
-   * for the last of them.
+   * The position after this change; pass it as `from` to resume. Among the changes of a snapshot, only the last has
+   * one.
    */
   readonly cursor: number | undefined;
   /**
-   * The watcher was away for longer than the log remembers (4,096 slots), so this comes from comparing what it knew with what is
-   * there: members that came and went meanwhile are missing. With `from`, all members are yielded as `joined`, and any other one that
-   * you know of has left.
+   * True if the watcher fell behind by more than the log retains (4,096 slots). The change then comes from a snapshot,
+   * and members that joined and left in between are missing. After `from`, all current members are yielded as `joined`,
+   * and any other member that you know of has left.
    */
   readonly gap: boolean;
 }
 
-/** The members that the log has at one of its slots, by incarnation, each with the last slot that names it. */
+/** The members as of one slot, by incarnation, each with the last slot that mentions it. */
 interface Snapshot {
   readonly slot: number;
   readonly members: ReadonlyMap<string, Seen>;
@@ -32,16 +34,16 @@ interface Snapshot {
 
 type Seen = Omit<Logged, 'left'>;
 
-/** The cursor at which all of this slot is handled. */
+/** The cursor after the last change of this slot. */
 const after = (slot: number): number => (slot + 1) * PLACES;
 
-/** What the log has at its end: as it is noted on the members' items, and what the last slots say, which may not be noted yet. */
+/** The members at the end of the log: their recorded states, plus the last slots, which may not be recorded yet. */
 export async function snapshotOf({ log, store, name }: ClusterContext): Promise<Snapshot> {
   let slot = await findNewest(log.ring, async (place) => (await log.read(place + 1))?.slot);
   let last = slot === 0 ? undefined : await log.read(slot);
   const { entries } = await store.list();
   const noted = new Map(entries.flatMap(({ incarnation, logged }) => (logged ? [[incarnation, logged]] : [])));
-  // The log may have grown meanwhile. A cursor before what the items show would repeat that.
+  // The log may have grown meanwhile. A cursor behind the items would yield their changes twice.
   const end = Math.max(...[...noted.values()].map((logged) => logged.slot));
   for (; ; slot += 1) {
     if (last?.slot === slot) {
@@ -56,12 +58,12 @@ export async function snapshotOf({ log, store, name }: ClusterContext): Promise<
 }
 
 export class Watcher {
-  /** The members that were yielded and have not left, by incarnation. */
+  /** The members yielded so far that have not left, by incarnation. */
   readonly #known = new Map<string, Seen>();
-  /** Every member is in `known`: no other one can change or leave. */
+  /** Whether `#known` has every member, so that no other can change or leave. */
   #isComplete = false;
   #hasRead = false;
-  /** A resumed watch has a gap, and no change has said so yet: the cluster may be empty. */
+  /** Whether a resumed watch has a gap that no change has reported yet, because the cluster was empty. */
   #owesGap = false;
 
   constructor(
@@ -70,7 +72,7 @@ export class Watcher {
     private readonly snapshot = () => snapshotOf(context),
   ) {}
 
-  /** @param from the cursor of the last change that was handled. Default: begin with the members that are there */
+  /** @param from the cursor of the last handled change. Default: start with the current members */
   async *watch(from: number | undefined): AsyncGenerator<MemberChange, void, undefined> {
     const { clock, pollMs } = this.context;
     let cursor = from;
@@ -103,13 +105,13 @@ export class Watcher {
     return is === 'there' ? changesIn(name, found!) : is;
   }
 
-  /** False for a cursor ahead of the log: the table was restored or made anew, and nothing would ever come. */
+  /** False for a cursor ahead of the log, after the table was restored or recreated. Such a watch would never yield. */
   async #isOfThisLog(from: number): Promise<boolean> {
     const before = Math.floor(from / PLACES) - 1;
     return before < 1 || judgeFound(before, (await this.context.log.read(before))?.slot) !== 'not yet';
   }
 
-  /** The changes of one slot, from this place on, that are not known yet. */
+  /** Yields the slot's changes from this index on, skipping those already known. */
   *#newIn(slot: number, changes: readonly Change[], from: number): Generator<MemberChange> {
     for (const [place, change] of changes.entries()) {
       const { what, member } = change;
@@ -119,7 +121,7 @@ export class Watcher {
     }
   }
 
-  /** The difference between what is known and what is there. */
+  /** Yields the difference between the known members and the snapshot. */
   *#compared({ slot, members }: Snapshot, gap: boolean): Generator<MemberChange> {
     const gone = [...this.#known.values()].filter(({ member }) => !members.has(member.incarnation));
     const changes = gone.map(({ member }): Change => ({ what: 'left', member }));
@@ -143,8 +145,8 @@ export class Watcher {
   }
 
   /**
-   * Reads until it works; each failure is an `error` event. Undefined if it is stopped first.
-   * @throws TenureError a permanent failure, as long as no read has worked
+   * Retries a read until it succeeds, emitting each failure as an `error` event. Undefined if stopped first.
+   * @throws TenureError a permanent failure before the first successful read
    */
   #insist<T>(read: () => Promise<T>): Promise<T | undefined> {
     const { emitter, timings } = this.context;
@@ -158,7 +160,7 @@ export class Watcher {
       stop: this.stop,
       shouldRetry: (cause) => {
         if (this.stop.isSet) return false; // usually the failure is the closed connection
-        const error = asTenureError(cause, 'Reading the log of the cluster');
+        const error = asTenureError(cause, 'Reading the membership log');
         if (error.permanent && !this.#hasRead) throw error;
         emitter.emit('error', error);
         return true;

@@ -1,4 +1,4 @@
-/** Agreement on one value: the first one that is proposed. */
+/** Consensus on a single value, by one conditional write. */
 
 import { show } from '../base/errors.js';
 import { jsonText } from '../base/json-text.js';
@@ -7,8 +7,8 @@ import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeConte
 import { MAX_VALUE_BYTES, RecipeItem } from './dynamodb.js';
 
 /**
- * A value on which all processes agree: the first that any of them proposes, for ever. This is what Paxos is for. Making one sends
- * nothing, and it need not be closed.
+ * A write-once value: the first proposal from any process wins and never changes. The constructor sends no request, and
+ * there is nothing to close.
  *
  * @example
  * const agreement = new Agreement<string>({ name: 'winner-2026', tableName: 'tenure' });
@@ -20,7 +20,7 @@ export class Agreement<T = unknown> {
 
   /**
    * @param options see {@link RecipeOptions}
-   * @throws TenureError `BadOption`: what was expected, what came, what to do
+   * @throws TenureError `BadOption` for an invalid option
    */
   constructor(options: RecipeOptions);
   /** @internal For simulations. */
@@ -33,22 +33,22 @@ export class Agreement<T = unknown> {
   }
 
   /**
-   * Proposes a value. Every call, of every process, returns the value that was proposed first.
+   * Proposes a value. Every call, in every process, returns the value that was proposed first.
    *
-   * @param value what JSON can hold, at most 100 KB
-   * @throws TenureError `BadOption`, `RecordTooLarge`, `MalformedRecord`; `RequestFailed`, after which you may call it again; or a
-   *   permanent failure such as `TableMissing`
+   * @param value at most 100 KB of JSON
+   * @throws TenureError `BadOption`, `RecordTooLarge`, `MalformedRecord`, `RequestFailed` (safe to retry), or a
+   * permanent failure such as `TableMissing`
    */
   async propose(value: T): Promise<T> {
     const text = jsonText('The proposed value', value, MAX_VALUE_BYTES);
-    if (text === undefined) throw bad('The proposed value', 'what JSON can hold', value);
+    if (text === undefined) throw bad('The proposed value', 'serializable as JSON', value);
     const { clock, chance } = this.#context;
     const at = Math.round(clock.now().wall);
     const { now } = await this.#item.setValue({ after: 0, text, by: chance.attempt(), at });
     return now!.value as T;
   }
 
-  /** The value that was agreed on; undefined if none was proposed yet. */
+  /** Returns the agreed value, or undefined before the first proposal. */
   async read(): Promise<T | undefined> {
     return (await this.#item.readValue())?.value as T | undefined;
   }

@@ -1,4 +1,4 @@
-/** A barrier: no participant goes on before all have arrived. */
+/** A barrier, stored as the set of participants that have arrived. A counter would count a repeated arrival twice. */
 
 import { show, TenureError } from '../base/errors.js';
 import { firstOf } from '../base/latch.js';
@@ -10,19 +10,19 @@ import { type Arrivals, RecipeItem } from './dynamodb.js';
 import type { AcquireOptions } from './lock.js';
 import { lookUntil, Waiting } from './waiting.js';
 
-/** The options of a {@link Barrier}. */
+/** Options of a {@link Barrier}. */
 export interface BarrierOptions extends RecipeOptions {
-  /** How many participants there are: 1 to 1 000. The same for all of them. */
+  /** The number of participants: 1 to 1,000. All must pass the same number. */
   readonly parties: number;
 }
 
 const MAX_PARTIES = 1_000;
-/** The names of all participants are in one item, which each arrival rewrites. */
+/** All names are stored in one item, which each arrival rewrites. */
 const MAX_PARTICIPANT_BYTES = 64;
 
 /**
- * A place where participants wait for each other. It opens when all have arrived, for ever: take another name for the next round.
- * Making one sends nothing, and it need not be closed.
+ * A single-use barrier that opens when all participants have arrived. Use a new name for each round. The constructor
+ * sends no request, and there is nothing to close.
  *
  * @example
  * const barrier = new Barrier({ name: 'loaded-2026-12-22', parties: 3, tableName: 'tenure' });
@@ -36,7 +36,7 @@ export class Barrier {
 
   /**
    * @param options see {@link BarrierOptions}
-   * @throws TenureError `BadOption`: what was expected, what came, what to do
+   * @throws TenureError `BadOption` for an invalid option
    */
   constructor(options: BarrierOptions);
   /** @internal For simulations. */
@@ -50,29 +50,29 @@ export class Barrier {
   }
 
   /**
-   * Says that a participant has arrived. That stays true if its process dies, and saying it again changes nothing.
+   * Records a participant's arrival. Idempotent, and the arrival survives a crash of its process.
    *
-   * @param participant its name, 1 to 64 bytes: the same one again after a restart, and another one for each participant
-   * @throws TenureError `BadOption`, also if others expect another number of parties, or more have arrived than there are;
-   *   `MalformedRecord`; `RequestFailed`, after which you may call it again; or a permanent failure such as `TableMissing`
+   * @param participant a unique name of 1 to 64 bytes, which must be the same after a restart
+   * @throws TenureError `BadOption`, including when others use a different `parties` or too many have arrived;
+   * `MalformedRecord`; `RequestFailed` (safe to retry); or a permanent failure such as `TableMissing`
    */
   async arrive(participant: string): Promise<void> {
     const isName = typeof participant === 'string' && participant !== '' && isPlain(participant);
     if (!isName || Buffer.byteLength(participant) > MAX_PARTICIPANT_BYTES) {
-      throw bad('The name of a participant', `a text of 1 to ${MAX_PARTICIPANT_BYTES} bytes`, participant);
+      throw bad('The name of a participant', `a string of 1 to ${MAX_PARTICIPANT_BYTES} bytes`, participant);
     }
     const { arrived } = this.#checked(await this.#item.arrive(participant, this.#parties));
     if (arrived.length <= this.#parties) return;
     throw new TenureError(
       'BadOption',
       `Barrier ${show(this.#context.name)} is for ${this.#parties} parties, but ${arrived.length} have arrived: ` +
-        `${arrived.join(', ')}. Give a participant the same name again after a restart, and each round a barrier of its own.`,
+        `${arrived.join(', ')}. Reuse a participant's name after a restart, and use a new barrier for each round.`,
       { details: { arrived } },
     );
   }
 
   /**
-   * The names of those that have arrived, by a strongly consistent read.
+   * Lists the participants that have arrived, with a strongly consistent read.
    * @throws as {@link arrive}
    */
   async arrived(): Promise<readonly string[]> {
@@ -81,9 +81,9 @@ export class Barrier {
   }
 
   /**
-   * Waits until all have arrived. It does not arrive by itself, so others may wait as well.
+   * Waits until all participants have arrived. Waiting is not an arrival, so any process may wait.
    *
-   * @param options.signal ends the waiting: then this rejects with the signal's reason
+   * @param options.signal cancels the wait, which then rejects with the signal's reason
    * @throws as {@link arrive}
    */
   async wait(options: AcquireOptions = {}): Promise<void> {
@@ -101,8 +101,8 @@ export class Barrier {
     if (found.parties === this.#parties) return found;
     throw new TenureError(
       'BadOption',
-      `\`parties\` is ${this.#parties}, but barrier ${show(this.#context.name)} is for ${found.parties}, as the first participant has said. ` +
-        'Give all participants the same number, or take another name.',
+      `\`parties\` is ${this.#parties}, but the first participant created barrier ${show(this.#context.name)} for ${found.parties}. ` +
+        'Give all participants the same number, or use another name.',
       { details: { parties: this.#parties, found: found.parties } },
     );
   }

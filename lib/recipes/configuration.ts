@@ -1,4 +1,4 @@
-/** A value that all processes read, and that changes: each change replaces a version that its writer has seen. */
+/** A versioned value, updated by compare-and-set. */
 
 import { show } from '../base/errors.js';
 import { jsonText } from '../base/json-text.js';
@@ -12,28 +12,32 @@ import { lookUntil, Waiting } from './waiting.js';
 /** A value of a {@link Configuration}. */
 export interface ConfigurationValue<T> {
   readonly value: T;
-  /** 1 for the first value, and one more for each that follows. */
+  /** Starts at 1 and increases by one with each update. */
   readonly version: number;
 }
 
-/** When a value may be set. */
+/** Conditions of {@link Configuration.set}. */
 export interface SetOptions {
-  /** Only if this is still the version: 0 if there is no value yet. Default: whatever it is. */
+  /** Sets the value only if this is the current version, where 0 means no value yet. Default: any version. */
   readonly ifVersion?: number | undefined;
-  /** The term of the leader that sets it, or a token: refused if the value was set under a later one. Default: no such check. */
+  /**
+   * The writer's term or fencing token. The write is refused if the value was set under a higher one. Default: no
+   * check.
+   */
   readonly term?: number | undefined;
 }
 
-/** What came of setting a value. */
+/** The result of {@link Configuration.set}. */
 export interface SetResult<T> {
-  /** False if the version, or the term, was another one. */
+  /** False if `ifVersion` or `term` refused the write. */
   readonly applied: boolean;
-  /** What is there now; undefined if there is no value. */
+  /** The current value; undefined if there is none. */
   readonly current: ConfigurationValue<T> | undefined;
 }
 
 /**
- * A value with a version, for settings that processes follow while they run. Making one sends nothing, and it need not be closed.
+ * A versioned value that processes can watch, for dynamic configuration. The constructor sends no request, and there is
+ * nothing to close.
  *
  * @example
  * const limits = new Configuration<{ perSecond: number }>({ name: 'limits', tableName: 'tenure' });
@@ -45,7 +49,7 @@ export class Configuration<T = unknown> {
 
   /**
    * @param options see {@link RecipeOptions}
-   * @throws TenureError `BadOption`: what was expected, what came, what to do
+   * @throws TenureError `BadOption` for an invalid option
    */
   constructor(options: RecipeOptions);
   /** @internal For simulations. */
@@ -58,7 +62,7 @@ export class Configuration<T = unknown> {
   }
 
   /**
-   * The value as it is now, by a strongly consistent read; undefined if none was set yet.
+   * Returns the current value with a strongly consistent read, or undefined if none has been set.
    * @throws TenureError `MalformedRecord`, `RequestFailed`, or a permanent failure such as `TableMissing`
    */
   async read(): Promise<ConfigurationValue<T> | undefined> {
@@ -66,12 +70,12 @@ export class Configuration<T = unknown> {
   }
 
   /**
-   * Sets the value. To change a part of it, read it first and pass its version: then no change of another process is lost.
+   * Sets the value. For a read-modify-write, pass the version that you read, so that no concurrent update is lost.
    *
-   * @param value what JSON can hold, at most 100 KB
+   * @param value at most 100 KB of JSON
    * @param options see {@link SetOptions}
-   * @throws TenureError `BadOption`, `RecordTooLarge`, `MalformedRecord`; `RequestFailed` if it is unknown whether it was set; or a
-   *   permanent failure such as `TableMissing`
+   * @throws TenureError `BadOption`, `RecordTooLarge`, `MalformedRecord`, `RequestFailed` if the outcome is unknown, or
+   * a permanent failure such as `TableMissing`
    * @example
    * const { value, version } = (await limits.read())!;
    * const { applied } = await limits.set({ ...value, perSecond: 50 }, { ifVersion: version });
@@ -82,14 +86,14 @@ export class Configuration<T = unknown> {
     if (ifVersion !== undefined) wholeNumber('ifVersion', ifVersion, 0, Number.MAX_SAFE_INTEGER);
     if (term !== undefined) wholeNumber('term', term, 0, Number.MAX_SAFE_INTEGER);
     const text = jsonText('The value', value, MAX_VALUE_BYTES);
-    if (text === undefined) throw bad('The value', 'what JSON can hold', value);
+    if (text === undefined) throw bad('The value', 'serializable as JSON', value);
     const { clock, chance } = this.#context;
     const by = chance.attempt();
     for (let after = ifVersion ?? (await this.read())?.version ?? 0; ; ) {
       const at = Math.round(clock.now().wall);
       const { applied, now } = await this.#item.setValue({ after, text, by, term, at });
       const current = now as ConfigurationValue<T> | undefined;
-      // Refused although it is the version that was seen: by a later term.
+      // A refusal at the expected version means that a higher term set the value.
       const isFinal = applied || ifVersion !== undefined || current === undefined || current.version === after;
       if (isFinal) return { applied, current };
       after = current.version;
@@ -97,11 +101,11 @@ export class Configuration<T = unknown> {
   }
 
   /**
-   * Yields the value that is there, and then each later one: of several quick changes perhaps only the last, but always that. A read
-   * that fails is tried again. If there is no value yet, it waits for the first.
+   * Yields the current value, waiting for one if necessary, and then each update. Intermediate values may be skipped,
+   * but the latest is always delivered. Failed reads are retried.
    *
-   * @param options.signal ends the watch. Default: none, it goes on for ever
-   * @throws TenureError a permanent failure such as `TableMissing`, or `MalformedRecord`, if no value could be read yet
+   * @param options.signal ends the watch. Default: it never ends
+   * @throws TenureError `MalformedRecord`, or a permanent failure such as `TableMissing`, before the first value
    * @example
    * for await (const { value, version } of limits.watch({ signal })) console.log(version, value);
    */
@@ -113,12 +117,12 @@ export class Configuration<T = unknown> {
     const stop = firstOf(signal);
     const waiting = new Waiting(this.#context, stop);
     let seen = 0;
-    // A version alone does not tell: an item that was deleted or restored counts the same ones again.
+    // Compare the value too: a deleted or restored item reuses version numbers.
     let seenText = '';
     const look = async () => {
       const found = await this.#item.readValue({ eventual: seen > 0 });
       if (JSON.stringify(found) === seenText) return 'wait';
-      // Half the price, and perhaps out of date: only a strongly consistent read can tell that from a table that was restored.
+      // The half-price read may be stale. Only a strongly consistent one can distinguish that from a restored table.
       const now = found === undefined || found.version <= seen ? await this.#item.readValue() : found;
       return now === undefined || JSON.stringify(now) === seenText ? 'wait' : now;
     };

@@ -1,4 +1,4 @@
-/** What every recipe is given: its options, checked, and its effects on the world. */
+/** The options and context that all recipes share. */
 
 import { type Clock, realClock } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
@@ -10,39 +10,44 @@ import { checkId, ownId } from '../election/candidate-id.js';
 import { Emitter } from '../election/events.js';
 import { resolveTimings, type Timings } from '../lease/timing.js';
 
-/** The options that all recipes have. Only `name` and `tableName` are needed. */
+/** Options common to all recipes. Only `name` and `tableName` are required. */
 export interface RecipeOptions {
   /** 1 to 48 letters, digits, `.`, `_`, `-`. Recipes of different kinds may have the same name. */
   readonly name: string;
-  /** The DynamoDB table (`pk`, `sk`, both text), or its ARN. It may be the table of your elections. */
+  /** The name or ARN of a DynamoDB table with the string keys `pk` and `sk`. It may be shared with elections. */
   readonly tableName: string;
-  /** Your `DynamoDBClient` or `DynamoDBDocumentClient`, used as an election uses it. Default: one by the SDK's configuration. */
+  /**
+   * A `DynamoDBClient` or `DynamoDBDocumentClient`, as for an election. Default: a client with the SDK's default
+   * configuration.
+   */
   readonly client?: AnyDynamoDBClient | undefined;
-  /** The longest pause between two reads of the table while something waits, in ms: 10 to 60 000. Default 500. The shortest is half. */
+  /** The poll interval while waiting, in ms: 10 to 60,000. Default 500. Jitter shortens each delay by up to half. */
   readonly pollMs?: number | undefined;
-  /** Called with each failure after which the recipe tries again. Default: nothing is said, unless the call fails in the end. */
+  /**
+   * Called with each failure that the recipe retries. Default: such failures are reported only if the call finally
+   * fails.
+   */
   readonly onError?: ((error: TenureError) => void) | undefined;
 }
 
-/** The options of recipes that hold leases: {@link Mutex}, {@link Semaphore}, {@link ReadWriteLock}. */
+/** Options of the recipes that hold leases: {@link Mutex}, {@link Semaphore} and {@link ReadWriteLock}. */
 export interface LockOptions extends RecipeOptions {
-  /** The name of this process, for people: 1 to 128 bytes. Default: host name, process id and four random bytes. */
+  /** The display name of this process: 1 to 128 bytes. Default: the host name, the process id and four random bytes. */
   readonly id?: string | undefined;
   /**
-   * For how long others wait when a process that holds a lease has died, in ms: 100 to 900 000. Default 10 000. The lease is renewed
-   * while it is held, so it need not cover the work.
+   * For how long a crashed holder blocks others, in ms: 100 to 900,000. Default 10,000. The lease is renewed while it
+   * is held, so it need not cover the work.
    */
   readonly leaseMs?: number | undefined;
 }
 
-/** Replaces what reaches the world, for simulations and tests. */
+/** The I/O, time and randomness that simulations and tests replace. */
 export interface RecipeEffects {
   readonly client: Sender;
   readonly clock: Clock;
   readonly chance: Chance;
 }
 
-/** One recipe, as one process uses it. */
 export interface RecipeContext extends RecipeEffects {
   readonly name: string;
   readonly tableName: string;
@@ -53,13 +58,13 @@ export interface RecipeContext extends RecipeEffects {
   readonly onError: (error: TenureError) => void;
 }
 
-/** The least time that a request is given on which no lease depends, with its second try. */
+/** The timeout, including its retry, of a request that no lease depends on. */
 const PATIENCE_MS = 3_000;
 
 /**
- * @param what the recipe, for messages: `A Mutex`
- * @param more the names of options that this recipe has besides those of all
- * @throws TenureError `BadOption`: what was expected, what came, what to do
+ * @param what the recipe's name in messages, such as `A Mutex`
+ * @param more the options that it accepts besides the common ones
+ * @throws TenureError `BadOption`
  */
 export function recipeContext(
   what: string,
@@ -80,7 +85,7 @@ export function recipeContext(
   }
   if (typeof onError !== 'function') throw bad('`onError`', 'a function', onError);
   const timings = resolveTimings({ leaseMs });
-  const emitter = new Emitter(); // what a listener throws stops nothing
+  const emitter = new Emitter(); // contains exceptions from `onError`
   emitter.on('error', onError);
   const common = {
     ...{ name, tableName, timings, onError: (error: TenureError) => emitter.emit('error', error) },
@@ -89,7 +94,7 @@ export function recipeContext(
   };
   if (effects !== undefined) return { ...common, ...effects, gate: new Limiter() };
   const requestTimeoutMs = more.includes('leaseMs') ? timings.requestTimeoutMs : PATIENCE_MS;
-  // Never given back, so that no recipe has to be closed: what is idle keeps no process alive.
+  // Never released, so that recipes need no close(). An idle client does not keep the process alive.
   const lent = lendClient({ tableName, requestTimeoutMs, client });
   return { ...common, client: lent.client, gate: lent.gate, clock: realClock, chance: realChance };
 }

@@ -1,4 +1,4 @@
-/** The items of the recipes beside their leases, with the conditions of each write: values, and arrivals at a barrier. */
+/** The recipes' items other than leases, and the conditions on them: versioned values and barrier arrivals. */
 
 import { GetItemCommand } from '#dynamodb';
 import { isTenureError, TenureError } from '../base/errors.js';
@@ -14,9 +14,9 @@ import { parseRecord } from '../lease/attributes.js';
 import type { Place } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
 
-/** The format of the items that this version reads and writes. */
+/** The item format that this version reads and writes. */
 const FORMAT = 1;
-/** A value as JSON, in bytes: each read of it costs half a read unit for each 4 KB. */
+/** The maximum size of a value's JSON. Each poll costs half a read unit per 4 KB. */
 export const MAX_VALUE_BYTES = 100_000;
 
 const VALUE: Attributes = {
@@ -33,20 +33,19 @@ const ARRIVALS: Attributes = {
   arrived: must({ type: 'SS' }),
 };
 
-/** A value and how often it was set. */
 export interface Versioned {
   readonly version: number;
   readonly value: unknown;
 }
 
-/** A new value, as text of JSON. */
+/** A write of a new value, serialized as JSON. */
 export interface Setting {
-  /** The version that it replaces; 0 if there is none yet. */
+  /** The version to replace; 0 if there is none yet. */
   readonly after: number;
   readonly text: string;
-  /** Random: by it a writer knows its own value again. */
+  /** A random nonce, by which a writer recognizes its own value after a lost response. */
   readonly by: string;
-  /** Of the leader that sets it: a later one's value is not replaced. */
+  /** The writer's term. A value from a higher term is not replaced. */
   readonly term?: number | undefined;
   readonly at: number;
 }
@@ -57,7 +56,7 @@ export interface Arrivals {
   readonly arrived: readonly string[];
 }
 
-/** One item of one recipe. */
+/** The item of one recipe. */
 export class RecipeItem {
   constructor(
     private readonly client: Sender,
@@ -71,9 +70,9 @@ export class RecipeItem {
   }
 
   /**
-   * Sets the value, if the one that it replaces is still there.
-   * @returns the value that is there then
-   * @throws TenureError `RequestFailed` if it is unknown whether it was set
+   * Sets the value if the version to replace is still current.
+   * @returns whether it was applied, and the current value
+   * @throws TenureError `RequestFailed` if the outcome is unknown
    */
   async setValue({ after, text, by, term, at }: Setting): Promise<{ applied: boolean; now: Versioned | undefined }> {
     const notLater = term === undefined ? [] : [either(absent('term'), atMost('term', term))];
@@ -88,8 +87,8 @@ export class RecipeItem {
     if (!isRepeated || now === undefined || now.version <= after + 1) return { applied: false, now };
     throw new TenureError(
       'RequestFailed',
-      `Setting version ${after + 1} of the ${this.place.title} had no answer, and version ${now.version} is there now: it is unknown ` +
-        'whether the value was there in between. Read it, and set it again if that is still right.',
+      `Setting version ${after + 1} of the ${this.place.title} got no response, and it is now at version ${now.version}, so it is unknown ` +
+        'whether the write was applied. Read the value, and set it again if that is still correct.',
     );
   }
 
@@ -98,7 +97,7 @@ export class RecipeItem {
     return item && this.#arrivalsOf(item);
   }
 
-  /** Adds a participant, once. What is returned has other `parties` if it was refused for them. */
+  /** Adds a participant idempotently. If the write is refused, the result shows the stored `parties`. */
   async arrive(participant: string, parties: number): Promise<Arrivals> {
     const { item } = await this.#update({
       when: [either(absent('pk'), all(is('parties', parties), ...shapeOf(ARRIVALS)))],
@@ -133,7 +132,7 @@ export class RecipeItem {
     return { ...answer, isRepeated };
   }
 
-  /** One lost request is not the caller's concern. */
+  /** Retries once, to hide a single lost request from the caller. */
   async #twice<T>(send: () => Promise<T>): Promise<{ answer: T; isRepeated: boolean }> {
     const sent = () => explained(() => requestFor(this.tableName, this.place.title), send);
     try {
@@ -145,7 +144,7 @@ export class RecipeItem {
   }
 }
 
-/** All leases `<sk>#<number>` of a partition, by strongly consistent reads. */
+/** Reads all leases `<sk>#<number>` of a partition with strong consistency. */
 export async function leasesAt(
   client: Sender,
   tableName: string,

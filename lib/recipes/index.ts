@@ -1,5 +1,5 @@
 /**
- * The entry `tenure/recipes`: locks, a barrier, and values on which processes agree.
+ * `tenure/recipes`: locks, a barrier, a write-once value and watched configuration.
  * @module
  */
 

@@ -1,48 +1,48 @@
-/** What a process holds that has acquired something: for as long as it renews its lease, and until it gives it back. */
+/** The handles that locks return to their holders. */
 
 import type { Fence } from '../election/fence.js';
 import type { Leadership } from '../election/term/leadership.js';
 
 /**
- * A lease that this process holds. It is renewed by itself until it is released. Made by `acquire()` and `tryAcquire()`.
+ * A held lock, returned by `acquire()` and `tryAcquire()`. The lease is renewed automatically until it is released.
  *
  * @example
  * await using lease = await lock.readLock.acquire();
  * const prices = await readPrices();
- * lease.assertHeld(); // all of it was read while no process wrote
+ * lease.assertHeld(); // no process wrote during the read
  */
 export class Lease implements AsyncDisposable {
   readonly #leadership: Leadership;
   readonly #released: () => void;
 
-  /** @internal Made by the recipes alone. */
+  /** @internal Created by the recipes. */
   constructor(leadership: Leadership, released: () => void) {
     this.#leadership = leadership;
     this.#released = released;
   }
 
   /**
-   * Aborts a tenth of `leaseMs` before the lease ends, if it could not be renewed, and when it is released or revoked: stop then. Its
-   * `reason` is a `TenureError` `LeadershipLost`.
+   * Aborts when the lease is released or revoked, or a tenth of `leaseMs` before it expires if renewal fails. Stop work
+   * then. Its `reason` is a `TenureError` with the code `LeadershipLost`.
    */
   get signal(): AbortSignal {
     return this.#leadership.signal;
   }
 
-  /** For how long this process surely holds it without hearing from the table again, in ms; 0 once that is over. */
+  /** For how many ms the lease is guaranteed without another renewal; 0 once it has ended. */
   remainingMs(): number {
     return this.#leadership.remainingMs();
   }
 
   /**
-   * Passes while this process holds the lease, by its own clocks.
+   * Throws unless this process holds the lease, judged by its own clocks.
    * @throws TenureError `LeadershipLost`, with the reason in `details.reason`
    */
   assertHeld(): void {
     this.#leadership.assertHeld();
   }
 
-  /** Gives it back, so that others need not wait until it runs out. Idempotent; never throws. */
+  /** Releases the lease, so that others need not wait for it to expire. Idempotent; never throws. */
   async release(): Promise<void> {
     await this.#leadership.resign();
     this.#released();
@@ -54,14 +54,17 @@ export class Lease implements AsyncDisposable {
   }
 }
 
-/** A lease that no other process has at the same time, and the fence that keeps late writes out after it has ended. */
+/** An exclusive lease, with a fence that rejects its holder's late writes. */
 export class FencedLease extends Lease {
-  /** Rises from holder to holder: any system that can compare refuses what is lower than it has seen. */
+  /**
+   * The fencing token, which increases with each holder. External systems should reject tokens lower than the highest
+   * they have seen.
+   */
   readonly token: number;
-  /** Makes your writes to DynamoDB safe, as `leadership.fence` does for a leader. Its term is the token. */
+  /** Protects your DynamoDB writes, like `leadership.fence`. Its term is the token. */
   readonly fence: Fence;
 
-  /** @internal Made by the recipes alone. */
+  /** @internal Created by the recipes. */
   constructor(leadership: Leadership, released: () => void) {
     super(leadership, released);
     this.token = leadership.term;

@@ -1,4 +1,4 @@
-/** What mutex, semaphore and read-write lock have in common. */
+/** The base class of the mutex, the semaphore and both sides of the read-write lock. */
 
 import { sleep } from '../base/clock.js';
 import { firstOf } from '../base/latch.js';
@@ -9,24 +9,24 @@ import type { RecipeContext } from './context.js';
 import type { FencedLease, Lease } from './lease.js';
 import { Waiting } from './waiting.js';
 
-/** How to wait for a lease. */
+/** Options for waiting on a lock or a barrier. */
 export interface AcquireOptions {
-  /** Ends the waiting, not the lease. Default: none, it waits for as long as it takes. */
+  /** Cancels the wait, but not an acquired lease. Default: wait indefinitely. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** How to try for a lease. */
+/** Options of {@link Lock.tryAcquire}. */
 export interface TryAcquireOptions extends AcquireOptions {
-  /** How long to wait while others hold it, in ms: 0 to 86 400 000. Default 0. */
+  /** How long to wait while others hold the lock, in ms: 0 to 86,400,000. Default 0. */
   readonly waitMs?: number | undefined;
 }
 
-/** The longest time to wait, in ms: a day. */
+/** One day. */
 const MAX_WAIT_MS = 86_400_000;
-/** A process that has held a lock for so long, with short breaks, leaves it to others for a moment, in ms. */
+/** After holding a lock almost continuously for this long, a process backs off so that others can acquire it. */
 const TURN_MS = 2_000;
 
-/** Something that is acquired and released: a mutex, a semaphore, or one side of a read-write lock. */
+/** A distributed lock: a mutex, a semaphore, or one side of a read-write lock. */
 export class Lock<L extends Lease = FencedLease> {
   readonly #context: RecipeContext;
   readonly #title: string;
@@ -35,10 +35,10 @@ export class Lock<L extends Lease = FencedLease> {
     leadership: Leadership,
     released: () => void,
   ) => L;
-  /** Since when this process has held it with short breaks, and when it was last released: monotonic ms. */
+  /** The monotonic times at which this process's current run of acquisitions began, and at which it last released. */
   #turn = { began: Number.NEGATIVE_INFINITY, ended: Number.NEGATIVE_INFINITY };
 
-  /** @internal Made by the recipes alone. */
+  /** @internal Created by the recipes. */
   constructor(
     context: RecipeContext,
     title: string,
@@ -52,12 +52,12 @@ export class Lock<L extends Lease = FencedLease> {
   }
 
   /**
-   * Waits until it is free, and takes it.
+   * Waits until the lock is free, and acquires it.
    *
-   * @param options.signal ends the waiting: then this rejects with the signal's reason; or, where requests fail, with the last failure
-   *   and the signal's reason in `details.reason`
-   * @returns the lease: release it, or let `await using` do so
-   * @throws TenureError `BadOption`, `MalformedRecord`; a permanent failure such as `TableMissing` or `AccessDenied`
+   * @param options.signal cancels the wait, which then rejects with the signal's reason. If requests are failing, it
+   * rejects with the last failure instead, and the signal's reason is in `details.reason`
+   * @returns the lease, to be released explicitly or by `await using`
+   * @throws TenureError `BadOption`, `MalformedRecord`, or a permanent failure such as `TableMissing` or `AccessDenied`
    * @example
    * await using lease = await mutex.acquire({ signal: AbortSignal.timeout(30_000) });
    */
@@ -69,15 +69,15 @@ export class Lock<L extends Lease = FencedLease> {
   }
 
   /**
-   * Takes it, unless others hold it for longer than `waitMs`. If the holder has died, this waits until its lease has run out.
-   * After two seconds with the lock, this process first leaves it to others for 1.5 `pollMs`.
+   * Acquires the lock unless others hold it for longer than `waitMs`. If the holder has crashed, waits for its lease to
+   * expire. A process that has held the lock for two seconds first backs off for 1.5 times `pollMs`.
    *
    * @param options see {@link TryAcquireOptions}
-   * @returns undefined if others hold it
-   * @throws as {@link acquire}, and `RequestFailed` if the table cannot be reached
+   * @returns undefined if others hold the lock
+   * @throws as {@link acquire}, and `RequestFailed` if the table is unreachable
    * @example
    * const lease = await mutex.tryAcquire();
-   * if (lease === undefined) return; // another process does it
+   * if (lease === undefined) return; // another process holds it
    */
   async tryAcquire(options: TryAcquireOptions = {}): Promise<L | undefined> {
     const signal = checkSignal('tryAcquire()', options, ['signal', 'waitMs']);
@@ -88,17 +88,17 @@ export class Lock<L extends Lease = FencedLease> {
   }
 
   /**
-   * Acquires it, calls `work`, and releases it when that has ended.
+   * Acquires the lock, runs `work`, and releases the lock when the work has ended.
    *
-   * @param work is given the lease; it should stop when `lease.signal` aborts
+   * @param work receives the lease, and should stop when `lease.signal` aborts
    * @param options as for {@link acquire}
-   * @returns what `work` returns
-   * @throws as {@link acquire}, and what `work` throws
+   * @returns the result of `work`
+   * @throws as {@link acquire}, and any error from `work`
    * @example
    * const total = await mutex.run(({ signal }) => addUp(signal));
    */
   async run<T>(work: (lease: L) => T | Promise<T>, options: AcquireOptions = {}): Promise<T> {
-    if (typeof work !== 'function') throw bad('The work of run()', 'a function that is given the lease', work);
+    if (typeof work !== 'function') throw bad('The work of run()', 'a function that receives the lease', work);
     const lease = await this.acquire(options);
     try {
       return await work(lease);
@@ -123,7 +123,10 @@ export class Lock<L extends Lease = FencedLease> {
     }
   }
 
-  /** Others look only now and then: one that takes a lock again as soon as it has released it would keep them from it for ever. */
+  /**
+   * Waiters only poll, so a process that reacquires immediately after each release would starve them without this
+   * delay.
+   */
   #courtesyMs(): number {
     const now = this.#context.clock.now().mono;
     const restMs = 1.5 * this.#context.pollMs;

@@ -1,4 +1,4 @@
-/** A mutex: one process at a time. */
+/** A mutex, implemented as a single permit. */
 import { show } from '../base/errors.js';
 import { type LockOptions, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';
@@ -6,8 +6,8 @@ import { Lock } from './lock.js';
 import { Permit, takeAny } from './permit.js';
 
 /**
- * A lock that one process holds at a time. It is the election `mutex.<name>`, so `tenure status` shows which one has it. Making one sends
- * nothing, and it need not be closed.
+ * A lock held by one process at a time. It is the election `mutex.<name>`, so `tenure status` shows its holder. The
+ * constructor sends no request, and there is nothing to close.
  *
  * @example
  * const mutex = new Mutex({ name: 'invoices', tableName: 'tenure' });
@@ -17,7 +17,7 @@ import { Permit, takeAny } from './permit.js';
 export class Mutex extends Lock {
   /**
    * @param options see {@link LockOptions}
-   * @throws TenureError `BadOption`: what was expected, what came, what to do
+   * @throws TenureError `BadOption` for an invalid option
    */
   constructor(options: LockOptions);
   /** @internal For simulations. */

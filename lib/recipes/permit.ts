@@ -1,4 +1,4 @@
-/** Permits: leases of which each belongs to one process at a time. A mutex has one, a semaphore several. */
+/** Permits are exclusive leases. A mutex has one, and a semaphore several. */
 
 import { Latch } from '../base/latch.js';
 import { Candidate } from '../election/campaign/candidate.js';
@@ -13,11 +13,11 @@ import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
 import { lookUntil, type Waiting } from './waiting.js';
 
-/** One permit. To take it is to win an election, by the same candidate, writes and clocks. */
+/** One permit. Taking it is winning an election, with the same candidate, writes and clocks. */
 export class Permit {
   readonly #context: Context;
 
-  /** @param place where its lease is. Default: that of the election, so that operators find it there */
+  /** @param place the key of its lease. Default: the election's, where operators' tools find it */
   constructor(
     { tableName, id, timings, client, clock, chance, gate, onError }: RecipeContext,
     readonly election: string,
@@ -29,23 +29,28 @@ export class Permit {
     this.#context = { ...base, place, gate };
   }
 
-  /** Its lease, by a strongly consistent read; undefined if it was never taken. */
+  /** Reads its lease with strong consistency; undefined if it was never taken. */
   read(): Promise<LeaseRecord | undefined> {
     return readNow(this.#context);
   }
 
-  /** The last term whose fence was raised: nothing of an earlier one passes a fence any more. */
+  /** The term to which the fence was last raised. No write of an earlier term passes it. */
   async fencedTerm(): Promise<number> {
     return (await this.#context.store.readFence())?.term ?? 0;
   }
 
-  /** Ends a lease that was seen unchanged for all of its time. Returns the lease as it is then: held, if its holder lives. */
+  /**
+   * Expires a lease that was observed unchanged for its whole duration. Returns the current record, still held if its
+   * holder is alive.
+   */
   async expire(seen: LeaseRecord): Promise<LeaseRecord | undefined> {
     const { store, clock } = this.#context;
     return (await store.expire({ seen, at: Math.round(clock.now().wall) })).record;
   }
 
-  /** Takes it, unless others do so first. Resolves when the table has confirmed it, and nothing of an earlier holder passes its fence. */
+  /**
+   * Takes the permit unless another process does so first. Resolves once the lease is stored and the fence is raised.
+   */
   async take(seen: LeaseRecord | undefined, waiting: Waiting): Promise<Leadership | undefined> {
     const found = seen?.holder === undefined ? seen : await this.expire(seen);
     if (found?.holder !== undefined) return undefined;
@@ -61,20 +66,20 @@ export class Permit {
   }
 }
 
-/** A permit, and its lease as it was just read. */
+/** A permit and its lease, as just read. */
 export interface SeenPermit {
   readonly permit: Permit;
   readonly record: LeaseRecord | undefined;
 }
 
-/** Whether a process may be at work under this lease. */
+/** Whether a process may still be working under this lease. */
 export const isHeld = (record: LeaseRecord | undefined): record is LeaseRecord =>
   record !== undefined && !isFree(record);
 
 /**
- * Takes any one of several permits, as soon as one is to be had.
- * @param look reads those that come into question, each time anew
- * @returns undefined if the waiting is over first
+ * Takes any one of several permits as soon as one is available.
+ * @param poll reads the candidate permits
+ * @returns undefined if the wait ends first
  */
 export function takeAny(
   context: RecipeContext,
@@ -88,7 +93,7 @@ export function takeAny(
     const hasDied = ({ permit: { place }, record }: SeenPermit) =>
       record?.holder !== undefined && waited(`${place.pk} ${place.sk} ${versionKey(record)}`, record.leaseMs);
     const free = seen.filter((one) => !isHeld(one.record) || hasDied(one));
-    // An operator has revoked them: a candidate that stands for one waits its lease out.
+    // An operator revoked these. A candidate for one first waits for its lease to run out.
     const revoked = seen.filter(({ record }) => record !== undefined && record.holder === undefined);
     const open = free.length > 0 ? free : revoked;
     const choice = open[Math.floor(chance.unit() * open.length)];

@@ -1,6 +1,6 @@
 /**
- * A read-write lock: many readers, or one writer. Each side writes its own lease, waits for the answer, and only then reads what the
- * other side has: so of a reader and a writer that come at the same time, one sees the other.
+ * A read-write lock. Each side writes its own lease and waits for the response before it reads the other side's. So
+ * when a reader and a writer race, at least one sees the other.
  */
 
 import { show } from '../base/errors.js';
@@ -14,31 +14,31 @@ import { Lock } from './lock.js';
 import { isHeld, Permit, type SeenPermit, takeAny } from './permit.js';
 import { lookUntil, type Waiting } from './waiting.js';
 
-/** Readers that come at the same time find so many free permits at least: each takes one by chance. */
+/** Readers pick a permit at random from at least this many, to make collisions unlikely. */
 const LEAST_CHOICE = 8;
 
 /**
- * A lock that many readers hold, or one writer. A writer that waits keeps new readers out. Making one sends nothing, and it need not be
- * closed.
+ * A lock held by many readers or one writer. A waiting writer blocks new readers. The constructor sends no request, and
+ * there is nothing to close.
  *
  * @example
  * const lock = new ReadWriteLock({ name: 'price-list', tableName: 'tenure' });
  * await lock.writeLock.run(({ fence }) => replacePrices(fence));
  */
 export class ReadWriteLock {
-  /** For those that read. What they hold has no fence: call `assertHeld()` after reading. */
+  /** The shared lock. Its leases have no fence, so call `assertHeld()` after reading. */
   readonly readLock: Lock<Lease>;
-  /** For the one that writes. It is the election `lock.<name>`. */
+  /** The exclusive lock, which is the election `lock.<name>`. */
   readonly writeLock: Lock;
   readonly #context: RecipeContext;
   readonly #writer: Permit;
-  /** Beside the writer's lease, each with a number at the end of its sort key. */
+  /** The readers' leases share the writer's partition, with numbered sort keys. */
   readonly #readersPlace: Place;
   readonly #readers: Permit[] = [];
 
   /**
    * @param options see {@link LockOptions}
-   * @throws TenureError `BadOption`: what was expected, what came, what to do
+   * @throws TenureError `BadOption` for an invalid option
    */
   constructor(options: LockOptions);
   /** @internal For simulations. */
@@ -49,15 +49,15 @@ export class ReadWriteLock {
     this.#context = context;
     this.#writer = new Permit(context, `lock.${context.name}`);
     this.#readersPlace = { title: `readers of ${title}`, pk: this.#writer.place.pk, sk: 'reader' };
-    this.readLock = new Lock(context, `the reading side of ${title}`, (waiting) => this.#read(waiting), Lease);
-    this.writeLock = new Lock(context, `the writing side of ${title}`, (waiting) => this.#write(waiting), FencedLease);
+    this.readLock = new Lock(context, `the read lock of ${title}`, (waiting) => this.#read(waiting), Lease);
+    this.writeLock = new Lock(context, `the write lock of ${title}`, (waiting) => this.#write(waiting), FencedLease);
   }
 
   async #read(waiting: Waiting): Promise<Leadership | undefined> {
     while (await this.#writerHasGone(waiting)) {
       const lease = await takeAny(this.#context, waiting, () => this.#readerPermits());
       if (lease === undefined) return undefined;
-      // What was seen before is old: a writer may have come since. This look decides.
+      // A writer may have arrived since the first check. Only this read, after our write, is decisive.
       const { isClear } = await this.#lookAtWriter().catch(() => ({ isClear: false }));
       if (isClear) return lease;
       await lease.resign();
@@ -76,11 +76,11 @@ export class ReadWriteLock {
       });
       if (found === 'gone') return lease;
       await lease.resign();
-      if (found === undefined) return undefined; // the waiting is over; else its lease was lost meanwhile
+      if (found === undefined) return undefined; // the wait ended; otherwise the lease was lost, so retry
     }
   }
 
-  /** Waits until no writer is there. Undefined if the waiting is over first. */
+  /** Waits until there is no writer. Undefined if the wait ends first. */
   #writerHasGone(waiting: Waiting): Promise<true | undefined> {
     return lookUntil(this.#context, waiting, async (waits) => {
       const { record, isClear } = await this.#lookAtWriter();
@@ -89,20 +89,20 @@ export class ReadWriteLock {
       if (record?.holder !== undefined && !waited(versionKey(record), record.leaseMs)) {
         return waiting.isOver([[this.#writer, record]]) ? undefined : 'wait';
       }
-      // It did not say that its work had ended: what it has sent may still land. So the fence has to be raised before anybody reads.
+      // The writer did not resign, so its writes may still land. Raise the fence before anyone reads.
       await (await this.#writer.take(record, waiting))?.resign();
       return 'again';
     });
   }
 
-  /** It is clear if no writer is there, and the last one has said that its work had ended. */
+  /** `isClear` means that there is no writer, and the last one resigned. */
   async #lookAtWriter(): Promise<{ record: LeaseRecord | undefined; isClear: boolean }> {
     const record = await this.#writer.read();
     const hasEnded = record === undefined || (record.holder === undefined && record.reason === 'resigned');
     return { record, isClear: hasEnded && (await this.#writer.fencedTerm()) === (record?.term ?? 0) };
   }
 
-  /** Waits for the readers that were there when the writer came. Those that come later see the writer, and go. */
+  /** Waits for the readers that preceded the writer. Later readers see the writer and withdraw. */
   #readersHaveGone(writer: Leadership, waiting: Waiting): Promise<'gone' | 'lost' | undefined> {
     let before: ReadonlySet<string> | undefined;
     return lookUntil(this.#context, waiting, async (waits) => {
@@ -120,12 +120,12 @@ export class ReadWriteLock {
     });
   }
 
-  /** There are always some that are free, so that no reader waits for another. */
+  /** Always offers free permits, so that no reader waits for another. */
   async #readerPermits(): Promise<SeenPermit[]> {
     const seen = await this.#readerLeases();
     const known = new Set(seen.map(({ permit }) => permit));
     const choice: SeenPermit[] = seen.filter(({ record }) => !isHeld(record));
-    const held = seen.length - choice.length; // not all that were ever used: items are never removed
+    const held = seen.length - choice.length; // not all ever used, since items are never deleted
     for (let n = 0; choice.length < Math.max(LEAST_CHOICE, held); n += 1) {
       const permit = this.#reader(n);
       if (!known.has(permit)) choice.push({ permit, record: undefined });

@@ -1,4 +1,4 @@
-/** A semaphore: so many processes at a time. */
+/** A semaphore, implemented as a fixed set of permits. */
 
 import { isTenureError, show } from '../base/errors.js';
 import { wholeNumber } from '../base/option-checks.js';
@@ -7,18 +7,18 @@ import { FencedLease } from './lease.js';
 import { Lock } from './lock.js';
 import { Permit, type SeenPermit, takeAny } from './permit.js';
 
-/** The options of a {@link Semaphore}. */
+/** Options of a {@link Semaphore}. */
 export interface SemaphoreOptions extends LockOptions {
   /**
-   * How many leases there are at a time: 1 to 100. If processes say different numbers, as during a deployment, the largest one holds
-   * until those that said it have ended.
+   * The maximum number of concurrent holders: 1 to 100. If processes disagree, as during a deployment, the largest
+   * number applies while its processes run.
    */
   readonly permits: number;
 }
 
 /**
- * A lock that so many processes hold at a time. Each permit is an election, `semaphore.<name>.<n>`, with tokens of its own. Making one
- * sends nothing, and it need not be closed.
+ * A lock held by up to `permits` processes at a time. Each permit is the election `semaphore.<name>.<n>`, with its own
+ * tokens. The constructor sends no request, and there is nothing to close.
  *
  * @example
  * const semaphore = new Semaphore({ name: 'old-database', permits: 5, tableName: 'tenure' });
@@ -27,7 +27,7 @@ export interface SemaphoreOptions extends LockOptions {
 export class Semaphore extends Lock {
   /**
    * @param options see {@link SemaphoreOptions}
-   * @throws TenureError `BadOption`: what was expected, what came, what to do
+   * @throws TenureError `BadOption` for an invalid option
    */
   constructor(options: SemaphoreOptions);
   /** @internal For simulations. */
@@ -42,7 +42,7 @@ export class Semaphore extends Lock {
   }
 }
 
-/** One that cannot be read does not stand in the way of the others. */
+/** Skips unreadable permits, so that they do not block the others. */
 async function readAll({ onError }: RecipeContext, permits: readonly Permit[]): Promise<SeenPermit[]> {
   const answers = await Promise.allSettled(permits.map(async (permit) => ({ permit, record: await permit.read() })));
   const seen = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));

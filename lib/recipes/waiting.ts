@@ -1,4 +1,4 @@
-/** Waiting for what others have to do first: by looking at the table again and again. */
+/** The polling loop that recipes use to wait for other processes. */
 
 import { sleep } from '../base/clock.js';
 import { isTenureError, TenureError } from '../base/errors.js';
@@ -8,20 +8,20 @@ import { Waits } from '../lease/observed-age.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
 
-/** After so many failures in a row, a call that would not wait fails. */
+/** After how many consecutive failures a call past its deadline rejects. */
 const FAILURES_BORNE = 3;
 
-/** How long one call waits, and why it has got nowhere so far. */
+/** The deadline and failure state of one waiting call. */
 export class Waiting {
-  /** The last failure, if requests fail now. */
+  /** The last failure, while requests are failing. */
   failure: TenureError | undefined;
-  /** Goes on even where a failure does not pass by itself: its cause may be repaired. */
+  /** Whether to retry permanent failures too, in case their cause is fixed. */
   keepsTrying = false;
   readonly #until: number;
-  /** The first version that was seen of each lease when the patience was over. */
+  /** The first version of each lease observed after the deadline. */
   readonly #seen = new Map<unknown, string>();
 
-  /** @param patienceMs for how long it waits for processes that live */
+  /** @param timeoutMs how long to wait for live holders */
   constructor(
     private readonly context: RecipeContext,
     readonly stop: Once,
@@ -30,16 +30,16 @@ export class Waiting {
     this.#until = context.clock.now().mono + patienceMs;
   }
 
-  /** What is left of its patience, in ms: 0 or less once that is over. */
+  /** The ms until the deadline; zero or less once it has passed. */
   leftMs(): number {
     return this.#until - this.context.clock.now().mono;
   }
 
   /**
-   * Whether to give up, because the processes that hold these leases live. One that looks dead is waited out, or a process that never
-   * stays for a whole lease could never have what the dead one has left.
+   * Whether to give up, because the deadline has passed and all holders are alive. A holder that appears dead is waited
+   * out; otherwise a process that never waits for a whole lease could never take over from a crashed one.
    *
-   * @param held each lease with what it is for
+   * @param held each lease, with a key that identifies it
    */
   isOver(held: readonly (readonly [unknown, LeaseRecord])[]): boolean {
     if (this.leftMs() > 0) return false;
@@ -48,26 +48,26 @@ export class Waiting {
       const version = versionKey(record);
       const first = this.#seen.get(what) ?? version;
       this.#seen.set(what, first);
-      // A hint: two clocks are compared. If it is wrong, the next heartbeat tells.
+      // This compares two clocks, so it is only a hint. If it is wrong, the next heartbeat corrects it.
       return Math.abs(wall - record.renewedAt) <= record.leaseMs || first !== version;
     });
     return live.every(Boolean);
   }
 
-  /** What a call rejects with that was stopped: the reason for that, or the failure that has kept it from its end. */
+  /** The rejection of a cancelled call: the abort reason, or the failure that kept the call from completing. */
   ended(what: string, reason: unknown): unknown {
     const { failure } = this;
     if (failure === undefined) return reason;
     const how = reason instanceof Error ? `${reason.name}: ${reason.message}` : String(reason);
-    const message = `The waiting for ${what} has ended (${how}). The last failure: ${failure.message}`;
+    const message = `The wait for ${what} has ended (${how}). The last failure: ${failure.message}`;
     return new TenureError(failure.code, message, { cause: failure, details: { ...failure.details, reason } });
   }
 }
 
 /**
- * Calls `look` until it returns something else than `wait` (look again after a while) or `again` (look again now).
- * @returns undefined if the waiting was stopped first
- * @throws what does not pass by itself; any failure of a caller that would not wait
+ * Calls `poll` until it returns something other than `wait` (poll after a delay) or `again` (poll immediately).
+ * @returns undefined if the wait is cancelled first
+ * @throws a permanent failure, or repeated transient failures past the deadline
  */
 export async function lookUntil<T>(
   { clock, chance, timings, pollMs, onError }: RecipeContext,
@@ -82,7 +82,7 @@ export async function lookUntil<T>(
       failures = 0;
       if (found !== 'again') waiting.failure = undefined;
       if (found !== 'wait' && found !== 'again') return found;
-      // Not all at the same time, nor all in step with the one that holds it.
+      // Jitter keeps waiters out of step with each other and with the holder.
       if (found === 'wait') pauseMs = pollMs * (0.5 + chance.unit() / 2);
     } catch (error) {
       if (!isTenureError(error) || (error.code !== 'RequestFailed' && !waiting.keepsTrying)) throw error;

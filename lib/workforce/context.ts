@@ -1,4 +1,4 @@
-/** What every part of one pool is given. */
+/** The context that the components of one pool share. */
 import type { Limiter } from '../base/limiter.js';
 import type { ClusterContext } from '../cluster/context.js';
 import type { PlanStore } from './lanes/plan.js';
@@ -8,15 +8,15 @@ import type { TaskStore } from './tasks/store.js';
 export interface PoolContext {
   readonly cluster: ClusterContext;
   readonly pool: string;
-  /** For requests that each lane needs. */
+  /** Limits the requests that are sent once per lane. */
   readonly laneTurns: Limiter;
   readonly plans: PlanStore;
-  /** How many lanes the pool has. Makes the plan of a new pool. */
+  /** The number of lanes. Creates the plan if the pool is new. */
   readonly lanes: () => Promise<number>;
   readonly tasks: TaskStore;
   readonly groups: Groups;
-  /** Of each ordered group, the last `submit()` that is under way. */
+  /** The last `submit()` in flight for each ordered group. */
   readonly appending: Map<string, Promise<unknown>>;
-  /** The table of the tasks. */
+  /** The work table. */
   readonly tableName: string;
 }

@@ -1,5 +1,5 @@
 /**
- * The entry `tenure/workforce`: tasks, and parts of anything else, shared among the members of a cluster.
+ * `tenure/workforce`: distributes tasks or shards among the members of a cluster.
  * @module
  */
 

@@ -1,4 +1,4 @@
-/** A pool as people and metrics see it: which member has which lane, what waits there, and how a task stands. */
+/** Read-only views of a pool for operators and metrics: lane owners, backlogs and tasks. */
 
 import { TenureError } from '../base/errors.js';
 import { isLive } from '../cluster/member.js';
@@ -7,43 +7,43 @@ import { incarnationOf } from './lanes/plan.js';
 import { batchesOf } from './tasks/batches.js';
 import { MOST_READ, type Priority, readDue, type TaskRecord, type TaskState } from './tasks/store.js';
 
-/** One lane, as it is now. */
+/** The current state of a lane. */
 export interface LaneView {
   readonly number: number;
-  /** The id of the member that has it; undefined if none does. */
+  /** The id of the member that owns it, if any. */
   readonly owner: string | undefined;
-  /** Its owner was asked to give it back: it is about to move. */
+  /** Whether it has been revoked from its owner and is about to move. */
   readonly isMoving: boolean;
-  /** Its tasks that have not ended: waiting, delayed or running. */
+  /** The number of its unfinished tasks: waiting, delayed or running. */
   readonly open: number;
-  /** There may be more open tasks: they were not counted. Of an ordered group, only the first is. */
+  /** Whether `open` may be an undercount. Only the first task of an ordered group is counted. */
   readonly isMore: boolean;
-  /** For how long the oldest of them is due, in ms, also if it is running; 0 if none is due. */
+  /** For how many ms the oldest open task has been due, even if it is running; 0 if none is due. */
   readonly oldestMs: number;
 }
 
-/** One task, as it is now. */
+/** The current state of a task. */
 export interface TaskView {
   readonly key: string;
   readonly state: TaskState;
-  /** Of an open one. */
+  /** Only for an open task. */
   readonly priority?: Priority | undefined;
-  /** Of an open one: from when on it may be begun, in epoch ms. */
+  /** The earliest start of an open task, in epoch ms. */
   readonly dueAt?: number | undefined;
-  /** The id of the member that runs it, or has ended it; its incarnation if it has left. */
+  /** The id of the member that runs or ended the task, or its incarnation if it has left. */
   readonly worker?: string | undefined;
   /** How often its handler has thrown. */
   readonly tries: number;
-  /** How many workers have died at it, or lost it. */
+  /** How many workers crashed or lost the task while running it. */
   readonly deaths: number;
   readonly payload: unknown;
-  /** What its handler returned: of one that is `done`. */
+  /** The handler's return value, if the task is `done`. */
   readonly value?: unknown;
-  /** Why it failed last. */
+  /** The message of the last failure. */
   readonly error?: string | undefined;
 }
 
-/** How many lanes are looked at at a time. */
+/** The number of lanes queried concurrently. */
 const AT_A_TIME = 16;
 
 export async function lanesNow(context: PoolContext, most: number): Promise<LaneView[]> {
@@ -58,22 +58,21 @@ export async function lanesNow(context: PoolContext, most: number): Promise<Lane
   });
 }
 
-/** @returns undefined if there is no such task, or it was removed a week after its end */
+/** @returns undefined if the task does not exist, or expired a week after it ended */
 export async function taskNow(context: PoolContext, key: string): Promise<TaskView | undefined> {
   const [task, idOf] = await Promise.all([context.tasks.read(key), memberIds(context)]);
   return task && viewOf(task, idOf);
 }
 
-/** Tasks of one state: open ones in the order in which they are begun. */
+/** Tasks in one state. Open tasks are in the order in which they will start. */
 export interface TaskList {
   readonly tasks: readonly TaskView[];
-  /** There are more than were asked for. */
+  /** Whether there are more than requested. */
   readonly isMore: boolean;
-  /** One for each task that cannot be read. */
+  /** One error per malformed task. */
   readonly malformed: readonly TenureError[];
 }
 
-/** @param most so many of them */
 export async function openTasks(context: PoolContext, most: number): Promise<TaskList> {
   const plan = await context.plans.read();
   const found = await inTurns([...(plan?.lanes.keys() ?? [])], (lane) =>
@@ -83,7 +82,7 @@ export async function openTasks(context: PoolContext, most: number): Promise<Tas
   return listed(context, 'open', places.sort(), most);
 }
 
-/** Those that are kept: a week. The last first. */
+/** The tasks that died within the last week, newest first. */
 export async function deadTasks(context: PoolContext, most: number): Promise<TaskList> {
   return listed(context, 'dead', await context.tasks.dead(0, most + 1), most);
 }
@@ -100,13 +99,13 @@ async function listed(
   let isMore = due.length > most;
   for (const batch of batchesOf(due.slice(0, most), MOST_READ)) {
     const found = await context.tasks.readAll(batch.map((one) => readDue(one).key));
-    isMore ||= found.size < batch.length; // the table was busy
+    isMore ||= found.size < batch.length; // the read was throttled
     for (const task of found.values()) {
       if (task instanceof TenureError) malformed.push(task);
       else if (task !== undefined) records.push(task);
     }
   }
-  // The index is a little behind: what has ended since is left out.
+  // The index lags, so drop tasks whose state has changed since.
   const tasks = records.filter(({ state }) => state === wanted).map((task) => viewOf(task, idOf));
   return { tasks, isMore, malformed };
 }
@@ -123,7 +122,7 @@ function viewOf(task: TaskRecord, idOf: (worker: string) => string | undefined):
   };
 }
 
-/** What is no JSON is shown as it is: others have written it. */
+/** Parses JSON. Anything else was written by another program, and is returned as it is. */
 export function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -132,7 +131,7 @@ export function parsed(text: string): unknown {
   }
 }
 
-/** By the names of workers, the ids of those that are members. */
+/** Returns a lookup from a worker's name to its member's id. */
 async function memberIds({ cluster }: PoolContext): Promise<(worker: string) => string | undefined> {
   const { entries } = await cluster.store.list();
   const ids = new Map(entries.filter(isLive).map(({ incarnation, id }) => [incarnation, id]));

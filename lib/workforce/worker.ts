@@ -1,4 +1,4 @@
-/** One worker of a pool, from its first lane to the last. */
+/** A worker of a pool: it holds lanes, and campaigns to be the pool's assigner. */
 
 import { Latch, type Once } from '../base/latch.js';
 import { wholeMs } from '../base/option-checks.js';
@@ -10,13 +10,13 @@ import type { PoolContext } from './context.js';
 import { Dealer } from './lanes/assigner.js';
 import type { LaneHolder } from './lanes/holder.js';
 
-/** The leader's lease is no longer than this, in ms: without a leader, no lane moves. */
+/** The upper bound of the assigner's lease. No lane moves while there is no assigner. */
 const LEADER_LEASE_MS = 10_000;
 
-/** The election whose leader deals the lanes of a pool. Every worker stands. */
+/** The name of the election whose leader assigns a pool's lanes. Every worker is a candidate. */
 export const dealerOf = (cluster: string, pool: string): string => `work.${cluster}.${pool}`;
 
-/** This process at work in a pool. Made by `Workforce.work` and `Workforce.own`. */
+/** This process's worker in a pool, returned by `Workforce.work` and `Workforce.own`. */
 export class Worker implements AsyncDisposable {
   readonly #stop = new Latch();
   readonly #election: Election;
@@ -24,8 +24,8 @@ export class Worker implements AsyncDisposable {
   #closing: Promise<void> | undefined;
 
   /**
-   * @internal Made by a workforce alone.
-   * @param run what goes on beside, until it is stopped
+   * @internal Created by `Workforce`.
+   * @param run runs alongside the lane holder until it is stopped
    */
   constructor(
     private readonly context: PoolContext,
@@ -36,21 +36,21 @@ export class Worker implements AsyncDisposable {
   ) {
     this.#election = standForDealing(context, member);
     const holding = holder.run(this.#stop);
-    void holding.then(() => this.close()).then(ended); // also where this process is a member no more
+    void holding.then(() => this.close()).then(ended); // also when the membership ends
     this.#working = Promise.all([holding, run(this.#stop)]);
   }
 
-  /** The numbers of the lanes that this process has now, by its own clock. */
+  /** The lanes that this worker currently owns, judged by its own clock. */
   get lanes(): number[] {
     return this.holder.lanes.map(({ number }) => number);
   }
 
   /**
-   * Begins nothing more, and resolves when what is running has ended and its lanes are given back. Idempotent; never rejects.
+   * Stops taking work, and resolves when running work has ended and the lanes are released. Idempotent; never rejects.
    *
-   * @param options.graceMs what is still running after that is aborted by its `signal`. A task whose handler then throws is handed
-   *   back, as if it had not been begun. Default: it is waited for
-   * @throws TenureError `BadOption` for `graceMs`: 0 to 900 000
+   * @param options.graceMs the time after which running work is aborted through its `signal`. A task whose handler then
+   * throws is handed back without counting as a failure. Default: wait indefinitely
+   * @throws TenureError `BadOption` unless `graceMs` is 0 to 900,000
    * @example process.once('SIGTERM', () => worker.close({ graceMs: 20_000 }));
    */
   close({ graceMs }: { graceMs?: number | undefined } = {}): Promise<void> {
@@ -79,7 +79,7 @@ function standForDealing(context: PoolContext, { id }: Membership): Election {
   const healthCheck = () => dealer.isWell();
   const election = new Election(
     { name, tableName, client, id, leaseMs, drift: timings.drift, healthCheck },
-    lent === undefined ? { clock, chance, store: leaseAt(electionPlace(name)) } : {}, // as the cluster: simulated, or not
+    lent === undefined ? { clock, chance, store: leaseAt(electionPlace(name)) } : {}, // simulated if the cluster is
   );
   election.on('error', (error) => emitter.emit('error', error));
   void election.run((leadership) => dealer.run(leadership));

@@ -1,4 +1,4 @@
-/** The face of a pool, as users call it. It checks what comes in and wires the parts; they do the work. */
+/** The public `Workforce` class, which validates input and wires the components together. */
 
 import { show, TenureError } from '../base/errors.js';
 import { firstOf, Latch, type Once } from '../base/latch.js';
@@ -25,49 +25,57 @@ import { checkTaskKey, type SubmitOptions, type Submitted, submit, submitAll } f
 import { withTimeLimit } from './tasks/time-limit.js';
 import { Worker } from './worker.js';
 
-/** The options of a {@link Workforce}. Only `cluster`, `name` and `tableName` are needed. */
+/** Options of a {@link Workforce}. Only `cluster`, `name` and `tableName` are required. */
 export interface WorkforceOptions {
   /** The cluster whose members do the work. It stays open when the workforce is closed. */
   readonly cluster: Cluster;
-  /** The name of the pool: letters, digits, `_`, `-`. With the name of the cluster it has 58 of them at most. */
+  /** The name of the pool: letters, digits, `_` and `-`. At most 58 characters together with the cluster's name. */
   readonly name: string;
-  /** The DynamoDB table of the tasks, or its ARN: another than that of the leases. {@link createWorkTable} makes one. */
+  /**
+   * The name or ARN of the work table, which must differ from the cluster's table. {@link createWorkTable} creates one.
+   */
   readonly tableName: string;
   /**
-   * Into how many parts the work is divided: 1 to 1 024. No more members than that have work. It is fixed when the pool is first used;
-   * later another number is refused. Default 64, or what the pool has.
+   * The number of lanes, 1 to 1,024, which is also the maximum number of active workers. It is fixed on the pool's
+   * first use, and a different value is rejected later. Default: the pool's value, or 64 for a new pool.
    */
   readonly lanes?: number | undefined;
   /**
-   * Lanes move when workers come. A task that is running then may go on for so long, in ms: from half the cluster's `leaseMs` to
-   * 900 000. After that it is begun anew by another worker. Meanwhile nothing new is begun on its lane. It is fixed like `lanes`.
-   * Default: the cluster's `leaseMs` (30 000).
+   * For how long a running task may continue after its lane is revoked for rebalancing, in ms: from half the cluster's
+   * `leaseMs` to 900,000. The task then restarts on another worker. No new task starts on the lane meanwhile. Fixed on
+   * first use, like `lanes`. Default: the cluster's `leaseMs` (30,000).
    */
   readonly drainMs?: number | undefined;
 }
 
-/** How `Workforce.work` works. */
+/** Options of {@link Workforce.work}. */
 export interface WorkOptions {
-  /** How many tasks this process runs at a time: 1 to 1 000. Default 10. */
+  /** The number of tasks that this process runs concurrently: 1 to 1,000. Default 10. */
   readonly concurrency?: number | undefined;
-  /** After so many ms a try counts as failed: its `signal` aborts, and its handler is not waited for. Up to a day. Default: no limit. */
+  /**
+   * The time limit of one attempt, in ms, up to a day. The attempt then fails and its `signal` aborts, without waiting
+   * for the handler. Default: no limit.
+   */
   readonly timeoutMs?: number | undefined;
 }
 
-/** Where waiting for results ends. */
+/** Options of {@link Workforce.result} and {@link Workforce.gather}. */
 export interface WaitOptions {
-  /** Ends the waiting, not the tasks. Default: only {@link Workforce.close} does. */
+  /** Cancels the wait, but not the tasks. Default: wait until {@link Workforce.close}. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The limit of a request with its second try, in ms. */
+/** The timeout of a request, including its retry. */
 const REQUEST_TIMEOUT_MS = 3_000;
-/** Requests at a time. A thousand would time each other out, and the heartbeats too. Lanes leave room for what is running. */
+/**
+ * Limits on requests in flight. A thousand at once would time out, and so would heartbeats. The lower limit for lanes
+ * leaves capacity for running tasks.
+ */
 const AT_A_TIME = { tasks: 64, lanes: 32 };
 
 /**
- * A pool of work that the members of a cluster share. A leader that they elect deals its lanes to them; each lane has one member at a
- * time. Each task has one result, whichever process dies. Making it sends nothing.
+ * A pool of work shared by the members of a cluster. An elected worker assigns each lane to one member at a time. Tasks
+ * run at least once, and each result is recorded exactly once. The constructor sends no request.
  *
  * @example
  * await using pool = new Workforce({ cluster, name: 'invoices', tableName: 'tenure-work' });
@@ -85,8 +93,8 @@ export class Workforce implements AsyncDisposable {
 
   /**
    * @param options see {@link WorkforceOptions}
-   * @param client reaches both tables; for simulations and tests
-   * @throws TenureError `BadOption`: what was expected, what came, what to do
+   * @param client replaces the client of both tables, for simulations and tests
+   * @throws TenureError `BadOption` for an invalid option
    */
   constructor(options: WorkforceOptions, client?: Sender) {
     checkKeys('A Workforce', options, ['cluster', 'name', 'tableName', 'lanes', 'drainMs']);
@@ -94,10 +102,10 @@ export class Workforce implements AsyncDisposable {
     const cluster = options.cluster?.context;
     if (cluster === undefined) throw bad('`cluster`', 'a Cluster', options.cluster);
     if (typeof name !== 'string' || !/^[A-Za-z0-9_-]+$/.test(name) || cluster.name.length + name.length > 58) {
-      throw bad('`name`', 'letters, digits, `_` or `-`: with the name of the cluster 58 at most', name);
+      throw bad('`name`', 'letters, digits, `_` or `-`, at most 58 together with the name of the cluster', name);
     }
     if (typeof tableName !== 'string' || !isTableName(tableName) || tableName === cluster.tableName) {
-      throw bad('`tableName`', 'the name or ARN of a DynamoDB table, and not that of the cluster', tableName);
+      throw bad('`tableName`', 'the name or ARN of a DynamoDB table other than the table of the cluster', tableName);
     }
     if (lanes !== undefined) wholeNumber('lanes', lanes, 1, 1024);
     if (drainMs !== undefined) wholeMs('drainMs', drainMs, Math.ceil(cluster.timings.leaseMs / 2), MAX_LEASE_MS);
@@ -127,12 +135,13 @@ export class Workforce implements AsyncDisposable {
   }
 
   /**
-   * Submits a task. What fails is tried again, so that there is one task however often the answer is lost. With a `key` of your own
-   * you may do so too.
+   * Submits a task. Transient failures are retried without creating duplicates. If you pass a `key`, your own retries
+   * are idempotent too.
    *
-   * @param payload what the handler is given: 8 KB of JSON at most
+   * @param payload the handler's input: at most 8 KB of JSON
    * @param options see {@link SubmitOptions}
-   * @throws TenureError `BadOption`, `RecordTooLarge`, `RequestFailed` if its outcome is unknown, or a permanent failure
+   * @throws TenureError `BadOption`, `RecordTooLarge`, `RequestFailed` if the outcome is unknown, or a permanent
+   * failure
    * @example const { key, created } = await pool.submit({ invoice: 17 }, { key: 'invoice-17', priority: 1 });
    */
   async submit(payload: unknown, options: SubmitOptions = {}): Promise<Submitted> {
@@ -140,10 +149,10 @@ export class Workforce implements AsyncDisposable {
   }
 
   /**
-   * Submits many tasks, and returns their keys: for {@link gather}, here or in another process.
+   * Submits many tasks in batches. Returns their keys, which any process can pass to {@link gather}.
    *
-   * @param tasks an array is checked before the first task is sent; any other iterable as it is read
-   * @throws TenureError as {@link submit}. After `RequestFailed` some may have been submitted
+   * @param tasks an array is validated before anything is sent; any other iterable is validated as it is consumed
+   * @throws TenureError as {@link submit}. After `RequestFailed`, some tasks may have been submitted
    * @example const keys = await pool.scatter(pages.map((page) => ({ payload: page })));
    */
   async scatter(tasks: Iterable<{ payload: unknown } & SubmitOptions>): Promise<string[]> {
@@ -151,9 +160,10 @@ export class Workforce implements AsyncDisposable {
   }
 
   /**
-   * Waits until a task has ended. Each poll costs half a read unit.
+   * Waits for a task's result. Each poll costs half a read unit.
    *
-   * @throws TenureError `BadOption` if there is no such task, or a permanent failure; `Closed`; or the reason of `signal`
+   * @throws TenureError `BadOption` if the task does not exist, `Closed`, or a permanent failure. Rejects with the
+   * reason of `signal` if that aborts.
    * @example const { state, value, error } = await pool.result('invoice-17', { signal: AbortSignal.timeout(60_000) });
    */
   async result(key: string, options: WaitOptions = {}): Promise<TaskResult> {
@@ -162,7 +172,7 @@ export class Workforce implements AsyncDisposable {
   }
 
   /**
-   * The results of many tasks, in the order of their keys.
+   * Yields the results of many tasks, in the order of `keys`.
    *
    * @throws TenureError as {@link result}
    * @example for await (const { key, state, value } of pool.gather(keys)) console.log(key, state, value);
@@ -174,7 +184,7 @@ export class Workforce implements AsyncDisposable {
     try {
       yield* resultsOf(this.#context, keys, stop);
     } finally {
-      left.set(); // the consumer may have gone
+      left.set(); // the consumer may have stopped iterating
       stop.release();
     }
     if (signal?.aborted) throw signal.reason;
@@ -182,9 +192,9 @@ export class Workforce implements AsyncDisposable {
   }
 
   /**
-   * Cancels a task. A worker that runs it is not interrupted, but its result is refused.
-   * @returns false if it has ended in another way, or does not exist
-   * @throws TenureError `RequestFailed` if its outcome is unknown: cancel it again
+   * Cancels a task. A running handler is not interrupted, but its result is rejected.
+   * @returns false if the task ended in another way or does not exist
+   * @throws TenureError `RequestFailed` if the outcome is unknown, in which case it is safe to retry
    */
   async cancel(key: string): Promise<boolean> {
     const now = this.#context.cluster.clock.now().wall;
@@ -193,11 +203,11 @@ export class Workforce implements AsyncDisposable {
   }
 
   /**
-   * Runs tasks in this process until it is closed, or no member any more. A task may be begun more than once, when a worker dies or
-   * loses its lane; it has one result all the same. `task.fence` makes your own writes as safe.
+   * Runs tasks in this process until the worker is closed or the membership ends. A task may start more than once, if a
+   * worker crashes or loses its lane, but has exactly one result. Use `task.fence` to protect your own writes.
    *
-   * @param member this process as a member of the cluster: what `cluster.join()` gave
-   * @param handler does one task; see {@link Handler}
+   * @param member the membership returned by `cluster.join()`
+   * @param handler runs one task; see {@link Handler}
    * @throws TenureError `BadOption` or `Closed`
    * @example
    * await using worker = pool.work(me, async ({ payload, signal }) => print(payload, { signal }), { concurrency: 4 });
@@ -212,11 +222,11 @@ export class Workforce implements AsyncDisposable {
   }
 
   /**
-   * Owns lanes themselves, without tasks: the parts of anything else of which each must have one owner. It costs no heartbeats but
-   * the member's. A pool has either this or tasks.
+   * Owns lanes directly, as shards that each need exactly one owner. It needs no heartbeats beyond the member's. Use a
+   * pool either for this or for tasks, not both.
    *
    * @param member as for {@link work}
-   * @param work runs for each lane that this process has; see {@link LaneWork}
+   * @param work runs for each lane that this process owns; see {@link LaneWork}
    * @throws TenureError `BadOption` or `Closed`
    * @example
    * await using shards = pool.own(me, async ({ number, signal, fence }) => {
@@ -233,11 +243,11 @@ export class Workforce implements AsyncDisposable {
   }
 
   /**
-   * The lanes as they are now, for people and metrics: which member has each, and what is open there. It reads the plan, the members
-   * and the index of each lane.
+   * Lists the lanes with their owners and backlogs, for operators and metrics. It reads the plan, the members and each
+   * lane's index.
    *
-   * @param options.most of each lane it counts about so many tasks, and no further: 1 to 1 000. Default 100
-   * @returns none if the pool was never used
+   * @param options.max roughly how many tasks to count per lane: 1 to 1,000. Default 100
+   * @returns an empty list if the pool has never been used
    * @throws TenureError `BadOption`, `RequestFailed`, or a permanent failure
    * @example const idle = (await pool.lanes()).filter(({ owner }) => owner === undefined).length;
    */
@@ -246,7 +256,10 @@ export class Workforce implements AsyncDisposable {
     return lanesNow(this.#open(), wholeNumber('most', options.most ?? 100, 1, 1000));
   }
 
-  /** Ends all work and waiting, and closes the connections. Once it has resolved, calls fail with `Closed`. Idempotent; never throws. */
+  /**
+   * Closes all workers, ends all waits and closes the connections. Once it resolves, calls fail with `Closed`.
+   * Idempotent; never throws.
+   */
   close(): Promise<void> {
     this.#closed.set();
     this.#closing ??= Promise.all([...this.#workers].map((worker) => worker.close())).then(() => {
@@ -261,7 +274,7 @@ export class Workforce implements AsyncDisposable {
     return this.close();
   }
 
-  /** Open until the last handler has ended: it may submit what follows from its task. */
+  /** The pool stays open until the last handler ends, because a handler may submit follow-up tasks. */
   #open(): PoolContext {
     if (this.#hasEnded) throw this.#closedError();
     return this.#context;
@@ -275,22 +288,26 @@ export class Workforce implements AsyncDisposable {
 
   #checkWork(member: Membership, work: unknown): void {
     if (this.#closed.isSet) throw this.#closedError();
-    if (!(member?.signal instanceof AbortSignal)) throw bad('`member`', 'what cluster.join() gave', member);
+    if (!(member?.signal instanceof AbortSignal))
+      throw bad('`member`', 'a membership returned by cluster.join()', member);
     const { name } = this.#context.cluster;
     if (member.clusterName !== name) throw bad('The cluster of `member`', show(name), member.clusterName);
     if (typeof work !== 'function') throw bad('The work', 'a function', work);
   }
 
   #closedError(): TenureError {
-    return new TenureError('Closed', `The workforce of pool ${show(this.#context.pool)} is closed: make a new one.`);
+    return new TenureError(
+      'Closed',
+      `The workforce of pool ${show(this.#context.pool)} is closed. Create a new Workforce.`,
+    );
   }
 }
 
 /**
- * The pools of a cluster: those that were ever used.
+ * Lists every pool that has been used in a cluster.
  *
- * @param cluster where its members work
- * @returns of each its name, and the table of its tasks
+ * @param cluster the cluster of the pools' workers
+ * @returns the name and work table of each pool
  * @throws TenureError `RequestFailed`, or a permanent failure
  * @example const pools = (await listPools(cluster)).map((pool) => new Workforce({ cluster, ...pool }));
  */

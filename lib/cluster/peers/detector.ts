@@ -1,7 +1,7 @@
 /**
- * Failure detection by random peers: SWIM, with the local health of Lifeguard. In each period a member pings one other, each in its
- * turn. If that does not answer, three more are asked to ping it. If none of them reaches it either, it is suspected. Pure but for what
- * it is given: a clock, chance, and a way to send.
+ * The SWIM failure detector, with Lifeguard's local health. In each period a member pings the next peer. If that peer
+ * does not answer, three helpers ping it indirectly, and if they fail too, it is suspected. The clock, randomness and
+ * transport are injected.
  */
 
 import type { Clock } from '../../base/clock.js';
@@ -11,17 +11,17 @@ import { SETTINGS, type Settings } from './settings.js';
 import { Suspicions } from './suspicions.js';
 import { MOST_RUMORS } from './wire.js';
 
-/** The parts of a period after which others are asked, and after which those that were asked give up. */
+/** Fractions of a period: when indirect probes start, and when a helper gives up. */
 const ASK_AFTER = 0.5;
 const GIVE_UP_AFTER = 0.4;
-/** So many indirect pings are under way at a time. */
+/** The maximum number of indirect pings in flight. */
 const MOST_INDIRECT = 64;
 
 export interface DetectorEffects {
   readonly clock: Clock;
   readonly chance: Pick<Chance, 'unit'>;
   readonly send: (to: PeerKey, address: string, message: Message) => void;
-  /** Nobody reaches this member, and it has not refuted that in time; or, `on: false`, it has done so later. */
+  /** Called when a member fails to refute a suspicion in time, and with `on: false` when it does so later. */
   readonly unreachable: (key: PeerKey, on: boolean) => void;
 }
 
@@ -31,33 +31,35 @@ interface Probe {
   /** Monotonic ms. */
   readonly at: number;
   isAnswered: boolean;
-  /** Those that were asked to ping the target, and have not said that they are there. */
+  /** Helpers that were asked to ping the target and have not responded. */
   silentHelpers: number;
-  /** Any others were asked. */
+  /** Whether any helper was asked. */
   hasHelpers: boolean;
 }
 
-/** A ping for another member, which has asked for it. */
+/** A ping sent on behalf of another member. */
 interface IndirectPing {
   readonly asker: PeerKey;
   readonly address: string;
-  /** The number of the asker's probe. */
+  /** The requester's probe number. */
   readonly probe: number;
   readonly cancel: () => void;
 }
 
 export class Detector {
   readonly #suspicions: Suspicions;
-  /** The members in the order in which they are probed. */
   #turns: PeerKey[] = [];
   #turn = 0;
   #probes = 0;
   #probe: Probe | undefined;
-  /** By the numbers of these pings. */
+  /** By the number of the indirect ping. */
   readonly #indirect = new Map<number, IndirectPing>();
-  /** When any other member last answered: monotonic ms. */
+  /** The monotonic time of the last response from any member. */
   #answeredAt = Number.NEGATIVE_INFINITY;
-  /** 0: well. The worse it is, the more time this member gives the others: it may be slow itself. */
+  /**
+   * Lifeguard's local health, where 0 is healthy. A higher value lengthens timeouts, because this member may be the
+   * slow one.
+   */
   #health = 0;
   readonly #timers = { round: () => {}, ask: () => {} };
 
@@ -74,7 +76,7 @@ export class Detector {
     return this.#health;
   }
 
-  /** True if this member is not to get requests: a hint, which may be wrong. */
+  /** Whether to route requests away from this member. Only a hint. */
   isSuspected(key: PeerKey): boolean {
     return this.#suspicions.isSuspected(key) && !this.#suspicions.isCutOff;
   }
@@ -82,7 +84,7 @@ export class Detector {
   add(key: PeerKey, address: string): void {
     const isNew = key !== this.me && this.#suspicions.addressOf(key) === undefined;
     this.#suspicions.add(key, address);
-    // At random, so that the others do not all come to it at the same time.
+    // Insert at a random position, so that the members do not all probe the newcomer at once.
     if (isNew) this.#turns.splice(Math.floor(this.effects.chance.unit() * (this.#turns.length + 1)), 0, key);
   }
 
@@ -104,10 +106,10 @@ export class Detector {
     this.#timers.ask();
     for (const { cancel } of this.#indirect.values()) cancel();
     this.#indirect.clear();
-    this.#suspicions.withdraw(); // nobody would take a report back later
+    this.#suspicions.withdraw(); // nobody would withdraw the reports later
   }
 
-  /** @param address where it came from: the registry may not have shown its sender yet */
+  /** @param address the datagram's source, since the membership log may not have shown the sender yet */
   hear(from: PeerKey, address: string, { what, probe, target, rumors }: Message): void {
     for (const rumor of rumors) this.#suspicions.hear(rumor);
     if (what === 'ping') this.#send(from, address, { what: 'ack', probe });
@@ -119,7 +121,7 @@ export class Detector {
     this.#answeredAt = this.effects.clock.now().mono;
     if (what === 'ack' && this.#indirect.has(number)) this.#answerAsker(number, 'ack');
     const probe = this.#probe;
-    if (probe?.number !== number) return; // for another member, or too late
+    if (probe?.number !== number) return; // for an indirect ping, or too late
     if (what === 'ack') probe.isAnswered = true;
     else probe.silentHelpers -= 1;
   }
@@ -144,7 +146,7 @@ export class Detector {
     this.#timers.ask = clock.after(periodMs * ASK_AFTER, () => this.#askOthers(probe));
   }
 
-  /** Each has its turn once, in an order that is drawn anew: so none is forgotten for long. */
+  /** Round-robin in an order that is reshuffled on each pass, which bounds the time between two probes of a member. */
   #next(): PeerKey | undefined {
     if (this.#turn >= this.#turns.length) {
       this.#turn = 0;
@@ -157,7 +159,7 @@ export class Detector {
 
   #askOthers(probe: Probe): void {
     if (probe.isAnswered || this.#suspicions.addressOf(probe.target) === undefined) return;
-    this.#ping(probe.target, probe.number); // the first one may have been lost
+    this.#ping(probe.target, probe.number); // the first ping may have been lost
     const helpers = this.#helpers(probe.target);
     probe.silentHelpers = helpers.length;
     probe.hasHelpers = helpers.length > 0;
@@ -167,7 +169,7 @@ export class Detector {
     }
   }
 
-  /** Some that are not suspected, at random. */
+  /** Picks random helpers that are not suspected. */
   #helpers(target: PeerKey): PeerKey[] {
     const helpers = new Set<PeerKey>();
     for (let tries = 0; tries < 5 * this.settings.helpers && helpers.size < this.settings.helpers; tries += 1) {
@@ -177,7 +179,7 @@ export class Detector {
     return [...helpers];
   }
 
-  /** @param stoodStill this process did: the answers may wait to be read */
+  /** @param wasPaused whether this process was paused, so that responses may still be unread */
   #judge(stoodStill: boolean): void {
     const probe = this.#probe;
     this.#probe = undefined;
@@ -187,9 +189,9 @@ export class Detector {
       this.#suspicions.answered(probe.target);
       return;
     }
-    // Those that were asked and did not even say that they are there: this member may be the one that is slow, or cut off.
+    // Helpers that did not even send a nack suggest that this member is the slow or isolated one.
     this.#worsen(probe.hasHelpers ? probe.silentHelpers : 1);
-    // One that nobody answers is cut off itself, even if their pings reach it.
+    // A member that gets no response from anyone is isolated itself, even if their pings reach it.
     const isDeaf = probe.hasHelpers && this.#answeredAt < probe.at;
     if (!stoodStill && !isDeaf) this.#suspicions.suspect(probe.target);
   }

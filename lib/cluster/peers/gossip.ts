@@ -3,17 +3,17 @@ import type { PeerKey, Rumor } from './message.js';
 
 interface Passed {
   readonly rumor: Rumor;
-  /** How often it is still to be sent. */
+  /** The remaining number of transmissions. */
   readonly left: number;
 }
 
 export class Gossip {
-  /** Those that were not sent yet go first: so news is quick, however much there is. */
+  /** Unsent rumors. They go first, so that news spreads quickly however long the queue is. */
   readonly #fresh = new Map<PeerKey, Passed>();
-  /** Those that were sent last are at the end. */
+  /** Least recently sent first. */
   readonly #sent = new Map<PeerKey, Passed>();
 
-  /** @param times how often it is sent */
+  /** @param times the number of transmissions */
   say(rumor: Rumor, times: number): void {
     this.forget(rumor.about);
     this.#fresh.set(rumor.about, { rumor, left: times });
@@ -28,7 +28,7 @@ export class Gossip {
     this.#sent.delete(about);
   }
 
-  /** The next ones to send, at most so many. */
+  /** Takes the next rumors to send. */
   take(most: number): Rumor[] {
     const taken: Passed[] = [];
     for (const queue of [this.#fresh, this.#sent]) {

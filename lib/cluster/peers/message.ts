@@ -1,34 +1,34 @@
-/** What peers say to each other. The words are those of SWIM; see docs/peers.md. */
+/** The messages that peers exchange, as in SWIM; see docs/internals/cluster.md. */
 
-/** A registration, as datagrams name it: the beginning of the hash of its incarnation. */
+/** Identifies a registration in datagrams: a prefix of the hash of its incarnation. */
 export type PeerKey = string;
 
-/** What is said of a member, by another one or by itself. */
+/** A piece of gossip about a member's state. */
 export interface Rumor {
   readonly about: PeerKey;
-  /** It did not answer; or, only from itself: it is there. */
+  /** `there` is SWIM's "alive", which only the member itself originates. */
   readonly is: 'suspected' | 'there';
   /**
-   * How often the member had refuted a suspicion by then (the incarnation number of SWIM). Only the member itself raises it, so what
-   * is said of a higher one is newer.
+   * The member's refutation count (SWIM's incarnation number). Only the member itself increments it, so a rumor with a
+   * higher count is newer.
    */
   readonly refuted: number;
-  /** The member that says so first. */
+  /** The member that originated the rumor. */
   readonly by: PeerKey;
 }
 
 export interface Message {
   /**
-   * `ping`: answer me. `ack`: I am there, or the one that you asked me for is. `ask`: ping another one for me. `nack`: that one has not
-   * answered, but I am there.
+   * `ack` answers a `ping`, directly or through a helper. `ask` requests an indirect ping (SWIM's ping-req), and `nack`
+   * is the helper's response when its target did not answer.
    */
   readonly what: 'ping' | 'ack' | 'ask' | 'nack';
-  /** Which probe of the one that probes this belongs to. */
+  /** The prober's sequence number for this probe. */
   readonly probe: number;
-  /** Only of an `ask`: the one to ping. */
+  /** For `ask`, the member to ping. */
   readonly target?: PeerKey | undefined;
   readonly rumors: readonly Rumor[];
 }
 
-/** The highest number of refutations: it cannot be suspected any more, so a refutation always has a number left. */
+/** A member with this refutation count cannot be suspected, so a refutation can always increment the count. */
 export const MOST_REFUTED = 0xffff_ffff;

@@ -2,17 +2,17 @@
 import type { Message, PeerKey } from './message.js';
 import { open, seal } from './wire.js';
 
-/** How many datagrams were dropped, and why. */
+/** The numbers of dropped datagrams, by reason. */
 export interface DroppedDatagrams {
-  /** Not a datagram of this version. */
+  /** Not in this version's format. */
   readonly malformed: number;
-  /** For another process, or without the secret of this cluster. */
+  /** Addressed to another process, or not signed with this cluster's secret. */
   readonly foreign: number;
-  /** Seen before, or overtaken by a later one of the same sender. */
+  /** Duplicated, or overtaken by a later datagram from the same sender. */
   readonly repeated: number;
 }
 
-/** Of so many senders the last number is known. It is more than a cluster has members. */
+/** For how many senders the last sequence number is remembered. It exceeds the size of any cluster. */
 const MOST_SENDERS = 4_096;
 
 export class Mail {
@@ -20,8 +20,8 @@ export class Mail {
   readonly #heard = new Map<PeerKey, number>();
 
   /**
-   * @param secret known to the members of this cluster alone
-   * @param dropped is counted up
+   * @param secret known only to the members of this cluster
+   * @param dropped counters, incremented in place
    */
   constructor(
     readonly me: PeerKey,
@@ -34,7 +34,7 @@ export class Mail {
     return seal(this.secret, { to, from: this.me, number: this.#number, message });
   }
 
-  /** Undefined for what is dropped. */
+  /** Undefined if the datagram is dropped. */
   open(bytes: Buffer): { readonly from: PeerKey; readonly message: Message } | undefined {
     const envelope = open(this.secret, this.me, bytes);
     if (typeof envelope === 'string') {
@@ -46,7 +46,7 @@ export class Mail {
       this.dropped.repeated += 1;
       return undefined;
     }
-    this.#heard.delete(from); // the one that was heard last is at the end
+    this.#heard.delete(from); // moves the sender to the end of the LRU order
     this.#heard.set(from, number);
     if (this.#heard.size > MOST_SENDERS) this.#heard.delete(this.#heard.keys().next().value!);
     return { from, message };

@@ -1,8 +1,9 @@
 /**
- * One member among its peers: its socket, the others as the registry shows them, and what it holds of them.
+ * Connects a member's failure detector to its socket and to the membership log.
  *
- * **This is a source of hints, and of nothing else.** `discover()` leaves out the members that they suspect, and those get no new lane. They never
- * end a lease or shorten it, expire no member, and free no lane: two owners would come of it. Only the table decides that.
+ * **Peers only produce hints.** A suspected member is skipped by `discover()` and gets no new lanes. Suspicion never
+ * ends or shortens a lease, expires a member or frees a lane, because that could give a lane two owners. Only the table
+ * decides those.
  */
 
 import { show, TenureError } from '../../base/errors.js';
@@ -20,39 +21,39 @@ import { type DroppedDatagrams, Mail } from './outbox.js';
 import { SETTINGS } from './settings.js';
 import { peerKey } from './wire.js';
 
-/** What a member has found out about the others by itself. */
+/** The state of a member's failure detector. */
 export interface PeersReport {
-  /** Where the others reach this member by UDP. */
+  /** The UDP address at which peers reach this member. */
   readonly address: string;
-  /** The members that do not answer at present: hints, which may be wrong. */
+  /** The members that currently appear unresponsive. This may be wrong. */
   readonly suspected: readonly Member[];
-  /** How slow this member seems to be itself: 0 (well) to 8. The slower, the more time it gives the others. */
+  /** Local health, from 0 (healthy) to 8. A member that appears slow itself gives the others more time to respond. */
   readonly health: number;
-  /** How many datagrams have come from other members. */
+  /** The number of datagrams accepted from other members. */
   readonly heard: number;
-  /** How many were not believed, and why. */
+  /** The numbers of dropped datagrams, by reason. */
   readonly dropped: DroppedDatagrams;
 }
 
-/** After so many periods without any datagram, it says that something is wrong with the network. */
+/** After how many periods without any datagram a network problem is reported. */
 const DEAF_PERIODS = 15;
 
 export class Peers {
   readonly #socket: UdpSocket;
   readonly #stop = new Latch();
-  /** Those that have peers, by their keys. */
+  /** The members that use peers. */
   readonly #members = new Map<PeerKey, Member>();
-  /** By incarnation: `discover()` asks for every member, and hashes take time. */
+  /** A cache by incarnation, because `discover()` checks every member and hashing is slow. */
   readonly #keys = new Map<string, PeerKey>();
   #incarnation = '';
   #secret: string | undefined;
-  /** Of the present registration. */
+  /** Belongs to the current registration. */
   #now: { readonly mail: Mail; readonly detector: Detector } | undefined;
   #heard = 0;
   #isExpecting = false;
   readonly #dropped = { malformed: 0, foreign: 0, repeated: 0 };
 
-  /** Undefined if it cannot listen: an `error` event says why, and the member does without peers. */
+  /** Returns undefined and emits an `error` event if the socket cannot be opened. */
   static async open(context: ClusterContext, options: WakeOptions): Promise<Peers | undefined> {
     let peers: Peers | undefined;
     try {
@@ -63,8 +64,8 @@ export class Peers {
       peers = new Peers(context, socket);
     } catch (cause) {
       const message =
-        `A member of cluster ${show(context.name)} cannot listen for its peers: ${(cause as Error).message}. It is a member without ` +
-        'them. Give `peers` a port and a host that are free on this machine.';
+        `A member of cluster ${show(context.name)} cannot listen for its peers: ${(cause as Error).message}. It continues without ` +
+        'them. Set `peers` to a host and port that are available on this machine.';
       context.emitter.emit('error', new TenureError('PeersFailed', message, { cause }));
     }
     return peers;
@@ -88,7 +89,7 @@ export class Peers {
     return { address: this.address, suspected, health: detector?.health ?? 0, ...counts };
   }
 
-  /** From now on it takes part as this registration, instead of the last one. */
+  /** Takes part as this incarnation from now on, replacing the previous one. */
   join(incarnation: string): void {
     const isFirst = this.#incarnation === '';
     this.#incarnation = incarnation;
@@ -133,7 +134,7 @@ export class Peers {
     detector.hear(opened.from, address, opened.message);
   }
 
-  /** The others are those of the registry, as every watcher sees them. */
+  /** Keeps the peer list in step with the membership log. */
   async #follow(): Promise<void> {
     this.#secret = await this.#readSecret();
     this.#begin();
@@ -156,20 +157,20 @@ export class Peers {
     }
   }
 
-  /** Undefined if it is closed first. */
+  /** Undefined if closed first. */
   #readSecret(): Promise<string | undefined> {
     const { chance, emitter, store, timings } = this.context;
     return retry(this.context, () => store.secret(chance.attempt() + chance.attempt()), {
       maxDelayMs: timings.renewMs,
       stop: this.#stop,
       shouldRetry(cause) {
-        emitter.emit('error', asTenureError(cause, 'Reading the secret of the peers'));
+        emitter.emit('error', asTenureError(cause, "Reading the peers' secret"));
         return true;
       },
     });
   }
 
-  /** There is another member: if no datagram comes, something is wrong with the network, and operators have to know. */
+  /** Reports a network problem if no datagram arrives although another member exists. */
   #expectToHear(): void {
     if (this.#isExpecting) return;
     this.#isExpecting = true;
@@ -177,8 +178,8 @@ export class Peers {
     const cancel = clock.after(DEAF_PERIODS * SETTINGS.periodMs, () => {
       if (this.#heard > 0) return;
       const message =
-        `No peer of cluster ${show(name)} has reached this member at ${this.address} by UDP. Let the members' security group take UDP ` +
-        'on that port from itself, and see that `advertise` is an address that others reach.';
+        `No peer of cluster ${show(name)} has reached this member at ${this.address} by UDP. Allow UDP on that port within the ` +
+        "members' security group, and check that the others can reach the `advertise` address.";
       emitter.emit('error', new TenureError('PeersFailed', message));
     });
     this.#stop.onceSet(cancel);

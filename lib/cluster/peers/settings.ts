@@ -1,18 +1,18 @@
-/** The numbers of SWIM and Lifeguard, as those who run them at scale have settled on them. */
+/** The parameters of SWIM and Lifeguard. The defaults follow Consul's. */
 export interface Settings {
-  /** Each member probes one other in every period: ms. A member in poor health takes more time for it. */
+  /** The probe interval. Poor local health lengthens it. */
   readonly periodMs: number;
-  /** How many others are asked to ping a member that has not answered. */
+  /** The number of helpers asked to ping an unresponsive member. */
   readonly helpers: number;
-  /** The worst health: a period is at most one more than this times as long. */
+  /** The maximum of local health. The probe interval is multiplied by local health plus one. */
   readonly worstHealth: number;
-  /** How long a member has to refute a suspicion that several share: periods, for each power of ten of the members. */
+  /** The minimum suspicion timeout, in periods per power of ten of the cluster's size. */
   readonly suspicionPeriods: number;
-  /** How many times as long it has while only one suspects it. */
+  /** The multiplier of that timeout while a suspicion is unconfirmed. */
   readonly patience: number;
-  /** How many more have to suspect it until it has the least time. */
+  /** The number of confirmations that reduce the timeout to its minimum. */
   readonly confirmations: number;
-  /** How often each member passes a rumor on, for each power of ten of the members. */
+  /** How often each member retransmits a rumor, per power of ten of the cluster's size. */
   readonly repeats: number;
 }
 
@@ -27,18 +27,18 @@ export const SETTINGS: Settings = {
 };
 
 /**
- * How long a suspected member has to refute that, in ms: the more suspect it independently of each other, the less.
- * @param confirmations how many suspect it beside the first
+ * The time that a suspect has to refute. It shrinks with each independent confirmation.
+ * @param confirmations the number of members that suspect it, besides the first
  */
 export function suspicionMs(members: number, confirmations: number, settings: Settings): number {
   const { periodMs, suspicionPeriods, patience } = settings;
   const least = suspicionPeriods * Math.max(1, Math.log10(members)) * periodMs;
-  const wanted = Math.min(settings.confirmations, members - 2); // neither it nor the first can confirm
+  const wanted = Math.min(settings.confirmations, members - 2); // neither the suspect nor its first accuser can confirm
   if (wanted < 1) return least;
   const share = Math.log(confirmations + 1) / Math.log(wanted + 1);
   return Math.max(least, least * (patience - (patience - 1) * share));
 }
 
-/** How often a rumor is passed on by each member. */
+/** How often each member retransmits a rumor. */
 export const repeatsOf = (members: number, { repeats }: Settings): number =>
   repeats * Math.ceil(Math.log10(members + 1));

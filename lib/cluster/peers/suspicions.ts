@@ -1,34 +1,31 @@
-/**
- * What a member makes of the others, from its own probes and from what it hears. A suspicion is a hint, and never more: no member is
- * expired by it, no lease is shorter, and no lane is free.
- */
+/** One member's suspicions of its peers, from its own probes and from gossip. They are only hints; see `peers.ts`. */
 import type { Clock } from '../../base/clock.js';
 import { Gossip } from './gossip.js';
 import { MOST_REFUTED, type PeerKey, type Rumor } from './message.js';
 import { repeatsOf, type Settings, suspicionMs } from './settings.js';
 
 interface Suspicion {
-  /** Those that suspect it, each by a probe of its own. */
+  /** The members whose own probes of it failed. */
   readonly by: Set<PeerKey>;
   /** Monotonic ms. */
   readonly since: number;
-  /** It was not refuted in time. */
+  /** Whether it was reported as unreachable, for not being refuted in time. */
   isReported: boolean;
 }
 
 interface Peer {
   readonly key: PeerKey;
   readonly address: string;
-  /** How often it has refuted a suspicion, as far as is known. */
+  /** Its highest known refutation count. */
   refuted: number;
   suspicion: Suspicion | undefined;
 }
 
 interface Effects {
   readonly clock: Pick<Clock, 'now'>;
-  /** Others suspect this member: it may be slow. */
+  /** Called when others suspect this member, which suggests that it is slow. */
   readonly accused: () => void;
-  /** A member has not refuted a suspicion in time; or, `on: false`, it has done so later. */
+  /** Called when a member fails to refute a suspicion in time, and with `on: false` when it does so later. */
   readonly unreachable: (key: PeerKey, on: boolean) => void;
 }
 
@@ -36,7 +33,7 @@ export class Suspicions {
   readonly #peers = new Map<PeerKey, Peer>();
   readonly #gossip = new Gossip();
   readonly #suspected = new Set<Peer>();
-  /** How often this member has refuted a suspicion. */
+  /** This member's refutation count. */
   #refuted = 0;
 
   constructor(
@@ -45,12 +42,12 @@ export class Suspicions {
     private readonly settings: Settings,
   ) {}
 
-  /** How many there are, this one among them. */
+  /** The number of members, including this one. */
   get members(): number {
     return this.#peers.size + 1;
   }
 
-  /** More than half of all are suspected: rather, this member is cut off, and its suspicions do not count. */
+  /** If more than half of the members are suspected, this one is probably isolated, and its suspicions are ignored. */
   get isCutOff(): boolean {
     return 2 * this.#suspected.size > this.members;
   }
@@ -77,7 +74,7 @@ export class Suspicions {
     return this.#peers.get(key)?.suspicion !== undefined;
   }
 
-  /** A probe of this member has failed. */
+  /** Records a failed probe. */
   suspect(about: PeerKey): void {
     const peer = this.#peers.get(about);
     if (peer === undefined || peer.refuted === MOST_REFUTED) return;
@@ -85,15 +82,15 @@ export class Suspicions {
   }
 
   /**
-   * A probe was answered, perhaps through others. If its target is still suspected, this member has missed the refutation: those that
-   * hear the old rumor correct it.
+   * Records a successful probe, direct or indirect. If the target is still suspected, this member missed the
+   * refutation, so it gossips the stale suspicion to provoke a correction.
    */
   answered(about: PeerKey): void {
     const peer = this.#peers.get(about);
     if (peer?.suspicion !== undefined) this.#say(this.#opinionOf(peer));
   }
 
-  /** Ends all suspicions, and takes back what was reported. */
+  /** Ends all suspicions and withdraws their reports. */
   withdraw(): void {
     for (const peer of this.#suspected) if (this.#end(peer)) this.effects.unreachable(peer.key, false);
   }
@@ -105,7 +102,7 @@ export class Suspicions {
       return;
     }
     const peer = this.#peers.get(about);
-    if (peer === undefined) return; // it has left, or the registry has not shown it yet
+    if (peer === undefined) return; // it has left, or is not in the membership log yet
     if (refuted < peer.refuted) {
       this.#correct(peer);
       return;
@@ -118,7 +115,7 @@ export class Suspicions {
     if (is === 'suspected') this.#doubt(peer, rumor);
   }
 
-  /** Reports the members that have not refuted a suspicion in time. To be called once a period. */
+  /** Reports the members that have not refuted a suspicion in time. Called once per period. */
   report(): void {
     if (this.isCutOff) return;
     const now = this.effects.clock.now().mono;
@@ -130,7 +127,10 @@ export class Suspicions {
     }
   }
 
-  /** What to say to this member with the next datagram. If it is suspected it hears of that first, and can refute it at once. */
+  /**
+   * The rumors for the next datagram to this member. A suspicion of the recipient goes first, so that it can refute at
+   * once.
+   */
   rumorsFor(to: PeerKey, most: number): Rumor[] {
     const peer = this.#peers.get(to);
     const own = peer?.suspicion && this.#opinionOf(peer);
@@ -138,7 +138,7 @@ export class Suspicions {
     return own === undefined ? rumors : [own, ...rumors.filter(({ about }) => about !== to)];
   }
 
-  /** Only the member itself can raise its number: so a suspicion that it has heard of never comes back. */
+  /** Refutes a suspicion by incrementing the count, which no other member can do, so the refutation is final. */
   #hearOfMyself({ is, refuted }: Rumor): void {
     if (refuted > this.#refuted) this.#refuted = refuted;
     if (is !== 'suspected') return;
@@ -149,7 +149,7 @@ export class Suspicions {
     this.#say({ about: this.me, is: 'there', refuted: this.#refuted, by: this.me });
   }
 
-  /** One that says so is behind: it hears the news with the answer. */
+  /** Queues the current state for a sender of stale gossip, who receives it with the response. */
   #correct(peer: Peer): void {
     if (!this.#gossip.has(peer.key)) this.#gossip.say(this.#opinionOf(peer), 1);
   }

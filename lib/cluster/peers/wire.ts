@@ -1,20 +1,18 @@
 /**
- * The datagrams of peers, as bytes: at most 1,200, so none is split on its way.
+ * The wire format of peers. A datagram has at most 1,200 bytes, to avoid fragmentation. Offsets and (lengths):
  *
- *     0 'TP'  2 format  3 what  4 to (8)  12 from (8)  20 number (6)  26 probe (4)  30 target (8)  38 rumors, 21 bytes each
- *     and at the end HMAC-SHA-256 of all that (32)
+ *     0 'TP'  2 format  3 type  4 to (8)  12 from (8)  20 sequence number (6)  26 probe (4)  30 target (8)
+ *     38 rumors (21 each), followed by an HMAC-SHA-256 of everything before it (32)
  *
- * A rumor: 0 what  1 about (8)  9 refuted (4)  13 by (8)
+ *     A rumor: 0 state  1 about (8)  9 refuted (4)  13 by (8)
  */
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import { type Message, MOST_REFUTED, type PeerKey, type Rumor } from './message.js';
 
-/** The bytes that a datagram may have. */
 export const MOST_BYTES = 1_200;
 const HEAD_BYTES = 38;
 const RUMOR_BYTES = 21;
 const SEAL_BYTES = 32;
-/** As many rumors as fit into one datagram. */
 export const MOST_RUMORS = Math.floor((MOST_BYTES - HEAD_BYTES - SEAL_BYTES) / RUMOR_BYTES);
 
 const MARK = 0x5450;
@@ -24,11 +22,10 @@ const IS = ['there', 'suspected'] as const;
 const KEY_BYTES = 8;
 const NO_KEY = '0'.repeat(2 * KEY_BYTES);
 
-/** A message on its way. */
 export interface Envelope {
   readonly to: PeerKey;
   readonly from: PeerKey;
-  /** Rises with each datagram of its sender: what comes again, or late, is known by it. */
+  /** The sender's sequence number, which exposes duplicated and reordered datagrams. */
   readonly number: number;
   readonly message: Message;
 }
@@ -59,8 +56,8 @@ export function seal(secret: string, { to, from, number, message }: Envelope): B
 }
 
 /**
- * Reads a datagram, which anybody may have sent.
- * @returns `malformed`: it has not this form. `foreign`: it is for another one, or was sealed with another secret
+ * Decodes an untrusted datagram.
+ * @returns `malformed` for another format; `foreign` for another recipient or secret
  */
 export function open(secret: string, me: PeerKey, bytes: Buffer): Envelope | 'malformed' | 'foreign' {
   const end = bytes.length - SEAL_BYTES;

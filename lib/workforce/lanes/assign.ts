@@ -1,18 +1,18 @@
 /**
- * Which worker has which lane. A lane leaves a worker that lives in two steps: the plan asks it to stop, and only when it has
- * stopped, or surely must have, the next plan gives the lane on. Pure.
+ * The rules for assigning lanes to workers. A lane leaves a live worker in two steps: one plan revokes it, and a later
+ * plan reassigns it once the worker has acknowledged or must have stopped (one owner per lane).
  */
 import type { Lane } from './plan.js';
 
 /**
- * The lanes as they are to be: balanced within one, with the fewest moves.
+ * Computes the next assignment, balanced to within one lane and with the fewest moves.
  *
- * @param rev the revision of the plan that will say so: it becomes the token of each lane that is given
- * @param workers those that may have lanes; their order does not matter
- * @param isFree whether nobody can be at work on a lane any more
- * @param isDoubted whether its peers suspect a worker: see {@link assignWarily}
- * @param isLeaving whether a worker gives its lanes back by itself, each when its work there has ended
- * @returns undefined if nothing is to change
+ * @param rev the revision of the next plan, which becomes the token of each newly assigned lane
+ * @param workers the eligible workers, in any order
+ * @param isFree whether no worker can still be working on a lane
+ * @param isSuspected whether a worker's peers suspect it; see {@link assignAvoidingSuspects}
+ * @param isLeaving whether a worker is releasing its lanes itself, as its work on each ends
+ * @returns undefined if nothing changes
  */
 export function deal(
   lanes: readonly Lane[],
@@ -27,7 +27,7 @@ export function deal(
   const wanted = assignWarily(settled, workers, isDoubted);
   const dealt = lanes.map((lane, n): Lane => {
     const owner = wanted[n];
-    if (owner === undefined) return lane; // there is nobody to give it to
+    if (owner === undefined) return lane; // no eligible worker
     if (free[n]) return { owner, token: rev };
     const stays = owner === lane.owner || lane.drain !== undefined || isLeaving(lane.owner!);
     return stays ? lane : { ...lane, drain: rev };
@@ -36,8 +36,8 @@ export function deal(
 }
 
 /**
- * The same as {@link assign}, but for workers that their peers suspect: they keep their lanes, up to their share, and get no others as
- * long as there is another worker. That is all that a suspicion does here: it may be wrong.
+ * Like {@link assign}, but suspected workers get no new lanes while any other worker is eligible. They keep their
+ * current lanes, up to their share, because the suspicion may be wrong.
  */
 export function assignWarily(
   owners: readonly (string | undefined)[],
@@ -61,8 +61,8 @@ export function assignWarily(
 }
 
 /**
- * @param owners the present owner of each lane; one that is not in `workers` does not count
- * @returns the next owner of each lane; undefined for all if there are no workers
+ * @param owners the current owner of each lane; owners not in `workers` are ignored
+ * @returns the next owner of each lane; all undefined if there are no workers
  */
 export function assign(owners: readonly (string | undefined)[], workers: readonly string[]): (string | undefined)[] {
   if (workers.length === 0) return owners.map(() => undefined);
@@ -75,7 +75,7 @@ export function assign(owners: readonly (string | undefined)[], workers: readonl
   return kept.map((owner) => owner ?? take(emptiest(room)));
 }
 
-/** How many lanes each is to have. If that is not even, the workers with the most get one more: so the fewest move. */
+/** The target number of lanes per worker. The remainder goes to those that own the most, which minimizes moves. */
 function sharesOf(owners: readonly (string | undefined)[], workers: readonly string[]): Map<string, number> {
   const counts = new Map([...workers].sort().map((worker) => [worker, 0]));
   for (const owner of owners) if (counts.has(owner!)) counts.set(owner!, counts.get(owner!)! + 1);

@@ -1,6 +1,6 @@
 /**
- * The leader of a pool: it deals the lanes. It holds nothing that another could not read from the table, but for how long it has
- * seen what it has to wait for. Without a leader the workers go on, and no lane moves.
+ * The assigner is a pool's elected leader, and the only writer of its plan. Its only local state is how long it has
+ * observed revocations and heartbeats. Without an assigner, workers continue and no lane moves.
  */
 
 import { sleep } from '../../base/clock.js';
@@ -17,27 +17,29 @@ import { deal } from './assign.js';
 import { isFree } from './free-lane.js';
 import { incarnationOf, type Lane, STOPPED } from './plan.js';
 
-/** All workers read the same item. More than these would bring its partition to its limit by reading it five times as often. */
+/**
+ * All workers read the same plan item. More than this many, polling five times as fast, would saturate its partition.
+ */
 const MOST_QUICK_READERS = 50;
 
 export class Dealer {
-  /** When a round was last finished: monotonic ms. */
+  /** The monotonic time at which the last round completed. */
   #finishedAt = 0;
-  /** What is wrong with the words of workers, and was reported: it stays so until somebody repairs it. */
+  /** Errors already reported about malformed acknowledgements, which persist until someone repairs them. */
   readonly #reported = new Set<string>();
 
   constructor(private readonly context: PoolContext) {}
 
   /**
-   * False once no round was finished for a whole lease, whatever the heartbeats do: a leader that deals nothing is worse than none.
-   * It is the health check of its election.
+   * The election's health check. It fails once no round has completed for a whole lease, because a stuck assigner whose
+   * heartbeats continue would block every successor.
    */
   isWell(): boolean {
     const { clock, timings } = this.context.cluster;
     return clock.now().mono - this.#finishedAt < timings.leaseMs;
   }
 
-  /** Deals until the leadership ends. */
+  /** Assigns lanes until the leadership ends. */
   async run(leadership: Leadership): Promise<void> {
     const { clock, pollMs, emitter, timings } = this.context.cluster;
     const waits = new Waits(timings.drift);
@@ -49,7 +51,7 @@ export class Dealer {
         this.#finishedAt = clock.now().mono;
       } catch (cause) {
         if (isTenureError(cause, 'LeadershipLost')) return;
-        emitter.emit('error', asTenureError(cause, 'Dealing lanes'));
+        emitter.emit('error', asTenureError(cause, 'Assigning lanes'));
       }
       await sleep(clock, sightings.pauseMs(clock.now(), pollMs), leadership.signal);
     }
@@ -57,7 +59,7 @@ export class Dealer {
 
   async #round(leadership: Leadership, waits: Waits, sightings: Sightings): Promise<void> {
     const { plans, cluster } = this.context;
-    // The members are read last: a worker that has a lane, or has asked for one, was registered before.
+    // Read the members last: any worker that owns or has asked for a lane registered before that.
     const { plan, words, malformed } = await plans.look();
     const { entries, malformed: unreadable } = await cluster.store.list();
     const now = cluster.clock.now();
@@ -77,13 +79,13 @@ export class Dealer {
     const isReady = (worker: string) => {
       const entry = members.get(incarnationOf(worker));
       if (isLeaving(worker) || entry === undefined || !isLive(entry) || entry.member.status !== 'up') return false;
-      // The registrar may keep these for a while, with its brake for many leases. Their lanes are asked back, as any others.
+      // Revoke these members' lanes now, because the brake may keep them registered for many leases.
       return !sightings.isStill(entry, now) && !replaced.has(entry);
     };
     const ready = [...words.keys()].filter(isReady);
     const isSuspected = (worker: string) => isDoubted(cluster, incarnationOf(worker));
     const lanes = deal(plan.lanes, plan.rev + 1, ready, isLaneFree, isSuspected, isLeaving);
-    // Two polls ahead: one may pass until this is written, and one until a worker reads it.
+    // Look two polls ahead: one may pass before the plan is written, and another before a worker reads it.
     const isExpiring = ({ owner }: Lane) =>
       owner !== undefined && sightings.isExpiring(incarnationOf(owner), now, 2 * cluster.pollMs);
     const next = { term: leadership.term, lanes: lanes ?? plan.lanes };

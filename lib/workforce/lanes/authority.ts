@@ -4,20 +4,22 @@ import { leftOfLease, type Timings } from '../../lease/timing.js';
 import type { Lane } from './plan.js';
 
 /**
- * What a read of the plan says to a worker about one lane. `mine`: it has the lane for another lease, counted from before the read
- * was sent. `asked back`: it finishes what it does there, within the lease that it has; this read adds nothing to that, because the
- * leader counts from this word on.
+ * Interprets one lane of the plan for a worker.
+ *
+ * - `mine`: it owns the lane for another lease, counted from before the read was sent.
+ * - `revoked`: it must finish within its current lease. This read does not extend that, because the assigner's timer
+ *   starts at the revocation.
  */
-export function judgeLane(me: string, { owner, drain }: Lane): 'mine' | 'asked back' | 'not mine' {
+export function judgeLane(me: string, { owner, drain }: Lane): 'mine' | 'revoked' | 'not mine' {
   if (owner !== me) return 'not mine';
-  return drain === undefined ? 'mine' : 'asked back';
+  return drain === undefined ? 'mine' : 'revoked';
 }
 
 /**
- * How long a worker still has a lane, in ms; zero or less once it has not.
+ * For how many ms a worker still owns a lane; zero or less once it does not.
  *
- * @param readAt a moment before the last read was sent that said `mine`
- * @param memberMs what is left of its lease as a member
+ * @param readAt a time before the last read that returned `mine` was sent
+ * @param memberMs the remainder of its membership lease
  */
 export const leftOfLane = (
   readAt: Instant,

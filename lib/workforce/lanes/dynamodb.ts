@@ -1,6 +1,6 @@
 /**
- * The `PlanStore` on DynamoDB: one item for the plan, replaced as a whole, and one for each worker. They are next to each other,
- * so that the leader reads them at once.
+ * The `PlanStore` on DynamoDB: one item for the plan, replaced as a whole, and one for each worker's acknowledgement.
+ * They share a key prefix, so the assigner reads them with one query.
  */
 
 import { DeleteItemCommand, GetItemCommand } from '#dynamodb';
@@ -16,10 +16,9 @@ import { type Attributes, flag, malformed, may, must, parse, text, whole } from 
 import { clusterKey } from '../../lease/key.js';
 import type { Lane, Looked, Plan, PlanStore, Word } from './plan.js';
 
-/** The format of a plan that this version reads and writes. */
+/** The plan format that this version reads and writes. */
 const FORMAT = 1;
 
-/** What the sort keys of all pools begin with. */
 const POOL_PREFIX = 'pool#';
 
 const PLAN: Attributes = {
@@ -35,7 +34,10 @@ const WORKER: Attributes = { nth: must(whole(1)), followed: must(whole(0)), atWo
 
 const isNumbers = (value: unknown): value is number[] => Array.isArray(value) && value.every(Number.isSafeInteger);
 
-/** Short, because every worker reads it every second: of each lane the place of its owner among the owners, token, drain. */
+/**
+ * The stored form of the lanes, each as `[owner index, token, drain]`. It is compact because every worker reads it
+ * every second.
+ */
 function isLanes(value: unknown): value is { owners: string[]; lanes: [number, number, number?][] } {
   const { owners, lanes } = Object(value) as Record<string, unknown>;
   const isLane = (lane: unknown) => isNumbers(lane) && (lane.length === 2 || lane.length === 3);
@@ -47,7 +49,7 @@ function isLanes(value: unknown): value is { owners: string[]; lanes: [number, n
   );
 }
 
-/** One pool of one cluster, in the table of its leases. */
+/** Identifies a pool within the cluster's table. */
 export interface PoolPlace {
   readonly tableName: string;
   readonly cluster: string;
@@ -84,7 +86,7 @@ export class DynamoPlanStore implements PlanStore {
       }
       const worker = sk.slice(prefix.length);
       try {
-        words.set(worker, wordOf(`word of worker ${show(worker)}`, item));
+        words.set(worker, wordOf(`acknowledgement of worker ${show(worker)}`, item));
       } catch (error) {
         if (!isTenureError(error)) throw error;
         faults.push(error);
@@ -132,7 +134,7 @@ export class DynamoPlanStore implements PlanStore {
   }
 }
 
-/** The pools of a cluster, each with the table of its tasks. */
+/** Lists a cluster's pools and their work tables. */
 export async function poolsOf(
   client: Sender,
   place: Omit<PoolPlace, 'pool'>,
@@ -172,6 +174,6 @@ function planOf(title: string, item: Item): Plan {
 function wordOf(title: string, item: Item): Word {
   const { followed, atWork } = parse(title, WORKER, item) as { followed: number; atWork: string };
   const data = fromJsonText(atWork);
-  if (!isNumbers(data)) throw malformed(title, WORKER, item, 'atWork', 'JSON: the numbers of lanes');
+  if (!isNumbers(data)) throw malformed(title, WORKER, item, 'atWork', 'a JSON array of lane numbers');
   return { followed, atWork: data };
 }

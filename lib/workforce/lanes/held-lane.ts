@@ -1,28 +1,28 @@
-/** One lane, for as long as this process has it under one token. */
+/** A worker's ownership of one lane under one token, and the rules for how long it lasts. */
 import type { Clock, Instant } from '../../base/clock.js';
 import { Latch } from '../../base/latch.js';
 
-/** What all lanes of one worker have in common. */
+/** The dependencies that all lanes of a worker share. */
 export interface Holding {
   readonly clock: Clock;
-  /** How long a lane is had that was last read at this moment, in ms. */
+  /** For how many ms a lane last read at this time is still owned. */
   leftMs(readAt: Instant): number;
-  /** What is at work is stopped so long before the end. */
+  /** How long before the lease's end running work is aborted. */
   readonly stepDownMs: number;
-  /** Called when nothing is at work any more on a lane that was asked back. */
+  /** Called when the last work on a revoked lane has ended. */
   stopped(): void;
 }
 
 export class HeldLane {
-  /** It was asked back: nothing new is begun on it. */
+  /** Set when the lane is revoked. No new work starts after that. */
   readonly askedBack = new Latch();
-  /** This process has it no more, or will not in a moment: what goes on there has to stop. */
+  /** Set when ownership has ended or is about to. Running work must stop. */
   readonly over = new Latch();
   #atWork = 0;
   #readAt: Instant;
   #cancel = () => {};
 
-  /** @param readAt a moment before the read was sent that showed it */
+  /** @param readAt a time before the read that showed the lane was sent */
   constructor(
     readonly number: number,
     readonly token: number,
@@ -33,7 +33,7 @@ export class HeldLane {
     this.#watch();
   }
 
-  /** How long this process still has it, in ms. */
+  /** For how many ms this worker still owns the lane. */
   remainingMs(): number {
     return this.over.isSet ? 0 : Math.max(0, this.holding.leftMs(this.#readAt));
   }
@@ -42,7 +42,7 @@ export class HeldLane {
     return this.#atWork > 0;
   }
 
-  /** The plan has shown it as this process's own once more. What has lapsed is not revived: it is begun anew. */
+  /** Extends the lease after another read of the plan. A lapsed lease is not revived; the holder starts a new one. */
   extend(readAt: Instant): void {
     if (!this.#hasLapsed()) this.#readAt = readAt;
   }
@@ -53,7 +53,7 @@ export class HeldLane {
     this.over.set();
   }
 
-  /** Does something on this lane, unless that was asked back. It is given on only after this has ended. */
+  /** Runs work on this lane unless it is revoked. The lane's release is acknowledged only after the work has ended. */
   async work<T>(run: () => Promise<T>): Promise<T | undefined> {
     if (this.askedBack.isSet || this.#hasLapsed()) return;
     this.#atWork += 1;

@@ -1,6 +1,6 @@
 /**
- * How a process holds the lanes that the plan gives it. It says that it is there, reads the plan again and again, begins on what it
- * is given, and says how far it has followed when it has stopped on what was asked back.
+ * The worker's side of the lane protocol. It announces the worker, polls the plan, starts work on assigned lanes, and
+ * acknowledges revocations once the work has stopped.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Instant, sleep } from '../../base/clock.js';
@@ -13,15 +13,15 @@ import { HeldLane } from './held-lane.js';
 import { incarnationOf, type Lane, type Plan, STOPPED, type Word, workerName } from './plan.js';
 
 export class LaneHolder {
-  /** By number. One that is over stays until nothing is at work on it. */
+  /** By lane number. A lane that has ended stays until its work has stopped. */
   readonly #lanes = new Map<number, HeldLane>();
   #name = '';
-  /** Set when work has stopped on a lane that was asked back: there may be something to say. */
+  /** Set when work stops on a revoked lane, so that the acknowledgement is sent promptly. */
   #stopped = new Latch();
 
   /**
-   * @param begun called for each lane that is given to this process
-   * @param prepare must succeed before it is given any
+   * @param onAssigned called for each lane assigned to this worker
+   * @param prepare must succeed before the worker asks for lanes
    */
   constructor(
     private readonly context: PoolContext,
@@ -30,23 +30,23 @@ export class LaneHolder {
     private readonly prepare: () => Promise<unknown> = async () => {},
   ) {}
 
-  /** What the tasks that it claims say of it. */
+  /** The worker's name in the plan and in its claims. */
   get name(): string {
     return this.#name;
   }
 
-  /** The lanes that it has now. */
+  /** The lanes currently owned. */
   get lanes(): HeldLane[] {
     return [...this.#lanes.values()].filter((lane) => lane.remainingMs() > 0);
   }
 
-  /** Holds lanes until `stop` is set, or the process is no member any more; then until nothing is at work on them. */
+  /** Holds lanes until `stop` is set or the membership ends, then waits for their work to stop. */
   async run(stop: Once): Promise<void> {
-    // Each registration of this process is another worker: what the one before had is lost.
+    // Each registration is a new worker, and inherits no lanes.
     while (!stop.isSet && !this.member.signal.aborted) await this.#hold(stop);
   }
 
-  /** Stops what is at work. Nothing is said of it before it has ended. */
+  /** Aborts all running work. Lanes are still acknowledged only after their work has ended. */
   abandon(): void {
     for (const lane of this.#lanes.values()) lane.end();
   }
@@ -62,21 +62,21 @@ export class LaneHolder {
     let { leaseMs } = timings;
     let isLost = false;
     for (;;) {
-      // Also where only the plan cannot be read: the lanes are better off elsewhere.
+      // Give up even if only the plan is unreadable, so that the lanes can move to other workers.
       const isStale = clock.now().mono - readAt.mono > leaseMs;
       isLost ||= isStale || this.member.incarnation !== incarnation || this.member.signal.aborted;
       for (const lane of this.#lanes.values()) {
         if (isLost) lane.end();
         else if (stop.isSet) lane.askedBack.set();
       }
-      const isEnding = isLost || stop.isSet; // once it is, it stays so: nothing is begun any more under this name
+      const isEnding = isLost || stop.isSet; // stays true: no new work starts under this name
       this.#forgetEnded();
       if (isEnding && this.#lanes.size === 0) break;
       this.#stopped = new Latch();
       let pauseMs = pollMs;
       try {
         if (said === undefined) {
-          await lanes(); // makes the plan of a new pool
+          await lanes(); // creates the plan of a new pool
           await this.prepare();
         }
         const sentAt = clock.now();
@@ -92,12 +92,12 @@ export class LaneHolder {
           said = word;
         }
       } catch (cause) {
-        emitter.emit('error', asTenureError(cause, 'Following the plan'));
+        emitter.emit('error', asTenureError(cause, 'Polling the plan'));
       }
       const news = isEnding ? [] : [stop, this.member.signal];
       await sleep(clock, pauseMs, this.#stopped, ...news);
     }
-    if (nth > 0) await this.#sayStopped(); // else no leader knows of it
+    if (nth > 0) await this.#sayStopped(); // otherwise no assigner knows this worker
   }
 
   #follow(plan: Plan, readAt: Instant, isEnding: boolean): void {
@@ -105,7 +105,7 @@ export class LaneHolder {
       const held = this.#lanes.get(number);
       const verdict = judgeLane(this.#name, lane);
       if (held !== undefined && (verdict === 'not mine' || held.token !== lane.token)) held.end();
-      else if (verdict === 'asked back') held?.askedBack.set();
+      else if (verdict === 'revoked') held?.askedBack.set();
       else if (verdict === 'mine') held?.extend(readAt);
     }
     this.#forgetEnded();
@@ -119,7 +119,7 @@ export class LaneHolder {
   #begin(number: number, token: number, readAt: Instant, leaseMs: number): void {
     const { clock, timings } = this.context.cluster;
     const { member } = this;
-    const incarnation = incarnationOf(this.#name); // a later registration has no claim to this lane
+    const incarnation = incarnationOf(this.#name); // a later registration does not own this lane
     const memberMs = () => (member.incarnation === incarnation ? member.remainingMs() : 0);
     const lane = new HeldLane(number, token, readAt, {
       clock,
@@ -132,7 +132,7 @@ export class LaneHolder {
     this.begun(lane);
   }
 
-  /** A lane that was asked back ends with what was at work on it: only then may that be said. */
+  /** Drops revoked lanes whose work has ended. Only those may be acknowledged as released. */
   #forgetEnded(): void {
     for (const [number, lane] of this.#lanes) {
       if (lane.isAtWork || !lane.askedBack.isSet) continue;
@@ -141,7 +141,7 @@ export class LaneHolder {
     }
   }
 
-  /** A lane on which work goes on keeps no other one back. */
+  /** The current acknowledgement. It lists the busy lanes, so that they do not hold back the others. */
   #word(lanes: readonly Lane[], followed: number, isEnding: boolean): Word {
     this.#forgetEnded();
     if (isEnding) return { followed: STOPPED, atWork: [...this.#lanes.keys()] };
@@ -154,16 +154,16 @@ export class LaneHolder {
     };
   }
 
-  /** So that the next owner need not wait. If it cannot be said, a lease has to run out. */
+  /** Sends the final acknowledgement, so that the next owners need not wait. If it fails, they wait for a lease. */
   async #sayStopped(): Promise<void> {
     const { plans, cluster } = this.context;
     const { clock, timings, emitter } = cluster;
     const until = clock.now().mono + timings.leaseMs;
     while (clock.now().mono < until) {
       try {
-        return await plans.say(this.#name, { followed: STOPPED, atWork: [] }, STOPPED); // its last word
+        return await plans.say(this.#name, { followed: STOPPED, atWork: [] }, STOPPED); // the highest sequence number
       } catch (cause) {
-        emitter.emit('error', asTenureError(cause, 'Giving back the lanes'));
+        emitter.emit('error', asTenureError(cause, 'Releasing the lanes'));
         await sleep(clock, timings.renewMs);
       }
     }

@@ -5,14 +5,17 @@ import type { PlanStore } from './plan.js';
 
 const DEFAULT_LANES = 64;
 
-/** What the options of this process say of the pool. */
+/** The pool settings that this process asks for. */
 interface Wanted {
   readonly tableName: string;
   readonly lanes?: number | undefined;
   readonly drainMs?: number | undefined;
 }
 
-/** The number of lanes, asked once: it never changes. */
+/**
+ * Returns a memoized getter of the number of lanes. The first process to use a pool fixes its settings, and one that
+ * asks for different settings is rejected.
+ */
 export function lanesOf(
   plans: PlanStore,
   { tableName, lanes, drainMs }: Wanted,
@@ -29,7 +32,11 @@ export function lanesOf(
       ['drainMs', drainMs, plan.leaseMs],
     ] as const) {
       if (wanted === undefined || wanted === is) continue;
-      throw bad(`\`${option}\``, `${is}, as when the pool was first used (for another value make a new pool)`, wanted);
+      throw bad(
+        `\`${option}\``,
+        `${is}, as when the pool was first used (create a new pool for a different value)`,
+        wanted,
+      );
     }
     return plan.lanes.length;
   };

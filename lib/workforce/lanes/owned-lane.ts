@@ -1,4 +1,4 @@
-/** Lanes without tasks: parts of something else, each with one owner at a time. */
+/** Lanes used as shards, without tasks. */
 
 import { sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
@@ -9,24 +9,27 @@ import { electionPlace } from '../../lease/key.js';
 import type { PoolContext } from '../context.js';
 import type { HeldLane } from './held-lane.js';
 
-/** One lane, as its owner is given it. */
+/** A lane, as passed to its owner. */
 export interface OwnedLane {
-  /** From 0. */
+  /** The zero-based lane number. */
   readonly number: number;
-  /** Rises from owner to owner: any system that can compare refuses what is lower than it has seen. */
+  /**
+   * The fencing token, which increases with each owner. External systems should reject tokens lower than the highest
+   * they have seen.
+   */
   readonly token: number;
-  /** Aborts when the lane is to be given back: stop then. It moves on when the work has ended. */
+  /** Aborts when the lane is revoked or lost. Stop then: the lane moves once the work has ended. */
   readonly signal: AbortSignal;
-  /** Makes your own writes safe, as `leadership.fence` does for a leader. Its term is the token. */
+  /** Protects your DynamoDB writes, like `leadership.fence`. Its term is the token. */
   readonly fence: Fence;
-  /** How long this process surely has the lane without hearing from the table again, in ms. */
+  /** For how many ms ownership is guaranteed without another read of the table. */
   remainingMs(): number;
 }
 
-/** What the owner of a lane does. When it returns or throws before `lane.signal` aborts, it is called again. */
+/** The work that a lane's owner runs. If it returns or throws before `lane.signal` aborts, it is called again. */
 export type LaneWork = (lane: OwnedLane) => unknown;
 
-/** Works on one lane for as long as this process has it. */
+/** Runs the work on one lane for as long as this worker owns it. */
 export async function workOn(context: PoolContext, lane: HeldLane, worker: string, work: LaneWork): Promise<void> {
   const { cluster, pool } = context;
   const { clock, pollMs, emitter, tableName } = cluster;
@@ -47,10 +50,10 @@ export async function workOn(context: PoolContext, lane: HeldLane, worker: strin
   release();
 }
 
-/** Before the work begins, so that no write of an earlier owner passes `fence.check()` any more. */
+/** Raises the fence before work starts, so that no earlier owner's write passes `fence.check()`. */
 async function raise({ cluster }: PoolContext, election: string, term: number, attempt: string): Promise<void> {
   const store = cluster.leaseAt(electionPlace(election));
   const { applied, record } = await store.raise({ term, attempt, mark: cluster.chance.attempt() });
   if (applied || (record?.term === term && record.attempt === attempt)) return;
-  throw new TenureError('FenceBlocked', `The fence is at token ${record?.term} already, which is later than ${term}.`);
+  throw new TenureError('FenceBlocked', `The fence is already at token ${record?.term}, which is later than ${term}.`);
 }

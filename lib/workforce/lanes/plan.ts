@@ -1,72 +1,74 @@
-/** The plan of a pool: which worker has which lane. The pool's leader alone changes it; workers read it, and say how far they have followed. */
+/** A pool's plan, which assigns lanes to workers. Only the assigner changes it; workers read and acknowledge it. */
 import type { TenureError } from '../../base/errors.js';
 
-/** One lane of a pool: a part of its tasks, with one worker at a time. */
+/** A partition of a pool's tasks, with one owner at a time. */
 export interface Lane {
-  /** The worker that has it; undefined before the first. */
+  /** Undefined until it is first assigned. */
   readonly owner?: string | undefined;
-  /** The revision of the plan that gave it to this owner: it rises from owner to owner. */
+  /** The revision of the plan that assigned it to this owner, so it increases with each owner. */
   readonly token: number;
-  /** The revision of the plan that asked for it back; undefined while the owner may go on. */
+  /** The revision of the plan that revoked it; undefined while the owner may continue. */
   readonly drain?: number | undefined;
 }
 
 export interface Plan {
-  /** Rises with each change. */
+  /** The revision, incremented by each change. */
   readonly rev: number;
-  /** The term of the leader that wrote it. */
+  /** The term of the assigner that wrote it. */
   readonly term: number;
   /**
-   * How long a worker may go by what it has read, in ms; and so, how long it has to end what it does on a lane that is asked back. It
-   * stays as it was when the pool was made, for all.
+   * For how long a worker may rely on one read of the plan, and so how long it has to drain a revoked lane. Fixed when
+   * the pool is created.
    */
   readonly leaseMs: number;
-  /** The table of the tasks. A task that is submitted to another table would never be begun. */
+  /** The work table. A task submitted to another table would never run. */
   readonly table: string;
-  /** As many as when the pool was made. */
+  /** Their number is fixed when the pool is created. */
   readonly lanes: readonly Lane[];
-  /** The lease of an owner is about to run out: workers read the plan more often meanwhile. Only their speed depends on it. */
+  /** Whether an owner's lease is about to expire, which makes workers poll faster. It affects only latency. */
   readonly expiring: boolean;
 }
 
-/** What a worker says of the lanes that it is to give back. */
+/** A worker's acknowledgement of revocations. */
 export interface Word {
-  /** Up to which revision it has followed the plan; {@link STOPPED} if it begins nothing more. */
+  /** The highest revocation it has seen; {@link STOPPED} if it takes no more work. */
   readonly followed: number;
-  /** Of the lanes that were asked back until then, those at which it is still at work. */
+  /** The revoked lanes on which it is still working. */
   readonly atWork: readonly number[];
 }
 
-/** What the leader goes by: the plan, and how far each worker has followed it. */
 export interface Looked {
   readonly plan: Plan | undefined;
-  /** The last word of each worker. */
+  /** The latest acknowledgement of each worker. */
   readonly words: ReadonlyMap<string, Word>;
-  /** One for each worker whose item cannot be read. */
+  /** One error per malformed acknowledgement. */
   readonly malformed: readonly TenureError[];
 }
 
-/** As far as a worker has followed that gives back all its lanes, and wants no others. */
+/** The acknowledged revision of a worker that releases all its lanes and wants no more. */
 export const STOPPED = Number.MAX_SAFE_INTEGER;
 
-/** The plan of one pool. What cannot be reached or read rejects with a `TenureError`. All reads are strongly consistent. */
+/**
+ * Stores one pool's plan. Reads are strongly consistent. Failed requests and malformed items reject with a
+ * `TenureError`.
+ */
 export interface PlanStore {
   read(): Promise<Plan | undefined>;
   look(): Promise<Looked>;
-  /** Makes the plan of a new pool, without owners. Returns the plan that is there, also where another process has made it. */
+  /** Creates a plan without owners. Returns the stored plan, even if another process created it first. */
   create(plan: Pick<Plan, 'leaseMs' | 'table'> & { readonly lanes: number }): Promise<Plan>;
   /**
-   * Replaces the plan if it is still the one that was seen, and not of a later term. Whether it was replaced is seen at the next
-   * look: all that a plan follows from stays true until then.
+   * Replaces the plan if it is unchanged and not from a later term. The next read shows whether it did; the facts that
+   * the new plan was derived from stay true until then.
    */
   replace(seen: Plan, next: Pick<Plan, 'term' | 'lanes' | 'expiring'>): Promise<void>;
-  /** @param nth rises from word to word: one that lands late never replaces a later one */
+  /** @param seq increases with each acknowledgement, so that a delayed one never replaces a newer one */
   say(worker: string, word: Word, nth: number): Promise<void>;
-  /** Removes what a worker has said whose registration is gone. */
+  /** Deletes the acknowledgement of a worker whose registration is gone. */
   forget(worker: string): Promise<void>;
 }
 
-/** What tells a worker from all others, also from earlier ones of the same process. */
+/** A unique name, which also differs from those of the same process's earlier workers. */
 export const workerName = (incarnation: string, drawn: string): string => `${incarnation}.${drawn}`;
 
 /** The registration that a worker belongs to. */

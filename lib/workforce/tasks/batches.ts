@@ -1,4 +1,4 @@
-/** Many things, so many at a time. */
+/** Helpers for processing lists in batches. */
 import { bad } from '../../base/option-checks.js';
 
 /** @throws TenureError `BadOption` */
@@ -18,7 +18,7 @@ export function* batchesOf<T>(all: Iterable<T>, most: number): Generator<T[], vo
   if (batch.length > 0) yield batch;
 }
 
-/** As `Promise.all`, but a failure waits until the others have ended. */
+/** Like `Promise.all`, but rejects only after all have settled. */
 export async function allEnded(all: readonly Promise<unknown>[]): Promise<void> {
   await Promise.allSettled(all);
   await Promise.all(all);

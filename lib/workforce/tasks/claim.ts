@@ -1,6 +1,6 @@
 /**
- * One task, claimed by this worker. Each write says outright what is to be, and compares the claim: so it is sent until it is
- * answered, and whether it landed once, twice or late makes no difference.
+ * Claims a task, runs its handler and records the outcome. Every write is conditional on the claim and safe to repeat,
+ * so it is retried until it gets a response, and may land twice or late without harm.
  */
 
 import { isTenureError, show } from '../../base/errors.js';
@@ -14,39 +14,42 @@ import { jsonText } from './json-text.js';
 import { dueOf, type Ending, longestPauseMs, readDue, type TaskRecord } from './store.js';
 import { TaskFence } from './task-fence.js';
 
-/** How long the table keeps a task that has ended, and so its key. */
+/** For how long an ended task, and so its key, is retained. */
 const KEPT_MS = 7 * 86_400_000;
 
-/** A task, as its handler is given it. */
+/** A task, as passed to its handler. */
 export interface Task {
   readonly key: string;
   readonly payload: unknown;
-  /** How often it has failed before. */
+  /** The number of earlier failed attempts. */
   readonly tries: number;
-  /** Aborts when this worker has lost the task, or will in a moment: stop then. Another begins it anew. */
+  /** Aborts when this worker has lost the task or is about to. Stop then: another worker restarts it. */
   readonly signal: AbortSignal;
-  /** Makes your own writes safe against a worker that was paused and does not know that it has lost the task. */
+  /** Protects your writes against a paused worker that does not know that it has lost the task. */
   readonly fence: TaskFence;
-  /** How long this worker surely has the task without hearing from the table again, in ms. */
+  /** For how many ms this worker is guaranteed to own the task without another read of the table. */
   remainingMs(): number;
 }
 
-/** What is done for a task. What it returns is the result, 8 KB of JSON at most; when it throws, the task is tried again later. */
+/**
+ * Runs a task. The return value is the result, at most 8 KB of JSON. If the handler throws, the task is retried later.
+ */
 export type Handler = (task: Task) => unknown;
 
-/** Thrown by a handler: the task is given back as if it had not been claimed, and no failure is counted. */
+/** Thrown by a handler to release the task without counting a claim or a failure. */
 export class GiveBack extends Error {
   constructor() {
-    super('The task is given back.');
+    super('The task was released.');
   }
 }
 
-/** When the table may forget what ends now: epoch seconds. */
+/** The TTL of an item that ends now, in epoch seconds. */
 export const expiresAt = (now: number): number => Math.floor((now + KEPT_MS) / 1000);
 
 /**
- * With so many claims, the present one included, it may be what kills its workers. It then runs alone, and so kills no more of other
- * tasks' claims: these have died with it at most half as often as they may. One death makes no suspect: as a rule it was the machine.
+ * Whether a task with this many claims, including the current one, may be crashing its workers. A suspect runs in
+ * isolation, so the tasks that crashed with it have used at most half of their `maxDeaths`. One crash is not enough,
+ * because the usual cause is the machine.
  */
 const isSuspect = (claims: number, { maxDeaths }: TaskRecord): boolean => claims > maxDeaths / 2;
 
@@ -58,38 +61,38 @@ export class Claim {
   ) {}
 
   /**
-   * A suspect is not even claimed beside other tasks: if one of those killed the worker, that would count as another of its deaths. So
-   * the first try is for a task without claims, and its refusal shows any other.
-   * @returns undefined if there is nothing to do: it has ended, is due later, or another has its lane
+   * Claims a task. A suspect is not even claimed alongside other tasks, because a crash caused by one of them would
+   * count against it. So the first write requires a task without claims, and a refusal returns the actual count.
+   * @returns undefined if the task has ended, is due later, or belongs to a later owner of the lane
    */
   static async take(
     context: PoolContext,
     lane: HeldLane,
     { worker, due, isAlone }: { readonly worker: string; readonly due: string; readonly isAlone: boolean },
-  ): Promise<Claim | 'must be alone' | undefined> {
+  ): Promise<Claim | 'needs isolation' | undefined> {
     const { key } = readDue(due);
     const write = { due, token: lane.token, attempt: context.cluster.chance.attempt(), worker };
     for (let mostClaims = isAlone ? Number.MAX_SAFE_INTEGER : 0; ; ) {
       const reply = await insist(context, lane, () => context.tasks.claim(key, { ...write, mostClaims }));
       const task = reply?.task;
-      // Refused, but claimed under this token: by an earlier request of this very worker, whose answer was lost or which landed late.
+      // A refusal that shows our token means that an earlier request of this worker succeeded, unacknowledged or late.
       const isMine = task?.state === 'open' && task.token === lane.token && task.attempt !== undefined;
       if (isMine) {
         const claim = new Claim(context, lane, task);
-        return isAlone || !isSuspect(task.claims, task) ? claim : claim.release().then(() => 'must be alone');
+        return isAlone || !isSuspect(task.claims, task) ? claim : claim.release().then(() => 'needs isolation');
       }
       if (task?.state !== 'open' || task.due !== due || task.token > lane.token || task.claims <= mostClaims)
         return undefined;
-      if (isSuspect(task.claims + 1, task)) return 'must be alone';
+      if (isSuspect(task.claims + 1, task)) return 'needs isolation';
       mostClaims = task.claims;
     }
   }
 
-  /** Runs it to its end; or gives it back, or puts it off. */
+  /** Runs the handler, then ends, retries or releases the task. */
   async run(handler: Handler): Promise<void> {
     const { task, lane } = this;
     if (task.claims > task.maxDeaths) {
-      const error = `${task.claims - 1} workers have died at it, or lost it, before it ended.`;
+      const error = `${task.claims - 1} workers crashed or lost the task before it ended.`;
       const due = dueOf(1, this.context.cluster.clock.now().wall, task.key);
       return this.#end({ state: 'dead', error, due });
     }
@@ -108,7 +111,7 @@ export class Claim {
     return this.#failed(new Error('The transaction with `task.fence.complete()` has not committed.'));
   }
 
-  /** Gives it back as if it had not been claimed. */
+  /** Releases the task as if it had never been claimed. */
   release(): Promise<void> {
     const { key, attempt, claims } = this.task;
     return this.#write(() => this.context.tasks.release(key, attempt!, { claims: claims - 1 }));
@@ -143,7 +146,7 @@ export class Claim {
     return this.#write(() => this.context.tasks.end(key, attempt!, whole));
   }
 
-  /** Refused is as good as applied: an earlier delivery has landed, or another has the task. */
+  /** A refusal needs no handling: either an earlier delivery landed, or another worker has the task. */
   async #write(send: () => Promise<unknown>): Promise<void> {
     await insist(this.context, this.lane, send);
   }
@@ -162,7 +165,10 @@ export class Claim {
   }
 }
 
-/** Sends until there is an answer, or the lane is over: then somebody else sees to it. Undefined if there was none. */
+/**
+ * Retries until there is a response. Returns undefined if the lane is lost first, which leaves the task to the next
+ * owner.
+ */
 export function insist<T>(
   { cluster }: PoolContext,
   { over }: HeldLane,

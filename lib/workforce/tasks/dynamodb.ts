@@ -1,11 +1,14 @@
 /**
- * The `TaskStore` on DynamoDB. This is the only file that names the conditions of tasks:
+ * The `TaskStore` on DynamoDB. All conditions on a task are defined here:
  *
- *   submit ── claim ── retry ── claim ── … ── end       compares: nothing there · open, due, token · open, attempt
- *               └──── release ────┘
+ *     write                 condition
+ *     submit                no such item
+ *     claim                 open, same `due`, and a higher token, or the same token without a claim
+ *     retry, release, end   open, and still this claim
+ *     cancel                open
  *
- * A task that ends leaves its lane, and nothing that lands later changes it. The dead have a place of their own in the index: so they
- * are found without reading the whole table.
+ * An ended task leaves its lane's index, and no delayed write can change it (exactly one result). Dead tasks move to
+ * their own index partition, so that they can be listed without a scan.
  */
 
 import { BatchExecuteStatementCommand, BatchGetItemCommand, GetItemCommand, QueryCommand } from '#dynamodb';
@@ -33,19 +36,19 @@ import {
   type TaskStore,
 } from './store.js';
 
-/** The format of a task that this version reads and writes. */
+/** The task format that this version reads and writes. */
 const FORMAT = 1;
-/** How large a payload, or a result, may be: bytes of JSON. */
+/** The maximum size of a payload or result. */
 export const MAX_JSON_BYTES = 8192;
-/** Of the message of an error, so much is kept: in bytes. */
+/** Longer error messages are truncated. */
 export const MAX_ERROR_BYTES = 400;
 export const MAX_KEY_BYTES = 256;
-/** The index of open tasks: by lane, then by when they are due. */
+/** The index of open tasks, by lane and then by `due`. */
 export const OPEN_INDEX = 'open';
 const SK = 'task';
-/** Of an ordered group, see `groups.ts`. */
+/** The sort key of an ordered group; see `groups.ts`. */
 export const GROUP_SK = 'group';
-/** A request for many tasks may take longer than one on which a lease depends. */
+/** A batch request may take longer than one that a lease depends on. */
 const PATIENT = { requestTimeout: 10_000 };
 
 const drawn = text(1, 128);
@@ -68,12 +71,12 @@ const TASK: Attributes = {
   due: may(text(18, 1024)),
 };
 
-/** A task that cannot be read is never overwritten. */
+/** Conditions that keep a malformed task from being overwritten. */
 const READABLE = shapeOf(TASK);
 const isOpen = is('state', 'open');
 const ended = ['lane', 'due'];
 
-/** Which tasks: those of one pool in one table. */
+/** Identifies a pool within a work table. */
 export interface TaskScope {
   readonly tableName: string;
   readonly cluster: string;
@@ -87,7 +90,7 @@ export const taskKey = ({ cluster, pool }: TaskScope, key: string): { pk: string
 
 const laneOf = ({ cluster, pool }: TaskScope, lane: number | 'dead'): string => `lane#${cluster}#${pool}#${lane}`;
 
-/** That a claim stands: nobody has claimed, ended or put off the task since. */
+/** The condition that a claim is still current: nobody has claimed, ended or rescheduled the task since. */
 export const claimed = (attempt: string) => [isOpen, is('attempt', attempt), ...READABLE];
 
 export const submit = (scope: TaskScope, { lane, at, ...said }: Submission): Update => ({
@@ -106,7 +109,7 @@ export const submit = (scope: TaskScope, { lane, at, ...said }: Submission): Upd
 });
 
 const claim = ({ due, token, attempt, worker, mostClaims }: ClaimWrite): Update => ({
-  // Under the same token once more only after a retry or a release.
+  // The same token can claim again only after a retry or a release.
   when: [
     isOpen,
     is('due', due),
@@ -178,10 +181,10 @@ export class DynamoTaskStore implements TaskStore {
   async submitAll(all: Map<string, Submission>) {
     const { tableName } = this.scope;
     if (tableName.startsWith('arn:')) {
-      // Of a table of another account, DynamoDB takes no statements.
+      // PartiQL statements cannot address a table in another account.
       return allEnded([...all].map(([key, submission]) => this.submit(key, submission).then(() => all.delete(key))));
     }
-    // INSERT compares what `submit` compares: that nothing is there.
+    // INSERT has the same condition as `submit`: the item must not exist.
     const items = [...all].map(([key, one]) => ({ ...this.#key(key), ...toItem(submit(this.scope, one).set) }));
     const Statements = items.map((item) => insertion(tableName, item));
     await this.#sent(async () => {
@@ -222,7 +225,7 @@ export class DynamoTaskStore implements TaskStore {
       const { page, isCut } = await this.#page(lane, `${priority}#`, least);
       found.push(...page.filter(({ due }) => isDue(due, now)));
       if (!isCut || found.length >= least) break;
-      // The page is full of tasks that are not due yet: of the next priority, some may be.
+      // The page is full of tasks that are not due yet, but the next priority may have some that are.
       priority = readDue(page.at(-1)!.due).priority + 1;
     }
     return found;
@@ -234,10 +237,10 @@ export class DynamoTaskStore implements TaskStore {
     for (let priority = 1; priority <= 3; ) {
       const { page, isCut } = await this.#page(lane, `${priority}#`, isMore ? 1 : most);
       at.push(...page.map(({ due }) => readDue(due).at));
-      hasGroups ||= page.some(({ group }) => group !== undefined); // only their first tasks are counted
+      hasGroups ||= page.some(({ group }) => group !== undefined); // only a group's first task is counted
       if (!isCut) break;
       isMore = true;
-      priority = readDue(page.at(-1)!.due).priority + 1; // its first may have waited longer
+      priority = readDue(page.at(-1)!.due).priority + 1; // its first task may be older
     }
     return { open: at.length, isMore: isMore || hasGroups, oldestAt: at.length > 0 ? Math.min(...at) : undefined };
   }

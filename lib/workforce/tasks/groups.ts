@@ -1,11 +1,12 @@
 /**
- * Groups whose tasks run in order. Neither clocks nor the index can give an order, so such a group is a queue in the table:
+ * Ordered groups. Neither clocks nor the index can provide an order, so each group is a queue in the table:
  *
- *   group      `first` and `last`: the numbers of its entries that have not been passed
- *   entry#<n>  the key of its nth task
+ *     group       `first` and `last`: the range of entries not yet consumed
+ *     entry#<n>   the key of the nth task
  *
- * Its tasks are not in the index. The group is, with the `due` of its first open task. So even a stale index names only tasks whose
- * predecessors have ended. Ending a task does not touch its group: the owner of the lane moves the group on, now or after a crash.
+ * The group is in the index instead of its tasks, with the `due` of its first open task. So even a stale index shows
+ * only tasks whose predecessors have ended. Ending a task does not touch its group: the lane's owner advances the group
+ * afterwards, or its successor does after a crash.
  */
 
 import { GetItemCommand, TransactGetItemsCommand, TransactWriteItemsCommand } from '#dynamodb';
@@ -22,11 +23,11 @@ import type { Submission, TaskRecord, TaskStore } from './store.js';
 interface Group {
   readonly first: number;
   readonly last: number;
-  /** Undefined while it is empty. */
+  /** Undefined while the group is empty. */
   readonly due?: string | undefined;
 }
 
-/** With `by`, because a key can be used again a week after its task has ended. */
+/** Includes `by`, because a key can be reused a week after its task ended. */
 type Entry = Pick<TaskRecord, 'key' | 'by'> & { readonly expiresAt?: number | undefined };
 
 const FORMAT = 1;
@@ -41,28 +42,28 @@ const ENTRY: Attributes = {
 
 const entrySk = (number: number) => `entry#${number}`;
 
-/** Adds a number. An empty group enters the index with it; any other must still be there. */
+/** Extends the queue by one. An empty group enters the index; any other must still be in it. */
 function lengthen(seen: Group | undefined, last: number, { lane, due }: Update['set']): Update {
   const when = seen === undefined ? [absent('pk')] : [is('last', seen.last), ...shapeOf(GROUP)];
   if (seen?.due !== undefined) return { when: [present('due'), ...when], set: { last }, remove: [] };
   return { when, set: { format: FORMAT, first: last, last, lane, due }, remove: ['expiresAt'] };
 }
 
-/** A group that has expired counts from 1 again, and the table may not have removed its old entries yet. */
+/** An expired group restarts at 1, and TTL may not have deleted its old entries yet. */
 const enter = (entry: Entry): Update => ({
   when: [either(absent('pk'), present('expiresAt'))],
   set: { format: FORMAT, ...entry },
   remove: ['expiresAt'],
 });
 
-/** Past its last entry, a group leaves the index, unless a task was added meanwhile. */
+/** Past its last entry, a group leaves the index, unless a task was appended meanwhile. */
 function move(seen: Group, first: number, due: string | undefined, expiresAt: number): Update {
   const when = [is('first', seen.first), ...shapeOf(GROUP)];
   if (first <= seen.last) return { when, set: { first, due }, remove: [] };
   return { when: [is('last', seen.last), ...when], set: { first, expiresAt }, remove: ['lane', 'due'] };
 }
 
-/** The ordered groups of one pool. Each call may be repeated after `RequestFailed`. */
+/** The ordered groups of one pool. Every method is safe to retry after `RequestFailed`. */
 export class Groups {
   constructor(
     private readonly client: Sender,
@@ -71,9 +72,9 @@ export class Groups {
   ) {}
 
   /**
-   * Makes a task at the end of a group, by one transaction.
-   * @param giveWay waits after so many lost races: each costs as much as a submission
-   * @returns false if another submission has made a task of that key
+   * Creates a task at the end of a group, in one transaction.
+   * @param backOff waits after this many lost races, each of which costs as much as a submission
+   * @returns false if another submission created a task with this key
    */
   append(name: string, key: string, submission: Submission, giveWay: (races: number) => unknown): Promise<boolean> {
     return this.#explained(name, async () => {
@@ -86,7 +87,7 @@ export class Groups {
           if ((error as Error).name !== 'TransactionCanceledException') throw error;
           const [task, now] = await Promise.all([this.tasks.read(key), this.#group(name)]);
           if (task !== undefined) return task.by === submission.by;
-          if (now?.last === seen?.last && now?.first === seen?.first) throw error; // no other write came first
+          if (now?.last === seen?.last && now?.first === seen?.first) throw error; // not a lost race
           await giveWay(races);
         }
       }
@@ -94,9 +95,9 @@ export class Groups {
   }
 
   /**
-   * Moves a group past its first task, if that has ended, and to the place in the index of the task that is first then.
-   * @param expiresAt when the table may forget what is passed: epoch seconds
-   * @returns the `due` of its first open task; `again` if that takes another step; undefined if the group is empty
+   * Advances a group past its first task if that has ended, and updates the group's position in the index.
+   * @param expiresAt the TTL of consumed items, in epoch seconds
+   * @returns the `due` of its first open task; `again` if another step is needed; undefined if the group is empty
    */
   advance(name: string, expiresAt: number): Promise<{ due: string } | 'again' | undefined> {
     return this.#explained(name, async () => {
@@ -128,8 +129,9 @@ export class Groups {
   }
 
   /**
-   * Of the task with this number; undefined if it has ended. What is missing has ended and expired, or is about to appear: a
-   * transaction is committed item by item, and even consistent reads see that. So it is read once more, with care.
+   * The `due` of the task with this number; undefined if it has ended. A missing item has either expired or is about to
+   * appear, because even strongly consistent reads can see a partly committed transaction. So it is read again after a
+   * transactional read.
    */
   async #dueOf(name: string, number: number, { withCare = false } = {}): Promise<string | undefined> {
     if (withCare) await this.#checkCommitted(name, entrySk(number));
@@ -163,7 +165,7 @@ export class Groups {
     return sendUpdate(this.client, this.scope.tableName, this.#key(name, sk), update, { returns: 'NONE' });
   }
 
-  /** A group has the partition that a task of its name would have: the permissions for tasks cover it. */
+  /** A group shares the partition of a task with its name, so that the permissions for tasks cover it. */
   #key(name: string, sk?: string) {
     const task = taskKey(this.scope, name);
     return keyOf(task, sk ?? task.sk);

@@ -2,5 +2,5 @@
 import { jsonText as textOf } from '../../base/json-text.js';
 import { MAX_JSON_BYTES } from './dynamodb.js';
 
-/** As {@link textOf}, with the limit of tasks. */
+/** Serializes a payload or result, enforcing the size limit. */
 export const jsonText = (what: string, value: unknown): string | undefined => textOf(what, value, MAX_JSON_BYTES);

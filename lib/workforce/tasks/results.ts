@@ -1,4 +1,4 @@
-/** Waiting for what becomes of tasks. */
+/** Polls for the results of tasks. */
 
 import { sleep } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
@@ -9,11 +9,11 @@ import { batchesOf, checkList } from './batches.js';
 import { MOST_READ, type TaskRecord, type TaskState } from './store.js';
 import { checkTaskKey } from './submission.js';
 
-/** How a task has ended. */
+/** The outcome of a task. */
 export interface TaskResult {
   readonly key: string;
   readonly state: Exclude<TaskState, 'open'>;
-  /** What its handler returned, or gave to `task.fence.complete()`: of one that is `done`. */
+  /** The value returned by the handler or passed to `task.fence.complete()`, if the task is `done`. */
   readonly value?: unknown;
   /** Why it is `failed` or `dead`. */
   readonly error?: string | undefined;
@@ -21,17 +21,17 @@ export interface TaskResult {
   readonly tries: number;
 }
 
-/** By key, what was last read of a task: undefined if there is none, or why it cannot be read. */
+/** The last read of each key: the task, a parse error, or undefined if it does not exist. */
 type Found = Map<string, TaskRecord | TenureError | undefined>;
 
-/** In the order of the keys. */
+/** Yields results in the order of `keys`. */
 export async function* resultsOf(context: PoolContext, keys: Iterable<string>, stop: Once): AsyncGenerator<TaskResult> {
   for (const batch of batchesOf(checkList('`keys`', keys), MOST_READ)) {
     for (const key of batch) checkTaskKey('key', key);
     const found: Found = new Map();
     for (const [at, key] of batch.entries()) {
       if (isOpen(found, key)) {
-        const over = firstOf(stop); // a read that is under way is not waited for
+        const over = firstOf(stop); // do not wait for a read in flight
         await Promise.race([untilEnded(context, found, batch.slice(at), stop), anySet(over)]).finally(over.release);
       }
       if (stop.isSet) return;
@@ -45,7 +45,7 @@ const isOpen = (found: Found, key: string): boolean => {
   return !found.has(key) || (task !== undefined && 'state' in task && task.state === 'open');
 };
 
-/** Reads them all, and then the first again and again until it has ended: its result is the next one, whatever the others do. */
+/** Reads all keys once, then polls only the first until it has ended, since its result is yielded next. */
 async function untilEnded(
   { cluster, tasks }: PoolContext,
   found: Found,
@@ -59,7 +59,7 @@ async function untilEnded(
     try {
       const eventual = wanted.every((key) => found.has(key));
       for (const [key, task] of await tasks.readAll(wanted, { eventual })) {
-        if (task !== undefined || !eventual) found.set(key, task); // a replica may not know it yet
+        if (task !== undefined || !eventual) found.set(key, task); // a replica may not have it yet
       }
       failures = 0;
     } catch (error) {
@@ -74,7 +74,7 @@ async function untilEnded(
 
 function ended(pool: string, key: string, task: TaskRecord | TenureError | undefined): TaskResult {
   if (task === undefined) {
-    const message = `Pool ${show(pool)} has no task ${show(key)}. One that has ended is kept for a week.`;
+    const message = `Pool ${show(pool)} has no task ${show(key)}. Ended tasks are kept for a week.`;
     throw new TenureError('BadOption', message, { details: { key } });
   }
   if (task instanceof TenureError) throw task;

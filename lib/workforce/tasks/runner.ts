@@ -1,4 +1,4 @@
-/** Runs tasks: it looks for what is due in its lanes, and begins as many at a time as it may. */
+/** Polls a worker's lanes for due tasks and runs them, up to its concurrency. */
 
 import { sleep } from '../../base/clock.js';
 import { Latch, type Once } from '../../base/latch.js';
@@ -11,15 +11,15 @@ import { LaneHolder } from '../lanes/holder.js';
 import { Claim, expiresAt, type Handler, insist } from './claim.js';
 import { type Indexed, isDue, readDue } from './store.js';
 
-/** What went wrong with a task is tried again after so many polls: as a rule somebody has to repair it. */
+/** For how many polls a task is skipped after an unexpected error, which usually needs an operator. */
 const POLLS_AFTER_FAULT = 60;
 
-/** An open task of a lane that this process has. */
+/** A due task in one of this worker's lanes. */
 interface Found extends Indexed {
   readonly lane: HeldLane;
 }
 
-/** What only one turn attends to at a time: a task, or a whole ordered group. */
+/** Names the unit that is processed serially: a task, or a whole ordered group. */
 const titleOf = ({ due, group }: Indexed): string =>
   group === undefined ? `Task "${readDue(due).key}"` : `Group "${group}"`;
 
@@ -27,11 +27,11 @@ export class TaskRunner {
   readonly holder: LaneHolder;
   readonly #turns: Limiter;
   /**
-   * By title, what is attended to, or was a moment ago: the index still shows it. `until` is in monotonic ms, because timers would outlive
-   * the worker.
+   * Tasks and groups in progress, or finished so recently that the index still shows them, by title. Entries expire at
+   * the monotonic time `until`, because timers would outlive the worker.
    */
   readonly #busy = new Map<string, { readonly lane: number; readonly until: number }>();
-  /** Set when a lane is given to this worker: its tasks have waited long enough. */
+  /** Set when a lane is assigned, so that its tasks start without waiting for the next poll. */
   #given = new Latch();
 
   constructor(
@@ -41,28 +41,28 @@ export class TaskRunner {
     concurrency: number,
   ) {
     this.#turns = new Limiter(concurrency);
-    // A worker that cannot read the tasks would only keep its lanes from others.
+    // A worker that cannot read tasks must not get lanes, which it would only keep from others.
     const prepare = () => context.tasks.due(0, 0, 1);
     this.holder = new LaneHolder(context, member, () => this.#given.set(), prepare);
   }
 
-  /** Takes tasks until `stop` is set. */
+  /** Runs tasks until `stop` is set. */
   async run(stop: Once): Promise<void> {
     const { clock, pollMs } = this.context.cluster;
     while (!stop.isSet) {
       this.#given = new Latch();
       const found = await this.#due();
-      const lookedAt = clock.now().mono; // after the look, which may itself take longer than a poll
+      const lookedAt = clock.now().mono; // after the query, which may take longer than a poll
       for (const one of found) {
-        // The index may show a task twice: where it was, and where it is.
+        // The index may show a task twice, at its old and its new position.
         if (!this.#busy.has(titleOf(one))) void this.#attend(one, await this.#turns.acquire(1));
-        if (clock.now().mono - lookedAt > pollMs) break; // something more urgent may have come
+        if (clock.now().mono - lookedAt > pollMs) break; // more urgent tasks may have arrived
       }
       if (found.length === 0) await sleep(clock, pollMs, stop, this.#given);
     }
   }
 
-  /** What is due in all lanes, by priority and then by time. */
+  /** The due tasks of all lanes, by priority and then by time. */
   async #due(): Promise<Found[]> {
     const { tasks, cluster, laneTurns } = this.context;
     const { wall: now, mono } = cluster.clock.now();
@@ -74,14 +74,14 @@ export class TaskRunner {
     const lanes = this.holder.lanes.filter(({ askedBack }) => !askedBack.isSet);
     let lastPriority = 3;
     const found = lanes.map(async (lane): Promise<Found[]> => {
-      const least = this.#turns.max + (busyIn.get(lane.number) ?? 0); // so that what is busy hides nothing
+      const least = this.#turns.max + (busyIn.get(lane.number) ?? 0); // so that running tasks hide no others
       try {
         const due = await laneTurns.run(async () => (lane.askedBack.isSet ? [] : tasks.due(lane.number, now, least)));
-        // There may be more of that priority in this lane: what is less urgent waits for the next look.
+        // This lane may have more tasks of that priority, so less urgent ones wait for the next poll.
         if (due.length >= least) lastPriority = Math.min(lastPriority, readDue(due.at(-1)!.due).priority);
         return due.filter((one) => !this.#busy.has(titleOf(one))).map((one) => ({ lane, ...one }));
       } catch (cause) {
-        cluster.emitter.emit('error', asTenureError(cause, 'Looking for tasks'));
+        cluster.emitter.emit('error', asTenureError(cause, 'Polling for tasks'));
         return [];
       }
     });
@@ -89,7 +89,10 @@ export class TaskRunner {
     return all.filter(({ due }) => readDue(due).priority <= lastPriority).sort((a, b) => (a.due < b.due ? -1 : 1));
   }
 
-  /** @param leave gives its turn back */
+  /**
+   * Runs a task, or the successive tasks of a group.
+   * @param leave releases its concurrency slot
+   */
   async #attend(found: Found, leave: () => void): Promise<void> {
     const { clock, pollMs, emitter } = this.context.cluster;
     const places = this.#turns.max;
@@ -100,14 +103,14 @@ export class TaskRunner {
     try {
       for (let { due } = found; ; ) {
         let outcome = await this.#run(lane, due, places === 1);
-        if (outcome === 'must be alone') {
+        if (outcome === 'needs isolation') {
           leave();
           leave = await this.#turns.acquire(places);
           outcome = await this.#run(lane, due, true);
         }
         const next = group && (await this.#advance(lane, group));
         if (!next || next === due || !isDue(next, clock.now().wall)) break;
-        // A group goes on without the index, which lags. It gives way to other work after each task.
+        // A group continues without the lagging index, but yields to waiting work after each task.
         if (outcome === 'ran' && this.#turns.hasWaiters) {
           polls = 0;
           break;
@@ -123,7 +126,7 @@ export class TaskRunner {
     }
   }
 
-  /** Moves a group past all that has ended. @returns the `due` of its next task, if there is one for this worker */
+  /** Advances a group past its ended tasks. Returns the `due` of its next task, if this worker may run one. */
   async #advance(lane: HeldLane, group: string): Promise<string | undefined> {
     const { groups, cluster } = this.context;
     const step = () => groups.advance(group, expiresAt(cluster.clock.now().wall));
@@ -133,8 +136,8 @@ export class TaskRunner {
     }
   }
 
-  /** Undefined if it was not claimed. */
-  #run(lane: HeldLane, due: string, isAlone: boolean): Promise<'ran' | 'must be alone' | undefined> {
+  /** Claims and runs a task. Undefined if it could not be claimed. */
+  #run(lane: HeldLane, due: string, isAlone: boolean): Promise<'ran' | 'needs isolation' | undefined> {
     return lane.work(async () => {
       const claim = await Claim.take(this.context, lane, { worker: this.holder.name, due, isAlone });
       if (!(claim instanceof Claim)) return claim;

@@ -2,7 +2,9 @@
 import type { BatchStatementError, BatchStatementRequest } from '@aws-sdk/client-dynamodb';
 import type { Item } from '../../dynamo/item.js';
 
-/** Writes an item, unless there is one with its key. */
+/**
+ * A PartiQL insert. Unlike `BatchWriteItem`, a batch of these is conditional, with a separate outcome for each item.
+ */
 export function insertion(tableName: string, item: Item): BatchStatementRequest {
   const attributes = Object.keys(item).map((name) => `'${name}': ?`);
   return {
@@ -11,9 +13,9 @@ export function insertion(tableName: string, item: Item): BatchStatementRequest 
   };
 }
 
-/** A statement that the answer leaves out is not known to be written. */
-export const UNANSWERED: BatchStatementError = { Code: 'InternalServerError', Message: 'A statement has no answer' };
+/** A statement without a response has an unknown outcome. */
+export const UNANSWERED: BatchStatementError = { Code: 'InternalServerError', Message: 'A statement has no response' };
 
-/** The error of one statement, as the SDK would have thrown it for a request of its own. */
+/** Converts a statement's error into the exception that the SDK would throw for a single request. */
 export const errorOf = ({ Code, Message }: BatchStatementError): Error =>
   Object.assign(new Error(Message), { name: `${Code?.replace(/Error$/, '')}Exception` });

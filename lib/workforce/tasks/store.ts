@@ -1,50 +1,51 @@
-/** The tasks of a pool as they are kept, and the interface of their store: `tasks-dynamodb.ts` is the one that ships. */
+/** The stored form of a task, and the store interface that `dynamodb.ts` implements. */
 import type { TenureError } from '../../base/errors.js';
 import { fromJsonText } from '../../base/json-text.js';
 
-/** `open` until it ends; how it has ended never changes. `dead`: too many workers died at it. */
+/**
+ * A task is `open` until it ends, and its final state never changes. `dead` means that too many workers crashed running
+ * it.
+ */
 export type TaskState = 'open' | 'done' | 'failed' | 'dead' | 'cancelled';
 
-/** 1 comes first, 3 last. */
+/** 1 is the most urgent, 3 the least. */
 export type Priority = 1 | 2 | 3;
 
-/** One task, as its item says it. */
+/** A task's item. */
 export interface TaskRecord {
   readonly key: string;
   readonly state: TaskState;
-  /** Drawn for the submission, by which it knows its own task again when the answer was lost. */
+  /** A random submission id, by which a submitter recognizes its own task after a lost response. */
   readonly by: string;
-  /** Of the lane, when it was last claimed; 0 before that. It never falls. */
+  /** The lane's token at the last claim, or 0. It never decreases. */
   readonly token: number;
-  /** Drawn for the claim that stands, or that the task has ended by. */
+  /** The owner token of the current claim, or of the claim that ended the task. */
   readonly attempt?: string | undefined;
-  /** The worker that has claimed it. */
+  /** The name of the claiming worker. */
   readonly worker?: string | undefined;
-  /** Claims that nothing has ended: all but the last are workers that died, or lost their lane. */
+  /** The number of unreleased claims. All but the last belong to workers that crashed or lost their lane. */
   readonly claims: number;
-  /** How often it has failed. */
+  /** The number of failed attempts. */
   readonly tries: number;
   /** JSON. */
   readonly payload: string;
-  /** JSON: of what is done. */
+  /** JSON, if the task is `done`. */
   readonly result?: string | undefined;
-  /** Why it failed last. */
+  /** The message of the last failure. */
   readonly error?: string | undefined;
   readonly maxTries: number;
   readonly maxDeaths: number;
-  /** Its place in the index, see {@link dueOf}; undefined once it has ended, unless it is dead. */
+  /** Its sort key in the index; see {@link dueOf}. Undefined once it has ended, unless it is dead. */
   readonly due?: string | undefined;
 }
 
-/** What a submission says. */
 export interface Submission extends Pick<TaskRecord, 'by' | 'payload' | 'maxTries' | 'maxDeaths'> {
   readonly lane: number;
   readonly due: string;
-  /** Epoch ms, for people. */
+  /** Epoch ms, for display only. */
   readonly at: number;
 }
 
-/** What a claim says. */
 export interface ClaimWrite {
   readonly due: string;
   readonly token: number;
@@ -53,109 +54,115 @@ export interface ClaimWrite {
   readonly mostClaims: number;
 }
 
-/** How a claim ends the task. */
+/** The final write of a claim. */
 export interface Ending {
   readonly state: Exclude<TaskState, 'open' | 'cancelled'>;
   readonly result?: string | undefined;
   readonly error?: string | undefined;
   readonly tries?: number | undefined;
-  /** Of a dead one: its place among the dead, by the time of its death. */
+  /** For a dead task, its sort key among the dead, by time of death. */
   readonly due?: string | undefined;
-  /** When the table may forget it: epoch seconds. */
+  /** The TTL, in epoch seconds. */
   readonly expiresAt: number;
 }
 
-/** So many tasks DynamoDB gives to one request. */
+/** DynamoDB's limit for `BatchGetItem`. */
 export const MOST_READ = 100;
-/** So many it takes from one. */
+/** DynamoDB's limit for `BatchExecuteStatement`. */
 export const MOST_SUBMITTED = 25;
 
-/** The answer to a write: the task as it is after it, or the one that refused it; undefined if it does not exist. */
+/** The response to a write, with the updated task or the one that failed the condition; undefined if none exists. */
 export interface TaskReply {
   readonly applied: boolean;
   readonly task: TaskRecord | undefined;
 }
 
-/** An open task, as the index shows it. */
+/** An entry of the index of open tasks. */
 export interface Indexed {
   readonly due: string;
-  /** The ordered group whose first open task it is. */
+  /** The ordered group, if the entry is a group's first open task. */
   readonly group?: string | undefined;
 }
 
 /** The open tasks of a lane. */
 export interface Backlog {
   readonly open: number;
-  /** There may be more: they were not counted. */
+  /** Whether `open` may be an undercount. */
   readonly isMore: boolean;
-  /** When the first of them was due, in epoch ms, also if it is running; undefined if there are none. */
+  /** The earliest due time in epoch ms, including running tasks; undefined if there are none. */
   readonly oldestAt: number | undefined;
 }
 
 /**
- * The tasks of one pool. Each write is one conditional request, sent once. What cannot be reached or read rejects with a
- * `TenureError`: `RequestFailed` leaves the outcome of a write unknown.
+ * Stores the tasks of one pool. Each write is one conditional request, without retries. Failed requests and malformed
+ * items reject with a `TenureError`; after `RequestFailed`, the outcome of a write is unknown.
  */
 export interface TaskStore {
   read(key: string): Promise<TaskRecord | undefined>;
   /**
-   * Reads up to {@link MOST_READ} tasks by one request.
-   * @returns by key the task, undefined if there is none, or why it cannot be read. What is left out is to be asked for again: the table
-   *   was busy
+   * Reads up to {@link MAX_READ_BATCH} tasks in one request.
+   * @returns for each key the task, a parse error, or undefined if it does not exist. Omitted keys were throttled and
+   * must be read again
    */
   readAll(
     keys: readonly string[],
     options?: { readonly eventual?: boolean },
   ): Promise<ReadonlyMap<string, TaskRecord | TenureError | undefined>>;
-  /** Makes a task, unless one of that key exists. */
+  /** Creates a task unless its key exists. */
   submit(key: string, submission: Submission): Promise<TaskReply>;
-  /** The same for up to {@link MOST_SUBMITTED} tasks, by one request. It takes out of `all` what is there then, also where it rejects. */
+  /**
+   * Submits up to {@link MAX_SUBMIT_BATCH} tasks in one request. Removes those now stored from `all`, even if it
+   * rejects.
+   */
   submitAll(all: Map<string, Submission>): Promise<void>;
   /**
-   * Takes an open task for a worker, from all that had its lane before. It is refused where the task is not due as it was seen: so a
-   * claim that lands late takes nothing that was put off meanwhile. And where it has more than `mostClaims` claims.
+   * Claims an open task, taking it over from any earlier owner of its lane. Refused if the task has more than
+   * `maxClaims` claims, or if `due` has changed, so that a delayed claim cannot take a rescheduled task.
    */
   claim(key: string, claim: ClaimWrite): Promise<TaskReply>;
-  /** Ends it, if that claim still stands. */
+  /** Ends the task if the claim is still current. */
   end(key: string, attempt: string, ending: Ending): Promise<TaskReply>;
-  /** Puts it off, if that claim still stands: it has failed, and is to be tried again. */
+  /** Reschedules a failed task if the claim is still current. */
   retry(
     key: string,
     attempt: string,
     next: Pick<TaskRecord, 'claims' | 'tries' | 'error'> & { readonly due: string },
   ): Promise<TaskReply>;
-  /** Gives it back as it was before the claim, if that still stands. */
+  /** Undoes the claim if it is still current. */
   release(key: string, attempt: string, next: Pick<TaskRecord, 'claims'>): Promise<TaskReply>;
-  /** Ends an open task, whichever worker has it. */
+  /** Ends an open task, regardless of any claim. */
   cancel(key: string, ending: Pick<Ending, 'expiresAt'>): Promise<TaskReply>;
   /**
-   * What is due in a lane, the first first: the places of some open tasks, of at least so many if there are. Eventually consistent:
-   * some may have ended since.
+   * The due tasks of a lane in order, at least `min` if there are that many. Eventually consistent, so some may have
+   * ended.
    */
   due(lane: number, now: number, least: number): Promise<readonly Indexed[]>;
-  /** The places of dead tasks, the last first: of about `most` that died since then. Eventually consistent. */
+  /** The index keys of about `max` tasks that died since this time, newest first. Eventually consistent. */
   dead(since: number, most: number): Promise<readonly string[]>;
-  /** What is open in a lane, for people: it counts about `most` tasks, and no further. Eventually consistent. */
+  /** Counts a lane's open tasks, up to about `max`. Eventually consistent. */
   backlog(lane: number, most: number): Promise<Backlog>;
 }
 
-/** Why an open task waits: it does not (`#`), its submitter has put it off (`!`), or it has failed, and so many times before that. */
+/**
+ * The kind of a task's delay: none (`#`), set by its submitter (`!`), or a retry backoff after this many earlier
+ * failures.
+ */
 type Waits = '#' | '!' | number;
 
-/** The pause after a failure is of a second, then two, four, up to five minutes; and a quarter more at most, by chance. */
+/** The upper bound of a retry's backoff: 1 s, doubling up to five minutes, plus up to a quarter of jitter. */
 export const longestPauseMs = (before: number): number => 1.25 * Math.min(300_000, 1000 * 2 ** before);
 
 /**
- * The place of an open task in the index: by priority, then by when it is due.
- * @param waits one that does not may begin at once, whatever the clocks of two processes say
+ * An open task's sort key in the index: priority, then due time.
+ * @param delay an undelayed task may start at once, even if the clocks of two processes disagree
  */
 export const dueOf = (priority: Priority, at: number, key: string, waits: Waits = '#'): string =>
   `${priority}#${String(Math.round(at)).padStart(AT_DIGITS, '0')}${typeof waits === 'number' ? Math.min(waits, 9) : waits}${key}`;
 
-/** Until the year 5138. */
+/** Enough until the year 5138. */
 const AT_DIGITS = 14;
 
-/** What {@link dueOf} was made of. */
+/** The inverse of {@link dueOf}. */
 export function readDue(due: string): { priority: Priority; at: number; key: string; waits: string } {
   const end = 2 + AT_DIGITS;
   return {
@@ -168,7 +175,7 @@ export function readDue(due: string): { priority: Priority; at: number; key: str
 
 const STATES: readonly string[] = ['open', 'done', 'failed', 'dead', 'cancelled'] satisfies TaskState[];
 
-/** What is wrong with a task although all its attributes have their types. */
+/** Validates a task beyond the types of its attributes. */
 export function flawOf({
   key,
   state,
@@ -183,7 +190,9 @@ export function flawOf({
   return readDue(due).key === key ? undefined : ['due', `like ${dueOf(2, 0, key)}`];
 }
 
-/** May it begin? The time after a failure is of the clock where it failed: one that is further off than any pause was wrong. */
+/**
+ * Whether a task may start. A retry time beyond the longest possible backoff came from a wrong clock, and is ignored.
+ */
 export function isDue(due: string, now: number): boolean {
   const { at, waits } = readDue(due);
   return waits === '#' || at <= now || (waits !== '!' && at > now + longestPauseMs(Number(waits)));

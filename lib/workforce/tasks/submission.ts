@@ -1,4 +1,4 @@
-/** Submitting a task: its options, checked, and the write, sent again where the answer is lost. */
+/** Validates and submits tasks, retrying after transient failures. */
 
 import { hash } from 'node:crypto';
 import { sleep } from '../../base/clock.js';
@@ -12,49 +12,57 @@ import { MAX_KEY_BYTES } from './dynamodb.js';
 import { jsonText } from './json-text.js';
 import { dueOf, MOST_SUBMITTED, type Priority, type Submission } from './store.js';
 
-/** How a task is submitted. All is optional. */
+/** Options of `Workforce.submit`. All are optional. */
 export interface SubmitOptions {
-  /** 1 to 256 bytes. Of each key there is one task, and one result, until a week after its end. Default: a new one is drawn. */
+  /**
+   * The idempotency key, 1 to 256 bytes. A key has one task and one result, until a week after the task ends. Default:
+   * a random key.
+   */
   readonly key?: string | undefined;
-  /** Tasks of one group have one worker at a time. It may run several at once, unless they are `ordered`. Default: no group. */
+  /** Tasks of one group run on one worker at a time, concurrently unless they are `ordered`. Default: no group. */
   readonly group?: string | undefined;
   /**
-   * It begins only when all ordered tasks that were submitted to its group before it have ended. Needs `group`, and cannot be
+   * Starts the task only after all earlier ordered tasks of its group have ended. Requires `group`, and cannot be
    * combined with `delayMs`. Default `false`.
    */
   readonly ordered?: boolean | undefined;
-  /** 1, 2 or 3: what is due with a lower number comes first. Default 2. */
+  /** 1, 2 or 3. Due tasks with a lower number start first. Default 2. */
   readonly priority?: Priority | undefined;
-  /** It is not begun before that, in ms from now: up to a year. Default 0. */
+  /** The minimum delay before the task starts, in ms, up to a year. Default 0. */
   readonly delayMs?: number | undefined;
-  /** It has failed for good when its handler has thrown so often: 1 to 100. Default 5. */
+  /** The task is `failed` once its handler has thrown this many times: 1 to 100. Default 5. */
   readonly maxTries?: number | undefined;
-  /** It is dead when so many workers have died at it, or lost it: 2 to 100. From half of that on it runs alone. Default 5. */
+  /**
+   * The task is `dead` once this many workers have crashed or lost it: 2 to 100. After half as many, it runs in
+   * isolation. Default 5.
+   */
   readonly maxDeaths?: number | undefined;
 }
 
-/** What became of a submission. */
+/** The result of `Workforce.submit`. */
 export interface Submitted {
   readonly key: string;
-  /** False if there was a task of that key already: that one stays as it is. */
+  /** False if a task with this key already existed, in which case it is unchanged. */
   readonly created: boolean;
 }
 
-/** A task in the list of a `scatter()`. */
+/** An element of the list passed to `scatter()`. */
 type Listed = { payload: unknown } & SubmitOptions;
 
-/** What the requests of one call share. */
+/** The state shared by the requests of one call. */
 interface Sending {
-  /** Of each ordered group, the last submission that is under way. */
+  /** The last submission in flight for each ordered group. */
   readonly appending: PoolContext['appending'];
-  /** How many of its tasks the table has taken. While that rises, the table is at its limit, and not out of reach. */
+  /** The number of tasks accepted so far. While it rises, the table is throttling rather than unreachable. */
   taken: number;
 }
 
 const TRIES = 5;
-/** Submitters to one ordered group cancel each other's transactions. That is not an outage: it gets more tries, and short pauses. */
+/**
+ * Submitters to one ordered group conflict with each other. That is not an outage, so it gets more and faster retries.
+ */
 const CONFLICTS = { tries: 30, longestPauseMs: 500 };
-/** So many batches are submitted at a time. */
+/** The number of batches in flight. */
 const AT_A_TIME = 4;
 const CHECKED_AT_ONCE = 1_000;
 const YEAR_MS = 366 * 86_400_000;
@@ -63,10 +71,10 @@ const KNOWN = ['key', 'group', 'ordered', 'priority', 'delayMs', 'maxTries', 'ma
 /** @throws TenureError `BadOption` */
 export function checkTaskKey(option: string, key: unknown): string {
   if (typeof key === 'string' && key !== '' && Buffer.byteLength(key) <= MAX_KEY_BYTES && isPlain(key)) return key;
-  throw bad(`\`${option}\``, `a text of 1 to ${MAX_KEY_BYTES} bytes ${PLAINLY}`, key);
+  throw bad(`\`${option}\``, `a string of 1 to ${MAX_KEY_BYTES} bytes ${PLAINLY}`, key);
 }
 
-/** The lane of a task: always the same for one group, or key. */
+/** Hashes a group or key to its lane. */
 const laneOf = (group: string, lanes: number): number => hash('sha256', group, 'buffer').readUInt32BE() % lanes;
 
 export async function submit(context: PoolContext, payload: unknown, options: SubmitOptions): Promise<Submitted> {
@@ -82,15 +90,15 @@ export async function submit(context: PoolContext, payload: unknown, options: Su
   return { key, created: applied || task?.by === submission.by };
 }
 
-/** In batches, some at a time. Returns the keys. Where it fails, it does so only when nothing is sent any more. */
+/** Submits in concurrent batches and returns the keys. On failure, it rejects only after all requests have settled. */
 export async function submitAll(context: PoolContext, tasks: Iterable<Listed>): Promise<string[]> {
   const keys: string[] = [];
   const sending = { appending: new Map(context.appending), taken: 0 };
   const resolved = resolveEach(context, tasks);
-  // An array is in memory anyway. Anything else may be too large for that, and is checked as it is sent.
+  // An array is already in memory. Another iterable may be too large for that, so it is validated as it is sent.
   const batches = batchesOf(Array.isArray(tasks) ? await collect(context, resolved) : resolved, MOST_SUBMITTED);
   const row = async () => {
-    // The rows share one iterator. Where one fails, it ends, and the others begin nothing more.
+    // The senders share one iterator. A failure closes it, so the others start no further batch.
     for (const batch of batches) {
       keys.push(...batch.map(({ key }) => key));
       const appended = batch.filter(({ ordered }) => ordered).map((one) => append(context, sending, one));
@@ -117,7 +125,7 @@ function* resolveEach(context: PoolContext, tasks: Iterable<Listed>): Generator<
   }
 }
 
-/** With pauses: a million take seconds, in which this process may have heartbeats to send. */
+/** Yields to the event loop, because validating a million tasks takes seconds and heartbeats must continue. */
 async function collect({ cluster }: PoolContext, tasks: Iterable<Resolved>): Promise<Resolved[]> {
   const all: Resolved[] = [];
   for (const task of tasks) if (all.push(task) % CHECKED_AT_ONCE === 0) await sleep(cluster.clock, 0);
@@ -136,7 +144,10 @@ async function submitUnordered(context: PoolContext, sending: Sending, batch: re
   if (left.size > 0) await again(context, send, sending);
 }
 
-/** After the last submission to its group, and not at all if that fails: sent again, the two would change places. */
+/**
+ * Appends after the group's previous submission, and fails if that one fails, because resubmitting it would reorder the
+ * two.
+ */
 function append(context: PoolContext, sending: Sending, task: Resolved): Promise<boolean> {
   const { appending } = sending;
   const { group, key } = task;
@@ -149,7 +160,7 @@ function append(context: PoolContext, sending: Sending, task: Resolved): Promise
       sending.taken += 1;
       return created;
     } catch (error) {
-      // Calls from now on begin a new line, or those that try again would pass this failure round for ever. A list stays failed.
+      // Later calls start a new chain, or their retries would pass this failure around forever. A list stays failed.
       if (appending === context.appending) appending.delete(group);
       throw error;
     }
@@ -162,7 +173,7 @@ async function inLane(context: PoolContext, { group, submission }: Resolved): Pr
   return { ...submission, lane: laneOf(group, await again(context, context.lanes)) };
 }
 
-/** Sends it until there is an answer, but not for ever. Failures count anew whenever the table has taken a task of this call. */
+/** Retries a bounded number of times. The failure count resets whenever the table accepts one of this call's tasks. */
 async function again<T>({ cluster }: PoolContext, send: () => Promise<T>, sending = { taken: 0 }): Promise<T> {
   const { clock, chance, timings } = cluster;
   for (let failures = 0, conflicts = 0, { taken } = sending; ; ) {
@@ -199,7 +210,7 @@ function resolve({ cluster: { clock, chance } }: PoolContext, payload: unknown, 
   wholeNumber('priority', priority, 1, 3);
   wholeNumber('delayMs', delayMs, 0, YEAR_MS, 'milliseconds');
   const ordered = checkFlag('ordered', options.ordered);
-  if (ordered && !options.group) throw bad('`group`', 'given for an ordered task', options.group);
+  if (ordered && !options.group) throw bad('`group`', 'set for an ordered task', options.group);
   if (ordered && delayMs > 0) throw bad('`delayMs`', '0 for an ordered task (its whole group would wait)', delayMs);
   const now = clock.now().wall;
   const submission = {

@@ -1,6 +1,6 @@
 /**
- * What keeps a worker harmless that has lost its task and does not know it yet: conditions on the user's own writes. The shapes are
- * those of the commands of `@aws-sdk/lib-dynamodb`.
+ * Conditions for a user's own writes that fence off a worker which has lost its task without knowing it (no late task
+ * write). They have the shapes that `@aws-sdk/lib-dynamodb` expects.
  */
 
 import { rendered, type Update } from '../../dynamo/expression.js';
@@ -15,7 +15,7 @@ export interface FencedClaim {
   readonly attempt: string;
   readonly lane: number;
   readonly token: number;
-  /** When the table may forget the task, if it ends now: epoch seconds. */
+  /** The task's TTL if it ends now, in epoch seconds. */
   readonly expiresAt: () => number;
 }
 
@@ -27,14 +27,17 @@ interface Condition {
   readonly ExpressionAttributeValues: Record<string, unknown>;
 }
 
-/** The fence of one task, as one worker has it. */
+/** The fence of one worker's claim on a task. */
 export class TaskFence {
-  /** Rises whenever the task's lane gets another worker: any system that can compare refuses what is lower than it has seen. */
+  /**
+   * The fencing token, which increases whenever the task's lane changes owner. External systems should reject tokens
+   * lower than the highest they have seen.
+   */
   readonly token: number;
-  /** It is left to the user's transaction to end the task. */
+  /** Whether the user's transaction is responsible for ending the task. */
   #completes = false;
 
-  /** @internal Made by a worker alone. */
+  /** @internal Created by the worker. */
   constructor(private readonly claim: FencedClaim) {
     this.token = claim.token;
   }
@@ -45,7 +48,8 @@ export class TaskFence {
   }
 
   /**
-   * A check for your own transaction, in the same Region and account: it commits only while this worker has the task.
+   * Returns a condition check that lets your transaction commit only while this worker owns the task. The transaction
+   * must be in the same Region and account.
    * @example
    * await documents.send(new TransactWriteCommand({ TransactItems: [task.fence.check(), { Put: invoice }] }));
    */
@@ -54,10 +58,11 @@ export class TaskFence {
   }
 
   /**
-   * Ends the task within your own transaction: its effects happen exactly once, together with its result. What the handler returns
-   * is then ignored. If the transaction does not commit, the task is tried again.
+   * Returns an update that completes the task within your transaction, so that its effects and its result commit
+   * together, exactly once. The handler's return value is then ignored. If the transaction does not commit, the task is
+   * retried.
    *
-   * @param result what `Workforce.result` gives; 8 KB of JSON at most
+   * @param result the value for `Workforce.result`: at most 8 KB of JSON
    * @throws TenureError `BadOption` or `RecordTooLarge`
    * @example
    * await documents.send(new TransactWriteCommand({ TransactItems: [task.fence.complete('paid'), { Put: payment }] }));
@@ -71,12 +76,12 @@ export class TaskFence {
   }
 
   /**
-   * Stamps one write with the token, as `leadership.fence.stamp()` does with a term: it is refused on an item that a later worker
-   * of this lane has stamped.
+   * Stamps a single write with the token, like `leadership.fence.stamp()`. The write is refused if a later owner of
+   * this lane has stamped the item.
    *
-   * @param input the input of a PutCommand, UpdateCommand or DeleteCommand; it is not changed
+   * @param input the input of a PutCommand, UpdateCommand or DeleteCommand, which is not modified
    * @param options see {@link StampOptions}. Default attribute: `fence:<pool>.<lane>`
-   * @throws TenureError `BadOption` for what cannot be stamped
+   * @throws TenureError `BadOption` if the input cannot be stamped
    * @example await documents.send(new PutCommand(task.fence.stamp({ TableName: 'invoices', Item: invoice })));
    */
   stamp<I extends StampableInput>(input: I, options?: StampOptions): Stamped<I> {

@@ -7,7 +7,9 @@ import type { Handler } from './claim.js';
 
 const DAY_MS = 86_400_000;
 
-/** The same handler, but after `timeoutMs` its signal aborts, and it throws without waiting any longer. */
+/**
+ * Wraps a handler so that after `timeoutMs` its signal aborts and the attempt fails, without waiting for the handler.
+ */
 export function withTimeLimit(handler: Handler, clock: Clock, timeoutMs: number | undefined): Handler {
   if (timeoutMs === undefined) return handler;
   wholeMs('timeoutMs', timeoutMs, 1, DAY_MS);
@@ -17,7 +19,7 @@ export function withTimeLimit(handler: Handler, clock: Clock, timeoutMs: number 
     const timedOut = new Promise((_, reject) =>
       late.signal.addEventListener('abort', () => reject(late.signal.reason)),
     );
-    // After `timedOut` listens: what a handler returns because of the abort is not a result.
+    // Subscribe after `timedOut`, so that a value returned in response to the abort does not become the result.
     const { signal, release } = anySignal(task.signal, late.signal);
     try {
       return await Promise.race([timedOut, handler({ ...task, signal })]);

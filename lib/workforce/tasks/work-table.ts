@@ -1,4 +1,4 @@
-/** The table of tasks for development and tests. It is not the table of leases: a flood of tasks must never slow a heartbeat. */
+/** Creates the work table. It is separate from the lease table, so that a flood of tasks cannot delay heartbeats. */
 import {
   CreateTableCommand,
   DescribeTableCommand,
@@ -13,12 +13,12 @@ import { isTableName } from '../../dynamo/table-name.js';
 import { OPEN_INDEX } from './dynamodb.js';
 
 /**
- * Creates the table of the tasks, with its index, and resolves when it can be used. One that exists is left as it is. For
- * development and tests; docs/guides/tasks.md says what the table of a real account looks like.
+ * Creates a work table and its index for development and tests, and resolves when it is ready. An existing table is
+ * left unchanged. docs/guides/tasks.md has the schema for production.
  *
- * @param options.client its endpoint and Region are used
- * @param options.tableName the table's name: another than that of the leases
- * @throws TenureError `BadOption` for an option that cannot be used, or a table of that name without the index; what the SDK throws
+ * @param options.client determines the endpoint and Region
+ * @param options.tableName the table's name, which must differ from the lease table's
+ * @throws TenureError `BadOption` for an invalid option or an existing table without the index; errors from the SDK
  * @example
  * await createWorkTable({ client: new DynamoDBClient({ endpoint: 'http://127.0.0.1:8000' }), tableName: 'tenure-work' });
  */
@@ -35,7 +35,7 @@ export async function createWorkTable(options: { client: AnyDynamoDBClient; tabl
   if (!Table?.GlobalSecondaryIndexes?.some(({ IndexName }) => IndexName === OPEN_INDEX)) {
     throw new TenureError(
       'BadOption',
-      `Table ${show(tableName)} exists without an index ${show(OPEN_INDEX)}: it is not a table of tasks. ` +
+      `Table ${show(tableName)} exists without an index ${show(OPEN_INDEX)}, so it is not a table of tasks. ` +
         'Choose another `tableName`; this one was left untouched.',
     );
   }
@@ -44,7 +44,7 @@ export async function createWorkTable(options: { client: AnyDynamoDBClient; tabl
   await client.send(new UpdateTimeToLiveCommand({ TableName: tableName, TimeToLiveSpecification }));
 }
 
-/** False if there is one of that name. */
+/** Returns false if the table already exists. */
 async function create(client: DynamoDBClient, tableName: string): Promise<boolean> {
   const command = new CreateTableCommand({
     TableName: tableName,

@@ -1,4 +1,4 @@
-/** A cluster on a real engine: what is accepted, what is refused and in which words, and how a member is chosen. */
+/** A cluster on a real engine: validation, error messages, membership and discovery. */
 import { randomBytes } from 'node:crypto';
 import { DeleteItemCommand, PutItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -13,7 +13,7 @@ const clusters: Cluster[] = [];
 beforeAll(async () => {
   table = await freshTable();
 });
-// All at once: a registrar vacates its office where its next heartbeat would be.
+// Close concurrently: a registrar releases its lease only when its next heartbeat is due.
 afterAll(() => Promise.all(clusters.map((cluster) => cluster.close())));
 
 function fresh(options: Partial<ClusterOptions> = {}): Cluster {
@@ -35,7 +35,7 @@ describe('options', () => {
     [{ pollMs: 5 }, '`pollMs` must be'],
     [{ leaseMs: 10_000, pollMs: 3_000 }, '`pollMs` must be a whole number of milliseconds from 10 to 2000'],
     [{ lease: 10 }, 'Unknown option `lease`. A Cluster knows: name, tableName'],
-  ])('of a cluster: %o is refused', (options, message) => {
+  ])('of a cluster: %o is rejected', (options, message) => {
     expect(() => fresh(options)).toThrow(
       expect.objectContaining({ code: 'BadOption', message: expect.stringContaining(message) }),
     );
@@ -46,17 +46,17 @@ describe('options', () => {
     [{ id: 'x'.repeat(65) }, 'BadOption', 'at most 64 bytes'],
     [{ id: 'a\nb' }, 'BadOption', 'without control characters'],
     [{ status: 'down' }, 'BadOption', '`status` must be starting, up or draining'],
-    [{ address: 8080 }, 'BadOption', '`address` must be a text'],
-    [{ metadata: { version: 3 } }, 'BadOption', '`metadata` must be an object of texts'],
-    [{ metadata: { text: 'x'.repeat(256) } }, 'RecordTooLarge', 'at most 256 fit'],
+    [{ address: 8080 }, 'BadOption', '`address` must be a string'],
+    [{ metadata: { version: 3 } }, 'BadOption', '`metadata` must be an object of strings'],
+    [{ metadata: { text: 'x'.repeat(256) } }, 'RecordTooLarge', 'the limit is 256'],
     [{ metadata: { constructor: 'x' } }, 'BadOption', '`metadata` must be without the keys'],
     [{ adress: 'x' }, 'BadOption', 'Unknown option `adress`'],
     [{ signal: true }, 'BadOption', '`signal` must be an AbortSignal'],
-  ])('of a member: %o is refused', async (options, code, message) => {
+  ])('of a member: %o is rejected', async (options, code, message) => {
     await expect(fresh().join(options)).rejects.toMatchObject({ code, message: expect.stringContaining(message) });
   });
 
-  test('of all else', async () => {
+  test('of the other methods', async () => {
     const cluster = fresh();
     const refusal = { code: 'BadOption' };
     await expect(cluster.members({ status: 'asleep' as never })).rejects.toMatchObject(refusal);
@@ -71,7 +71,7 @@ describe('options', () => {
   });
 });
 
-test.concurrent('a missing table is an error, and no endless wait', async () => {
+test.concurrent('a missing table fails instead of hanging', async () => {
   const cluster = fresh({ tableName: 'no-such-table' });
   const refusal = { code: 'TableMissing' };
   await expect(cluster.join()).rejects.toMatchObject(refusal);
@@ -80,7 +80,7 @@ test.concurrent('a missing table is an error, and no endless wait', async () => 
   await expect(cluster.watch().next()).rejects.toMatchObject(refusal);
 });
 
-test.concurrent('a join can be called off, and a closed cluster has none', async () => {
+test.concurrent('a join can be cancelled, and a closed cluster cannot be joined', async () => {
   const cluster = fresh();
   const reason = new Error('enough');
   await expect(cluster.join({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason);
@@ -90,7 +90,7 @@ test.concurrent('a join can be called off, and a closed cluster has none', async
   expect((await cluster.watch().next()).done).toBe(true);
 });
 
-test.concurrent('a member changes what it says, leaves, and is a member no more', async () => {
+test.concurrent('a member updates its details and leaves', async () => {
   const cluster = fresh();
   const me = await cluster.join({ address: 'a', metadata: { version: '3' } });
   const [member] = await cluster.members();
@@ -98,7 +98,7 @@ test.concurrent('a member changes what it says, leaves, and is a member no more'
     ...{ id: me.id, incarnation: me.incarnation, joinedAt: expect.any(Number) },
     ...{ status: 'up', address: 'a', metadata: { version: '3' } },
   });
-  await me.set({ status: 'draining', metadata: {}, address: undefined }); // what is undefined stays as it is
+  await me.set({ status: 'draining', metadata: {}, address: undefined }); // an undefined field keeps its value
   expect(await cluster.members({ status: 'draining' })).toEqual([{ ...member, status: 'draining', metadata: {} }]);
   await expect(me.set({ status: 'down' as never })).rejects.toMatchObject({ code: 'BadOption' });
   expect(me.remainingMs()).toBeGreaterThan(0);
@@ -110,7 +110,7 @@ test.concurrent('a member changes what it says, leaves, and is a member no more'
   expect(await cluster.members()).toEqual([]);
 });
 
-test.concurrent('the largest member that is accepted still costs one write unit for a heartbeat', async () => {
+test.concurrent('a heartbeat of the largest allowed member costs one write unit', async () => {
   const cluster = fresh({ name: `shop-${'x'.repeat(39)}-${randomBytes(5).toString('hex')}` });
   const options: JoinOptions = { id: 'i'.repeat(64), address: 'a'.repeat(100), zone: 'z'.repeat(80) };
   await expect(cluster.join({ ...options, metadata: { more: 'x'.repeat(42) } })).rejects.toMatchObject({
@@ -136,10 +136,10 @@ describe.concurrent('discover', () => {
     return ids;
   };
 
-  test('takes each member in turn, those of the zone first, and leaves out what is not up or has failed', async () => {
+  test('is round-robin, prefers the zone, and skips members that are not up or have failed', async () => {
     const cluster = fresh();
     expect(await cluster.discover()).toBeUndefined();
-    const seen = fresh({ name: cluster.name }); // it has not looked yet
+    const seen = fresh({ name: cluster.name }); // the cached list is still in use
     await cluster.join({ id: 'a', zone: 'east' });
     await cluster.join({ id: 'b', zone: 'west' });
     await cluster.join({ id: 'c', zone: 'west' });
@@ -156,7 +156,7 @@ describe.concurrent('discover', () => {
   });
 });
 
-test.concurrent('a foreign item in the place of the next slot is reported and left alone; once it is gone, the changes come', async () => {
+test.concurrent('a malformed item in the next slot is reported and left untouched, and changes resume once it is deleted', async () => {
   const cluster = fresh();
   const errors: string[] = [];
   cluster.on('error', ({ code, message }) => errors.push(`${code} ${message}`));
@@ -175,12 +175,12 @@ test.concurrent('a foreign item in the place of the next slot is reported and le
   expect(heard).toEqual(['a']);
   const { Attributes } = await client.send(new DeleteItemCommand({ TableName, Key, ReturnValues: 'ALL_OLD' }));
   expect(Attributes).toEqual({ ...Key, mine: { BOOL: true } });
-  await until('the change comes', () => heard.length === 2);
+  await until('the change arrives', () => heard.length === 2);
   await cluster.close();
   await watching;
 });
 
-test.concurrent('every third answer to a write is lost: each member joins and leaves once all the same', async ({
+test.concurrent('each member joins and leaves once, although every third response to a write is lost', async ({
   onTestFinished,
 }) => {
   const proxy = await startProxy({ target: table.endpoint });

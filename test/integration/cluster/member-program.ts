@@ -1,4 +1,4 @@
-/** A member with peers, as a process of its own. */
+/** A child process that joins with peers. */
 import { Cluster } from '../../../lib/cluster/index.js';
 import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 

@@ -1,4 +1,4 @@
-/** Peers on real sockets: one of three members is a process that is stopped, and goes on. */
+/** Peers on real sockets. One of three members is a child process that is paused and resumed. */
 import { createSocket } from 'node:dgram';
 import { expect, onTestFinished, test } from 'vitest';
 import { Cluster } from '../../../lib/cluster/index.js';
@@ -10,9 +10,9 @@ import type { MemberTask } from './member-program.js';
 
 const PROGRAM = built('test/integration/cluster/member-program.ts');
 
-test('a stopped process gets no requests within seconds, and stays a member; when it goes on, it gets them again', async () => {
+test('a paused process stops getting requests within seconds, stays a member, and gets them again when it resumes', async () => {
   const { client, tableName, endpoint } = await freshTable();
-  const options = { name: 'shop', tableName, client, leaseMs: 300_000, pollMs: 50 }; // a death is noticed after five minutes
+  const options = { name: 'shop', tableName, client, leaseMs: 300_000, pollMs: 50 }; // its lease would expire only after five minutes
   const [one, two] = [new Cluster(options), new Cluster(options)];
   onTestFinished(() => Promise.all([one.close(), two.close()]).then(() => {}));
   const errors: string[] = [];
@@ -30,7 +30,7 @@ test('a stopped process gets no requests within seconds, and stays a member; whe
     return [...found].sort().join();
   };
   await until(
-    'all three get requests, and peers are heard',
+    'all three get requests and receive datagrams',
     async () => (await ids()) === 'a,b,c' && me.peers!.heard > 0,
   );
   const { incarnation } = (await one.members()).find(({ id }) => id === 'c')!;
@@ -44,7 +44,7 @@ test('a stopped process gets no requests within seconds, and stays a member; whe
   expect(errors).toEqual([]);
 });
 
-test('a port that is taken costs the peers alone, and an option that cannot be used is refused', async () => {
+test('a port in use disables only the peers, and an invalid option is rejected', async () => {
   const { client, tableName } = await freshTable();
   await using cluster = new Cluster({ name: 'shop', tableName, client });
   const errors: string[] = [];

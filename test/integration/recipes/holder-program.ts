@@ -1,4 +1,4 @@
-/** A process that holds a mutex, a permit and a write lock, and says until when it may believe that. */
+/** A child process that holds a mutex, a permit and a write lock, and reports until when its leases are valid. */
 import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 import { Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
 
@@ -9,7 +9,7 @@ export interface HolderTask {
 }
 
 const options = givenTask<HolderTask>();
-/** Monotonic ms of the host: no later than this it has stopped. */
+/** The time until which the leases are valid, in ms on the host's monotonic clock. */
 const channel = new SupervisorChannel<{ readonly until: number }, never>();
 const locks = [new Mutex(options), new Semaphore({ ...options, permits: 1 }), new ReadWriteLock(options).writeLock];
 const leases = await Promise.all(locks.map((lock) => lock.acquire()));

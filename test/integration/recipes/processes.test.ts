@@ -1,4 +1,4 @@
-/** A process that holds locks is killed: nothing tells the others, and they get them all the same. */
+/** A process is killed while it holds locks, and others acquire them without being notified. */
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -13,7 +13,7 @@ const PROGRAM = fileURLToPath(new URL('holder-program.ts', import.meta.url));
 /** Monotonic ms of the host. */
 const now = () => Number(process.hrtime.bigint()) / 1e6;
 
-test('a holder is killed: the next one has the lock after the lease, and not before', async () => {
+test("a killed holder's locks are acquired after its lease, and not before", async () => {
   const { tableName, endpoint, client } = await freshTable();
   const task: HolderTask = { name: randomBytes(6).toString('hex'), tableName, leaseMs: 4_000 };
   let heldUntil = 0;
@@ -21,7 +21,7 @@ test('a holder is killed: the next one has the lock after the lease, and not bef
     heldUntil = said.until;
   };
   const holder = new SupervisedProcess({ program: PROGRAM, task, endpoint, output: 'show errors', onReport });
-  await until('it surely holds all for a while', () => heldUntil > now() + 1_000);
+  await until('it holds all locks', () => heldUntil > now() + 1_000);
   await holder.end('SIGKILL');
   const options = { ...task, client };
   const locks = {

@@ -1,4 +1,4 @@
-/** The recipes on both engines: what they promise to processes that contend, lose answers or are cut off, and what they refuse. */
+/** The recipes on both engines, under contention, lost responses and partitions, and with invalid input. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { DeleteItemCommand, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
@@ -27,10 +27,10 @@ onEachEngine('recipes', (endpoint) => {
     name = randomBytes(6).toString('hex');
   });
   const options = () => ({ name, tableName: table.tableName, client: table.client, pollMs: 50 });
-  /** Of a process whose network misbehaves. */
+  /** Options for a process behind the fault proxy. */
   const faulty = () => ({ ...options(), client: table.clientAt(proxy.endpoint) });
 
-  test('a mutex is held by one at a time, with a token that rises', async () => {
+  test('a mutex has one holder at a time, and its token increases', async () => {
     const tokens: number[] = [];
     let atWork = 0;
     const add = async ({ token }: { token: number }) => {
@@ -44,7 +44,7 @@ onEachEngine('recipes', (endpoint) => {
     expect(tokens).toEqual([1, 2, 3]);
   });
 
-  test('a holder that is cut off loses the mutex after its lease, and its late writes are refused', async () => {
+  test('an isolated holder loses the mutex after its lease, and its late writes are refused', async () => {
     const documents = DynamoDBDocumentClient.from(table.client);
     const lost = await new Mutex({ ...faulty(), leaseMs: 3_000 }).acquire();
     const write = (value: string) => ({
@@ -65,7 +65,7 @@ onEachEngine('recipes', (endpoint) => {
     await Promise.all([lost.release(), held.release()]);
   });
 
-  test('it costs what the page says', async () => {
+  test('the documented costs are correct', async () => {
     const page = readFileSync(new URL('../../../docs/operating/costs.md', import.meta.url), 'utf8').replace(/ +/g, ' ');
     const mutex = new Mutex(faulty());
     const barrier = new Barrier({ ...faulty(), parties: 2 });
@@ -74,7 +74,7 @@ onEachEngine('recipes', (endpoint) => {
       ['arrive at a barrier', () => barrier.arrive('a')],
       ['set a value with `ifVersion`', () => new Configuration(faulty()).set(1, { ifVersion: 0 })],
     ];
-    await mutex.run(() => {}); // the first time takes one read more
+    await mutex.run(() => {}); // the first acquisition takes one more read
     for (const [what, use] of uses) {
       const before = { ...proxy.requests };
       await use();
@@ -85,15 +85,15 @@ onEachEngine('recipes', (endpoint) => {
     }
   });
 
-  test('a semaphore has so many leases, and a lost answer costs none', async () => {
+  test('a semaphore admits as many holders as it has permits, and a lost response leaks none', async () => {
     const semaphore = new Semaphore({ ...options(), permits: 2 });
-    proxy.next(isUpdate, LOST, { times: 2 }); // the electing write, and the fence
+    proxy.next(isUpdate, LOST, { times: 2 }); // the acquiring write and the fence
     const leases = [await semaphore.acquire(), await new Semaphore({ ...faulty(), permits: 2 }).acquire()];
     expect(await semaphore.tryAcquire()).toBeUndefined();
     expect(await semaphore.tryAcquire({ waitMs: 100 })).toBeUndefined();
     const reason = new Error('enough');
     await expect(semaphore.acquire({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason);
-    // A process that says another number, as after a deployment, has what the others do not use.
+    // A process with more permits, as after a deployment, gets one that the others do not use.
     await using more = await new Semaphore({ ...options(), permits: 3 }).acquire();
     expect(more.remainingMs()).toBeGreaterThan(0);
     await leases[0]!.release();
@@ -102,7 +102,7 @@ onEachEngine('recipes', (endpoint) => {
     await leases[1]!.release();
   });
 
-  test('many read, or one writes', async () => {
+  test('many readers or one writer hold the lock', async () => {
     const lock = new ReadWriteLock(options());
     const readers = await Promise.all([lock.readLock.acquire(), new ReadWriteLock(options()).readLock.acquire()]);
     expect(await lock.writeLock.tryAcquire()).toBeUndefined();
@@ -115,7 +115,7 @@ onEachEngine('recipes', (endpoint) => {
     reader.assertHeld();
   });
 
-  test('the first value that is proposed is the one, for ever, and also for a process that heard no answer', async () => {
+  test('the first proposal wins permanently, even if its response was lost', async () => {
     proxy.next(isUpdate, LOST);
     expect(await new Agreement({ ...faulty(), name: `${name}-2` }).propose(['mine'])).toEqual(['mine']);
     const agreement = new Agreement<number>(options());
@@ -126,7 +126,7 @@ onEachEngine('recipes', (endpoint) => {
     expect(await agreement.read()).toBe(all[0]);
   });
 
-  test('a watch yields a value that was deleted and set anew, at the same version', async () => {
+  test('a watch yields a value that was deleted and recreated at the same version', async () => {
     const setting = new Configuration<string>(options());
     await setting.set('old');
     const values = setting.watch({ signal: AbortSignal.timeout(60_000) });
@@ -138,7 +138,7 @@ onEachEngine('recipes', (endpoint) => {
     await values.return();
   });
 
-  test('a configuration loses no change, and is watched', async () => {
+  test('a configuration loses no update, and a watch delivers the latest', async () => {
     const counter = new Configuration<number>(options());
     const stop = new AbortController();
     const seen: number[] = [];
@@ -169,7 +169,7 @@ onEachEngine('recipes', (endpoint) => {
     expect((await counter.set(8, { term: 7 })).applied).toBe(false);
   });
 
-  test('a barrier opens when all have arrived, however often each says so', async () => {
+  test('a barrier opens when all have arrived, and arriving is idempotent', async () => {
     const barrier = new Barrier({ ...options(), parties: 2 });
     expect(await barrier.arrived()).toEqual([]);
     proxy.next(isUpdate, LOST);
@@ -193,7 +193,7 @@ onEachEngine('recipes', (endpoint) => {
     });
   });
 
-  test('an item that cannot be read is refused, and left as it is', async () => {
+  test('a malformed item is rejected and left untouched', async () => {
     const { client, tableName } = table;
     const recipes: [pk: string, sk: string, use: () => Promise<unknown>][] = [
       [`election#mutex.${name}`, 'leader', () => new Mutex(options()).acquire()],
@@ -213,7 +213,7 @@ onEachEngine('recipes', (endpoint) => {
   });
 });
 
-describe('what cannot be used is refused', () => {
+describe('invalid input is rejected', () => {
   const options = { name: 'x', tableName: 'x' };
   test.each<[string, () => unknown, string]>([
     ['a name', () => new Mutex({ ...options, name: 'a b' }), '`name` must be 1 to 48 letters'],
@@ -221,7 +221,7 @@ describe('what cannot be used is refused', () => {
     ['a client', () => new Mutex({ ...options, client: {} as never }), '`client` must be'],
     ['a lease', () => new ReadWriteLock({ ...options, leaseMs: 5 }), '`leaseMs` must be'],
     [
-      'a lease of what has none',
+      'leaseMs for a recipe without leases',
       () => new Barrier({ ...options, parties: 1, leaseMs: 500 } as never),
       'Unknown option',
     ],
@@ -230,7 +230,7 @@ describe('what cannot be used is refused', () => {
     ['a time', () => new Mutex(options).tryAcquire({ waitMs: -1 }), '`waitMs` must be'],
     ['a signal', () => new Mutex(options).acquire({ signal: 1 as never }), '`signal` must be'],
     ['no work', () => new Mutex(options).run(undefined as never), 'The work of run() must be'],
-    ['no value', () => new Agreement(options).propose(undefined), 'what JSON can hold'],
+    ['no value', () => new Agreement(options).propose(undefined), 'serializable as JSON'],
     ['a version', () => new Configuration(options).set(1, { ifVersion: -1 }), '`ifVersion` must be'],
     ['a participant', () => new Barrier({ ...options, parties: 2 }).arrive(''), 'The name of a participant must be'],
   ])('%s', async (_, use, message) => {

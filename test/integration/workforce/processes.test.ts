@@ -1,4 +1,4 @@
-/** Real processes on a real engine, killed and stopped while they work. */
+/** Real worker processes on a real engine, killed and paused while they work. */
 import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, paginateScan } from '@aws-sdk/lib-dynamodb';
 import { expect, test } from 'vitest';
@@ -16,10 +16,10 @@ const NAME = 'shop';
 const LEASE_MS = 3_000;
 const TASKS = 300;
 
-/** The workers of one test, and all that they have ever said. */
+/** The worker processes of one test, and their reports. */
 class Crew {
   readonly running = new Map<string, SupervisedProcess<WorkerReport, never>>();
-  /** How often each task was begun. */
+  /** How often each task has started. */
   readonly began = new Map<string, number>();
   readonly held: (Held & { readonly id: string })[] = [];
   readonly errors: string[] = [];
@@ -61,15 +61,15 @@ class Crew {
     this.running.delete(id);
   }
 
-  /** The one that deals the lanes. */
+  /** The current assigner. */
   leader(): Promise<string> {
-    return until('a leader that lives', async () => {
+    return until('a live assigner', async () => {
       const holder = (await this.table.item(dealerOf(NAME, 'work')))?.holder?.S;
       return holder !== undefined && this.running.has(holder) ? holder : undefined;
     });
   }
 
-  /** SIGTERM: each gives back what it has, and ends by itself. */
+  /** Sends SIGTERM, on which each worker releases its lanes and exits. */
   async end(): Promise<void> {
     await until('the last to be ready', () => [...this.running.keys()].every((id) => this.#ready.has(id)));
     const exits = await Promise.all([...this.running.values()].map((process) => process.end('SIGTERM')));
@@ -77,7 +77,7 @@ class Crew {
   }
 }
 
-// Side by side: both wait for leases most of the time.
+// Concurrent, because both tests mostly wait for leases.
 test.concurrent('workers and their leader are killed: each task has one result, and its effects happen once', async () => {
   const crew = await Crew.of(4, { owns: false });
   const { client, tableName } = crew.table;
@@ -90,9 +90,9 @@ test.concurrent('workers and their leader are killed: each task has one result, 
     const seen = began.size;
     await crew.kill(id);
     crew.start();
-    await until('work goes on', () => began.size > Math.min(TASKS - 1, seen + 20));
+    await until('work continues', () => began.size > Math.min(TASKS - 1, seen + 20));
   };
-  await until('work begins', () => began.size > 20);
+  await until('work starts', () => began.size > 20);
   await replace(await crew.leader());
   await replace([...crew.running.keys()][0]!);
   await replace(await crew.leader());
@@ -113,14 +113,14 @@ test.concurrent('workers and their leader are killed: each task has one result, 
     expect(items.get(`stamped#${key}`)).toMatchObject({ token: expect.any(Number) });
   }
   const again = [...began.values()].filter((times) => times > 1).length;
-  console.log(`${TASKS} tasks, ${again} begun more than once, ${crew.errors.length} errors reported`);
+  console.log(`${TASKS} tasks, ${again} started more than once, ${crew.errors.length} errors reported`);
   await crew.end();
 });
 
-test.concurrent('owners are killed and stopped: no lane has two at a time, and each later one has a higher token', async () => {
+test.concurrent('owners are killed and paused: no lane has two owners, and tokens increase', async () => {
   const crew = await Crew.of(3, { owns: true });
   const { held, running } = crew;
-  /** Every lane is had by a process that runs, since this moment. */
+  /** Waits until every lane has been reported from now on by a running process. */
   const settled = (what: string) => {
     const seen = held.length;
     return until(what, () => {

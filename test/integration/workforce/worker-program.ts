@@ -1,22 +1,22 @@
-/** A worker as a process of its own, as a user would write one. */
+/** A worker in a child process, written as a user would write it. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 import { type Handler, type LaneWork, Workforce } from '../../../lib/workforce/index.js';
 
-/** What the parent asks for. */
+/** The configuration passed by the parent. */
 export interface WorkerTask {
   readonly id: string;
   readonly cluster: string;
   readonly leases: string;
   readonly tasks: string;
   readonly leaseMs: number;
-  /** It owns lanes, without tasks. */
+  /** Whether it owns lanes directly, without tasks. */
   readonly owns: boolean;
 }
 
-/** A process had this lane at both moments, and at all in between: monotonic ms of the host. */
+/** An interval in which a process owned this lane, in ms on the host's monotonic clock. */
 export interface Held {
   readonly lane: number;
   readonly token: number;
@@ -24,7 +24,7 @@ export interface Held {
   readonly to: number;
 }
 
-/** `ready`: it ends in order if it is asked to. */
+/** `ready` means that it now shuts down gracefully on request. */
 export type WorkerReport =
   | { readonly ready: true }
   | { readonly began: string }
@@ -37,7 +37,9 @@ const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 const now = () => Number(process.hrtime.bigint()) / 1e6;
 
-/** Adds its token to an item by a stamped write, and counts up another one in the transaction that ends the task. */
+/**
+ * Appends its token to one item by a stamped write, and increments another in the transaction that completes the task.
+ */
 const count: Handler = async ({ key, fence }) => {
   channel.report({ began: key });
   const effect = {
@@ -54,7 +56,7 @@ const count: Handler = async ({ key, fence }) => {
     ExpressionAttributeNames: { '#tokens': 'tokens' },
     ExpressionAttributeValues: { ':none': [], ':tokens': [fence.token] },
   };
-  const limit = () => ({ abortSignal: AbortSignal.timeout(leaseMs) }); // a handler that never ends keeps its task
+  const limit = () => ({ abortSignal: AbortSignal.timeout(leaseMs) }); // a hung handler would keep its task
   await documents.send(new UpdateCommand(fence.stamp(stamped, { attribute: 'token' })), limit());
   await pause(50);
   const ending = { TransactItems: [fence.complete(`by ${id}`), { Update: effect }] };
@@ -62,8 +64,8 @@ const count: Handler = async ({ key, fence }) => {
 };
 
 /**
- * Says when it has the lane. The time is taken before it asks: an answer that passes later was true at that time as well. So a pause at
- * any place lengthens no claim.
+ * Reports the intervals in which it owns the lane. The time is taken before ownership is checked, so a pause at any
+ * point cannot lengthen an interval.
  */
 const claim: LaneWork = async ({ number: lane, token, signal, remainingMs }) => {
   let from = now();
@@ -89,7 +91,7 @@ channel.onEnd(async () => {
 });
 channel.report({ ready: true });
 const me = await cluster.join({ id }).catch((error) => {
-  if (error.code !== 'Closed') throw error; // it was ended before it had joined
+  if (error.code !== 'Closed') throw error; // it was shut down before it had joined
 });
 if (me !== undefined) {
   if (owns) pool.own(me, claim);

@@ -10,7 +10,7 @@ import { LEASE_MS } from '../../support/simulation/cluster/table.js';
 import { ClusterWorld } from '../../support/simulation/cluster/world.js';
 import { WorkWorld } from '../../support/simulation/workforce/world.js';
 
-/** Of these, docs/guides/tasks.md says what a task costs. */
+/** The source of the cost per task in docs/operating/costs.md. */
 const MOST_WRITE_UNITS = 5.1;
 
 const { values } = parseArgs({

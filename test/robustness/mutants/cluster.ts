@@ -1,4 +1,4 @@
-/** Known-bad variants of the registry of a cluster: who is a member, what the log says, and when a member is expired. */
+/** Mutants of cluster membership: registration, the log and expiry. */
 import { at, type Mutant } from './mutant.js';
 
 const registration = at('lib/cluster/registration.ts');
@@ -11,7 +11,7 @@ const brake = at('lib/cluster/brake.ts');
 const watch = at('lib/cluster/watch.ts');
 const memory = at('lib/log/memory.ts');
 
-const CHAOS = { scenario: 'clusters under faults of all kinds' };
+const CHAOS = { scenario: 'clusters under random faults' };
 
 export const CLUSTER_MUTANTS: readonly Mutant[] = [
   {
@@ -25,42 +25,42 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 139,
-    name: 'a slot is written over whatever stands there',
+    name: 'a slot overwrites whatever is at its position',
     breaks: 'S19',
     patches: [memory('const applied = isNext &&', 'const applied = this.at(slot.slot)?.slot !== slot.slot &&')],
-    by: { scenario: 'a slot that lands a lap late wins nothing' },
+    by: { scenario: 'a slot that lands after the ring has wrapped is refused' },
   },
   {
     number: 140,
-    name: 'a registrar appends without having noted the last slot',
+    name: 'a registrar appends before recording the previous slot',
     breaks: 'the slot has landed',
     patches: [registrar('if (next?.slot === this.#noted + 1) await this.#note(next);', 'if (next) this.#noted += 1;')],
-    by: { scenario: 'a slot with a joining lands when the member has long gone' },
+    by: { scenario: 'a slot with a join lands long after the member has left' },
   },
   {
     number: 141,
-    name: 'a new registrar goes on after the last slot without noting it',
+    name: 'a new registrar continues after the last slot without recording it',
     breaks: 'S19',
     patches: [registrar('else await this.#note(slot);', 'else this.#noted = slot.slot;')],
     by: CHAOS,
   },
   {
     number: 142,
-    name: 'a member without an item stays in the log for ever',
+    name: 'a member without an item stays in the log forever',
     breaks: 'the slot has landed',
     patches: [registrar('else if (!isThere) this.#orphans.set', 'else if (isThere === undefined) this.#orphans.set')],
-    by: { scenario: 'a slot with a joining lands when the member has long gone' },
+    by: { scenario: 'a slot with a join lands long after the member has left' },
   },
   {
     number: 143,
-    name: 'a registration counts before it was renewed',
+    name: 'a registration counts before its first renewal',
     breaks: 'L8',
     patches: [member('entry.record.beat > 0', 'entry.record.beat >= 0')],
-    by: { scenario: 'a registration that lands late is no member' },
+    by: { scenario: 'a registration that lands late does not become a member' },
   },
   {
     number: 144,
-    name: 'a process registers again under the same incarnation',
+    name: 'a process rejoins under the same incarnation',
     breaks: 'S19',
     patches: [registration('const incarnation = chance.attempt();', 'const incarnation = this.id;')],
     by: CHAOS,
@@ -68,37 +68,37 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   {
     number: 145,
     name: 'two processes with one id are both members',
-    breaks: 'the first one knows',
+    breaks: 'the first membership ends',
     patches: [changes('if (other !== undefined) older.push', 'if (other === null) older.push')],
-    by: { scenario: 'two processes with one id: the one that joined last stays' },
+    by: { scenario: 'of two processes with one id, the later stays' },
   },
   {
     number: 146,
-    name: 'the first of two processes with one id stays',
-    breaks: 'the first one knows',
+    name: 'the earlier of two processes with one id stays',
+    breaks: 'the first membership ends',
     patches: [changes('joinedAt(entry) > joinedAt(other)', 'joinedAt(entry) < joinedAt(other)')],
-    by: { scenario: 'two processes with one id: the one that joined last stays' },
+    by: { scenario: 'of two processes with one id, the later stays' },
   },
   {
     number: 147,
     name: 'no brake on mass expiry',
     breaks: 'S21',
     patches: [brake('allowed: isPatient ? 0 : Math.min(silent, Math.max(0, share - spent))', 'allowed: silent')],
-    by: { scenario: 'half of the members fall silent: none is expired for two leases, then few at a time' },
+    by: { scenario: 'half of the members fail: none is expired for two leases, then a few at a time' },
   },
   {
     number: 148,
-    name: 'the brake does not count what was expired',
+    name: 'the brake does not count past expiries',
     breaks: 'S21',
     patches: [expiry('spent: expired.length', 'spent: 0')],
-    by: { scenario: 'half of the members fall silent: none is expired for two leases, then few at a time' },
+    by: { scenario: 'half of the members fail: none is expired for two leases, then a few at a time' },
   },
   {
     number: 149,
-    name: 'a registrar whose rounds never end stays in office',
-    breaks: 'are the members, and all know',
+    name: 'a stuck registrar keeps leading',
+    breaks: 'all views converge on a,c',
     patches: [registrar('clock.after(timings.leaseMs, () => stuck.set())', 'clock.after(timings.leaseMs, () => {})')],
-    by: { scenario: 'a registrar whose rounds never end gives its office to another' },
+    by: { scenario: 'a stuck registrar resigns' },
   },
   {
     number: 150,
@@ -109,14 +109,14 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 151,
-    name: 'a new watcher does not know of the last slot',
-    breaks: 'a new watcher hears at once of a member that is in the log alone',
+    name: 'a new watcher ignores the last slot',
+    breaks: 'a new watcher immediately sees a member that is only in the log',
     patches: [watch('if (last?.slot === slot) {', 'if (last?.slot === -slot) {')],
-    by: { scenario: 'a slot that a registrar has written, and not noted, counts' },
+    by: { scenario: 'a slot counts before its changes are recorded on the items' },
   },
   {
     number: 152,
-    name: 'a watcher says again what it knew from the beginning',
+    name: 'a watcher repeats changes that were in its snapshot',
     breaks: 'L8',
     patches: [
       watch("what === 'joined' || !this.#isComplete : slot > known.slot", 'true : true'),
@@ -126,7 +126,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 153,
-    name: 'a change is noted on the members before it is in the log',
+    name: 'a change is recorded on the items before it is in the log',
     breaks: 'S19',
     patches: [
       registrar(
@@ -162,21 +162,21 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 156,
-    name: 'the item of a member is removed before its leaving is in the log',
-    breaks: 'the next one logs it',
+    name: 'an item is deleted before its leave is logged',
+    breaks: 'its successor logs the leave',
     patches: [
-      // The write compares that too. The contract of the stores asks it of the engines.
+      // The delete's condition checks this too; the stores' contract tests cover it on real engines.
       at('test/support/simulation/cluster/table.ts')('isSame && isSettled', 'isSame'),
       registrar(
         'if (!isReadable) return true;',
         'for (const entry of entries) if (!entry.record.holder) await store.remove(entry);',
       ),
     ],
-    by: { scenario: 'a registrar dies as it logs that a member has left' },
+    by: { scenario: 'a registrar crashes while logging a leave' },
   },
   {
     number: 157,
-    name: 'the silence of a member is counted from before the read',
+    name: 'a missing heartbeat is timed from before the read',
     breaks: 'S13',
     patches: [
       registrar('await store.list();\n    const now = clock.now();', 'await store.list();'),
@@ -189,13 +189,13 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'the brake counts only members whose lease has run out',
     breaks: 'none is expired yet',
     patches: [brake('missing > share', 'silent > share')],
-    by: { scenario: 'a third of the members falls silent, each at another point between two heartbeats' },
+    by: { scenario: 'a third of the members fail, each at a different phase of its heartbeat' },
   },
   {
     number: 159,
-    name: 'any item under its id is a rival, also that of a dead process',
-    breaks: 'it has joined again',
-    patches: [at('lib/cluster/registration.ts')('others.some(hasBeaten)', 'others.length > 0')],
-    by: { scenario: 'a process that was restarted does not lose its id to the dead one before it' },
+    name: 'a dead predecessor counts as a rival for the id',
+    breaks: 'it has rejoined',
+    patches: [registration('others.some(hasBeaten)', 'others.length > 0')],
+    by: { scenario: 'a restarted process does not lose its id to its dead predecessor' },
   },
 ];

@@ -1,11 +1,11 @@
-/** Known-bad variants of a workforce: who has a lane and until when, and what becomes of a task. */
+/** Mutants of the workforce: lane ownership and the life cycle of tasks. */
 import { at, type Mutant } from './mutant.js';
 
 const assign = at('lib/workforce/lanes/assign.ts');
 const free = at('lib/workforce/lanes/free-lane.ts');
 const waits = at('lib/lease/observed-age.ts');
 const authority = at('lib/workforce/lanes/authority.ts');
-const dealer = at('lib/workforce/lanes/assigner.ts');
+const assigner = at('lib/workforce/lanes/assigner.ts');
 const holder = at('lib/workforce/lanes/holder.ts');
 const plans = at('lib/workforce/lanes/dynamodb.ts');
 const tasks = at('lib/workforce/tasks/dynamodb.ts');
@@ -15,26 +15,26 @@ const claim = at('lib/workforce/tasks/claim.ts');
 const fence = at('lib/workforce/tasks/task-fence.ts');
 const worker = at('lib/workforce/worker.ts');
 
-const ANSWERS = { scenario: 'every answer about a task is lost once' };
-const LATE_END = { scenario: 'a result of the dead lands when another has the task' };
-const LATE_EFFECT = { scenario: 'effects of the dead land when another has done the task' };
+const ANSWERS = { scenario: 'every response to a task write is lost once' };
+const LATE_END = { scenario: "a crashed worker's result lands after another has claimed the task" };
+const LATE_EFFECT = { scenario: "a crashed worker's effects land after another has completed the task" };
 const MOVES = { scenario: 'a lane moves only when its work has stopped' };
-const BLIND = { scenario: 'a worker that cannot read the plan stops, although its heartbeats go on' };
-const KILLER = { scenario: 'a task that kills its workers is dead in the end, and takes no other with it' };
-const SLOW = { scenario: 'answers about the plan take long: no worker counts from them' };
-const DEATHS = { scenario: 'workers die while they work: each task has one result' };
+const BLIND = { scenario: 'a worker that cannot read the plan stops, although its heartbeats continue' };
+const KILLER = { scenario: 'a task that crashes its workers ends up dead, and takes no other task with it' };
+const SLOW = { scenario: "slow responses do not extend a worker's lease on its lanes" };
+const DEATHS = { scenario: 'workers crash while running tasks: each task has one result' };
 
 export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   {
     number: 170,
-    name: 'a lane is taken from a worker and given on by one plan',
+    name: 'one plan both revokes and reassigns a lane',
     breaks: 'S14',
     patches: [assign('return stays ? lane : { ...lane, drain: rev };', 'return stays ? lane : { owner, token: rev };')],
     by: MOVES,
   },
   {
     number: 171,
-    name: 'a worker says that it has stopped before it has',
+    name: 'a worker acknowledges a revocation before its work has stopped',
     breaks: 'S14',
     patches: [holder('if (lane.isAtWork || !lane.askedBack.isSet) continue;', 'if (!lane.askedBack.isSet) continue;')],
     by: MOVES,
@@ -48,7 +48,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 173,
-    name: 'a worker has its lanes for as long as it is a member, whatever the plan says',
+    name: 'a worker keeps its lanes while it is a member, regardless of the plan',
     breaks: 'it has stopped',
     patches: [
       authority(
@@ -61,54 +61,54 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 174,
-    name: 'the lanes of a worker are free as soon as it is revoked',
+    name: 'the lanes of a worker are free as soon as it is superseded',
     breaks: 'S14',
     patches: [free("lease.reason === 'expired' ||", "lease.reason === 'expired' || lease.reason === 'revoked' ||")],
-    by: { scenario: 'a worker that is replaced under its id keeps its lanes for as long as it may not know' },
+    by: { scenario: 'a superseded worker keeps its lanes for as long as it may be unaware' },
   },
   {
     number: 175,
-    name: 'the token of a lane is the term of the leader',
+    name: 'the token of a lane is the term of the assigner',
     breaks: 'S15',
-    patches: [dealer('deal(plan.lanes, plan.rev + 1, ', 'deal(plan.lanes, leadership.term, ')],
+    patches: [assigner('deal(plan.lanes, plan.rev + 1, ', 'deal(plan.lanes, leadership.term, ')],
     by: { scenario: 'a worker that leaves the cluster stops before its lanes move' },
   },
   {
     number: 176,
-    name: 'a read that shows that a lane was asked back prolongs it',
+    name: 'reading a revocation extends the lease on the lane',
     breaks: 'S14',
     patches: [
       holder(
-        "else if (verdict === 'asked back') held?.askedBack.set();",
-        "else if (verdict === 'asked back') { held?.askedBack.set(); held?.extend(readAt); }",
+        "else if (verdict === 'revoked') held?.askedBack.set();",
+        "else if (verdict === 'revoked') { held?.askedBack.set(); held?.extend(readAt); }",
       ),
     ],
     by: { scenario: 'work that does not stop keeps its lane for a lease, and no longer' },
   },
   {
     number: 177,
-    name: 'a new leader does not wait for a lease of its own',
+    name: 'a new assigner does not observe a whole lease itself',
     breaks: 'S14',
     patches: [waits('before.get(what) ?? now', 'before.get(what) ?? { mono: now.mono - 1e6, wall: now.wall - 1e6 }')],
     by: { scenario: 'work that does not stop keeps its lane for a lease, and no longer' },
   },
   {
     number: 178,
-    name: 'a plan replaces one that its leader has not seen',
+    name: 'a plan replaces one that its assigner has not read',
     breaks: 'S18',
     patches: [plans("is('rev', seen.rev), ", '')],
     by: { scenario: 'a plan that lands late undoes nothing' },
   },
   {
     number: 179,
-    name: 'a leader that deals nothing goes on',
+    name: 'a stuck assigner keeps leading',
     breaks: 'every lane has an owner',
     patches: [worker('const healthCheck = () => dealer.isWell();', 'const healthCheck = () => dealer !== undefined;')],
-    by: { scenario: 'a leader that deals nothing, whatever its heartbeats do, gives way' },
+    by: { scenario: 'a stuck assigner resigns' },
   },
   {
     number: 180,
-    name: 'a task is ended by a worker that had it once',
+    name: 'a former claimant can end a task',
     breaks: 'S16',
     patches: [
       tasks("[isOpen, is('attempt', attempt), ...READABLE]", "[isOpen, present('attempt'), ...READABLE]"),
@@ -125,7 +125,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 182,
-    name: 'a task is claimed from the worker that has its lane now',
+    name: 'an old token can claim a task from the current owner',
     breaks: 'S17',
     patches: [
       tasks(
@@ -133,11 +133,11 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
         "either(below('token', token), absent('nothing')),",
       ),
     ],
-    by: { scenario: 'a claim of the dead lands when another has the task' },
+    by: { scenario: "a crashed worker's claim lands after another has claimed the task" },
   },
   {
     number: 183,
-    name: 'a task is claimed only if nobody has claimed it',
+    name: 'a claim cannot be taken over',
     breaks: 'all tasks have ended',
     patches: [
       tasks("either(below('token', token), all(is('token', token), absent('attempt'))),", "absent('attempt'),"),
@@ -146,7 +146,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 184,
-    name: 'a claim that was answered by a refusal is nobody’s',
+    name: 'a worker ignores its own claim in a refusal',
     breaks: 'all tasks have ended',
     patches: [
       claim("const isMine = task?.state === 'open' && ", "const isMine = reply?.applied && task?.state === 'open' && "),
@@ -155,7 +155,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 185,
-    name: 'a task is submitted over the one that is there',
+    name: 'a submission overwrites an existing task',
     breaks: 'S17',
     patches: [tasks("when: [absent('pk')],", "when: [either(absent('pk'), absent('nothing'))],")],
     by: ANSWERS,
@@ -169,31 +169,31 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 187,
-    name: 'a task that kills its workers is run again and again',
+    name: 'a task that crashes its workers is retried forever',
     breaks: 'all tasks have ended',
     patches: [claim('if (task.claims > task.maxDeaths) {', 'if (task.claims > 1e9) {')],
     by: KILLER,
   },
   {
     number: 188,
-    name: 'a task at which a worker has died runs beside others',
+    name: 'a suspect task runs alongside others',
     breaks: 'the others are done',
     patches: [claim('=> claims > maxDeaths / 2', '=> claims > 1e9 * maxDeaths')],
     by: KILLER,
   },
   {
     number: 189,
-    name: 'effects are stamped with no token that tells one worker from the next',
+    name: 'effects are stamped with a constant token',
     breaks: 'S22',
     patches: [fence('term: token, attempt', 'term: 1, attempt')],
     by: LATE_EFFECT,
   },
   {
     number: 190,
-    name: 'a worker registers for lanes once, whatever becomes of its membership',
+    name: 'a worker keeps its name across registrations',
     breaks: 'it has lanes',
     patches: [holder('|| this.member.incarnation !== incarnation ||', '||')],
-    by: { scenario: 'a worker loses its membership alone, and works again' },
+    by: { scenario: 'a worker that loses only its membership gets lanes again' },
   },
   {
     number: 191,
@@ -204,38 +204,38 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 192,
-    name: 'a worker reads a plan that may be an old one',
+    name: 'a worker reads the plan with eventual consistency',
     breaks: 'S14',
     patches: [plans("Key: this.#key('plan'), ConsistentRead: true", "Key: this.#key('plan'), ConsistentRead: false")],
     by: { scenario: 'work that does not stop keeps its lane for a lease, and no longer' },
   },
   {
     number: 193,
-    name: 'the table may forget a task that is open',
+    name: 'an open task has a TTL',
     breaks: 'L7',
     patches: [tasks("state: 'open',\n    token: 0,", "state: 'open',\n    expiresAt: 1,\n    token: 0,")],
     by: ANSWERS,
   },
   {
     number: 194,
-    name: 'a worker has a lane from the answer on that showed it',
+    name: 'the lease on a lane counts from the response',
     breaks: 'S14',
     patches: [holder('readAt = sentAt;', 'readAt = sentAt.mono < 0 ? sentAt : clock.now();')],
     by: SLOW,
   },
   {
     number: 196,
-    name: 'a worker that stops gives back nothing until all its work has ended',
-    breaks: 'the other has',
+    name: 'a closing worker releases no lane until all its work has ended',
+    breaks: 'the other owns all lanes but one',
     patches: [holder('if (isEnding) return {', 'if (isEnding && this.#lanes.size === 0) return {')],
-    by: { scenario: 'a worker that is stopped ends what is running, and its other lanes do not wait for that' },
+    by: { scenario: 'a closing worker finishes its running task, and its other lanes move without waiting' },
   },
   {
     number: 197,
-    name: 'a leader asks a worker for the lanes on which it ends its work',
-    breaks: 'it was begun once',
+    name: 'the assigner revokes the lanes that a closing worker is draining',
+    breaks: 'it started once',
     patches: [assign('|| isLeaving(lane.owner!)', '|| (false && isLeaving(lane.owner!))')],
-    by: { scenario: 'a worker that is stopped ends what is running, and its other lanes do not wait for that' },
+    by: { scenario: 'a closing worker finishes its running task, and its other lanes move without waiting' },
   },
   {
     number: 198,
@@ -246,47 +246,47 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 199,
-    name: 'a worker begins all that it has found before it looks again',
+    name: 'a worker starts all fetched tasks before it polls again',
     breaks: 'it is done',
     patches: [runner('lookedAt > pollMs', 'lookedAt > 1e9')],
-    by: { scenario: 'what is urgent does not wait until all is done that was found before it' },
+    by: { scenario: 'an urgent task overtakes tasks that were fetched before it' },
   },
   {
     number: 200,
-    name: 'a task that the index shows twice is run twice at once',
-    breaks: 'it was begun once',
+    name: 'a task that the index shows twice runs twice concurrently',
+    breaks: 'it started once',
     patches: [runner('if (!this.#busy.has(titleOf(one))) void', 'void')],
-    by: { scenario: 'the index shows a task twice: where it was, and where it is' },
+    by: { scenario: 'the index shows a task at both its old and its new position' },
   },
   {
     number: 201,
-    name: 'a word of a worker replaces a later one',
+    name: 'a delayed acknowledgement replaces a newer one',
     breaks: 'a has all',
     patches: [plans("either(absent('pk'), below('nth', nth))", "either(absent('pk'), below('nth', 1e9 + nth))")],
-    by: { scenario: 'a worker has stopped, and its first word arrives after its last' },
+    by: { scenario: "a closed worker's first acknowledgement lands after its last" },
   },
   {
     number: 202,
-    name: 'a leader deals although it leads no more',
+    name: 'a deposed assigner writes a plan',
     breaks: 'a writes no plan',
-    patches: [dealer('leadership.assertHeld();', '')],
-    by: { scenario: 'a leader that stood still while it dealt deals no more' },
+    patches: [assigner('leadership.assertHeld();', '')],
+    by: { scenario: 'an assigner that was paused in mid-round writes no plan' },
   },
   {
     number: 203,
-    name: 'a task that has failed waits for the time that a wrong clock gave it',
+    name: 'a retry waits for a time set by a wrong clock',
     breaks: 'all tasks have ended',
     patches: [
       at('lib/workforce/tasks/store.ts')("(waits !== '!' && at > now + longestPauseMs(Number(waits)))", 'false'),
     ],
-    by: { scenario: 'a task fails under a clock that is an hour ahead, and waits no hour' },
+    by: { scenario: 'a retry scheduled by a clock that is an hour ahead does not wait an hour' },
   },
   {
     number: 204,
     name: 'ordered tasks are in the index',
     breaks: 'S23',
     patches: [groups(', lane: undefined', '')],
-    by: { scenario: 'ordered tasks run as they were submitted, whatever clocks, keys and failures suggest' },
+    by: { scenario: 'ordered tasks run in submission order, regardless of clocks, keys and failures' },
   },
   {
     number: 205,
@@ -304,30 +304,30 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 207,
-    name: 'a group stays behind a task that another worker has ended',
+    name: 'a group is not advanced past a task that another worker ended',
     breaks: 'all tasks have ended',
     patches: [runner('group && (await', 'outcome && group && (await')],
-    by: { scenario: 'a worker dies between the end of a task and the move of its group' },
+    by: { scenario: 'a worker crashes between ending a task and advancing its group' },
   },
   {
     number: 208,
-    name: 'a group keeps its turn while others wait',
+    name: 'a group does not yield to waiting tasks',
     breaks: 'the other task was not the last',
     patches: [runner(' && this.#turns.hasWaiters', ' && false')],
-    by: { scenario: 'a long group gives way to other work, and does not wait for the index' },
+    by: { scenario: 'a long group yields to other work, and does not wait for the index' },
   },
   {
     number: 209,
     name: 'submissions to a group do not wait for each other',
     breaks: 'all have failed',
     patches: [at('lib/workforce/tasks/submission.ts')('Promise.resolve(appending.get(group))', 'Promise.resolve()')],
-    by: { scenario: 'a submission that fails is not overtaken by those behind it' },
+    by: { scenario: 'a failed submission is not overtaken by those queued behind it' },
   },
   {
     number: 210,
-    name: 'a silent worker keeps its lanes for as long as it is a member',
+    name: 'an unresponsive worker keeps its lanes while it is a member',
     breaks: 'a has all',
-    patches: [dealer('!sightings.isStill(entry, now) && ', '')],
-    by: { scenario: 'the lanes of workers that died together move, while the brake keeps them as members' },
+    patches: [assigner('!sightings.isStill(entry, now) && ', '')],
+    by: { scenario: 'the lanes of workers that crashed together move while the brake keeps them as members' },
   },
 ];

@@ -1,4 +1,4 @@
-/** The brake on mass expiry, as a table of cases and over time. */
+/** The brake on mass expiry: single decisions, and its behavior over time. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { brake } from '../../../lib/cluster/brake.js';
@@ -19,13 +19,13 @@ test.each([
   ['a fifth', at(0, 2, 10), 2],
   ['a fifth, of which one was expired already', at(0, 1, 9, 1), 1],
   ['a fifth was expired already', at(0, 1, 8, 2), 0],
-  ['one, and two more are about to be', { ...at(0, 1, 10), missing: 3 }, 0],
+  ['one, with two more about to expire', { ...at(0, 1, 10), missing: 3 }, 0],
   ['two of three: more than a fifth, and more than one', at(0, 2, 3), 0],
 ])('%s', (_, silence, allowed) => {
   expect(brake(silence, undefined).allowed).toBe(allowed);
 });
 
-test('many that have only missed a heartbeat do not set it off', () => {
+test('many members that have only missed a heartbeat do not engage it', () => {
   expect(brake({ ...at(0, 0, 10), missing: 9 }, undefined).since).toBeUndefined();
 });
 
@@ -34,10 +34,10 @@ test('more than a fifth: none for two leases, then a fifth', () => {
   expect(first).toEqual({ allowed: 0, since: 500 });
   expect(brake(at(2_499, 5, 10), first.since)).toEqual({ allowed: 0, since: 500 });
   expect(brake(at(2_500, 5, 10), first.since)).toEqual({ allowed: 2, since: 500 });
-  expect(brake(at(2_600, 2, 10), first.since).since).toBeUndefined(); // the others have come back
+  expect(brake(at(2_600, 2, 10), first.since).since).toBeUndefined(); // the others have recovered
 });
 
-test('never more than a fifth within a lease, but always one: so all that are dead are gone in the end', () => {
+test('expires at most a fifth per lease but at least one, so all dead members are eventually expired', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 300 }), fc.nat(300), (dead, alive) => {
       let held = dead + alive;

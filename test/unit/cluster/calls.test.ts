@@ -1,4 +1,4 @@
-/** Calls of users that overlap, or alternate. */
+/** Overlapping and interleaved calls of the cluster's API. */
 import { expect, test, vi } from 'vitest';
 import { sleep } from '../../../lib/base/clock.js';
 import type { MemberChange, Target } from '../../../lib/cluster/index.js';
@@ -11,7 +11,7 @@ async function scene() {
   return { world, cluster: process.cluster, me: process.membership! };
 }
 
-test('of what is set while a member joins again, the last stays', async () => {
+test('the last set() during a rejoin wins', async () => {
   const { world, cluster, me } = await scene();
   world.outage = true;
   await world.until('its lease has run out', () => me.remainingMs() === 0);
@@ -26,7 +26,7 @@ test('of what is set while a member joins again, the last stays', async () => {
   expect(members.find(({ incarnation }) => incarnation === me.incarnation)?.address).toBe('f');
 });
 
-test.each(['leave', 'join'])('close waits for a %s that is under way', async (call) => {
+test.each(['leave', 'join'])('close waits for a %s in flight', async (call) => {
   const { world, cluster, me } = await scene();
   const leaving = me.leave();
   if (call === 'join') {
@@ -37,7 +37,7 @@ test.each(['leave', 'join'])('close waits for a %s that is under way', async (ca
   expect(await world.answer(cluster.close().then(() => world.living()))).toEqual([]);
 });
 
-test('a watch that cannot be resumed says so, also where it finds no member', async () => {
+test('a watch that cannot be resumed reports the gap, even if the cluster is empty', async () => {
   const { world, cluster, me } = await scene();
   await world.answer(me.leave());
   const changes = cluster.watch({ from: 64_000 });
@@ -49,7 +49,7 @@ test('a watch that cannot be resumed says so, also where it finds no member', as
   expect((await world.answer(changes.next())).value).toMatchObject({ what: 'joined', gap: false });
 });
 
-test('members have their turns, also where a caller alternates between zones', async () => {
+test('round-robin stays fair when a caller alternates between zones', async () => {
   const { world, cluster } = await scene();
   const ids = ['x1', 'y1', 'x2', 'y2'];
   await world.answer(Promise.all(ids.map((id) => cluster.join({ id, zone: id[0], registrar: false }))));
@@ -58,7 +58,7 @@ test('members have their turns, also where a caller alternates between zones', a
   expect(new Set(chosen)).toEqual(new Set(ids));
 });
 
-test('by two choices, a slow member gets few requests, and its share again when it has caught up', async () => {
+test('with two-choices, a slow member gets few requests until it catches up', async () => {
   const { world, cluster } = await scene();
   await world.answer(Promise.all([...'bcd'].map((id) => cluster.join({ id, registrar: false }))));
   const unanswered: Target[] = [];
@@ -75,21 +75,21 @@ test('by two choices, a slow member gets few requests, and its share again when 
   const { d, ...others } = await sharesOf('d');
   expect(d).toBe(1);
   expect(Math.min(...Object.values(others))).toBeGreaterThan(100);
-  for (const target of [...unanswered, ...unanswered]) target.done(); // twice counts once
+  for (const target of [...unanswered, ...unanswered]) target.done(); // done() is idempotent
   for (const share of Object.values(await sharesOf())) expect(Math.abs(share - 100)).toBeLessThan(35);
 });
 
-test('by two choices, the only member gets all requests', async () => {
+test('with two-choices, a single member gets all requests', async () => {
   const { world, cluster } = await scene();
   const discovered = async () => (await world.answer(cluster.discover({ by: 'two-choices' })))?.member.id;
   expect([await discovered(), await discovered()]).toEqual(['a', 'a']);
 });
 
-test('a watch that is resumed at its first cursor does not repeat what happened while it began', async () => {
+test('a watch resumed at its first cursor does not repeat changes made during its snapshot', async () => {
   const { world, cluster } = await scene();
   world.start('registrar');
   const leaver = world.start('leaver', { registrar: false });
-  await world.until('all agree', () => world.living().length === 3 && world.agrees());
+  await world.until('all views converge', () => world.living().length === 3 && world.agrees());
   const { store } = cluster.context;
   vi.spyOn(store, 'list').mockImplementationOnce(async () => {
     await leaver.membership!.leave();
@@ -105,13 +105,13 @@ test('a watch that is resumed at its first cursor does not repeat what happened 
   expect(heard.map(({ member }) => member.id).sort()).toEqual(['a', 'during', 'later', 'registrar']);
 });
 
-test('requests do not wait for a table that is silent, if members are known', async () => {
+test('discovery uses the cached members when the table is unresponsive', async () => {
   const { world, cluster } = await scene();
   const discovered = async () => (await world.answer(cluster.discover({ zone: 'x' })))?.member.id;
   await discovered();
   await world.answer(cluster.join({ id: 'b', zone: 'x', registrar: false }));
   await world.pass(5_000);
-  expect(await discovered()).toBe('b'); // a table that answers is waited for
+  expect(await discovered()).toBe('b'); // a responsive table is waited for
   world.processes[0]!.script = (what) => (what === 'list' ? { answers: false } : undefined);
   await world.pass(5_000);
   const began = world.world.now;

@@ -1,6 +1,6 @@
 /**
- * A cluster in worlds of their own time. After every write it is asked whether a member was expired that lives (S13), whether the log
- * has a hole or says a thing twice (S19), and whether too many were expired (S21); in the end, whether all agree (L8).
+ * Clusters in virtual time. Every write is checked for no early expiry, a gapless membership log and paced expiry. At
+ * the end, membership must converge.
  */
 import { expect, test } from 'vitest';
 import { importBundled } from '../../support/simulation/build.js';

@@ -1,4 +1,4 @@
-/** The recipes in worlds of their own time: at no moment do more hold something than may, and each that waits gets its turn. */
+/** The recipes in virtual time: a lock never has more holders than it allows, and no waiter starves. */
 import { expect, test } from 'vitest';
 import { ReadWriteLock } from '../../../lib/recipes/index.js';
 import { RECIPE_SCENARIOS } from '../../support/simulation/recipes/scenarios.js';
@@ -8,7 +8,7 @@ test.each(Object.values(RECIPE_SCENARIOS))('$title', async ({ play }) => {
   expect(await play()).toEqual([]);
 });
 
-test('readers that overlap do not leave more and more items', async () => {
+test('overlapping readers do not accumulate items', async () => {
   const world = new RecipeWorld(1);
   const { readLock } = new ReadWriteLock(OPTIONS, world.start().effects);
   for (let n = 0; n < 4; n += 1) await world.answer(readLock.acquire());

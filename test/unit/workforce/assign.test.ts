@@ -1,4 +1,4 @@
-/** How lanes are dealt: what holds for all plans and workers. */
+/** Properties of lane assignment, for arbitrary plans and workers. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { assign, assignWarily, deal } from '../../../lib/workforce/lanes/assign.js';
@@ -11,7 +11,7 @@ const owners = fc.array(fc.option(fc.constantFrom(...WORKERS), { nil: undefined 
 const countsOf = (dealt: readonly (string | undefined)[], workers: readonly string[]) =>
   workers.map((worker) => dealt.filter((owner) => owner === worker).length);
 
-/** The fewest lanes that must change their owner, found by trying every way to share the rest out. */
+/** The minimum number of moves, by trying every distribution of the remainder. */
 function fewestMoves(now: readonly (string | undefined)[], workers: readonly string[]): number {
   const counts = countsOf(now, workers);
   const [share, rest] = [Math.floor(now.length / workers.length), now.length % workers.length];
@@ -25,7 +25,7 @@ function fewestMoves(now: readonly (string | undefined)[], workers: readonly str
 }
 
 describe('assign', () => {
-  test('is balanced within one, moves the fewest, and keeps what it has dealt', () => {
+  test('is balanced within one, minimizes moves, and is stable', () => {
     fc.assert(
       fc.property(owners, some, (now, workers) => {
         const dealt = assign(now, workers);
@@ -38,11 +38,11 @@ describe('assign', () => {
     );
   });
 
-  test('gives nothing where there is nobody', () => {
+  test('assigns nothing without workers', () => {
     expect(assign(['gone', undefined], [])).toEqual([undefined, undefined]);
   });
 
-  test('workers that their peers suspect keep their lanes, and get no others as long as there is another', () => {
+  test('suspected workers keep their lanes, and get no more while another worker is eligible', () => {
     fc.assert(
       fc.property(owners, some, some, (now, workers, doubted) => {
         const isDoubted = (worker: string) => doubted.includes(worker);
@@ -63,7 +63,7 @@ describe('assign', () => {
 describe('deal', () => {
   const never = () => false;
 
-  test('gives what is free, at a token that is the revision of the plan', () => {
+  test('assigns free lanes, with the revision of the plan as their token', () => {
     const lanes: Lane[] = [{ token: 0 }, { owner: 'dead', token: 3 }, { owner: 'a', token: 2 }];
     expect(deal(lanes, 9, ['a', 'b', 'c'], ({ owner }) => owner === 'dead')).toEqual([
       { owner: 'b', token: 9 },
@@ -72,7 +72,7 @@ describe('deal', () => {
     ]);
   });
 
-  test('takes a lane from a worker that lives in two steps', () => {
+  test('takes a lane from a live worker in two steps', () => {
     const lanes: Lane[] = [
       { owner: 'a', token: 1 },
       { owner: 'a', token: 1 },
@@ -89,17 +89,17 @@ describe('deal', () => {
     ]);
   });
 
-  test('a lane that was asked for and is not wanted elsewhere any more comes back under a new token', () => {
+  test('a revoked lane that is no longer needed elsewhere returns under a new token', () => {
     const asked: Lane[] = [{ owner: 'a', token: 1, drain: 2 }];
     expect(deal(asked, 3, ['a'], never)).toBeUndefined();
     expect(deal(asked, 3, ['a'], () => true)).toEqual([{ owner: 'a', token: 3 }]);
   });
 
-  test('leaves all as it is where nobody may have lanes', () => {
+  test('changes nothing without eligible workers', () => {
     expect(deal([{ owner: 'a', token: 1 }], 2, [], never)).toBeUndefined();
   });
 
-  test('whatever happens, no lane leaves a living owner at once, tokens only rise, and all come to rest balanced', () => {
+  test('never takes a lane from a live owner in one step, only increases tokens, and converges to balance', () => {
     const step = fc.record({ workers: some, stopped: fc.boolean() });
     fc.assert(
       fc.property(fc.array(step, { minLength: 1 }), fc.integer({ min: 1, max: 9 }), (steps, size) => {

@@ -1,4 +1,4 @@
-/** When a lane may be given on, and that by then its last owner has stopped: at every timing, with clocks that err by all they may. */
+/** A lane is reassigned only after its previous owner has stopped, at every timing and with the maximum clock drift. */
 import { describe, expect, test } from 'vitest';
 import type { Instant } from '../../../lib/base/clock.js';
 import { Waits } from '../../../lib/lease/observed-age.js';
@@ -19,19 +19,19 @@ const at = (ms: number): Instant => ({ mono: ms, wall: ms });
 
 describe('a lane is free', () => {
   const cases: [string, Lane, number, Owner['lease'], 'now' | 'after a lease' | 'never'][] = [
-    ['that nobody has had yet', { token: 0 }, 0, 'gone', 'now'],
-    ['not while its owner lives', OWNED, 0, living, 'never'],
-    ['not because its owner has followed an earlier plan', OWNED, 9, living, 'never'],
-    ['whose owner has stopped for good', OWNED, STOPPED, living, 'now'],
-    ['that was asked back, once its owner has stopped there', ASKED, 7, living, 'now'],
-    ['that was asked back, and its owner says nothing', ASKED, 6, living, 'after a lease'],
-    ['whose owner was expired', OWNED, 0, leaseOf({ reason: 'expired' }), 'now'],
-    ['whose owner is proven dead', OWNED, 0, leaseOf({ reason: 'revoked', dead: true }), 'now'],
-    ['whose owner was revoked, and may not know it', OWNED, 0, leaseOf({ reason: 'revoked' }), 'after a lease'],
-    ['whose owner has left without a word', OWNED, 0, leaseOf({ reason: 'resigned' }), 'after a lease'],
-    ['not while nobody can read whether its owner lives', OWNED, 0, 'unknown', 'never'],
-    ['that was asked back from an owner that nobody can read', ASKED, 0, 'unknown', 'after a lease'],
-    ['whose owner is gone from the registry', OWNED, 0, 'gone', 'now'],
+    ['if it was never assigned', { token: 0 }, 0, 'gone', 'now'],
+    ['not while its owner is alive', OWNED, 0, living, 'never'],
+    ['not because its owner acknowledged an earlier revocation', OWNED, 9, living, 'never'],
+    ['if its owner has stopped permanently', OWNED, STOPPED, living, 'now'],
+    ['if it was revoked, once its owner acknowledges', ASKED, 7, living, 'now'],
+    ['if it was revoked, and its owner does not acknowledge', ASKED, 6, living, 'after a lease'],
+    ['if its owner was expired', OWNED, 0, leaseOf({ reason: 'expired' }), 'now'],
+    ['if its owner is known to have crashed', OWNED, 0, leaseOf({ reason: 'revoked', dead: true }), 'now'],
+    ['if its owner was superseded, and may not know it', OWNED, 0, leaseOf({ reason: 'revoked' }), 'after a lease'],
+    ['if its owner left without acknowledging', OWNED, 0, leaseOf({ reason: 'resigned' }), 'after a lease'],
+    ['not while the item of its owner is malformed', OWNED, 0, 'unknown', 'never'],
+    ['if it was revoked from an owner whose item is malformed', ASKED, 0, 'unknown', 'after a lease'],
+    ['if the item of its owner was deleted', OWNED, 0, 'gone', 'now'],
   ];
   test.each(cases)('%s', (_, lane, followed, lease, when) => {
     const waits = new Waits(DRIFT);
@@ -42,13 +42,13 @@ describe('a lane is free', () => {
     expect(free(6 + LEASE_MS * (1 + DRIFT))).toBe(when !== 'never');
   });
 
-  test('not while its owner is at work there, whatever it has stopped elsewhere', () => {
+  test('not while its owner is busy on it, even if other lanes are released', () => {
     const owner = { word: { followed: 7, atWork: [3] }, lease: living };
     const free = (number: number) => isFree(ASKED, number, owner, LEASE_MS, () => false);
     expect([free(3), free(4)]).toEqual([false, true]);
   });
 
-  test('only after a whole lease in a row: what was not seen in between counts from anew', () => {
+  test('only after a whole lease of continuous observation', () => {
     const waits = new Waits(DRIFT);
     const free = (ms: number, lane = ASKED) =>
       isFree(lane, 0, { word: undefined, lease: living }, LEASE_MS, waits.look(at(ms)));
@@ -58,7 +58,7 @@ describe('a lane is free', () => {
     expect(free(22_000)).toBe(true);
   });
 
-  test('not by a clock that has run ahead of the other', () => {
+  test('not when only one of the two clocks has advanced', () => {
     const waits = new Waits(DRIFT);
     const free = (now: Instant) => isFree(ASKED, 0, { word: undefined, lease: living }, LEASE_MS, waits.look(now));
     free(at(0));
@@ -67,8 +67,8 @@ describe('a lane is free', () => {
 });
 
 /**
- * The owner reads every second, the leader too. The drain lands at one moment; each answer is late by up to three seconds. Real time
- * is `t`; each clock runs as fast as it says.
+ * The owner reads the plan every second, and the assigner polls it too. Each response is delayed by up to three
+ * seconds. `t` is real time, and each clock runs at its own rate.
  */
 describe('at every timing of a drain, the owner has stopped before the lane is free', () => {
   const lates = [0, 1, 900, 3_000];
@@ -82,7 +82,7 @@ describe('at every timing of a drain, the owner has stopped before the lane is f
         for (const leader of lates) least = Math.min(least, slack(drainedAt, rate, owner, leader));
     }
     expect(least).toBeGreaterThanOrEqual(0);
-    expect(least).toBeLessThan(4_000); // it does not wait for longer than it has to
+    expect(least).toBeLessThan(4_000); // the wait is no longer than necessary
   });
 
   /** How long the lane is idle between the two owners, in ms of real time. */
@@ -105,17 +105,32 @@ describe('at every timing of a drain, the owner has stopped before the lane is f
 });
 
 /**
- * A lane is asked back at 0, just after its owner has read that it has it. Then, in every order: its next read is served, that is
- * answered, the word that it has stopped lands, its lease runs out.
+ * A lane is revoked at time 0, just after its owner read that it owns it. Then these follow in every order: the next
+ * read is served, its response arrives, the acknowledgement lands, the lease expires.
  */
-describe('in whatever order a drain is written, read, answered, followed and outlived, nobody is at work on a free lane', () => {
+describe('a free lane has no running work, in any order of read, response, acknowledgement and expiry', () => {
   const FREE_AT = LEASE_MS * (1 + DRIFT);
   const orders: [string, { served: number; answered: number; stops: number; lands: number; free: number }][] = [
-    ['read, answered, followed, lease', { served: 900, answered: 1_000, stops: 1_500, lands: 1_600, free: 1_600 }],
-    ['read, answered, lease, followed', { served: 900, answered: 1_000, stops: 99_000, lands: 99_100, free: FREE_AT }],
-    ['... and the word is late alone', { served: 900, answered: 1_000, stops: 1_500, lands: 99_100, free: FREE_AT }],
-    ['read, lease, answered, followed', { served: 900, answered: 12_000, stops: 0, lands: 12_100, free: FREE_AT }],
-    ['lease, read, answered, followed', { served: 11_000, answered: 12_000, stops: 0, lands: 12_100, free: FREE_AT }],
+    [
+      'read, response, acknowledgement, expiry',
+      { served: 900, answered: 1_000, stops: 1_500, lands: 1_600, free: 1_600 },
+    ],
+    [
+      'read, response, expiry, acknowledgement',
+      { served: 900, answered: 1_000, stops: 99_000, lands: 99_100, free: FREE_AT },
+    ],
+    [
+      'the same, with only the acknowledgement delayed',
+      { served: 900, answered: 1_000, stops: 1_500, lands: 99_100, free: FREE_AT },
+    ],
+    [
+      'read, expiry, response, acknowledgement',
+      { served: 900, answered: 12_000, stops: 0, lands: 12_100, free: FREE_AT },
+    ],
+    [
+      'expiry, read, response, acknowledgement',
+      { served: 11_000, answered: 12_000, stops: 0, lands: 12_100, free: FREE_AT },
+    ],
   ];
   const rates = [1 - DRIFT, 1, 1 + DRIFT];
 
@@ -140,7 +155,7 @@ describe('in whatever order a drain is written, read, answered, followed and out
   });
 });
 
-test('a worker has a lane no longer than it is a member', () => {
+test('a worker owns a lane no longer than it is a member', () => {
   const timings = { leaseMs: LEASE_MS, drift: DRIFT };
   expect(leftOfLane(at(0), at(1_000), timings, 500)).toBe(500);
   expect(leftOfLane(at(0), at(1_000), timings, 1e9)).toBe(8_900);

@@ -1,8 +1,7 @@
 /**
- * A workforce in worlds of their own time. After every event it is asked whether a lane has two owners (S14), and after every write
- * whether a plan, a task or an effect went back (S15 to S18, S20, S22); when an ordered task begins, whether it is next (S23);
- * in the end, whether every task has ended and every lane has an
- * owner (L7).
+ * Workforces in virtual time. Lane ownership is checked after every event, plans, tasks and effects after every write,
+ * and a group's order whenever a task starts. At the end, every task must have finished and every lane must have an
+ * owner.
  */
 import { expect, test } from 'vitest';
 import { importBundled } from '../../support/simulation/build.js';

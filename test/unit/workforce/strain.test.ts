@@ -1,4 +1,4 @@
-/** A pool with many lanes, many callers, or a table that is slow or refuses. */
+/** A pool under load: many lanes, many callers, or a slow or throttled table. */
 import { BatchExecuteStatementCommand, type BatchStatementRequest, type QueryInput } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { LEASE_MS } from '../../support/simulation/cluster/table.js';
@@ -8,7 +8,7 @@ import { type Hand, LANES, WorkWorld } from '../../support/simulation/workforce/
 test.each([
   ['tasks', 'QueryCommand open'],
   ['lanes', 'registrar other'],
-] as const)('a worker with many lanes does not ask for all at once: %s', async (does, request) => {
+] as const)('a worker with many lanes limits its concurrent requests: %s', async (does, request) => {
   const world = new WorkWorld(1);
   world.lanes = 100;
   let open = 0;
@@ -18,11 +18,11 @@ test.each([
     open += 1;
     return 'hangs';
   };
-  await world.until('it asks', () => open > 0);
+  await world.until('it sends requests', () => open > 0);
   expect(open).toBeLessThanOrEqual(32);
 });
 
-test('what is submitted at once is not all sent at once', async () => {
+test('concurrent submissions are limited', async () => {
   const world = new WorkWorld(1);
   const hand = world.hire('a');
   let open = 0;
@@ -32,7 +32,7 @@ test('what is submitted at once is not all sent at once', async () => {
   expect(open).toBeLessThanOrEqual(64);
 });
 
-test('a worker whose look takes longer than a poll begins all that it has room for', async () => {
+test('a worker whose query takes longer than a poll still fills its concurrency', async () => {
   const world = new WorkWorld(1);
   const hand = world.hire('a', { concurrency: 3 });
   const { tasks, cluster } = hand.pool.context;
@@ -40,12 +40,12 @@ test('a worker whose look takes longer than a poll begins all that it has room f
   tasks.due = (...asked) =>
     new Promise<void>((go) => cluster.clock.after(2 * cluster.pollMs, go)).then(() => due(...asked));
   await world.answer(hand.pool.scatter([1, 2, 3].map(() => ({ payload: {} }))));
-  await world.until('one is begun', () => world.runs.size > 0);
+  await world.until('one has started', () => world.runs.size > 0);
   await world.pass(cluster.pollMs);
   expect(world.runs.size).toBe(3);
 });
 
-test('a closed worker leaves no timer, also after a task that cannot be read', async () => {
+test('a closed worker leaves no timer, even after a malformed task', async () => {
   const world = new WorkWorld(1);
   const { pool, cluster, machine } = world.hire('a');
   let [faults, rung] = [0, 0];
@@ -67,7 +67,7 @@ test('a closed worker leaves no timer, also after a task that cannot be read', a
   expect(rung).toBe(0);
 });
 
-test('a worker that cannot begin writes nothing, neither meanwhile nor when it is closed', async () => {
+test('a worker that cannot start writes nothing, even when it is closed', async () => {
   const world = new WorkWorld(1);
   const { pool } = world.hire('a', {
     script: (what) => (what === 'QueryCommand open' ? { answers: false } : undefined),
@@ -80,7 +80,7 @@ test('a worker that cannot begin writes nothing, neither meanwhile nor when it i
 const plainTasks = (length: number) => Array.from({ length }, () => ({ payload: { isPlain: true } }));
 const tasksIn = ({ work }: WorkWorld) => [...work.items.values()].filter(({ sk }) => sk!.S === 'task').length;
 
-test('a list with one task that cannot be used submits none, wherever that one is', async () => {
+test('a list with one invalid task submits none, wherever that task is', async () => {
   const world = new WorkWorld(1);
   const { pool } = world.hire('a');
   const scattered = pool.scatter([...plainTasks(5_000), { payload: 'x'.repeat(9_000) }]);
@@ -90,7 +90,7 @@ test('a list with one task that cannot be used submits none, wherever that one i
   expect(tasksIn(world)).toBe(0);
 });
 
-/** Of each batch, the table answers for the first so many statements as it should, and for the others as given. */
+/** Makes the table accept only the first statements of each batch, and respond to the rest with `others`. */
 function takeOnly({ work }: WorkWorld, most: number, others: object | undefined): void {
   const serve = work.serve.bind(work);
   work.serve = (command) => {
@@ -106,37 +106,45 @@ const THROTTLED = { Error: { Code: 'ThrottlingError', Message: 'Throughput excee
 
 test.each([
   ['throttles', THROTTLED],
-  ['says nothing of', undefined],
-])('all tasks get into a table that %s most of each batch', async (_, others) => {
+  ['omits the responses to', undefined],
+])('all tasks are stored by a table that %s most of each batch', async (_, others) => {
   const world = new WorkWorld(1);
   takeOnly(world, 2, others);
   await world.answer(world.hire('a').pool.scatter(plainTasks(60)));
   expect(tasksIn(world)).toBe(60);
 });
 
-test.each([false, true])('a scatter outlasts a table that takes five tasks a second (ordered: %s)', async (ordered) => {
-  const world = new WorkWorld(1);
-  const hand = world.hire('a');
-  let freeAt = 0;
-  const takes = () => {
-    if (world.world.now < freeAt) return false;
-    freeAt = world.world.now + 200;
-    return true;
-  };
-  const serve = world.work.serve.bind(world.work);
-  world.work.serve = (command) => {
-    const { Statements, TransactItems } = command.input as { Statements?: BatchStatementRequest[]; TransactItems?: [] };
-    if (TransactItems && !takes()) throw Object.assign(new Error('Too many'), { name: 'ThrottlingException' });
-    if (Statements === undefined) return serve(command);
-    const answerTo = (one: BatchStatementRequest) =>
-      (serve(new BatchExecuteStatementCommand({ Statements: [one] })) as { Responses: object[] }).Responses;
-    return { Responses: Statements.flatMap((one) => (takes() ? answerTo(one) : THROTTLED)) };
-  };
-  await world.answer(hand.pool.scatter(plainTasks(200).map((task, n) => ({ ...task, ordered, group: `g${n % 50}` }))));
-  expect(tasksIn(world)).toBe(200);
-});
+test.each([false, true])(
+  'a scatter completes on a table that accepts five tasks a second (ordered: %s)',
+  async (ordered) => {
+    const world = new WorkWorld(1);
+    const hand = world.hire('a');
+    let freeAt = 0;
+    const takes = () => {
+      if (world.world.now < freeAt) return false;
+      freeAt = world.world.now + 200;
+      return true;
+    };
+    const serve = world.work.serve.bind(world.work);
+    world.work.serve = (command) => {
+      const { Statements, TransactItems } = command.input as {
+        Statements?: BatchStatementRequest[];
+        TransactItems?: [];
+      };
+      if (TransactItems && !takes()) throw Object.assign(new Error('Too many'), { name: 'ThrottlingException' });
+      if (Statements === undefined) return serve(command);
+      const answerTo = (one: BatchStatementRequest) =>
+        (serve(new BatchExecuteStatementCommand({ Statements: [one] })) as { Responses: object[] }).Responses;
+      return { Responses: Statements.flatMap((one) => (takes() ? answerTo(one) : THROTTLED)) };
+    };
+    await world.answer(
+      hand.pool.scatter(plainTasks(200).map((task, n) => ({ ...task, ordered, group: `g${n % 50}` }))),
+    );
+    expect(tasksIn(world)).toBe(200);
+  },
+);
 
-test('a scatter gives up on a table that takes nothing, and sends nothing after it has', async () => {
+test('a scatter gives up on a table that accepts nothing, and sends nothing afterwards', async () => {
   const world = new WorkWorld(1);
   takeOnly(world, 0, THROTTLED);
   const hand = world.hire('a');
@@ -147,7 +155,7 @@ test('a scatter gives up on a table that takes nothing, and sends nothing after 
   expect(sent.filter((what) => what.startsWith('BatchExecuteStatement'))).toEqual([]);
 });
 
-test('what runs in one lane does not make a worker read more of the others', async () => {
+test('running tasks in one lane do not enlarge the queries of other lanes', async () => {
   const world = new WorkWorld(1);
   const { pool } = world.hire('a', { concurrency: 20 });
   const serve = world.work.serve.bind(world.work);
@@ -163,7 +171,7 @@ test('what runs in one lane does not make a worker read more of the others', asy
   expect([...limits.values()].sort()).toEqual([...Array(LANES - 1).fill(20), 30]);
 });
 
-test('many processes that submit to one ordered group do not keep refusing each other', async () => {
+test('many submitters to one ordered group do not livelock', async () => {
   const world = new WorkWorld(1);
   let transactions = 0;
   const script = (what: string) => {
@@ -173,10 +181,10 @@ test('many processes that submit to one ordered group do not keep refusing each 
   const hands = [...'abcdefghijkl'].map((id) => world.hire(id, { script }));
   const ofHand = () => plainTasks(10).map((task) => ({ ...task, group: 'g', ordered: true }));
   await world.answer(Promise.all(hands.map(({ pool }) => pool.scatter(ofHand()))));
-  expect(transactions / tasksIn(world)).toBeLessThan(3); // each costs six write units, also if it is refused
+  expect(transactions / tasksIn(world)).toBeLessThan(3); // each attempt costs six write units, even if it is refused
 });
 
-test('urgent tasks that share a lane all begin before the others', async () => {
+test('urgent tasks that share a lane all start before the others', async () => {
   const world = new WorkWorld(1);
   const hand = world.hire('a');
   await world.until('it works', () => hand.worker !== undefined);
@@ -185,12 +193,12 @@ test('urgent tasks that share a lane all begin before the others', async () => {
   await world.answer(hand.pool.scatter([...plainTasks(100), ...urgent]));
   await world.pass(1_000);
   void world.employ(hand);
-  await world.until('all have begun', () => world.runs.size === 140);
-  // Three are claimed at a time, and their answers may change places.
+  await world.until('all have started', () => world.runs.size === 140);
+  // Three are claimed at a time, and their responses may be reordered.
   expect([...world.runs.keys()].findLastIndex((key) => key.startsWith('urgent'))).toBeLessThan(43);
 });
 
-test('a suspect is not claimed while others run: one of them might kill the worker, and that would count', async () => {
+test('a suspect task is not claimed alongside others, whose crashes would count against it', async () => {
   const world = new WorkWorld(1);
   const hand = world.hire('a');
   await world.answer(world.submit(hand, 'long', { takesMs: 20_000 }));
@@ -202,7 +210,7 @@ test('a suspect is not claimed while others run: one of them might kill the work
   await world.until('it is done', () => world.task('suspect').state === 'done');
 });
 
-test("a dead worker's task begins again within lease + 1.5 s", async () => {
+test("a crashed worker's task restarts within lease + 1.5 s", async () => {
   const lateSeeds: number[] = [];
   for (let seed = 1; seed <= 40; seed += 1) {
     const world = new WorkWorld(seed);
@@ -218,13 +226,13 @@ test("a dead worker's task begins again within lease + 1.5 s", async () => {
     await outOfStep();
     const killedAt = world.world.now;
     world.kill(world.hands[2]!);
-    await world.until('one begins again', () => [...world.runs.values()].includes(2));
+    await world.until('one restarts', () => [...world.runs.values()].includes(2));
     if (world.world.now - killedAt > LEASE_MS + 1_500) lateSeeds.push(seed);
   }
   expect(lateSeeds).toEqual([]);
 });
 
-/** How often this worker reads the plan in so many seconds. */
+/** How often this worker reads the plan in this many seconds. */
 async function readsOfPlan(world: WorkWorld, hand: Hand, seconds: number): Promise<number> {
   let reads = 0;
   hand.script = (what) => {
@@ -237,14 +245,14 @@ async function readsOfPlan(world: WorkWorld, hand: Hand, seconds: number): Promi
 
 const isExpiring = ({ work }: WorkWorld) => work.items.get('cluster#shop pool#work#plan')!.expiring!.BOOL;
 
-test.each(['the silent worker stays dead', 'the leader dies, too'])(
-  'workers read the plan more often while a lease runs out, and once a poll afterwards: %s',
+test.each(['the unresponsive worker stays dead', 'the assigner crashes too'])(
+  'workers poll the plan faster while a lease is expiring, and normally afterwards: %s',
   async (how) => {
     const [world, leader, reader, silent] = await crew(4, OWNS);
     expect(await readsOfPlan(world, reader!, 30)).toBeLessThanOrEqual(30);
     world.kill(silent!);
-    await world.until('the plan says so', () => isExpiring(world) === true);
-    if (how === 'the leader dies, too') world.kill(leader!);
+    await world.until('the plan is marked as expiring', () => isExpiring(world) === true);
+    if (how === 'the assigner crashes too') world.kill(leader!);
     expect(await readsOfPlan(world, reader!, 4)).toBeGreaterThan(4);
     await world.pass(6 * LEASE_MS);
     expect(world.isOwned()).toBe(true);
@@ -252,7 +260,7 @@ test.each(['the silent worker stays dead', 'the leader dies, too'])(
   },
 );
 
-test('in a pool of more than fifty workers, a death adds no reads of the plan', async () => {
+test('in a pool of more than fifty workers, a crash adds no reads of the plan', async () => {
   const world = new WorkWorld(1);
   world.lanes = 51;
   for (let n = 0; n < 51; n += 1) world.hire(`w${n}`, OWNS);
@@ -263,7 +271,7 @@ test('in a pool of more than fifty workers, a death adds no reads of the plan', 
   expect(world.isOwned()).toBe(true);
 });
 
-test('a worker that is restarted under its id takes no lane from the others', async () => {
+test('a worker restarted under its id takes no lane from the others', async () => {
   for (let delayMs = 0; delayMs < 1_000; delayMs += 200) {
     const [world, ...hands] = await crew(3, OWNS);
     const before = hands.slice(0, 2).map(({ owned }) => [...owned]);

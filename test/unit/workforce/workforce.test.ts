@@ -1,4 +1,4 @@
-/** What users call: submitting, waiting, cancelling, and what is said to input that cannot be used. */
+/** The workforce's API: submitting, waiting, cancelling, and errors for invalid input. */
 
 import { describe, expect, test, vi } from 'vitest';
 import { Workforce, type WorkforceOptions } from '../../../lib/workforce/index.js';
@@ -28,14 +28,14 @@ test('tasks are scattered, and their results gathered in the same order', async 
   expect(await within(gathered())).toEqual(keys.map((key) => ({ key, state: 'done', value: 'done by a', tries: 0 })));
 });
 
-test('a key has one task, and what is not there is said to be missing', async () => {
+test('a key has one task, and an unknown key is an error', async () => {
   const { hand, in: within } = await scene();
   expect(await within(hand.pool.submit({}, { key: 'x' }))).toEqual({ key: 'x', created: true });
   expect(await within(hand.pool.submit({ other: 1 }, { key: 'x' }))).toEqual({ key: 'x', created: false });
   await expect(within(hand.pool.result('y'))).rejects.toEqual(bad('has no task "y"'));
 });
 
-test('what comes first: priority, then time; and what is delayed waits', async () => {
+test('tasks start by priority and then by time, and delayed tasks wait', async () => {
   const { world, hand, in: within } = await scene();
   const submit = (key: string, options: SubmitOptions) => hand.pool.submit({ takesMs: 500 }, { key, ...options });
   await within(
@@ -52,7 +52,7 @@ test('what comes first: priority, then time; and what is delayed waits', async (
   await within(hand.pool.result('later'));
 });
 
-test('a task that is cancelled has no other result, also where it is running', async () => {
+test('a cancelled task gets no other result, even if it is running', async () => {
   const { world, hand, in: within } = await scene();
   await within(hand.pool.submit({ takesMs: 5_000 }, { key: 'x' }));
   await world.until('it is running', () => world.runs.has('x'));
@@ -63,7 +63,7 @@ test('a task that is cancelled has no other result, also where it is running', a
   expect(await within(hand.pool.cancel('nothing'))).toBe(false);
 });
 
-test('the lanes are shown as they are: which member has each, and what is open there', async () => {
+test('lanes() shows the owner and backlog of each lane', async () => {
   const { world, hand, in: within } = await scene();
   const tasks = Array.from({ length: 12 }, (_, n) => ({
     payload: { takesMs: 60_000 },
@@ -82,7 +82,7 @@ test('the lanes are shown as they are: which member has each, and what is open t
   expect(counted).toMatchObject({ open: 6, isMore: true }); // five, and the first of the lower priority
 });
 
-test('a try that takes longer than its limit has failed, whatever its handler does, and its group goes on', async () => {
+test('an attempt fails at its time limit whatever its handler does, and its group continues', async () => {
   const { hand, in: within } = await scene();
   const { pool, membership } = hand;
   await within(hand.worker!.close());
@@ -108,7 +108,7 @@ test('an ordered task needs a group, and cannot be delayed', async () => {
   await expect(pool.submit({}, { ordered: 'yes' as never, group: 'g' })).rejects.toEqual(bad('`ordered`'));
 });
 
-test('waiting ends with its signal, and with the pool', async () => {
+test('a wait ends when its signal aborts or the pool closes', async () => {
   const { hand, in: within } = await scene();
   await within(hand.pool.submit({ takesMs: 60_000 }, { key: 'x' }));
   const enough = new AbortController();
@@ -131,7 +131,7 @@ test('a pool forgets a worker that has ended', async () => {
   expect(close).not.toHaveBeenCalled();
 });
 
-test('a pool takes tasks while its last ones end, and refuses all calls once it is closed', async () => {
+test('a closing pool accepts tasks until its last handler ends, then rejects all calls', async () => {
   const { world, hand, in: within } = await scene();
   const { pool } = hand;
   await within(pool.submit({ takesMs: 3_000 }, { key: 'x' }));
@@ -143,7 +143,7 @@ test('a pool takes tasks while its last ones end, and refuses all calls once it 
   expect(await within(Promise.allSettled(calls))).toMatchObject(calls.map(() => ({ reason: { code: 'Closed' } })));
 });
 
-test('a worker that is closed waits for its tasks, and hands back what is still running when its grace is over', async () => {
+test('a closing worker waits for its tasks, and hands back those still running after graceMs', async () => {
   const { world, hand, in: within } = await scene();
   await within(hand.pool.submit({ takesMs: 60_000 }, { key: 'x' }));
   await world.until('it is running', () => world.runs.has('x'));
@@ -155,7 +155,7 @@ test('a worker that is closed waits for its tasks, and hands back what is still 
   expect(world.task('x')).toMatchObject({ state: 'open', claims: '0', tries: '0' });
 });
 
-describe('input that cannot be used', () => {
+describe('invalid input', () => {
   test('of a workforce', () => {
     const { cluster } = new WorkWorld(1).start('a');
     const make = (options: object) => () =>
@@ -164,14 +164,14 @@ describe('input that cannot be used', () => {
     expect(make({ name: 'a.b' })).toThrow(bad('`name` must be letters, digits, `_` or `-`'));
     expect(make({ name: 'x'.repeat(60) })).toThrow(bad('58 at most'));
     expect(make({ tableName: '' })).toThrow(bad('`tableName`'));
-    expect(make({ tableName: 'in-memory' })).toThrow(bad('not that of the cluster'));
+    expect(make({ tableName: 'in-memory' })).toThrow(bad('other than the table of the cluster'));
     expect(make({ lanes: 0 })).toThrow(bad('`lanes` must be a whole number from 1 to 1024'));
     // Its workers would lose their lanes between two reads of the plan, and nothing would ever run.
     expect(make({ drainMs: 4_999 })).toThrow(bad('`drainMs` must be a whole number of milliseconds from 5000'));
     expect(make({ queue: 1 })).toThrow(bad('Unknown option `queue`'));
   });
 
-  test('of a pool that was made with others: its table, its lanes', async () => {
+  test('of a pool created with a different table or lane count', async () => {
     const { world, hand, in: within } = await scene();
     const submitTo = (options: object) => {
       const given = { cluster: hand.cluster, name: 'work', tableName: 'tasks', ...options };
@@ -186,19 +186,21 @@ describe('input that cannot be used', () => {
     const { hand } = await scene();
     const { pool, membership } = hand;
     const submit = (options: object, payload: unknown = 1) => pool.submit(payload, options);
-    await expect(submit({ key: '' })).rejects.toEqual(bad('`key` must be a text of 1 to 256 bytes'));
+    await expect(submit({ key: '' })).rejects.toEqual(bad('`key` must be a string of 1 to 256 bytes'));
     await expect(submit({ priority: 4 })).rejects.toEqual(bad('`priority` must be a whole number from 1 to 3'));
     await expect(submit({ maxDeaths: 1 })).rejects.toEqual(bad('`maxDeaths`'));
     await expect(submit({ retries: 1 })).rejects.toEqual(bad('Unknown option `retries`'));
     await expect(submit({}, 1n)).rejects.toEqual(bad('The payload must be what JSON can hold'));
     await expect(submit({}, 'x'.repeat(9_000))).rejects.toMatchObject({ code: 'RecordTooLarge' });
-    expect(() => pool.work({} as never, () => {})).toThrow(bad('`member` must be what cluster.join() gave'));
+    expect(() => pool.work({} as never, () => {})).toThrow(
+      bad('`member` must be a membership returned by cluster.join()'),
+    );
     expect(() => pool.work(membership!, 'x' as never)).toThrow(bad('The work must be a function'));
     expect(() => pool.work(membership!, () => {}, { concurrency: 0 })).toThrow(bad('`concurrency`'));
   });
 });
 
-test('an error whose message is no text is a failure like any other', async () => {
+test('an error whose message is not a string is an ordinary failure', async () => {
   const { hand, in: within } = await scene();
   await within(hand.worker!.close());
   hand.pool.work(hand.membership!, () => Promise.reject(Object.assign(new Error(), { message: { status: 500 } })));
@@ -206,7 +208,7 @@ test('an error whose message is no text is a failure like any other', async () =
   expect(await within(hand.pool.result('x'))).toMatchObject({ state: 'failed', error: '{"status":500}' });
 });
 
-test.each(['payload', 'result', 'due'])('a task whose `%s` is spoilt is reported, and stays open', async (name) => {
+test.each(['payload', 'result', 'due'])('a task whose `%s` is corrupt is reported, and stays open', async (name) => {
   const { world, hand, in: within } = await scene();
   await within(hand.pool.submit({}, { key: 'x', maxTries: 1, delayMs: 1_000 }));
   Object.assign(world.work.items.get('task#shop#work#x task')!, { [name]: { S: '2#tomorrow at nine, please' } });
@@ -216,7 +218,7 @@ test.each(['payload', 'result', 'due'])('a task whose `%s` is spoilt is reported
   expect(world.task('x').state).toBe('open');
 });
 
-test('waiting ends with its signal, also while a read has no answer', async () => {
+test('a wait ends when its signal aborts, even while a read hangs', async () => {
   const { world, hand, in: within } = await scene();
   hand.script = (what) => (what.startsWith('BatchGetItem') ? 'hangs' : undefined);
   const enough = new AbortController();
@@ -226,7 +228,7 @@ test('waiting ends with its signal, also while a read has no answer', async () =
   await expect(within(waiting)).rejects.toThrow('enough');
 });
 
-test('lists, keys, signals and members that cannot be used are refused', async () => {
+test('invalid lists, keys, signals and members are rejected', async () => {
   const { world, hand, in: within } = await scene();
   const { pool, cluster } = hand;
   const refuses = (call: Promise<unknown>, message: string) => expect(within(call)).rejects.toEqual(bad(message));

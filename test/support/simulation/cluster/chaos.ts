@@ -1,4 +1,4 @@
-/** A cluster under faults of all kinds, drawn from a seed. */
+/** A simulated cluster under random faults, generated from a seed. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { mishapsOf } from './mishaps.js';
 import { LEASE_MS } from './table.js';
@@ -28,7 +28,7 @@ const INCIDENTS = [
   'nothing',
 ] as const;
 
-/** Something happens to a process, or another one comes. */
+/** Injects one random incident. */
 function incident(world: ClusterWorld, random: SeededRandom, process: Process, number: number): void {
   const rate = random.between(0.991, 1.009);
   const mishaps = mishapsOf(world, random);
@@ -46,7 +46,7 @@ function incident(world: ClusterWorld, random: SeededRandom, process: Process, n
       world.kill(process);
       world.start(process.id, { rate });
       break;
-    case 'replace': // somebody takes it for dead
+    case 'replace': // an operator assumes that it is dead
       mishaps.freeze(process);
       world.start(process.id, { rate });
       break;
@@ -73,7 +73,9 @@ function incident(world: ClusterWorld, random: SeededRandom, process: Process, n
   }
 }
 
-/** Twelve incidents, then peace. In the end all that live agree on the members (L8); S13, S19 and S21 are asked all the time. */
+/**
+ * Injects twelve incidents, then stops all faults and checks that membership converges. Safety is checked throughout.
+ */
 export async function chaos(seed: number, { peers = false } = {}): Promise<ClusterWorld> {
   const random = new SeededRandom(seed);
   const world = new ClusterWorld(seed, RATES, random.pick([16, 4096, 4096]));
@@ -84,7 +86,7 @@ export async function chaos(seed: number, { peers = false } = {}): Promise<Clust
     incident(world, random, random.pick(world.processes.filter(({ machine }) => machine.alive)), n);
   }
   world.cease();
-  world.start('newcomer'); // all others may have left, and somebody has to be the registrar
+  world.start('newcomer'); // all others may have left, and a registrar is needed
   await world.until('L8: all agree', () => world.agrees(), 30 * LEASE_MS);
   return world;
 }

@@ -1,4 +1,4 @@
-/** What befalls a process or the table of a simulated cluster for a while: the same for members and for workers. */
+/** Temporary faults of a process or the table, shared by the simulations of clusters, workforces and recipes. */
 import type { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
@@ -11,12 +11,12 @@ interface Victim {
 }
 
 /**
- * How clocks have failed a machine. A holder goes by the one that has run further (section 9): it must not be suspended, which stops the
- * monotonic clock, and have its wall clock set back, both in one lease.
+ * The clock fault that each machine has had. A holder trusts whichever clock has advanced further, so one lease must
+ * not see both a suspension, which stops the monotonic clock, and a backward step of the wall clock.
  */
 const failures = new WeakMap<Machine, 'suspended' | 'set back'>();
 
-/** Each ends by itself, after up to three leases; but for a clock that is set. */
+/** Each fault heals within three leases, except a clock step. */
 export function mishapsOf(cluster: { readonly world: World; outage: boolean }, random: SeededRandom) {
   const later = (run: () => void) => cluster.world.after(random.between(0.2, 3) * LEASE_MS, run);
   return {

@@ -1,6 +1,6 @@
 /**
- * The items of one cluster in the simulated world: they do what DynamoDB does to them, written from the protocol and not from
- * `dynamodb.ts`. What lands is checked at once: S13, S19 and S21.
+ * A simulated table for one cluster, written from the protocol and independently of `dynamodb.ts`. It checks every
+ * write against three guarantees: no early expiry (S13), gapless membership log (S19) and paced expiry (S21).
  */
 import type { Change } from '../../../../lib/cluster/changes.js';
 import {
@@ -36,7 +36,7 @@ export class ClusterTable {
   readonly slots: Slot[] = [];
   readonly overrides = new Map<string, Override>();
   readonly violations: string[] = [];
-  /** The most that may be expired within a lease. */
+  /** The maximum number of expiries allowed within one lease. */
   mostExpiries = Number.POSITIVE_INFINITY;
   readonly #expiries: number[] = [];
   readonly #items = new Map<string, Item>();
@@ -54,7 +54,7 @@ export class ClusterTable {
     return this.#items.size;
   }
 
-  /** @param id only those under this id */
+  /** @param id restricts the result to this id */
   entries(id?: string): Entry[] {
     const all = this.#all();
     return id === undefined ? all : all.filter((entry) => entry.id === id);
@@ -94,7 +94,7 @@ export class ClusterTable {
     else this.overrides.set(id, { id, ...set });
   }
 
-  /** An eventually consistent read may not show yet what was written last. */
+  /** An eventually consistent read may miss the latest slot. */
   readSlot(slot: number, eventual: boolean): Slot | undefined {
     const found = this.log.at(slot);
     const isStale = eventual && found?.slot === this.slots.length && this.world.random.chance(0.2);
@@ -118,7 +118,7 @@ export class ClusterTable {
     return reply;
   }
 
-  /** The lease in that place, as a request finds it that lands now. Only a `create` makes an item. */
+  /** The lease at this key, as seen by a request that lands now. Only `create` creates an item. */
   leaseAt(place: Place, creates: boolean): Table {
     if (!place.sk.startsWith('member#')) return this.#officeAt(place);
     return this.#items.get(place.sk)?.lease ?? (creates ? this.#made(place).lease : new Table(this.world, () => {}));
@@ -143,7 +143,7 @@ export class ClusterTable {
 
   #changed(item: Item, was: LeaseRecord | undefined, is: LeaseRecord): void {
     if (is.holder !== undefined) item.heartbeatAt = this.world.now;
-    // A holder that gives up by itself leaves another mark.
+    // A holder that gives up by itself writes a new nonce.
     const isExpired = was?.holder !== undefined && !is.holder && is.reason === 'expired' && is.mark === was.mark;
     if (!isExpired) return;
     const { now } = this.world;

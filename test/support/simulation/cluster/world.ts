@@ -1,4 +1,4 @@
-/** A cluster in a world of its own time: the code that ships, on the simulated network of the elections. */
+/** Runs the production cluster code in virtual time, on the elections' simulated network. */
 import { isDeepStrictEqual } from 'node:util';
 import { TenureError } from '../../../../lib/base/errors.js';
 import { type ClusterEffects, registrarOf } from '../../../../lib/cluster/context.js';
@@ -13,19 +13,21 @@ import { NetworkWorld } from '../network-world.js';
 import { SimulatedSockets } from './peers/sockets.js';
 import { ClusterTable, LEASE_MS, NAME } from './table.js';
 
-/** What a directed scenario does to one request: {@link Script}, or it never ends. */
+/** A scenario's fault for one request: a {@link Script}, or `hangs` for a request that never settles. */
 type Fate = Script | 'hangs' | undefined;
 
-/** Asked about every request, by name (`append`, `list`, `member acquire`, `registrar renew`), before all faults. */
+/**
+ * Consulted for every request before the random faults, by name: `append`, `list`, `member acquire`, `registrar renew`.
+ */
 type Ask = (what: string) => Fate;
 
-/** One process: its machine, its connection, and what it has heard of the others. */
+/** A simulated process: its machine, its network link and its view of the cluster. */
 export interface Process {
   readonly id: string;
   readonly machine: Machine;
   readonly link: Link;
   readonly cluster: Cluster;
-  /** The members that it knows of, by incarnation, with their last status. */
+  /** The last known status of each member, by incarnation. */
   readonly there: Map<string, string>;
   readonly heard: MemberChange[];
   membership: Membership | undefined;
@@ -33,7 +35,7 @@ export interface Process {
 }
 
 interface StartOptions {
-  /** How fast its clocks run. */
+  /** The speed of its clocks. */
   readonly rate?: number;
   readonly leaseMs?: number;
   readonly registrar?: boolean;
@@ -47,9 +49,9 @@ export class ClusterWorld extends NetworkWorld {
   readonly table: ClusterTable;
   readonly processes: Process[] = [];
   readonly brakes: boolean[] = [];
-  /** The datagrams of processes that start with `peers`. */
+  /** The sockets of processes started with `peers`. */
   readonly sockets: SimulatedSockets;
-  /** Whether processes that start from now on look after each other. */
+  /** Whether processes started from now on use peers. */
   peers = false;
   protected override readonly lookEveryMs = 100;
 
@@ -68,7 +70,7 @@ export class ClusterWorld extends NetworkWorld {
     return violations.length > 0 ? violations.join('\n') : undefined;
   }
 
-  /** A process that joins, and watches. */
+  /** Starts a process that joins and watches. */
   start(
     id: string,
     { rate = 1, leaseMs = LEASE_MS, registrar = true, script = NO_FAULTS }: StartOptions = {},
@@ -93,7 +95,7 @@ export class ClusterWorld extends NetworkWorld {
     machine.alive = false;
   }
 
-  /** All processes that live know all members that hold their lease, with their present status, and no other. */
+  /** Whether every live process's view matches the table's members and statuses. */
   agrees(): boolean {
     const members = this.table.entries().flatMap(({ member }) => member ?? []);
     const present = members.map(({ incarnation, status }) => `${incarnation} ${status}`).sort();
@@ -103,19 +105,19 @@ export class ClusterWorld extends NetworkWorld {
     });
   }
 
-  /** The ids of the members that hold their lease by the table. */
+  /** The ids of the members that hold a lease in the table. */
   living(): string[] {
     const members = this.table.entries().flatMap(({ member }) => member ?? []);
     return members.map(({ id }) => id).sort();
   }
 
-  /** The process that leads the election of the registrar. */
+  /** The current registrar. */
   registrar(): Process | undefined {
     const holder = this.table.leaseAt(electionPlace(registrarOf(NAME)), false).record?.holder;
     return this.processes.findLast(({ id, machine }) => id === holder && machine.alive);
   }
 
-  /** The stores of a process of their own, for the contract: some time passes with each call. */
+  /** The stores of a separate process, for the contract tests. Each call advances virtual time. */
   stores() {
     const { store, leaseAt } = this.#effects(new Machine(this.world, 1, 0), SOUND, NO_FAULTS);
     const timed = <T extends object>(target: T): T =>
@@ -133,23 +135,23 @@ export class ClusterWorld extends NetworkWorld {
       const { what, member, gap } = change;
       heard.push(change);
       const isInTurn = there.has(member.incarnation) === (what !== 'joined');
-      if (!isInTurn) this.table.violated('L8', `${what} ${member.incarnation} was heard out of turn`);
+      if (!isInTurn) this.table.violated('L8', `${what} ${member.incarnation} was observed out of order`);
       if (what === 'left') there.delete(member.incarnation);
       else there.set(member.incarnation, member.status);
-      if (gap && this.table.log.ring === 4096) this.table.violated('L8', 'a gap in a log that holds all');
+      if (gap && this.table.log.ring === 4096) this.table.violated('L8', 'a gap in a log that has not wrapped');
     }
   }
 
   #effects(machine: Machine, link: Link, script: Ask): ClusterEffects {
     const { table } = this;
     const connection = new Connection(this.network, machine, link);
-    // As the client's own limit: an answer that never comes is an error.
+    // Models the client's timeout.
     const send = <T>(what: string, serve: () => T): Promise<T> =>
       new Promise((resolve, reject) => {
         const fate = script(what);
         if (fate === 'hangs') return;
         connection.script = () => fate;
-        const cancel = machine.clock.after(1_000, () => reject(new TenureError('RequestFailed', 'no answer')));
+        const cancel = machine.clock.after(1_000, () => reject(new TenureError('RequestFailed', 'no response')));
         connection.request('other', undefined, serve).then(resolve, reject).finally(cancel);
       });
     return {
@@ -177,7 +179,7 @@ export class ClusterWorld extends NetworkWorld {
         return Object.assign(store, {
           raise: async (record: never) => ({ applied: true, record }),
           readFence: async () => undefined,
-          // The registrar's own, which has no limit but the client's.
+          // Only the registrar calls these, and only the client's timeout applies.
           expire: (write: never) => send('expire', () => lease().expire(write)),
           revoke: (write: never) => send('revoke', () => lease().revoke(write)),
         });
@@ -185,7 +187,7 @@ export class ClusterWorld extends NetworkWorld {
     };
   }
 
-  /** The store of a candidate, whose table is looked up when a request lands: the item may be gone by then. */
+  /** A candidate's store. The item is looked up when a request lands, because it may be deleted by then. */
   #leaseAt(place: Place, machine: Machine, link: Link, script: Ask): LeaseStore {
     const shared = this.network.table;
     const table = new Proxy(shared, {
@@ -199,7 +201,7 @@ export class ClusterWorld extends NetworkWorld {
     const store = new SimulatedStore({ ...this.network, table }, machine, link);
     store.script = (kind) => {
       const fate = script(`${place.fenceSk === undefined ? 'member' : 'registrar'} ${kind}`);
-      return fate === 'hangs' ? { answers: false } : fate; // its caller's own limit ends it
+      return fate === 'hangs' ? { answers: false } : fate; // the caller's own timeout ends it
     };
     return store;
   }

@@ -1,6 +1,6 @@
 /**
- * Scenarios of the recipes: worlds under faults of all kinds, and worlds in which one thing goes wrong at one moment. What they return
- * was violated. Known-bad variants of the code must break one of them (`npm run mutants`).
+ * Random and directed scenarios of the recipes. Each returns the violations it finds. Every mutant of the recipes must
+ * fail one of them (`npm run mutants`).
  */
 import { sleep } from '../../../../lib/base/clock.js';
 import { Barrier, type Lease, type Lock, Mutex, ReadWriteLock, Semaphore } from '../../../../lib/recipes/index.js';
@@ -10,7 +10,7 @@ import { LEASE_MS } from '../cluster/table.js';
 import type { Scenario } from '../election/directed-world.js';
 import { OPTIONS, type Process, RecipeWorld } from './world.js';
 
-/** The worlds under all faults: which seeds, and how many for each kind. */
+/** The first seed, and the number of random runs per recipe. */
 const { RECIPE_SEED = '1', RECIPE_WORLDS = '4' } = process.env;
 
 const RATES = {
@@ -28,17 +28,17 @@ async function onSeeds(play: (world: RecipeWorld) => Promise<void>): Promise<voi
   const first = Number(RECIPE_SEED);
   for (let seed = first; seed < first + Number(RECIPE_WORLDS); seed += 1) {
     await play(new RecipeWorld(seed, RATES)).catch((error: Error) => {
-      throw new Error(`RECIPE_SEED=${seed} RECIPE_WORLDS=1 repeats it: ${error.message}`);
+      throw new Error(`RECIPE_SEED=${seed} RECIPE_WORLDS=1 reproduces it: ${error.message}`);
     });
   }
 }
 
-/** Four processes and more, with twelve incidents among them, then peace. */
+/** Starts four processes, injects twelve incidents, then stops all faults. */
 async function underFaults(world: RecipeWorld, work: (process: Process) => Promise<void>): Promise<void> {
   const { random, processes } = world;
   const start = () => void work(world.start(random.between(0.991, 1.009)));
   const mishaps = mishapsOf(world, random);
-  // One of both clocks is always right (protocol, section 4): where virtual machines are suspended, no wall clock is set.
+  // One of the two clocks must be right, so a run either suspends machines or steps wall clocks.
   const stepsClocks = random.chance(0.5);
   for (let n = 0; n < 4; n += 1) start();
   for (let n = 0; n < 12; n += 1) {
@@ -56,7 +56,7 @@ async function underFaults(world: RecipeWorld, work: (process: Process) => Promi
   world.cease();
 }
 
-/** Acquires a lock again and again, and holds it for a while. Counts how often. */
+/** Repeatedly acquires a lock and holds it for a while, counting the acquisitions. */
 async function useAgainAndAgain(world: RecipeWorld, process: Process, lock: () => Lock<Lease>): Promise<void> {
   const { random } = world;
   for (;;) {
@@ -75,19 +75,19 @@ async function useAgainAndAgain(world: RecipeWorld, process: Process, lock: () =
   }
 }
 
-/** How often each process has had its turn. */
+/** The number of acquisitions per process. */
 const turns = new WeakMap<Process, number>();
 
-/** No process waits for ever: each that lives gets its turn once more. */
+/** Checks for starvation: every live process acquires the lock once more. */
 async function allHaveTurns(world: RecipeWorld): Promise<void> {
   const living = world.processes.filter(({ machine }) => machine.alive);
   const before = living.map((process) => turns.get(process) ?? 0);
-  await world.until('each process has had another turn', () =>
+  await world.until('each process has acquired the lock again', () =>
     living.every((process, n) => (turns.get(process) ?? 0) > before[n]!),
   );
 }
 
-/** Two processes with a mutex each. */
+/** Two processes that share a mutex. */
 function twoMutexes() {
   const world = new RecipeWorld(1);
   const [a, b] = [world.start(), world.start()];
@@ -95,7 +95,7 @@ function twoMutexes() {
 }
 
 const SCENARIOS = [
-  scenario('semaphores under faults of all kinds', () =>
+  scenario('semaphores under random faults', () =>
     onSeeds(async (world) => {
       const permits = world.random.pick([1, 2, 3]);
       world.broken = () => (world.held.length > permits ? `${world.held.length} hold ${permits} permits` : undefined);
@@ -107,7 +107,7 @@ const SCENARIOS = [
     }),
   ),
 
-  scenario('read-write locks under faults of all kinds', () =>
+  scenario('read-write locks under random faults', () =>
     onSeeds(async (world) => {
       const writing = new Set<Lease>();
       world.broken = () => {
@@ -131,15 +131,15 @@ const SCENARIOS = [
     }),
   ),
 
-  scenario('barriers under faults of all kinds', () =>
+  scenario('barriers under random faults', () =>
     onSeeds(async (world) => {
       const came = new Set<string>();
       const passed = new Set<Process>();
       world.broken = () =>
-        passed.size > 0 && came.size < 5 ? `it is open, and only ${[...came]} have come` : undefined;
+        passed.size > 0 && came.size < 5 ? `it is open, and only ${[...came]} have arrived` : undefined;
       await underFaults(world, async (process) => {
         const barrier = new Barrier({ name: 'x', tableName: 'x', parties: 5 }, process.effects);
-        const me = `p${world.random.pick([1, 2, 3, 4])}`; // one that was restarted has the name of another
+        const me = `p${world.random.pick([1, 2, 3, 4])}`; // a restarted process reuses a name
         await sleep(process.machine.clock, world.random.between(0, 5) * LEASE_MS);
         came.add(me);
         while (
@@ -155,7 +155,7 @@ const SCENARIOS = [
       const last = world.start();
       const barrier = new Barrier({ name: 'x', tableName: 'x', parties: 5 }, last.effects);
       for (const name of ['p1', 'p2', 'p3', 'p4', 'p5']) {
-        must('it is closed until the last has come', passed.size === 0);
+        must('it is closed until the last arrival', passed.size === 0);
         came.add(name);
         await world.answer(barrier.arrive(name));
       }
@@ -163,21 +163,24 @@ const SCENARIOS = [
     }),
   ),
 
-  scenario('a mutex whose holder dies is had by another after the lease, and not before', async () => {
+  scenario("a crashed holder's mutex is acquired after its lease, and not before", async () => {
     const { world, a, b, ofA, ofB } = twoMutexes();
     a.held.add(await world.answer(ofA.acquire()));
     await world.pass(2 * LEASE_MS);
     const triedAt = world.world.now;
-    must('no other process has it while its holder lives', (await world.answer(ofB.tryAcquire())) === undefined);
-    must('one that would not wait gives up at the next heartbeat', world.world.now - triedAt < 0.5 * LEASE_MS);
+    must(
+      'no other process acquires it while its holder is alive',
+      (await world.answer(ofB.tryAcquire())) === undefined,
+    );
+    must('tryAcquire gives up by the next heartbeat', world.world.now - triedAt < 0.5 * LEASE_MS);
     a.machine.alive = false;
     const diedAt = world.world.now;
     b.held.add(await world.answer(ofB.acquire()));
     const tookMs = world.world.now - diedAt;
-    must(`it takes a lease and little more: ${tookMs} ms`, tookMs > 0.6 * LEASE_MS && tookMs < 1.2 * LEASE_MS);
+    must(`it takes about one lease: ${tookMs} ms`, tookMs > 0.6 * LEASE_MS && tookMs < 1.2 * LEASE_MS);
   }),
 
-  scenario('a process that would not wait has what a dead one has left', async () => {
+  scenario('tryAcquire takes over from a crashed holder', async () => {
     const { world, a, ofA, ofB } = twoMutexes();
     await world.answer(ofA.acquire());
     a.machine.alive = false;
@@ -185,7 +188,7 @@ const SCENARIOS = [
     must('it waits the lease out', (await world.answer(ofB.tryAcquire())) !== undefined);
   }),
 
-  scenario('a process that takes a mutex again and again leaves it to others now and then', async () => {
+  scenario('a process that keeps reacquiring a mutex does not starve others', async () => {
     const { world, a, ofA, ofB } = twoMutexes();
     void (async () => {
       for (;;) await world.hold(a, await ofA.acquire(), 1_000);
@@ -193,19 +196,19 @@ const SCENARIOS = [
     await world.pass(5_000);
     const beganAt = world.world.now;
     await world.answer(ofB.acquire());
-    must('the other has it soon', world.world.now - beganAt < 2 * LEASE_MS);
+    must('the other acquires it soon', world.world.now - beganAt < 2 * LEASE_MS);
   }),
 
   scenario('a mutex is released when the work has ended, and not before', async () => {
     const { world, a, ofA, ofB } = twoMutexes();
     const working = ofA.run(() => sleep(a.machine.clock, 3 * LEASE_MS));
     await world.pass(0.5 * LEASE_MS);
-    must('it is held while the work goes on', (await world.answer(ofB.tryAcquire())) === undefined);
+    must('it is held while the work runs', (await world.answer(ofB.tryAcquire())) === undefined);
     await world.answer(working);
     must('then it is free', (await world.answer(ofB.tryAcquire())) !== undefined);
   }),
 
-  scenario('a writer that was paused writes nothing once others read', async () => {
+  scenario('a paused writer is fenced off once readers start', async () => {
     const world = new RecipeWorld(1);
     const [a, b] = [world.start(), world.start()];
     const lease = await world.answer(new ReadWriteLock(OPTIONS, a.effects).writeLock.acquire());
@@ -217,7 +220,7 @@ const SCENARIOS = [
     must('a transaction under its fence is refused', Number(fence?.term?.N) > term);
   }),
 
-  scenario('readers go on while others come, and a writer that waits comes before them', async () => {
+  scenario('readers share the lock, and a waiting writer blocks new readers', async () => {
     const world = new RecipeWorld(1);
     const locks = [world.start(), world.start(), world.start()].map(
       ({ effects }) => new ReadWriteLock(OPTIONS, effects),
@@ -228,12 +231,12 @@ const SCENARIOS = [
     must('two read at the same time', first.remainingMs() > 0 && second.remainingMs() > 0);
     const writing = c.writeLock.acquire();
     await world.pass(1_000);
-    must('no reader comes before the writer', (await world.answer(b.readLock.tryAcquire())) === undefined);
+    must('no new reader overtakes the writer', (await world.answer(b.readLock.tryAcquire())) === undefined);
     await world.answer(Promise.all([first.release(), second.release()]));
     const writer = await world.answer(writing);
-    must('no reader has it meanwhile', (await world.answer(a.readLock.tryAcquire())) === undefined);
+    must('no reader acquires it meanwhile', (await world.answer(a.readLock.tryAcquire())) === undefined);
     await world.answer(writer.release());
-    must('then readers come again', (await world.answer(a.readLock.tryAcquire())) !== undefined);
+    must('then readers acquire it again', (await world.answer(a.readLock.tryAcquire())) !== undefined);
   }),
 ];
 

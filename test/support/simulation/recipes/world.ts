@@ -1,6 +1,6 @@
 /**
- * Recipes in a world of their own time: the code that ships, down to the expressions that it sends, on the simulated network of the
- * elections. After every event it is asked which process holds what.
+ * Runs the production recipes, including their DynamoDB expressions, in virtual time on the elections' simulated
+ * network. The invariant is checked after every event.
  */
 
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
@@ -17,16 +17,16 @@ import { LEASE_MS } from '../cluster/table.js';
 import { NetworkWorld } from '../network-world.js';
 import { MemoryTable, requestsOf } from '../workforce/memory-table.js';
 
-/** What all recipes of these worlds are made with. */
+/** The options of every simulated recipe. */
 export const OPTIONS = { name: 'x', tableName: 'in-memory', leaseMs: LEASE_MS };
 
-/** One process: its machine, its connection, and what it reaches the table with. */
+/** A simulated process: its machine, its network link and its client. */
 export interface Process {
   readonly machine: Machine;
   readonly link: Link;
   readonly effects: RecipeEffects;
   readonly send: ReturnType<typeof requestsOf>;
-  /** The leases that it was given and has not released. */
+  /** The leases that it has acquired and not released. */
   readonly held: Set<Lease>;
 }
 
@@ -34,7 +34,7 @@ export class RecipeWorld extends NetworkWorld {
   readonly random: SeededRandom;
   readonly table: MemoryTable;
   readonly processes: Process[] = [];
-  /** Asked after every event: what must not be, if it is so. */
+  /** The invariant, checked after every event. Returns a description of any violation. */
   broken: () => string | undefined = () => undefined;
 
   constructor(seed: number, rates: Partial<Record<Fault, number>> = {}) {
@@ -65,13 +65,13 @@ export class RecipeWorld extends NetworkWorld {
     return process;
   }
 
-  /** The leases that are held by the clocks of their processes. */
+  /** The leases that are held, each judged by its own process's clock. */
   get held(): Lease[] {
     const living = this.processes.filter(({ machine }) => machine.alive);
     return living.flatMap(({ held }) => [...held].filter((lease) => lease.remainingMs() > 0));
   }
 
-  /** Holds a lease for so long, or until it is lost. */
+  /** Holds a lease for this long, or until it is lost. */
   async hold({ machine, held }: Process, lease: Lease, ms: number): Promise<void> {
     held.add(lease);
     await sleep(machine.clock, ms, lease.signal);
@@ -79,7 +79,7 @@ export class RecipeWorld extends NetworkWorld {
     await lease.release();
   }
 
-  /** A write that is stamped with the lease's token. */
+  /** Sends a write stamped with the lease's token. */
   async stamp({ send }: Process, { fence }: FencedLease, value: string): Promise<void> {
     const input = {
       ...{ TableName: 'in-memory', Key: { pk: 'effect', sk: 'x' }, UpdateExpression: 'SET #value = :value' },

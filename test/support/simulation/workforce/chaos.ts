@@ -1,4 +1,4 @@
-/** A workforce under faults of all kinds, drawn from a seed. */
+/** A simulated workforce under random faults, generated from a seed. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { mishapsOf } from '../cluster/mishaps.js';
 import { LEASE_MS } from '../cluster/table.js';
@@ -28,7 +28,7 @@ const INCIDENTS = [
   'nothing',
 ] as const;
 
-/** Something happens to a process, or another one comes. */
+/** Injects one random incident. */
 function incident(world: WorkWorld, random: SeededRandom, hand: Hand, number: number): void {
   const rate = random.between(0.991, 1.009);
   const mishaps = mishapsOf(world, random);
@@ -82,7 +82,10 @@ const dutyOf = (random: SeededRandom): Duty => ({
   ...(random.chance(0.3) && { group: random.pick(['g', 'h', 'i']) }),
 });
 
-/** Twenty incidents while tasks come in, then peace. L7: in the end every task has ended, and every lane has an owner. */
+/**
+ * Injects twenty incidents while tasks arrive, then stops all faults and checks that every task finishes and every lane
+ * has an owner.
+ */
 export async function chaos(seed: number): Promise<WorkWorld> {
   const random = new SeededRandom(seed);
   const world = new WorkWorld(seed, RATES);
@@ -98,7 +101,7 @@ export async function chaos(seed: number): Promise<WorkWorld> {
   }
   world.cease();
   const last = world.hire('last');
-  // A submitter may have died of it, or have heard nothing: then another submits the same.
+  // A submitter may have crashed or got no response, so submit every task again.
   await Promise.all([world.pass(LEASE_MS), ...[...world.submitted].map((key) => world.submit(last, key))]);
   await world.until('L7: all tasks have ended', () => world.isDone(), 60 * LEASE_MS);
   await world.until('L7: all lanes are owned', () => world.isOwned(), 20 * LEASE_MS);

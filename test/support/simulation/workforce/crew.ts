@@ -1,17 +1,17 @@
-/** Simulated workforces to begin a scenario with, and what to wait for. */
+/** Setup and wait helpers for workforce scenarios. */
 import { LEASE_MS } from '../cluster/table.js';
 import { type Hand, WorkWorld } from './world.js';
 
 type HireOptions = Parameters<WorkWorld['hire']>[1];
 
 export const owned = (world: WorkWorld) => world.until('every lane has an owner', () => world.isOwned(), 10 * LEASE_MS);
-/** All tasks have ended, and what was on its way has landed. */
+/** Waits until all tasks have ended and delayed requests have landed. */
 export async function done(world: WorkWorld): Promise<void> {
   await world.until('all tasks have ended', () => world.isDone(), 30 * LEASE_MS);
   await world.pass(4 * LEASE_MS);
 }
 
-/** So many workers, `a`, `b` and so on, that have shared out the lanes; the first one deals them. */
+/** Workers `a`, `b` and so on with balanced lanes, and `a` as the assigner. */
 export async function crew(workers: number, options?: HireOptions): Promise<[WorkWorld, ...Hand[]]> {
   const world = new WorkWorld(1);
   world.ownsLanes = options?.does === 'lanes';
@@ -22,7 +22,7 @@ export async function crew(workers: number, options?: HireOptions): Promise<[Wor
   await world.until('all have lanes', () => world.hands.every(({ worker }) => worker?.lanes.length));
   await owned(world);
   const isAtWork = () => world.hands.reduce((sum, hand) => sum + hand.owned.size, 0) === world.lanes;
-  if (world.ownsLanes) await world.until('work goes on on every lane', isAtWork);
+  if (world.ownsLanes) await world.until('work is running on every lane', isAtWork);
   return [world, ...world.hands];
 }
 

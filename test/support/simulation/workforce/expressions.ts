@@ -1,9 +1,9 @@
-/** The expressions that the stores send, as a table in memory judges and applies them. */
+/** An interpreter of the DynamoDB expressions that the stores send, for the in-memory table. */
 import type { Item } from '../../../../lib/dynamo/item.js';
 
 type Value = Item[string];
 
-/** What an expression is about: its placeholders, and the item as it is before the write. */
+/** An expression's placeholders, and the item before the write. */
 export interface Scope {
   readonly names: Record<string, string>;
   readonly values: Item;
@@ -13,7 +13,7 @@ export interface Scope {
 type Judge = (scope: Scope) => boolean;
 type Operand = (scope: Scope) => Value | undefined;
 
-/** Each expression is read once: the stores send the same ones again and again. */
+/** Memoizes parsing, because the stores send the same expressions repeatedly. */
 function readOnce<T>(read: (expression: string) => T): (expression: string) => T {
   const known = new Map<string, T>();
   return (expression) => {
@@ -28,7 +28,7 @@ const judgeOf = readOnce((expression) => new Parser(expression).or());
 /** Whether a condition holds. */
 export const judged = (condition: string, scope: Scope): boolean => judgeOf(condition)(scope);
 
-/** Changes an item as an update says. */
+/** One action of an update expression. */
 type Change = (item: Item, scope: Scope) => void;
 
 const changesOf = readOnce((expression): readonly Change[] => {
@@ -53,7 +53,7 @@ const removing =
     delete item[names[path]!];
   };
 
-/** To a number, or to a set of texts. */
+/** `ADD`, for a number or a string set. */
 function adding(part: string): Change {
   const [path, value] = part.split(' ') as [string, string];
   return (item, { names, values }) => {
@@ -66,7 +66,7 @@ function adding(part: string): Change {
   };
 }
 
-/** Makes the changes of an update in this item, and returns it. */
+/** Applies an update to the item in place, and returns it. */
 export function updated(update: string, item: Item, scope: Scope): Item {
   for (const change of changesOf(update)) change(item, scope);
   return item;
@@ -83,7 +83,7 @@ const plain = (value: Value | undefined): string | number | undefined =>
 const sizeOf = (value: Value | undefined): number | undefined =>
   value?.S === undefined ? value?.B?.byteLength : Buffer.byteLength(value.S);
 
-/** The grammar of conditions, as far as the stores use it. */
+/** Parses the subset of condition expressions that the stores use. */
 class Parser {
   readonly #words: string[];
 
@@ -140,7 +140,7 @@ class Parser {
     if (sign === '=') return compare((a, b) => a === b);
     if (sign === '<') return compare((a, b) => a < b);
     if (sign === '<=') return compare((a, b) => a <= b);
-    if (sign !== 'BETWEEN') throw new Error(`${sign} is not known here`);
+    if (sign !== 'BETWEEN') throw new Error(`${sign} is not supported`);
     this.#expect('AND');
     const [least, most] = [compare((a, b) => a >= b), compare((a, b) => a <= b, operandOf(this.#next()))];
     return (scope) => least(scope) && most(scope);

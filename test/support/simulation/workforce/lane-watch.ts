@@ -1,18 +1,18 @@
-/** Who has which lane, each by its own clock. After every event it is asked whether two have the same one: S14. */
+/** Checks "one owner per lane" (S14) after every event, judging each worker's ownership by its own clock. */
 import { LEASE_MS } from '../cluster/table.js';
 import type { Hand, WorkWorld } from './world.js';
 
-/** Who has a lane: the last that was found, and how many. */
+/** The number of owners of a lane, and the last one found. */
 export interface Holder {
   count: number;
   last: Hand | undefined;
 }
 
 interface Asked {
-  /** How far the process had run. */
+  /** How many steps the process had run. */
   readonly turns: number;
   readonly lanes: readonly number[];
-  /** Until then its lease as a member is far from its end, where asking ends it. */
+  /** The sample stays valid until then. Near the end of the membership lease, sampling itself can end it. */
   readonly until: number;
 }
 
@@ -24,7 +24,7 @@ export class LaneWatch {
     private readonly broken: (what: string) => void,
   ) {}
 
-  /** Time alone only takes lanes away: two can have the same one only after a process has run, and has one that it had not. */
+  /** Time alone only removes lanes, so an overlap can appear only after a process has run and gained a lane. */
   look(): void {
     let isMore = false;
     for (const hand of this.world.hands) {

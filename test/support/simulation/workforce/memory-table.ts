@@ -1,6 +1,6 @@
 /**
- * A table in memory that understands the commands of the stores: it judges their conditions as they are sent. So the simulated
- * worlds run the expressions that ship, and the contract of the stores is asked of this table as of the engines.
+ * An in-memory table that evaluates the stores' DynamoDB commands, so that simulations run the production expressions.
+ * The stores' contract tests run against it as well as against the real engines.
  */
 import { ConditionalCheckFailedException, TransactionCanceledException } from '@aws-sdk/client-dynamodb';
 import { TenureError } from '../../../../lib/base/errors.js';
@@ -11,7 +11,7 @@ import { judged, type Scope, updated } from './expressions.js';
 
 type Value = Item[string];
 
-/** What a command carries, as far as the stores use it. */
+/** The fields of a command that the stores use. */
 interface Input {
   readonly Key?: Item;
   readonly Item?: Item;
@@ -42,23 +42,23 @@ const cancelled = (Code: string) =>
 
 export class MemoryTable {
   readonly items = new Map<string, Item>();
-  /** Which items are in each partition. */
+  /** The keys in each partition. */
   readonly #partitions = new Map<string, Set<string>>();
-  /** What eventually consistent reads see. */
+  /** The items as eventually consistent reads see them. */
   readonly #replica = new Map<string, Item>();
-  /** The index of open tasks, which is eventually consistent, too: of each lane what is due, the first first. */
+  /** The eventually consistent index of open tasks: the sorted rows of each lane. */
   readonly #open = new Map<string, string[]>();
-  /** Items that the commit of a transaction has not reached yet, as reads still see them. */
+  /** The old values of items that a committing transaction has not reached yet. */
   readonly uncommitted = new Map<string, Item | undefined>();
-  /** Items that the transactions of others are writing. */
+  /** Items that other transactions are writing. */
   readonly contended = new Set<string>();
-  /** Told of each change, after it. */
+  /** Called after each change. */
   changed: (was: Item | undefined, is: Item) => void = () => {};
 
-  /** @param later brings the replica up to date: at once, or a while after the change */
+  /** @param later schedules an update of the replica */
   constructor(private readonly later: (update: () => void) => void = (update) => update()) {}
 
-  /** Serves one command, now. @throws what the SDK would throw */
+  /** Executes one command synchronously, throwing the SDK's errors. */
   serve(command: { readonly constructor: { readonly name: string }; readonly input: unknown }): object {
     const input = command.input as Input;
     const { name } = command.constructor;
@@ -91,19 +91,19 @@ export class MemoryTable {
     return { Responses: Object.fromEntries(answers) };
   }
 
-  /** One statement, as the stores write them: each value is a parameter. */
+  /** Executes an INSERT in the stores' form, where every value is a parameter. */
   #insert({ Statement, Parameters }: Statement): object {
     const [, attributes = ''] = /^INSERT INTO "[^"]+" VALUE \{(.*)\}$/.exec(Statement)!;
     const is = Object.fromEntries(attributes.split(', ').map((one, at) => [one.slice(1, -4), Parameters[at]!]));
     const key = keyOf(is);
-    if (this.items.has(key)) return { Error: { Code: 'DuplicateItem', Message: 'There is one of that key' } };
+    if (this.items.has(key)) return { Error: { Code: 'DuplicateItem', Message: 'Duplicate primary key' } };
     this.#put(key, is);
     this.later(() => this.#replicate(key));
     this.changed(undefined, is);
     return {};
   }
 
-  /** All of them, or none: each is the input of an `UpdateItem`. */
+  /** Applies `UpdateItem` inputs atomically. */
   transact(updates: readonly object[]): object {
     const before = new Map((updates as Input[]).map(({ Key }) => [keyOf(Key!), this.items.get(keyOf(Key!))]));
     if ([...before.keys()].some((key) => this.contended.has(key))) throw cancelled('TransactionConflict');
@@ -184,7 +184,7 @@ export class MemoryTable {
     }
   }
 
-  /** Of the index of open tasks, or of one partition by the beginning of the sort key. */
+  /** Queries the index of open tasks, or one partition by sort key prefix. */
   #query({
     KeyConditionExpression,
     ExpressionAttributeValues: values,
@@ -207,7 +207,7 @@ export class MemoryTable {
   }
 }
 
-/** A process that sends requests, and what a directed scenario does to each: `hangs` leaves it without an end. */
+/** A process that sends requests, with a scenario's fault for each. `hangs` never settles. */
 interface Caller {
   readonly machine: Machine;
   readonly link: Link;
@@ -215,8 +215,8 @@ interface Caller {
 }
 
 /**
- * Sends requests of this process over the simulated network; what the table throws comes back as an answer.
- * @param patienceMs after how long without an answer one has failed
+ * Sends a process's requests over the simulated network. The table's exceptions travel back as responses.
+ * @param timeoutMs the client's request timeout
  */
 export function requestsOf(network: Networked, caller: Caller, patienceMs = () => 1_000) {
   const { machine, link } = caller;
@@ -226,7 +226,7 @@ export function requestsOf(network: Networked, caller: Caller, patienceMs = () =
       const fate = caller.script(what);
       if (fate === 'hangs') return;
       connection.script = () => fate;
-      const cancel = machine.clock.after(patienceMs(), () => reject(new TenureError('RequestFailed', 'no answer')));
+      const cancel = machine.clock.after(patienceMs(), () => reject(new TenureError('RequestFailed', 'no response')));
       const served = () => {
         try {
           return { value: serve() };
@@ -241,7 +241,7 @@ export function requestsOf(network: Networked, caller: Caller, patienceMs = () =
     });
 }
 
-/** What the index has of an item, as one text that sorts by `due`. */
+/** An item's index row, as one string that sorts by `due`. */
 const rowOf = ({ due, pk, sk }: Item): string => [due!.S, pk!.S, sk!.S].join('\0');
 
 function keysIn(row: string) {
@@ -249,7 +249,7 @@ function keysIn(row: string) {
   return { due, pk, sk };
 }
 
-/** Where this one is, or would be. */
+/** The row's index or insertion point, by binary search. */
 function placeOf(open: readonly string[], due: string): number {
   let [from, to] = [0, open.length];
   while (from < to) {

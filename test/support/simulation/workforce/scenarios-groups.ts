@@ -1,4 +1,7 @@
-/** Directed scenarios of ordered groups. The world itself checks that no task begins before those ahead of it have ended (S23). */
+/**
+ * Directed scenarios of ordered groups. The simulation itself checks that no task starts before its predecessors have
+ * ended.
+ */
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { crew, done } from './crew.js';
@@ -14,7 +17,7 @@ const tasksOf = (keys: Iterable<string>, duty: Duty = {}) =>
 const numbered = (length: number) => Array.from({ length }, (_, n) => `t${length - n}`);
 const begun = (world: WorkWorld) => [...world.runs.keys()].join('');
 
-/** The next such request takes four seconds to land. Resolves when it is on its way. */
+/** Delays the next such request by four seconds. Resolves once it is in flight. */
 function delayNext(world: WorkWorld, hand: Hand, request: string): Promise<unknown> {
   let isSent = false;
   world.patienceMs = 5_000;
@@ -27,7 +30,7 @@ function delayNext(world: WorkWorld, hand: Hand, request: string): Promise<unkno
 }
 
 export const GROUPS = [
-  scenario('ordered tasks run as they were submitted, whatever clocks, keys and failures suggest', async () => {
+  scenario('ordered tasks run in submission order, regardless of clocks, keys and failures', async () => {
     const [world, a, b] = await crew(2);
     b!.machine.stepWall(-3_600_000);
     void world.submit(a!, 'z', { ...IN_GROUP, fails: 2 });
@@ -37,7 +40,7 @@ export const GROUPS = [
     must('in order', begun(world) === `zyx${numbered(60).join('')}`);
     const items = [...world.work.items.values()].filter(({ pk }) => pk!.S!.startsWith('task#'));
     must(
-      'all is left to expire',
+      'every item has a TTL and has left the index',
       items.every(({ expiresAt, lane }) => expiresAt && !lane),
     );
   }),
@@ -59,7 +62,7 @@ export const GROUPS = [
     await done(world);
   }),
 
-  scenario('a worker dies between the end of a task and the move of its group', async () => {
+  scenario('a worker crashes between ending a task and advancing its group', async () => {
     const [world, a] = await crew(1);
     a!.script = (what) => (what === MOVE ? 'hangs' : undefined);
     void world.scatter(a!, tasksOf('xy', { takesMs: 1_000 }));
@@ -69,18 +72,21 @@ export const GROUPS = [
     await done(world);
   }),
 
-  scenario('a group waits for the handler of a cancelled task, and skips those that have not begun', async () => {
-    const [world, a] = await crew(1);
-    void world.scatter(a!, tasksOf('wxyz', { takesMs: LEASE_MS }));
-    await world.until('x runs', () => world.runs.has('x'), 2 * LEASE_MS);
-    for (const key of 'xy') void a!.pool.cancel(key);
-    await world.pass(LEASE_MS / 2);
-    must('z waits', begun(world) === 'wx');
-    await done(world);
-    must('y is skipped', begun(world) === 'wxz');
-  }),
+  scenario(
+    "a group waits for a cancelled task's handler, and skips cancelled tasks that have not started",
+    async () => {
+      const [world, a] = await crew(1);
+      void world.scatter(a!, tasksOf('wxyz', { takesMs: LEASE_MS }));
+      await world.until('x runs', () => world.runs.has('x'), 2 * LEASE_MS);
+      for (const key of 'xy') void a!.pool.cancel(key);
+      await world.pass(LEASE_MS / 2);
+      must('z waits', begun(world) === 'wx');
+      await done(world);
+      must('y is skipped', begun(world) === 'wxz');
+    },
+  ),
 
-  scenario('a long group gives way to other work, and does not wait for the index', async () => {
+  scenario('a long group yields to other work, and does not wait for the index', async () => {
     const [world, a] = await crew(1, { concurrency: 1 });
     world.lagMs = 4_000;
     void world.scatter(a!, tasksOf(numbered(60), { takesMs: 200 }));
@@ -90,7 +96,7 @@ export const GROUPS = [
     must('the other task was not the last', !begun(world).endsWith('other'));
   }),
 
-  scenario('a submission that fails is not overtaken by those behind it', async () => {
+  scenario('a failed submission is not overtaken by those queued behind it', async () => {
     const [world, a] = await crew(1);
     let lost = 0;
     a!.script = (what) => (what === APPEND && lost++ < 5 ? { answers: false } : undefined);
@@ -111,7 +117,7 @@ export const GROUPS = [
       const { items, uncommitted } = world.work;
       void world.submit(a!, 'w', IN_GROUP);
       await done(world);
-      items.delete(itemOf('g group')); // it has expired, and its first entry is still there
+      items.delete(itemOf('g group')); // the group has expired, but its first entry remains
       uncommitted.set(itemOf(name), items.get(itemOf(name)));
       void world.scatter(a!, tasksOf('xyz', { fails: 1 }));
       await world.pass(4_000);
@@ -120,7 +126,7 @@ export const GROUPS = [
     }),
   ),
 
-  scenario('a group passes entries and tasks that have expired', async () => {
+  scenario('a group skips expired entries and tasks', async () => {
     const [world, a] = await crew(1);
     void world.scatter(a!, tasksOf('wxyz', { takesMs: 3_000 }));
     await world.until('z is there', () => world.task('z').state === 'open');
@@ -129,7 +135,7 @@ export const GROUPS = [
     await world.until('z is done', () => world.task('z').state === 'done');
   }),
 
-  scenario('many submissions fail together, and each is made again at once', async () => {
+  scenario('many submissions fail together, and each is retried immediately', async () => {
     const [world, a] = await crew(1);
     let [lost, failures] = [0, 0];
     a!.script = (what) => (what === APPEND && lost++ < 5 ? { answers: false } : undefined);
@@ -142,7 +148,7 @@ export const GROUPS = [
     must('in order', begun(world) === numbered(20).join(''));
   }),
 
-  scenario('a submission outlasts conflicts with other submitters, but not for ever', async () => {
+  scenario('a submission retries conflicts with other submitters, but not forever', async () => {
     const [world, a] = await crew(1);
     const failed: string[] = [];
     world.work.contended.add(itemOf('g group')).add(itemOf('h group'));
@@ -150,6 +156,6 @@ export const GROUPS = [
     await world.pass(5_000);
     world.work.contended.delete(itemOf('g group'));
     await world.pass(20_000);
-    must('one gets through, and the other gives up', begun(world) === 'g' && failed.join() === 'h');
+    must('one succeeds, and the other gives up', begun(world) === 'g' && failed.join() === 'h');
   }),
 ];

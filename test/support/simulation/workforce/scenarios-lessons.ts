@@ -1,6 +1,4 @@
-/**
- * What has gone wrong in other libraries that deal out work, above all in the Kinesis Client Library, as scenarios of a workforce.
- */
+/** Scenarios for bugs known from other libraries that distribute work, mainly the Kinesis Client Library. */
 
 import { dueOf } from '../../../../lib/workforce/tasks/store.js';
 import { must, scenario } from '../cluster/scenarios.js';
@@ -10,14 +8,14 @@ import { LANES, WorkWorld } from './world.js';
 
 export const LESSONS = [
   // A zombie leader.
-  scenario('a leader that stood still while it dealt deals no more', async () => {
+  scenario('an assigner that was paused in mid-round writes no plan', async () => {
     const [world, a, b, c] = await crew(3);
     world.kill(b!);
     a!.script = (what) => {
-      if (what === 'QueryCommand pool') a!.machine.freeze(false); // it will hear the answer long after
+      if (what === 'QueryCommand pool') a!.machine.freeze(false); // the response arrives much later
       return undefined;
     };
-    await world.until('another leads, and has dealt', () => c!.worker!.lanes.length === LANES, 5 * LEASE_MS);
+    await world.until('a successor has reassigned the lanes', () => c!.worker!.lanes.length === LANES, 5 * LEASE_MS);
     let plans = 0;
     a!.script = (what) => {
       if (what === 'UpdateItemCommand plan') plans += 1;
@@ -30,7 +28,7 @@ export const LESSONS = [
   }),
 
   // A race at shutdown.
-  scenario('workers are stopped while tasks come in: none is lost, and none begun twice', async () => {
+  scenario('workers close while tasks arrive: none is lost or started twice', async () => {
     const [world, a] = await crew(1);
     for (let n = 0; n < 40; n += 1) {
       void world.submit(a!, `t${n}`, { takesMs: 500 });
@@ -40,21 +38,21 @@ export const LESSONS = [
     }
     await done(world);
     must(
-      'each was begun once',
+      'each started once',
       [...world.runs.values()].every((runs) => runs === 1),
     );
   }),
 
-  // A long wait after a graceful stop. It is tried at each phase of the heartbeats and polls.
+  // A long wait after a graceful stop. Tested at each phase of the heartbeats and polls.
   ...(['worker', 'leader'] as const).map((role) =>
-    scenario(`a ${role} that is stopped gives its lanes on without waiting for a lease`, async () => {
+    scenario(`a closing ${role} hands over its lanes without waiting for a lease`, async () => {
       for (let phaseMs = 0; phaseMs < 3_000; phaseMs += 400) {
         const [world, a, b] = await crew(2);
         const [goes, stays] = role === 'leader' ? [a!, b!] : [b!, a!];
         await world.pass(phaseMs);
         const began = world.world.now;
         void goes.worker!.close();
-        await world.until('the other has all', () => stays.worker!.lanes.length === LANES);
+        await world.until('the other owns all lanes', () => stays.worker!.lanes.length === LANES);
         const tookMs = world.world.now - began;
         must(`2,500 ms at most, not ${tookMs}`, tookMs <= 2_500);
       }
@@ -62,21 +60,21 @@ export const LESSONS = [
   ),
 
   // Stuck leases.
-  scenario('a worker dies as it is given lanes: they are not stuck', async () => {
+  scenario('lanes are not stuck if a worker crashes as it receives them', async () => {
     const [world, a] = await crew(2);
     const c = world.hire('c');
     await world.until('c has one', () => c.worker?.lanes.length === 1);
     world.kill(c);
     const began = world.world.now;
     await owned(world);
-    must('another has it after a lease and a little', world.world.now - began < 1.3 * LEASE_MS);
+    must('the lane is reassigned shortly after the lease', world.world.now - began < 1.3 * LEASE_MS);
     must('a has its share', a!.worker!.lanes.length >= 2);
   }),
 
-  // A heartbeat that goes on after a hand-off.
-  scenario('a worker that has given a lane back goes on with the others alone', async () => {
+  // A heartbeat that continues after a hand-over.
+  scenario('a worker that has released a lane continues with only its other lanes', async () => {
     const [world, a] = await crew(1, OWNS);
-    // It reads the plan late, and what it says of it arrives late and twice.
+    // Its plan reads are slow, and its acknowledgements arrive late and twice.
     a!.script = (what) => {
       if (what === 'GetItemCommand plan') return { landsAfterMs: 450, answers: true };
       return what.startsWith('UpdateItemCommand worker') ? { landsAfterMs: 900, answers: false } : undefined;
@@ -89,8 +87,8 @@ export const LESSONS = [
     must('a has its share', a!.owned.size === 1 || a!.owned.size === 2);
   }),
 
-  // A hand-off that has expired.
-  scenario('a leader dies in the middle of a hand-over, and its last plan lands late', async () => {
+  // An expired hand-over.
+  scenario('an assigner crashes during a hand-over, and its last plan lands late', async () => {
     const [world, a] = await crew(2, { ...OWNS, stopsAfterMs: 3_000 });
     let plans = 0;
     a!.script = (what) => {
@@ -99,24 +97,24 @@ export const LESSONS = [
       return plans === 2 ? { landsAfterMs: 3 * LEASE_MS, answers: false } : undefined;
     };
     world.hire('c', OWNS);
-    await world.until('a gives on what it has asked back', () => plans === 2, 2 * LEASE_MS);
+    await world.until('a reassigns the revoked lane', () => plans === 2, 2 * LEASE_MS);
     world.kill(a!);
     await world.pass(5 * LEASE_MS);
     await owned(world);
   }),
 
-  scenario('a worker that is stopped ends what is running, and its other lanes do not wait for that', async () => {
+  scenario('a closing worker finishes its running task, and its other lanes move without waiting', async () => {
     const [world, a, b] = await crew(2, { concurrency: 10 });
     const lanes = b!.worker!.lanes.length;
     void world.submit(a!, 'long', { takesMs: 3 * LEASE_MS });
-    await world.until('it has begun', () => world.runs.size > 0);
+    await world.until('it has started', () => world.runs.size > 0);
     const busy = [a!, b!].find(({ membership }) => world.task('long').worker!.startsWith(membership!.incarnation))!;
     const other = busy === a ? b! : a!;
     void busy.worker!.close();
-    await world.until('the other has all but one', () => other.worker!.lanes.length === LANES - 1, 3_500);
-    must('there were more', lanes < LANES - 1);
+    await world.until('the other owns all lanes but one', () => other.worker!.lanes.length === LANES - 1, 3_500);
+    must('more than one lane had to move', lanes < LANES - 1);
     await done(world);
-    must('it was begun once', world.runs.get('long') === 1);
+    must('it started once', world.runs.get('long') === 1);
     await owned(world);
   }),
 
@@ -127,19 +125,19 @@ export const LESSONS = [
     await world.pass(LEASE_MS);
     must('a has all', a!.worker!.lanes.length === LANES);
     b.script = () => undefined;
-    await world.until('b has some, once it can', () => b.worker!.lanes.length > 0, LEASE_MS);
+    await world.until('b gets lanes once it can read', () => b.worker!.lanes.length > 0, LEASE_MS);
   }),
 
-  scenario('what is urgent does not wait until all is done that was found before it', async () => {
+  scenario('an urgent task overtakes tasks that were fetched before it', async () => {
     const [world, a] = await crew(1, { concurrency: 2 });
     for (let n = 0; n < 40; n += 1) void world.submit(a!, `t${n}`, { takesMs: 2_000 });
-    await world.until('some have begun', () => world.runs.size > 2);
+    await world.until('some have started', () => world.runs.size > 2);
     void a!.pool.submit({}, { key: 'urgent', priority: 1 });
     await world.until('it is done', () => world.task('urgent').state === 'done', 5_000);
     await done(world);
   }),
 
-  scenario('a task fails under a clock that is an hour ahead, and waits no hour', async () => {
+  scenario('a retry scheduled by a clock that is an hour ahead does not wait an hour', async () => {
     const [world, a] = await crew(1);
     void world.submit(a!, 't', { fails: 1 });
     await world.until('it has failed', () => world.task('t').tries === '1');
@@ -150,7 +148,7 @@ export const LESSONS = [
     must('b has done it', world.task('t').result === '"done by b"');
   }),
 
-  scenario('the index shows a task twice: where it was, and where it is', async () => {
+  scenario('the index shows a task at both its old and its new position', async () => {
     const [world, a] = await crew(1);
     const { work } = world;
     const serve = work.serve.bind(work);
@@ -170,14 +168,14 @@ export const LESSONS = [
     const b = world.hire('b'); // submits without such delays
     void world.submit(b, 't', { takesMs: 2_000 });
     await done(world);
-    must('it was begun once', world.runs.get('t') === 1);
+    must('it started once', world.runs.get('t') === 1);
   }),
 
-  scenario('answers about the plan take long: no worker counts from them', async () => {
+  scenario("slow responses do not extend a worker's lease on its lanes", async () => {
     for (const phaseMs of [0, 1_000, 2_000, 3_000]) {
       const world = new WorkWorld(1);
       world.patienceMs = 5_000;
-      // Their work does not stop: it is their authority that ends.
+      // Their work never stops, so only the lease ends their ownership.
       const [, b] = ['a', 'b'].map((id) => world.hire(id, { ...OWNS, stopsAfterMs: 20 * LEASE_MS }));
       await world.until('b has its share', () => b!.owned.size >= 2, 3 * LEASE_MS);
       b!.script = (what) =>
@@ -188,7 +186,7 @@ export const LESSONS = [
     }
   }),
 
-  scenario('a worker has stopped, and its first word arrives after its last', async () => {
+  scenario("a closed worker's first acknowledgement lands after its last", async () => {
     const [world, a] = await crew(1);
     let words = 0;
     const b = world.hire('b', {
@@ -204,7 +202,7 @@ export const LESSONS = [
     must('a has all', a!.worker!.lanes.length === LANES);
   }),
 
-  scenario('a worker whose clock is an hour slow does what is submitted at once', async () => {
+  scenario('a worker whose clock is an hour behind runs new tasks immediately', async () => {
     const [world, a] = await crew(1);
     a!.machine.stepWall(-3_600_000);
     const b = world.hire('b', { script: (what) => (what.endsWith(' open') ? { answers: false } : undefined) });

@@ -1,6 +1,6 @@
 /**
- * Directed scenarios of a workforce: each is a world in which one thing goes wrong at one moment. What they return was violated.
- * Known-bad variants of the code must break one of them (`npm run mutants`).
+ * Directed scenarios of a workforce. Each injects a specific fault and returns the violations it finds. Every mutant of
+ * the workforce must fail one of them (`npm run mutants`).
  */
 
 import { firstWorlds, must, scenario } from '../cluster/scenarios.js';
@@ -13,7 +13,7 @@ import { LESSONS } from './scenarios-lessons.js';
 import { LANES, WorkWorld } from './world.js';
 
 const SCENARIOS = [
-  scenario('workforces under faults of all kinds', () => firstWorlds('workforce', 12, chaos)),
+  scenario('workforces under random faults', () => firstWorlds('workforce', 12, chaos)),
 
   scenario('a lane moves only when its work has stopped', async () => {
     const [world, a] = await crew(1, { ...OWNS, stopsAfterMs: 4_000 });
@@ -24,27 +24,27 @@ const SCENARIOS = [
 
   scenario('work that does not stop keeps its lane for a lease, and no longer', async () => {
     const [world, a] = await crew(1, { ...OWNS, stopsAfterMs: 20 * LEASE_MS });
-    world.ownsLanes = false; // it is the authority that ends
+    world.ownsLanes = false; // ownership ends although the work does not
     world.lagMs = 8_000;
     const b = world.hire('b', OWNS);
     await world.pass(LEASE_MS);
-    must('it still has its lanes', b.owned.size === 0);
+    must('a still owns its lanes', b.owned.size === 0);
     world.lagMs = 0;
-    a!.script = (what) => (what === 'GetItemCommand plan' ? { answers: false } : undefined); // nor does it hear the end
+    a!.script = (what) => (what === 'GetItemCommand plan' ? { answers: false } : undefined); // a does not see the reassignment either
     await world.until('b has some', () => b.owned.size === 2, LEASE_MS);
   }),
 
-  scenario('a task keeps its lane for as long as the pool allows', async () => {
+  scenario('a running task keeps its lane for drainMs', async () => {
     const world = new WorkWorld(1);
     world.drainMs = 6 * LEASE_MS;
     const a = world.hire('a', { concurrency: 20 });
     await owned(world);
     for (let n = 0; n < 20; n += 1) void world.submit(a, `t${n}`, { takesMs: 4 * LEASE_MS });
-    await world.until('all have begun', () => world.runs.size === 20);
+    await world.until('all have started', () => world.runs.size === 20);
     const b = world.hire('b');
     await done(world);
     must(
-      'none was begun anew',
+      'none was restarted',
       [...world.runs.values()].every((runs) => runs === 1),
     );
     must('b has its share', b.worker!.lanes.length === 2);
@@ -56,7 +56,7 @@ const SCENARIOS = [
     await world.until('a has all', () => a!.owned.size === LANES, LEASE_MS);
   }),
 
-  scenario('a member that an operator sets to draining gives its lanes away', async () => {
+  scenario('a member overridden to draining releases its lanes', async () => {
     const [world, a, b] = await crew(2, { ...OWNS, stopsAfterMs: 4_000 });
     void a!.cluster.override('b', 'draining');
     await world.until('a has all', () => a!.owned.size === LANES, LEASE_MS);
@@ -64,25 +64,25 @@ const SCENARIOS = [
     await world.until('b has some again', () => b!.owned.size > 0, 2 * LEASE_MS);
   }),
 
-  scenario('the lanes of workers that died together move, while the brake keeps them as members', async () => {
+  scenario('the lanes of workers that crashed together move while the brake keeps them as members', async () => {
     const [world, a, ...others] = await crew(4, OWNS);
     for (const hand of others) world.kill(hand);
     await world.until('a has all', () => a!.owned.size === LANES, 2.5 * LEASE_MS);
     must('none is expired yet', world.living().length === 4);
   }),
 
-  scenario('a worker that cannot read the plan stops, although its heartbeats go on', async () => {
+  scenario('a worker that cannot read the plan stops, although its heartbeats continue', async () => {
     const [world, a] = await crew(2);
     const b = world.hands[1]!;
     b.script = (what) => (what.endsWith(' plan') ? { answers: false } : undefined);
     await world.pass(1.5 * LEASE_MS);
     must('it has stopped', b.worker!.lanes.length === 0);
-    world.hire('c'); // it asks for lanes
+    world.hire('c'); // triggers a rebalance
     await world.pass(3 * LEASE_MS);
-    must('its heartbeats go on', b.membership!.remainingMs() > 0 && a!.membership!.remainingMs() > 0);
+    must('its heartbeats continue', b.membership!.remainingMs() > 0 && a!.membership!.remainingMs() > 0);
   }),
 
-  scenario('a worker that is replaced under its id keeps its lanes for as long as it may not know', async () => {
+  scenario('a superseded worker keeps its lanes for as long as it may be unaware', async () => {
     const [world, , b] = await crew(2);
     Object.assign(b!.link, { sends: false, hears: false });
     world.hire('b');
@@ -90,9 +90,9 @@ const SCENARIOS = [
     await owned(world);
   }),
 
-  scenario('a new leader waits for a whole lease of its own', async () => {
+  scenario('a new assigner observes a revocation for a whole lease itself', async () => {
     const [world, a, b, c] = await crew(3);
-    // b hears nothing of the plan any more, and is asked for its lanes by a, which then dies.
+    // b can no longer read the plan. a revokes b's lanes, then crashes.
     b!.script = (what) => (what.endsWith(' plan') ? { answers: false } : undefined);
     const d = world.hire('d');
     await world.pass(0.4 * LEASE_MS);
@@ -101,7 +101,7 @@ const SCENARIOS = [
     must('the others have the lanes', c!.worker!.lanes.length + d.worker!.lanes.length === LANES);
   }),
 
-  scenario('a leader that deals nothing, whatever its heartbeats do, gives way', async () => {
+  scenario('a stuck assigner resigns', async () => {
     const [world, a, b] = await crew(3);
     a!.script = (what) => (what === 'QueryCommand pool' ? 'hangs' : undefined);
     world.kill(b!);
@@ -117,13 +117,13 @@ const SCENARIOS = [
       return plans === 1 ? { landsAfterMs: 4 * LEASE_MS, answers: false } : undefined;
     };
     world.hire('c');
-    await world.until('it is on its way', () => plans > 0);
+    await world.until('the write is in flight', () => plans > 0);
     world.kill(b!);
     await world.pass(6 * LEASE_MS);
     await owned(world);
   }),
 
-  scenario('workers die while they work: each task has one result', async () => {
+  scenario('workers crash while running tasks: each task has one result', async () => {
     const [world, a, b, c] = await crew(3);
     for (let n = 0; n < 30; n += 1) void world.submit(c!, `t${n}`, { takesMs: 3_000, pays: n % 2 === 0 });
     await world.pass(4_000);
@@ -136,7 +136,7 @@ const SCENARIOS = [
     );
   }),
 
-  scenario('a task that kills its workers is dead in the end, and takes no other with it', async () => {
+  scenario('a task that crashes its workers ends up dead, and takes no other task with it', async () => {
     const [world, a] = await crew(2, { concurrency: 5 });
     void world.submit(a!, 'killer', { kills: true });
     for (let n = 0; n < 15; n += 1) void world.submit(a!, `t${n}`, { takesMs: 20_000 });
@@ -147,7 +147,7 @@ const SCENARIOS = [
     }
     await done(world);
     must('the killer is dead', world.task('killer').state === 'dead');
-    must('it has killed six workers at most', world.runs.get('killer')! <= 6);
+    must('it has crashed at most six workers', world.runs.get('killer')! <= 6);
     const others = [...world.submitted].filter((key) => key !== 'killer');
     must(
       'the others are done',
@@ -155,7 +155,7 @@ const SCENARIOS = [
     );
   }),
 
-  scenario('every answer about a task is lost once', async () => {
+  scenario('every response to a task write is lost once', async () => {
     const [world, a] = await crew(1);
     let writes = 0;
     a!.script = (what) => {
@@ -169,8 +169,8 @@ const SCENARIOS = [
     must('it was tried twice', world.runs.get('t') === 2);
   }),
 
-  scenario('a claim of the dead lands when another has the task', async () => {
-    const [world, a, b] = await crew(2, { concurrency: 1 }); // their claims do not ask how many came before
+  scenario("a crashed worker's claim lands after another has claimed the task", async () => {
+    const [world, a, b] = await crew(2, { concurrency: 1 }); // such claims have no condition on the claim count
     const late = (what: string) =>
       what === 'UpdateItemCommand task' ? { landsAfterMs: 3 * LEASE_MS, answers: false } : undefined;
     for (const hand of [a!, b!]) hand.script = late;
@@ -187,33 +187,33 @@ const SCENARIOS = [
     );
   }),
 
-  scenario('a result of the dead lands when another has the task', async () => {
+  scenario("a crashed worker's result lands after another has claimed the task", async () => {
     const [world, a, b] = await crew(2, { concurrency: 6 });
     for (let n = 0; n < 6; n += 1) void world.submit(a!, `t${n}`, { takesMs: 2 * LEASE_MS, isPlain: true });
-    await world.until('all have begun', () => world.runs.size === 6);
+    await world.until('all have started', () => world.runs.size === 6);
     await world.pass(LEASE_MS);
     b!.script = (what) =>
       what === 'UpdateItemCommand task' ? { landsAfterMs: 2 * LEASE_MS, answers: false } : undefined;
     await world.pass(1.1 * LEASE_MS);
     world.kill(b!);
     await done(world);
-    must('some have begun twice', [...world.runs.values()].includes(2));
+    must('some have started twice', [...world.runs.values()].includes(2));
   }),
 
-  scenario('effects of the dead land when another has done the task', async () => {
+  scenario("a crashed worker's effects land after another has completed the task", async () => {
     const late = (what: string) =>
       /^(effect|transact)$/.test(what) ? { landsAfterMs: 4 * LEASE_MS, answers: false } : undefined;
     const [world, a, b] = await crew(2);
     a!.script = late;
     for (let n = 0; n < 8; n += 1) void world.submit(b!, `t${n}`, { pays: n % 2 === 0 });
-    await world.until('all have begun', () => world.runs.size === 8);
+    await world.until('all have started', () => world.runs.size === 8);
     await world.pass(200);
     world.kill(a!);
     await done(world);
-    must('some have begun twice', [...world.runs.values()].includes(2));
+    must('some have started twice', [...world.runs.values()].includes(2));
   }),
 
-  scenario('a worker that stood still goes on as if it had just come', async () => {
+  scenario('a paused worker resumes as a new worker', async () => {
     const [world, a] = await crew(2);
     for (let n = 0; n < 6; n += 1) void world.submit(a!, `t${n}`, { takesMs: 3_000, pays: n % 2 === 0 });
     await world.pass(2_500);
@@ -223,7 +223,7 @@ const SCENARIOS = [
     await world.until('it has lanes', () => a!.worker!.lanes.length > 0, 3 * LEASE_MS);
   }),
 
-  scenario('a worker loses its membership alone, and works again', async () => {
+  scenario('a worker that loses only its membership gets lanes again', async () => {
     const [world, , b] = await crew(2);
     b!.script = (what) => (what.startsWith('member ') ? { answers: false } : undefined);
     await world.until('it has no lane', () => b!.worker!.lanes.length === 0, 2 * LEASE_MS);
@@ -232,17 +232,17 @@ const SCENARIOS = [
     await owned(world);
   }),
 
-  scenario('what fails is tried again, and has failed in the end', async () => {
+  scenario('a failing task is retried until maxTries', async () => {
     const [world, a] = await crew(1);
     void world.submit(a!, 'twice', { fails: 2 });
     void world.submit(a!, 'always', { fails: 99 });
     await done(world);
     must('one succeeds', world.task('twice').state === 'done' && world.task('twice').tries === '2');
     must('the other has failed', world.task('always').state === 'failed' && world.task('always').tries === '5');
-    must('it says why', world.task('always').error === 'as it was asked to');
+    must('the error gives the reason', world.task('always').error === 'scripted failure');
   }),
 
-  scenario('a member whose item cannot be read gives up its lanes in order', async () => {
+  scenario('a member with a malformed item hands over its lanes safely', async () => {
     const [world, a, b] = await crew(2, { ...OWNS, stopsAfterMs: 4_000 });
     const { store } = a!.cluster.context;
     const list = store.list.bind(store);

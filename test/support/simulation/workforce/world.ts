@@ -1,6 +1,7 @@
 /**
- * A workforce in a world of its own time: the code that ships, down to the expressions that it sends, on the simulated network of the
- * elections. What lands in the table is checked at once, and who has which lane after every event: S14 to S18, S20, S22 and S23.
+ * Runs the production workforce, including its DynamoDB expressions, in virtual time on the elections' simulated
+ * network. It checks the task guarantees (S14 to S18, S20, S22, S23) on every write, and lane ownership after every
+ * event.
  */
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { sleep } from '../../../../lib/base/clock.js';
@@ -16,36 +17,35 @@ import { MemoryTable, requestsOf } from './memory-table.js';
 
 export const LANES = 5;
 
-/** What a task is to do. */
+/** The payload of a simulated task, which scripts its behavior. */
 export interface Duty {
-  /** It is an ordered task of this group. */
+  /** Makes it an ordered task of this group. */
   readonly group?: string;
   readonly takesMs?: number;
-  /** It fails so often before it succeeds. */
+  /** How often it fails before it succeeds. */
   readonly fails?: number;
-  /** It ends with a transaction of its own. */
+  /** Whether it completes in its own transaction. */
   readonly pays?: boolean;
-  /** It has no effect but its result. */
+  /** Whether it has no side effect. */
   readonly isPlain?: boolean;
-  /** It goes on when it should stop. */
+  /** Whether it ignores its abort signal. */
   readonly isStubborn?: boolean;
-  /** It kills the process that runs it. */
+  /** Whether it crashes the process that runs it. */
   readonly kills?: boolean;
 }
 
-/** A process at work. */
 export interface Hand extends Process {
   pool: Workforce;
   worker: Worker | undefined;
-  /** The lanes that it works on, where it owns lanes. */
+  /** The lanes on which its work is running, if it owns lanes directly. */
   readonly owned: Set<number>;
 }
 
 interface HireOptions {
   readonly rate?: number;
-  /** `lanes`: it owns them, without tasks. Default: it runs tasks. */
+  /** `lanes` owns lanes directly, without tasks. Default `tasks`. */
   readonly does?: 'tasks' | 'lanes';
-  /** How long its work on a lane goes on after it was asked back. Default 200. */
+  /** For how long its work continues after a lane is revoked. Default 200. */
   readonly stopsAfterMs?: number;
   readonly concurrency?: number;
   readonly script?: Process['script'];
@@ -54,26 +54,25 @@ interface HireOptions {
 export class WorkWorld extends ClusterWorld {
   readonly hands: Hand[] = [];
   readonly submitted = new Set<string>();
-  /** How often each task was begun. */
+  /** How often each task has started. */
   readonly runs = new Map<string, number>();
-  /** After so long without an answer, a request has failed. */
+  /** The client's request timeout. */
   patienceMs = 1_000;
-  /** How far eventually consistent reads may be behind. */
+  /** The maximum lag of eventually consistent reads. */
   lagMs = 300;
   readonly work = new MemoryTable((update) =>
     this.world.afterInertly(this.world.random.between(0.5, 1) * this.lagMs, update),
   );
-  /** Of the pool; the lease if undefined. */
+  /** The pool's `drainMs`; the lease if undefined. */
   drainMs: number | undefined;
-  /** How many lanes the pool has. */
   lanes = LANES;
-  /** What works on lanes stops in time: asked of scenarios in which no process stands still. */
+  /** Whether to check that work on a lane never overlaps, which holds only in scenarios without pauses. */
   ownsLanes = false;
-  /** Of each run of each task, its token. */
+  /** The token of each run of each task. */
   readonly #tokens = new Map<string, number>();
-  /** Of each token of each lane, its owner. */
+  /** The owner of each token of each lane. */
   readonly #owners = new Map<string, string>();
-  /** Of each ordered group, its tasks as the table has accepted them. */
+  /** The tasks of each ordered group, in the order in which the table accepted them. */
   readonly #groups = new Map<string, string[]>();
   readonly #watch = new LaneWatch(this, (what) => this.#broken('S14', what));
 
@@ -82,7 +81,7 @@ export class WorkWorld extends ClusterWorld {
     this.work.changed = (was, is) => this.#changed(was, is);
   }
 
-  /** A process that joins, and works as soon as it is a member. */
+  /** Starts a process that joins and then works. */
   hire(id: string, { rate = 1, script = () => undefined, ...how }: HireOptions = {}): Hand {
     const process = this.start(id, { rate, script });
     const { cluster } = process;
@@ -95,7 +94,7 @@ export class WorkWorld extends ClusterWorld {
     return hand;
   }
 
-  /** It works as soon as it is a member: also one that has stopped before. */
+  /** Starts a worker once the process is a member. Also restarts a closed worker. */
   async employ(hand: Hand, { does = 'tasks', stopsAfterMs = 200, concurrency = 3 }: HireOptions = {}): Promise<void> {
     const { machine, pool, owned } = hand;
     while (hand.membership === undefined) await sleep(machine.clock, 100);
@@ -110,30 +109,30 @@ export class WorkWorld extends ClusterWorld {
           });
   }
 
-  /** Submits it by one process, until that has an answer. */
+  /** Submits a task from this process. */
   async submit(hand: Hand, key: string, duty: Duty = {}): Promise<void> {
     this.submitted.add(key);
     await hand.pool.submit(duty, { key, priority: 2, ...orderOf(duty) });
   }
 
-  /** The same for many at once. */
+  /** Submits many tasks from this process. */
   async scatter(hand: Hand, tasks: readonly (readonly [key: string, duty: Duty])[]): Promise<void> {
     for (const [key] of tasks) this.submitted.add(key);
     await hand.pool.scatter(tasks.map(([key, payload]) => ({ key, payload, ...orderOf(payload) })));
   }
 
-  /** The item of a task, as plain text of its attributes. */
+  /** A task's attributes, as strings. */
   task(key: string): Record<string, string> {
     const item = this.work.items.get(itemOf(key)) ?? {};
     return Object.fromEntries(Object.entries(item).map(([name, value]) => [name, value.S ?? value.N ?? '']));
   }
 
-  /** L7, the first half: all that was submitted has ended. */
+  /** The first half of "every task finishes" (L7): all submitted tasks have ended. */
   isDone(): boolean {
     return [...this.submitted].every((key) => (this.work.items.get(itemOf(key))?.state?.S ?? 'open') !== 'open');
   }
 
-  /** L7, the second half: every lane has somebody who lives. */
+  /** The second half: every lane has a live owner. */
   isOwned(): boolean {
     return this.#watch.holders().every(({ count }) => count === 1);
   }
@@ -144,12 +143,12 @@ export class WorkWorld extends ClusterWorld {
     return super.wrong();
   }
 
-  /** S14 as the world sees it: what was begun on a lane has ended before another begins. */
+  /** Checks "one owner per lane" (S14) from the outside: work on a lane ends before the next owner's starts. */
   #checkWork(): void {
     const working = this.hands.filter(({ machine }) => machine.alive && !machine.frozen);
     for (let lane = 0; lane < this.lanes; lane += 1) {
       const at = working.filter(({ owned }) => owned.has(lane)).map(({ id }) => id);
-      if (at.length > 1) this.#broken('S14', `${at.join(' and ')} are at work on lane ${lane}`);
+      if (at.length > 1) this.#broken('S14', `${at.join(' and ')} are working on lane ${lane}`);
     }
   }
 
@@ -166,7 +165,7 @@ export class WorkWorld extends ClusterWorld {
     }
     await sleep(machine.clock, duty.takesMs ?? 10, ...(duty.isStubborn ? [] : [signal]));
     if (signal.aborted && !duty.isStubborn) throw signal.reason;
-    if (tries < (duty.fails ?? 0)) throw new Error('as it was asked to');
+    if (tries < (duty.fails ?? 0)) throw new Error('scripted failure');
     const result = `done by ${hand.id}`;
     if (duty.isPlain) return result;
     const Key = { pk: `effect#${key}`, sk: 'x' };
@@ -183,7 +182,7 @@ export class WorkWorld extends ClusterWorld {
     return result;
   }
 
-  /** What reaches the tables from a process. */
+  /** A process's client for the tables. */
   client(process: Process): Sender {
     const send = this.#senderOf(process);
     const named = (command: { constructor: { name: string }; input: { Key?: Item; IndexName?: string } }) => {
@@ -210,7 +209,7 @@ export class WorkWorld extends ClusterWorld {
 
   #checkOrder(key: string, group: readonly string[]): void {
     const open = group.slice(0, group.indexOf(key)).find((before) => this.task(before).state === 'open');
-    if (open !== undefined) this.#broken('S23', `${key} began before ${open} had ended`);
+    if (open !== undefined) this.#broken('S23', `${key} started before ${open} had ended`);
   }
 
   #checkEffect(key: string, was: number, is: number): void {
@@ -227,16 +226,15 @@ export class WorkWorld extends ClusterWorld {
       this.#broken('S16', `${key} was ${was.state!.S}, and was changed`);
     const placeOfDead = is.state!.S === 'dead' ? 'lane#shop#work#dead' : undefined;
     if (is.state!.S !== 'open' && is.lane?.S !== placeOfDead)
-      this.#broken('S16', `${key} has ended, and is still looked for`);
-    if (is.state!.S === 'open' && is.expiresAt !== undefined)
-      this.#broken('L7', `${key} is open, and may be forgotten`);
+      this.#broken('S16', `${key} has ended, but is still in the index`);
+    if (is.state!.S === 'open' && is.expiresAt !== undefined) this.#broken('L7', `${key} is open, but has a TTL`);
     const isOfWorker = ['done', 'failed', 'dead'].includes(is.state!.S!);
     if (isOfWorker && is.attempt!.S !== was!.attempt?.S) this.#broken('S16', `${key} was ended by another claim`);
     const claimant = this.hands.find(({ membership }) => is.worker?.S?.startsWith(`${membership?.incarnation}.`));
     if (is.result !== undefined && claimant !== undefined && !is.result.S!.includes(` ${claimant.id}`)) {
       this.#broken('S16', `${key} was claimed by ${claimant.id}, and is ${is.result.S}`);
     }
-    if (number(is, 'token') < number(was, 'token')) this.#broken('S17', `the token of ${key} fell`);
+    if (number(is, 'token') < number(was, 'token')) this.#broken('S17', `the token of ${key} decreased`);
     if (is.state!.S === 'dead' && number(is, 'claims') <= number(is, 'maxDeaths')) {
       this.#broken('S20', `${key} is dead after ${number(is, 'claims')} claims`);
     }
@@ -245,14 +243,14 @@ export class WorkWorld extends ClusterWorld {
   #checkPlan(was: Item | undefined, is: Item): void {
     if (was === undefined) return;
     if (number(is, 'rev') !== number(was, 'rev') + 1) this.#broken('S18', 'the plan skips a revision');
-    if (number(is, 'term') < number(was, 'term')) this.#broken('S18', 'the term of the plan fell');
+    if (number(is, 'term') < number(was, 'term')) this.#broken('S18', 'the term of the plan decreased');
     const before = lanesOf(was);
     for (const [lane, { owner, token }] of lanesOf(is).entries()) {
       const known = this.#owners.get(`${lane} ${token}`) ?? owner;
       if (known !== owner)
-        this.#broken('S15', `token ${token} of lane ${lane} was given to ${known}, then to ${owner}`);
+        this.#broken('S15', `token ${token} of lane ${lane} was assigned to ${known}, then to ${owner}`);
       this.#owners.set(`${lane} ${token}`, owner);
-      if (token < before[lane]!.token) this.#broken('S15', `the token of lane ${lane} fell`);
+      if (token < before[lane]!.token) this.#broken('S15', `the token of lane ${lane} decreased`);
     }
   }
 
@@ -272,7 +270,7 @@ function lanesOf(plan: Item): { owner: string; token: number }[] {
   return lanes.map(([place, token]) => ({ owner: owners[place] ?? 'nobody', token }));
 }
 
-/** The input of a document client, as the plain client takes it. */
+/** Converts a document client's input for the plain client. */
 const raw = <I extends { Key?: object | undefined; ExpressionAttributeValues?: object | undefined }>(input: I) =>
   ({
     ...input,

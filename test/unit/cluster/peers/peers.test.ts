@@ -1,4 +1,4 @@
-/** Peers in worlds of their own time: what they find, and that they take nothing from anybody; and what they make of any bytes. */
+/** Peers in virtual time: failure detection, its independence from leases, and the handling of arbitrary bytes. */
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -13,7 +13,7 @@ test.each(Object.values(PEERS_SCENARIOS))('$title', async ({ play }) => {
   expect(await play()).toEqual([]);
 });
 
-test('a death is found as quickly as the papers say, whatever the size: the rest is measured by npm run peers', async () => {
+test('a crash is detected as quickly as the SWIM paper predicts, at any cluster size', async () => {
   const setting = { loss: 0.05, groups: 10, quietSeconds: 10 };
   const few = await measure({ ...setting, members: 10, deaths: 1 });
   const many = await measure({ ...setting, members: 60, groups: 3, deaths: 4 });
@@ -47,7 +47,7 @@ const message: fc.Arbitrary<Message> = fc
   })
   .map(({ target, ...rest }) => ({ ...rest, target: rest.what === 'ask' ? target : undefined }));
 
-test('a datagram is read as it was written, fits into one packet, and counts once', () => {
+test('a datagram round-trips, fits into one packet, and is accepted once', () => {
   fc.assert(
     fc.property(message, (sent) => {
       const [me, other] = [mailOf(ME), mailOf(OTHER)];
@@ -60,7 +60,7 @@ test('a datagram is read as it was written, fits into one packet, and counts onc
   );
 });
 
-test('whatever else comes is counted and dropped, and throws nothing', () => {
+test('arbitrary bytes are counted and dropped without throwing', () => {
   const me = mailOf(ME);
   let sent = 0;
   const drops = (bytes: Uint8Array) => {
@@ -82,7 +82,7 @@ test('whatever else comes is counted and dropped, and throws nothing', () => {
   expect(repeated).toBe(0);
 });
 
-test('an answer to port 0, from which a forged datagram may come, throws nothing', async ({ onTestFinished }) => {
+test('replying to port 0, a possible source of forged datagrams, does not throw', async ({ onTestFinished }) => {
   const socket = await openUdp({}, () => {});
   onTestFinished(() => socket.close());
   expect(() => socket.send(Buffer.from('ack'), '127.0.0.1:0')).not.toThrow();

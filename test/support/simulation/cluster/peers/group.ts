@@ -1,4 +1,4 @@
-/** Peers in a world of their own time, on a network that loses what it likes: the detector that ships, without sockets and seals. */
+/** Runs the production failure detector in virtual time on a lossy network, without sockets or signatures. */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { Detector } from '../../../../../lib/cluster/peers/detector.js';
 import type { Message, PeerKey } from '../../../../../lib/cluster/peers/message.js';
@@ -10,27 +10,26 @@ export interface SimulatedPeer {
   readonly key: PeerKey;
   readonly machine: Machine;
   readonly detector: Detector;
-  /** Those that it has reported as unreachable. */
+  /** The peers that it has reported as unreachable. */
   readonly unreachable: Set<PeerKey>;
 }
 
-/** A datagram between two members, before it is sent. */
+/** A datagram about to be sent. */
 export interface Passing {
   readonly from: PeerKey;
   readonly to: PeerKey;
   readonly message: Message;
 }
 
-/** What becomes of it: lost, or so late. */
 type Fate = 'lost' | { readonly lateMs: number };
 
 export class PeerGroup {
   readonly world: World;
   readonly peers: SimulatedPeer[] = [];
   sent = 0;
-  /** How often a member was reported as unreachable that lives. */
+  /** How often a live member was reported as unreachable. */
   falseReports = 0;
-  /** Asked about each datagram; undefined leaves it to `loss`. */
+  /** Consulted for each datagram; undefined applies the random `loss`. */
   fate: (passing: Passing) => Fate | undefined = () => undefined;
 
   constructor(
@@ -51,14 +50,14 @@ export class PeerGroup {
     return this.world.runUntil(this.world.now + ms, () => {});
   }
 
-  /** @returns after how many ms it holds; at most `limitMs` */
+  /** @returns the ms until the condition held, at most `limitMs` */
   async until(holds: () => boolean, limitMs = 300_000): Promise<number> {
     const began = this.world.now;
     while (!holds() && this.world.now - began < limitMs) await this.pass(50);
     return this.world.now - began;
   }
 
-  /** Those that live and suspect this one. */
+  /** The live peers that suspect this one. */
   suspecting(key: PeerKey): SimulatedPeer[] {
     return this.peers.filter(({ machine, detector }) => machine.alive && detector.isSuspected(key));
   }
@@ -90,7 +89,7 @@ export class PeerGroup {
     const { machine, detector } = this.#at(to);
     const hear = () => detector.hear(from, from, message);
     this.world.after(random.between(0.2, 2) + fate.lateMs, () => {
-      // Of a process that stood still, all timers that are due run before it reads its socket.
+      // A paused process runs all its due timers before it reads its socket.
       if (machine.frozen) machine.run(() => this.world.after(0, hear));
       else machine.run(hear);
     });

@@ -1,11 +1,11 @@
-/** How quickly peers find a death, how often they are wrong, and what it costs: measured in worlds of their own time. */
+/** Measures the failure detector in virtual time: detection latency, false positives and traffic. */
 import { PeerGroup, type SimulatedPeer } from './group.js';
 
-/** Of each member that died: seconds. */
+/** Seconds from a member's crash. */
 interface Found {
-  /** Until the first one suspects it. */
+  /** Until the first peer suspects it. */
   first: number;
-  /** Until all do. */
+  /** Until all peers suspect it. */
   all: number;
   /** Until all have reported it as unreachable. */
   reported: number;
@@ -13,11 +13,11 @@ interface Found {
 
 export interface Measured {
   readonly found: Found;
-  /** How often a member that lives was reported as unreachable, by any other. */
+  /** How often a live member was reported as unreachable, summed over all members. */
   readonly falseReports: number;
-  /** Of all members that live, the share that one of them leaves out at a time. */
+  /** The share of live members that one member suspects at any time. */
   readonly leftOut: number;
-  /** Datagrams that a member sends in a second. */
+  /** Datagrams sent per member and second. */
   readonly sent: number;
 }
 
@@ -26,12 +26,12 @@ interface Setting {
   /** The share of datagrams that is lost. */
   readonly loss: number;
   readonly groups: number;
-  /** How many die in each group, at the same moment. */
+  /** How many members of each group crash simultaneously. */
   readonly deaths: number;
   readonly quietSeconds: number;
 }
 
-/** All figures are means over the deaths of all groups. */
+/** Latencies are means over all crashes in all groups. */
 export async function measure({ members, loss, groups, deaths, quietSeconds }: Setting): Promise<Measured> {
   const sum = { first: 0, all: 0, reported: 0, deaths: 0, falseReports: 0, leftOut: 0, sent: 0 };
   for (let seed = 1; seed <= groups; seed += 1) {
@@ -54,14 +54,14 @@ export async function measure({ members, loss, groups, deaths, quietSeconds }: S
   return { found, falseReports, leftOut: leftOut / groups, sent: sent / groups };
 }
 
-/** What one of them, another one each time, makes of all others. */
+/** The share of members suspected by one observer, which changes each second. */
 function leftOutBy({ peers }: PeerGroup, second: number): number {
   const { detector } = peers[(7 * second) % peers.length]!;
   return peers.filter(({ key }) => detector.isSuspected(key)).length / peers.length;
 }
 
 async function kill(group: PeerGroup, deaths: number): Promise<Found[]> {
-  // One that is suspected wrongly would be found before it has died.
+  // A falsely suspected member would count as detected before its crash.
   const dead = group.peers.filter(({ key }) => group.suspecting(key).length === 0).slice(0, deaths);
   const living = group.peers.filter((one) => !dead.includes(one));
   for (const { machine } of dead) machine.alive = false;
@@ -83,9 +83,9 @@ async function kill(group: PeerGroup, deaths: number): Promise<Found[]> {
 }
 
 /**
- * One of them hears everything 1.5 to 5 s late, as on a machine without time for it.
- * @param health whether it takes its own health into account, as Lifeguard does. Without: plain SWIM
- * @returns how many of the others are suspected wrongly at a time, summed over all members
+ * Delays everything that one member receives by 1.5 to 5 s, as on an overloaded machine.
+ * @param health whether to use Lifeguard's local health rather than plain SWIM
+ * @returns the mean number of concurrent false suspicions of the other members, summed over all members
  */
 export async function suspectedBesideSlow(members: number, seconds: number, health: boolean): Promise<number> {
   const group = new PeerGroup(1, members, 0, health ? {} : { worstHealth: 0, patience: 1 });

@@ -1,7 +1,4 @@
-/**
- * Directed scenarios of peers: what they find, and what they must never do. Known-bad variants of the code must break one of them
- * (`npm run mutants`).
- */
+/** Directed scenarios of peers. Every mutant of the peers must fail one of them (`npm run mutants`). */
 import { Mail } from '../../../../../lib/cluster/peers/outbox.js';
 import { peerKey } from '../../../../../lib/cluster/peers/wire.js';
 import type { Scenario } from '../../election/directed-world.js';
@@ -13,45 +10,45 @@ import { PeerGroup } from './group.js';
 
 const SEED = 1;
 
-/** Members that know each other, with lanes, and peers. */
+/** A converged cluster whose members own lanes and use peers. */
 async function workers(count: number): Promise<WorkWorld> {
   const world = new WorkWorld(SEED);
   world.peers = true;
   for (let n = 0; n < count; n += 1) world.hire(`w${n}`, { does: 'lanes' });
-  await world.until('all agree', () => world.living().length === count && world.agrees());
+  await world.until('all views converge', () => world.living().length === count && world.agrees());
   await world.until('all lanes have an owner', () => world.isOwned());
-  await world.pass(LEASE_MS); // they are dealt anew for each that came
+  await world.pass(LEASE_MS); // lanes are rebalanced after each join
   return world;
 }
 
-/** Everything goes on as without peers, for three leases. */
+/** Checks for three leases that membership and lanes are unaffected. */
 async function nothingIsLost(world: WorkWorld): Promise<void> {
   const owned = () => world.hands.map(({ owned }) => [...owned].sort().join()).join(' ');
   const before = owned();
   await world.pass(3 * LEASE_MS);
-  must('every member is there still', world.living().length === world.hands.length);
+  must('every member is still registered', world.living().length === world.hands.length);
   must(
-    'nobody has joined anew',
+    'nobody has rejoined',
     world.processes.every(({ heard }) => heard.every(({ what }) => what === 'joined')),
   );
   must('no lane has moved', owned() === before);
 }
 
 const SCENARIOS = [
-  scenario('peers: one that has died is suspected by all, and reported', async () => {
+  scenario('peers: a crashed member is suspected by all, and reported', async () => {
     const group = new PeerGroup(SEED, 30);
     const [dead, ...others] = group.peers;
     await group.pass(5_000);
     dead!.machine.alive = false;
-    must('all know soon', (await group.until(() => group.suspecting(dead!.key).length === 29)) < 10_000);
+    must('all suspect it soon', (await group.until(() => group.suspecting(dead!.key).length === 29)) < 10_000);
     must('it is reported', (await group.until(() => others.every((one) => one.unreachable.has(dead!.key)))) < 30_000);
     must(
-      'no other one is',
+      'no other member is reported',
       others.every(({ unreachable }) => unreachable.size === 1),
     );
   }),
 
-  scenario('peers: two that do not reach each other suspect nobody, if others reach both', async () => {
+  scenario('peers: two members that cannot reach each other suspect nobody if helpers reach both', async () => {
     const group = new PeerGroup(SEED, 10);
     const [a, b] = group.peers;
     const pair = new Set([a!.key, b!.key]);
@@ -65,7 +62,7 @@ const SCENARIOS = [
     }
   }),
 
-  scenario('peers: one that missed a refutation, and reaches its sender only through others, hears of it', async () => {
+  scenario('peers: a missed refutation arrives even from a member that is only reachable indirectly', async () => {
     const group = new PeerGroup(SEED, 10);
     const [a, x] = group.peers;
     let isAway = false;
@@ -82,7 +79,7 @@ const SCENARIOS = [
     must('it is trusted again', group.suspecting(x!.key).length === 0 && !a!.unreachable.has(x!.key));
   }),
 
-  scenario('peers: a member that joins again takes back what it had reported', async () => {
+  scenario('peers: a member withdraws its reports when it rejoins', async () => {
     const world = await workers(4);
     const [, { cluster, link, membership }] = world.hands as [Hand, Hand];
     const reports: string[] = [];
@@ -94,13 +91,13 @@ const SCENARIOS = [
     Object.assign(link, { sends: false, hears: false });
     await world.pass(1.5 * LEASE_MS);
     Object.assign(link, { sends: true, hears: true });
-    await world.until('it has joined again', () => membership!.incarnation !== incarnation);
+    await world.until('it has rejoined', () => membership!.incarnation !== incarnation);
     world.sockets.passes = () => true;
     await world.pass(60_000);
-    must('no report stands', reports.join() === 'w3 true,w3 false');
+    must('the report is withdrawn', reports.join() === 'w3 true,w3 false');
   }),
 
-  scenario('peers: one that stood still is trusted again by all, and old rumors change nothing', async () => {
+  scenario('peers: a paused member is trusted again, and stale gossip is ignored', async () => {
     const group = new PeerGroup(SEED, 10);
     const [late, first, second] = group.peers;
     await group.pass(5_000);
@@ -111,10 +108,10 @@ const SCENARIOS = [
     must('all trust it again', (await group.until(isTrusted, 30_000)) < 30_000);
     const old = { about: late!.key, is: 'suspected', refuted: 0, by: second!.key } as const;
     first!.detector.hear(second!.key, second!.key, { what: 'ping', probe: 1, rumors: [old] });
-    must('an old suspicion does not come back', isTrusted());
+    must('a stale suspicion does not return', isTrusted());
   }),
 
-  scenario('peers: one that hears late blames itself, and not the others', async () => {
+  scenario('peers: a slow member blames itself rather than the others', async () => {
     const group = new PeerGroup(SEED, 50);
     const slow = group.peers[0]!.key;
     group.fate = ({ to }) => (to === slow ? { lateMs: group.world.random.between(1_500, 5_000) } : undefined);
@@ -127,7 +124,7 @@ const SCENARIOS = [
     must(`few of the others are suspected: ${wrong}`, wrong < 1_000);
   }),
 
-  scenario('peers: one that hears all, and reaches none, suspects nobody', async () => {
+  scenario('peers: a member that can receive but not send suspects nobody', async () => {
     const group = new PeerGroup(SEED, 10);
     const mute = group.peers[0]!;
     group.fate = ({ from }) => (from === mute.key ? 'lost' : undefined);
@@ -135,7 +132,7 @@ const SCENARIOS = [
     must(`it reports nobody: ${mute.unreachable.size}`, mute.unreachable.size === 0);
   }),
 
-  scenario('peers: one that is cut off suspects nobody', async () => {
+  scenario('peers: an isolated member suspects nobody', async () => {
     const group = new PeerGroup(SEED, 10);
     const alone = group.peers[0]!;
     group.fate = ({ from, to }) => (from === alone.key || to === alone.key ? 'lost' : undefined);
@@ -147,7 +144,7 @@ const SCENARIOS = [
     );
   }),
 
-  scenario('peers that cannot reach each other lose no member and move no lane', async () => {
+  scenario('peers: a UDP partition expires no member and moves no lane', async () => {
     const world = await workers(4);
     const parted = world.sockets.addresses.at(-1);
     world.sockets.passes = (from, to) => from !== parted && to !== parted;
@@ -162,7 +159,7 @@ const SCENARIOS = [
     await world.until('it is trusted again', () => suspected() === '');
   }),
 
-  scenario('peers that lie lose no member and move no lane', async () => {
+  scenario('peers: false gossip expires no member and moves no lane', async () => {
     const world = await workers(4);
     const keys = world.hands.map(({ membership }) => peerKey(membership!.incarnation));
     const liar = new Mail(peerKey('liar'), world.table.secretOr(''), { malformed: 0, foreign: 0, repeated: 0 });
@@ -177,30 +174,27 @@ const SCENARIOS = [
     };
     lie();
     await nothingIsLost(world);
-    must('a member is still found', (await world.answer(world.hands[0]!.cluster.discover())) !== undefined);
+    must('discovery still returns a member', (await world.answer(world.hands[0]!.cluster.discover())) !== undefined);
   }),
 
-  scenario(
-    'peers: clusters under faults of all kinds, in which members join again: in the end nobody suspects one that lives',
-    async () => {
-      for (let seed = SEED; seed < SEED + 2; seed += 1) {
-        const world = await chaos(seed, { peers: true });
-        const living = world.processes.filter(
-          ({ machine, membership }) => machine.alive && membership?.signal.aborted === false,
-        );
-        const isCalm = () => living.every(({ membership }) => membership!.peers!.suspected.length === 0);
-        await world.until(`nobody is suspected (seed ${seed})`, isCalm);
-        const heard = living.map(({ membership }) => membership!.peers!.heard);
-        await world.pass(20_000);
-        must(
-          'all are heard',
-          living.length < 2 || living.every(({ membership }, n) => membership!.peers!.heard > heard[n]!),
-        );
-      }
-    },
-  ),
+  scenario('peers: after random faults and rejoins, no live member stays suspected', async () => {
+    for (let seed = SEED; seed < SEED + 2; seed += 1) {
+      const world = await chaos(seed, { peers: true });
+      const living = world.processes.filter(
+        ({ machine, membership }) => machine.alive && membership?.signal.aborted === false,
+      );
+      const isCalm = () => living.every(({ membership }) => membership!.peers!.suspected.length === 0);
+      await world.until(`nobody is suspected (seed ${seed})`, isCalm);
+      const heard = living.map(({ membership }) => membership!.peers!.heard);
+      await world.pass(20_000);
+      must(
+        'all receive datagrams',
+        living.length < 2 || living.every(({ membership }, n) => membership!.peers!.heard > heard[n]!),
+      );
+    }
+  }),
 
-  scenario('peers: datagrams without the secret, or sent again, are dropped', async () => {
+  scenario('peers: unauthenticated and replayed datagrams are dropped', async () => {
     const world = await workers(3);
     const [a, b] = world.hands;
     const [toA] = world.sockets.addresses;
@@ -211,11 +205,11 @@ const SCENARIOS = [
     const stranger = new Mail(peerKey('stranger'), 'another secret', none());
     world.sockets.send(stranger.seal(keyA, { what: 'ack', probe: 0, rumors }), 'stranger:1', toA!);
     await world.pass(10);
-    must('a stranger is not believed', suspects() === 0 && a!.membership!.peers!.dropped.foreign === 1);
+    must('an unauthenticated datagram is dropped', suspects() === 0 && a!.membership!.peers!.dropped.foreign === 1);
     const bytes = new Mail(keyB, world.table.secretOr(''), none()).seal(keyA, { what: 'ack', probe: 0, rumors: [] });
-    world.sockets.send(bytes, 'stranger:1', toA!); // the first number of b, which a has heard long ago
+    world.sockets.send(bytes, 'stranger:1', toA!); // b's first sequence number, which a has already seen
     await world.pass(10);
-    must('what was sent before is not believed', a!.membership!.peers!.dropped.repeated === 1);
+    must('a replayed datagram is dropped', a!.membership!.peers!.dropped.repeated === 1);
   }),
 ];
 

@@ -1,10 +1,10 @@
-/** The sockets of a simulated world. Datagrams take some time, and are lost where a test says so. */
+/** Simulated UDP sockets, with latency and scripted loss. */
 import type { OpenSocket } from '../../../../../lib/base/udp.js';
 import type { Machine } from '../../../../../lib/simulation/kernel/machine.js';
 import type { World } from '../../../../../lib/simulation/kernel/scheduler.js';
 
 export class SimulatedSockets {
-  /** Those that listen, by their addresses. */
+  /** The listeners, by address. */
   readonly #open = new Map<string, (bytes: Buffer, from: string) => void>();
   /** Whether a datagram arrives. */
   passes: (from: string, to: string) => boolean = () => true;
@@ -22,7 +22,7 @@ export class SimulatedSockets {
       return {
         address,
         send: (bytes, to) => this.send(bytes, address, to),
-        // The address is not given to another: what comes late finds nobody.
+        // Addresses are never reused, so late datagrams are discarded.
         close: () => void this.#open.set(address, () => {}),
       };
     };
