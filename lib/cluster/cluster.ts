@@ -7,9 +7,14 @@ import { checkId } from '../election/candidate-id.js';
 import type { Election } from '../election/election.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { WakeOptions } from '../election/options.js';
-import { type ClusterContext, type ClusterEffects, type ClusterOptions, clusterContext } from './context.js';
+import {
+  type ClusterContext,
+  type ClusterEffects,
+  type ClusterOptions,
+  clusterContext,
+  clusterFromEnvironment,
+} from './context.js';
 import { Directory, type DiscoverOptions, type Target } from './directory.js';
-import { clusterFromEnvironment } from './environment.js';
 import type { ClusterEventName, ClusterEvents } from './events.js';
 import { expireSilent } from './expiry.js';
 import { isLive, isStatus, type Member, type MemberStatus } from './member.js';

@@ -7,6 +7,7 @@ import { type Chance, realChance } from '../base/random.js';
 import type { OpenSocket } from '../base/udp.js';
 import { type AnyDynamoDBClient, type Lent, lendClient } from '../dynamo/client.js';
 import type { GivenEffects } from '../election/context.js';
+import { variablesOf } from '../election/environment.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import { clusterKey, electionPlace, type Place } from '../lease/key.js';
 import type { LeaseStore } from '../lease/store.js';
@@ -123,5 +124,20 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
     leaseAt: (place) => new DynamoLeaseStore(lent.client, tableName, place),
     lent,
     ofElection: {},
+  };
+}
+
+/**
+ * Reads a cluster's options from the environment variables that the constructs' `connect()` sets.
+ * @throws TenureError `BadOption`, naming the variable
+ */
+export function clusterFromEnvironment(env: Readonly<Record<string, string | undefined>>): ClusterOptions {
+  const { number, required } = variablesOf(env);
+  return {
+    name: required('cluster'),
+    tableName: required('table'),
+    leaseMs: number('clusterLeaseMs'),
+    renewMs: number('clusterRenewMs'),
+    drift: number('drift'),
   };
 }

@@ -11,6 +11,6 @@ export type { ClusterEventName, ClusterEvents } from './events.js';
 export type { GivenDetails, Member, MemberDetails, MemberStatus } from './member.js';
 export type { JoinOptions, Membership } from './membership.js';
 export type { Override, OverrideOptions } from './override.js';
-export type { DroppedDatagrams } from './peers/outbox.js';
 export type { PeersReport } from './peers/peers.js';
+export type { DroppedDatagrams } from './peers/wire.js';
 export type { MemberChange } from './watch.js';

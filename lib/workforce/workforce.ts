@@ -13,16 +13,15 @@ import { MAX_LEASE_MS } from '../lease/timing.js';
 import type { PoolContext } from './context.js';
 import { DynamoPlanStore, poolsOf } from './lanes/dynamodb.js';
 import { LaneHolder } from './lanes/holder.js';
-import { lanesOf } from './lanes/lane-count.js';
 import { type LaneWork, workOn } from './lanes/owned-lane.js';
+import { lanesOf } from './lanes/plan.js';
 import { type LaneView, lanesNow } from './overview.js';
-import { expiresAt, type Handler } from './tasks/claim.js';
+import { expiresAt, type Handler, withTimeLimit } from './tasks/claim.js';
 import { DynamoTaskStore } from './tasks/dynamodb.js';
 import { Groups } from './tasks/groups.js';
 import { resultsOf, type TaskResult } from './tasks/results.js';
 import { TaskRunner } from './tasks/runner.js';
 import { checkTaskKey, type SubmitOptions, type Submitted, submit, submitAll } from './tasks/submission.js';
-import { withTimeLimit } from './tasks/time-limit.js';
 import { Worker } from './worker.js';
 
 /** Options of a {@link Workforce}. Only `cluster`, `name` and `tableName` are required. */

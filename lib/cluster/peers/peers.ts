@@ -17,9 +17,8 @@ import type { Member } from '../member.js';
 import { Watcher } from '../watch.js';
 import { Detector } from './detector.js';
 import type { PeerKey } from './message.js';
-import { type DroppedDatagrams, Mail } from './outbox.js';
 import { SETTINGS } from './settings.js';
-import { peerKey } from './wire.js';
+import { type DroppedDatagrams, Mail, peerKey } from './wire.js';
 
 /** The state of a member's failure detector. */
 export interface PeersReport {

@@ -22,7 +22,7 @@ const IS = ['there', 'suspected'] as const;
 const KEY_BYTES = 8;
 const NO_KEY = '0'.repeat(2 * KEY_BYTES);
 
-export interface Envelope {
+interface Envelope {
   readonly to: PeerKey;
   readonly from: PeerKey;
   /** The sender's sequence number, which exposes duplicated and reordered datagrams. */
@@ -32,7 +32,7 @@ export interface Envelope {
 
 export const peerKey = (incarnation: string): PeerKey => hash('sha256', incarnation).slice(0, NO_KEY.length);
 
-export function seal(secret: string, { to, from, number, message }: Envelope): Buffer {
+function seal(secret: string, { to, from, number, message }: Envelope): Buffer {
   const rumors = message.rumors.slice(0, MOST_RUMORS);
   const bytes = Buffer.alloc(HEAD_BYTES + rumors.length * RUMOR_BYTES + SEAL_BYTES);
   bytes.writeUInt16BE(MARK, 0);
@@ -59,7 +59,7 @@ export function seal(secret: string, { to, from, number, message }: Envelope): B
  * Decodes an untrusted datagram.
  * @returns `malformed` for another format; `foreign` for another recipient or secret
  */
-export function open(secret: string, me: PeerKey, bytes: Buffer): Envelope | 'malformed' | 'foreign' {
+function open(secret: string, me: PeerKey, bytes: Buffer): Envelope | 'malformed' | 'foreign' {
   const end = bytes.length - SEAL_BYTES;
   if (bytes.length > MOST_BYTES || end < HEAD_BYTES || (end - HEAD_BYTES) % RUMOR_BYTES !== 0) return 'malformed';
   if (bytes.readUInt16BE(0) !== MARK || bytes[2] !== FORMAT) return 'malformed';
@@ -80,3 +80,55 @@ export function open(secret: string, me: PeerKey, bytes: Buffer): Envelope | 'ma
 }
 
 const sealOf = (secret: string, bytes: Buffer): Buffer => createHmac('sha256', secret).update(bytes).digest();
+
+/** The numbers of dropped datagrams, by reason. */
+export interface DroppedDatagrams {
+  /** Not in this version's format. */
+  readonly malformed: number;
+  /** Addressed to another process, or not signed with this cluster's secret. */
+  readonly foreign: number;
+  /** Duplicated, or overtaken by a later datagram from the same sender. */
+  readonly repeated: number;
+}
+
+/** For how many senders the last sequence number is remembered. It exceeds the size of any cluster. */
+const MOST_SENDERS = 4_096;
+
+/** Signs and numbers one registration's datagrams, and accepts each incoming one once. The rest are counted and dropped. */
+export class Mail {
+  #number = 0;
+  readonly #heard = new Map<PeerKey, number>();
+
+  /**
+   * @param secret known only to the members of this cluster
+   * @param dropped counters, incremented in place
+   */
+  constructor(
+    readonly me: PeerKey,
+    private readonly secret: string,
+    private readonly dropped: { -readonly [why in keyof DroppedDatagrams]: number },
+  ) {}
+
+  seal(to: PeerKey, message: Message): Buffer {
+    this.#number += 1;
+    return seal(this.secret, { to, from: this.me, number: this.#number, message });
+  }
+
+  /** Undefined if the datagram is dropped. */
+  open(bytes: Buffer): { readonly from: PeerKey; readonly message: Message } | undefined {
+    const envelope = open(this.secret, this.me, bytes);
+    if (typeof envelope === 'string') {
+      this.dropped[envelope] += 1;
+      return undefined;
+    }
+    const { from, number, message } = envelope;
+    if (number <= (this.#heard.get(from) ?? 0)) {
+      this.dropped.repeated += 1;
+      return undefined;
+    }
+    this.#heard.delete(from); // moves the sender to the end of the LRU order
+    this.#heard.set(from, number);
+    if (this.#heard.size > MOST_SENDERS) this.#heard.delete(this.#heard.keys().next().value!);
+    return { from, message };
+  }
+}

@@ -12,7 +12,7 @@ import type { Cluster, Membership } from '../../cluster/index.js';
 import { MAX_REQUEST_WAIT_MS } from '../../names/limits.js';
 import type { Worker, Workforce } from '../../workforce/index.js';
 import { GiveBack, type Task } from '../../workforce/tasks/claim.js';
-import { jsonText } from '../../workforce/tasks/json-text.js';
+import { jsonText } from '../../workforce/tasks/dynamodb.js';
 import { Problem } from '../api/problem.js';
 import type { Answer, Asked } from '../api/routes.js';
 import type { Contact } from './client-liveness.js';

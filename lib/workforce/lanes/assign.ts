@@ -2,14 +2,42 @@
  * The rules for assigning lanes to workers. A lane leaves a live worker in two steps: one plan revokes it, and a later
  * plan reassigns it once the worker has acknowledged or must have stopped (one owner per lane).
  */
-import type { Lane } from './plan.js';
+
+import type { Waited } from '../../lease/observed-age.js';
+import type { LeaseRecord } from '../../lease/record.js';
+import { type Lane, STOPPED, type Word } from './plan.js';
+
+/** The assigner's knowledge of a lane's owner. */
+export interface Owner {
+  /** Undefined if it has not acknowledged anything. */
+  readonly word: Word | undefined;
+  /** Its membership lease: `gone` if the item was deleted, `unknown` if it is malformed. */
+  readonly lease: LeaseRecord | 'gone' | 'unknown';
+}
+
+/**
+ * Whether a lane can be reassigned, because its owner can no longer be working on it. Either the owner has acknowledged
+ * that it stopped, or a lease has run out: its membership, or its lease on a revoked lane.
+ *
+ * @param leaseMs the plan's lease on a lane
+ */
+export function isFree(lane: Lane, number: number, { word, lease }: Owner, leaseMs: number, waited: Waited): boolean {
+  const { owner, drain } = lane;
+  const hasStopped = word !== undefined && word.followed >= (drain ?? STOPPED) && !word.atWork.includes(number);
+  if (owner === undefined || lease === 'gone' || hasStopped) return true;
+  if (lease !== 'unknown' && lease.holder === undefined) {
+    // An owner that left without acknowledging, or was superseded, may not know it yet.
+    return lease.dead || lease.reason === 'expired' || waited(`the end of ${owner}`, lease.leaseMs);
+  }
+  return drain !== undefined && waited(`${owner} was revoked at ${drain}`, leaseMs);
+}
 
 /**
  * Computes the next assignment, balanced to within one lane and with the fewest moves.
  *
  * @param rev the revision of the next plan, which becomes the token of each newly assigned lane
  * @param workers the eligible workers, in any order
- * @param isFree whether no worker can still be working on a lane
+ * @param isLaneFree whether no worker can still be working on a lane
  * @param isSuspected whether a worker's peers suspect it; see {@link assignAvoidingSuspects}
  * @param isLeaving whether a worker is releasing its lanes itself, as its work on each ends
  * @returns undefined if nothing changes
@@ -18,11 +46,11 @@ export function deal(
   lanes: readonly Lane[],
   rev: number,
   workers: readonly string[],
-  isFree: (lane: Lane, number: number) => boolean,
+  isLaneFree: (lane: Lane, number: number) => boolean,
   isDoubted: (worker: string) => boolean = () => false,
   isLeaving: (worker: string) => boolean = () => false,
 ): readonly Lane[] | undefined {
-  const free = lanes.map((lane, n) => lane.owner === undefined || isFree(lane, n));
+  const free = lanes.map((lane, n) => lane.owner === undefined || isLaneFree(lane, n));
   const settled = lanes.map((lane, n) => (free[n] || lane.drain !== undefined ? undefined : lane.owner));
   const wanted = assignWarily(settled, workers, isDoubted);
   const dealt = lanes.map((lane, n): Lane => {

@@ -13,8 +13,7 @@ import { asTenureError } from '../../election/request.js';
 import type { Leadership } from '../../election/term/leadership.js';
 import { Waits } from '../../lease/observed-age.js';
 import type { PoolContext } from '../context.js';
-import { deal } from './assign.js';
-import { isFree } from './free-lane.js';
+import { deal, isFree } from './assign.js';
 import { incarnationOf, type Lane, STOPPED } from './plan.js';
 
 /**

@@ -8,8 +8,7 @@ import { Latch, type Once } from '../../base/latch.js';
 import type { Membership } from '../../cluster/membership.js';
 import { asTenureError } from '../../election/request.js';
 import type { PoolContext } from '../context.js';
-import { judgeLane, leftOfLane } from './authority.js';
-import { HeldLane } from './held-lane.js';
+import { HeldLane, judgeLane, leftOfLane } from './held-lane.js';
 import { incarnationOf, type Lane, type Plan, STOPPED, type Word, workerName } from './plan.js';
 
 export class LaneHolder {

@@ -1,5 +1,9 @@
 /** A pool's plan, which assigns lanes to workers. Only the assigner changes it; workers read and acknowledge it. */
 import type { TenureError } from '../../base/errors.js';
+import { bad } from '../../base/option-checks.js';
+import { plainTableName } from '../../dynamo/table-name.js';
+
+const DEFAULT_LANES = 64;
 
 /** A partition of a pool's tasks, with one owner at a time. */
 export interface Lane {
@@ -73,3 +77,47 @@ export const workerName = (incarnation: string, drawn: string): string => `${inc
 
 /** The registration that a worker belongs to. */
 export const incarnationOf = (worker: string): string => worker.slice(0, worker.lastIndexOf('.'));
+
+/** The pool settings that this process asks for. */
+interface Wanted {
+  readonly tableName: string;
+  readonly lanes?: number | undefined;
+  readonly drainMs?: number | undefined;
+}
+
+/**
+ * Returns a memoized getter of the number of lanes. The first process to use a pool fixes its settings, and one that
+ * asks for different settings is rejected.
+ */
+export function lanesOf(
+  plans: PlanStore,
+  { tableName, lanes, drainMs }: Wanted,
+  leaseMs: number,
+): () => Promise<number> {
+  let known: Promise<number> | undefined;
+  const ask = async () => {
+    const table = plainTableName(tableName);
+    const made = { lanes: lanes ?? DEFAULT_LANES, leaseMs: drainMs ?? leaseMs, table };
+    const plan = (await plans.read()) ?? (await plans.create(made));
+    for (const [option, wanted, is] of [
+      ['tableName', table, plan.table],
+      ['lanes', lanes, plan.lanes.length],
+      ['drainMs', drainMs, plan.leaseMs],
+    ] as const) {
+      if (wanted === undefined || wanted === is) continue;
+      throw bad(
+        `\`${option}\``,
+        `${is}, as when the pool was first used (create a new pool for a different value)`,
+        wanted,
+      );
+    }
+    return plan.lanes.length;
+  };
+  return () => {
+    known ??= ask().catch((error) => {
+      known = undefined;
+      throw error;
+    });
+    return known;
+  };
+}

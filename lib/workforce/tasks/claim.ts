@@ -3,19 +3,21 @@
  * so it is retried until it gets a response, and may land twice or late without harm.
  */
 
+import type { Clock } from '../../base/clock.js';
 import { isTenureError, show } from '../../base/errors.js';
 import { anySignal } from '../../base/latch.js';
+import { wholeMs } from '../../base/option-checks.js';
 import { beginning } from '../../base/plain-text.js';
 import { retry } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import type { HeldLane } from '../lanes/held-lane.js';
-import { MAX_ERROR_BYTES } from './dynamodb.js';
-import { jsonText } from './json-text.js';
+import { jsonText, MAX_ERROR_BYTES } from './dynamodb.js';
 import { dueOf, type Ending, longestPauseMs, readDue, type TaskRecord } from './store.js';
 import { TaskFence } from './task-fence.js';
 
+const DAY_MS = 86_400_000;
 /** For how long an ended task, and so its key, is retained. */
-const KEPT_MS = 7 * 86_400_000;
+const KEPT_MS = 7 * DAY_MS;
 
 /** A task, as passed to its handler. */
 export interface Task {
@@ -182,4 +184,27 @@ export function insist<T>(
       return !over.isSet;
     },
   });
+}
+
+/**
+ * Wraps a handler so that after `timeoutMs` its signal aborts and the attempt fails, without waiting for the handler.
+ */
+export function withTimeLimit(handler: Handler, clock: Clock, timeoutMs: number | undefined): Handler {
+  if (timeoutMs === undefined) return handler;
+  wholeMs('timeoutMs', timeoutMs, 1, DAY_MS);
+  return async (task) => {
+    const late = new AbortController();
+    const cancel = clock.after(timeoutMs, () => late.abort(new Error(`The handler took longer than ${timeoutMs} ms.`)));
+    const timedOut = new Promise((_, reject) =>
+      late.signal.addEventListener('abort', () => reject(late.signal.reason)),
+    );
+    // Subscribe after `timedOut`, so that a value returned in response to the abort does not become the result.
+    const { signal, release } = anySignal(task.signal, late.signal);
+    try {
+      return await Promise.race([timedOut, handler({ ...task, signal })]);
+    } finally {
+      cancel();
+      release();
+    }
+  };
 }

@@ -11,8 +11,10 @@
  * their own index partition, so that they can be listed without a scan.
  */
 
+import type { BatchStatementError, BatchStatementRequest } from '@aws-sdk/client-dynamodb';
 import { BatchExecuteStatementCommand, BatchGetItemCommand, GetItemCommand, QueryCommand } from '#dynamodb';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
+import { jsonText as textOf } from '../../base/json-text.js';
 import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
 import { absent, all, atMost, below, either, is, RAISED, shapeOf, type Update } from '../../dynamo/expression.js';
@@ -20,7 +22,6 @@ import { explained } from '../../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../../dynamo/item.js';
 import { type Attributes, malformed, may, must, parse, text, time, whole } from '../../dynamo/schema.js';
 import { allEnded } from './batches.js';
-import { errorOf, insertion, UNANSWERED } from './statements.js';
 import {
   type Backlog,
   type ClaimWrite,
@@ -39,7 +40,7 @@ import {
 /** The task format that this version reads and writes. */
 const FORMAT = 1;
 /** The maximum size of a payload or result. */
-export const MAX_JSON_BYTES = 8192;
+const MAX_JSON_BYTES = 8192;
 /** Longer error messages are truncated. */
 export const MAX_ERROR_BYTES = 400;
 export const MAX_KEY_BYTES = 256;
@@ -75,6 +76,9 @@ const TASK: Attributes = {
 const READABLE = shapeOf(TASK);
 const isOpen = is('state', 'open');
 const ended = ['lane', 'due'];
+
+/** Serializes a payload or result, enforcing the size limit. */
+export const jsonText = (what: string, value: unknown): string | undefined => textOf(what, value, MAX_JSON_BYTES);
 
 /** Identifies a pool within a work table. */
 export interface TaskScope {
@@ -300,3 +304,21 @@ export class DynamoTaskStore implements TaskStore {
     return explained(() => `The request to table ${show(tableName)} for pool ${show(pool)}`, send);
   }
 }
+
+/**
+ * A PartiQL insert. Unlike `BatchWriteItem`, a batch of these is conditional, with a separate outcome for each item.
+ */
+function insertion(tableName: string, item: Item): BatchStatementRequest {
+  const attributes = Object.keys(item).map((name) => `'${name}': ?`);
+  return {
+    Statement: `INSERT INTO "${tableName}" VALUE {${attributes.join(', ')}}`,
+    Parameters: Object.values(item),
+  };
+}
+
+/** A statement without a response has an unknown outcome. */
+const UNANSWERED: BatchStatementError = { Code: 'InternalServerError', Message: 'A statement has no response' };
+
+/** Converts a statement's error into the exception that the SDK would throw for a single request. */
+const errorOf = ({ Code, Message }: BatchStatementError): Error =>
+  Object.assign(new Error(Message), { name: `${Code?.replace(/Error$/, '')}Exception` });

@@ -8,8 +8,7 @@ import { isPlain, PLAINLY } from '../../base/plain-text.js';
 import { backoffMs } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import { allEnded, batchesOf, checkList } from './batches.js';
-import { MAX_KEY_BYTES } from './dynamodb.js';
-import { jsonText } from './json-text.js';
+import { jsonText, MAX_KEY_BYTES } from './dynamodb.js';
 import { dueOf, MOST_SUBMITTED, type Priority, type Submission } from './store.js';
 
 /** Options of `Workforce.submit`. All are optional. */

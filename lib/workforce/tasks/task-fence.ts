@@ -5,8 +5,7 @@
 
 import { rendered, type Update } from '../../dynamo/expression.js';
 import { Fence, type StampableInput, type Stamped, type StampOptions } from '../../election/fence.js';
-import { claimed, end, type TaskScope, taskKey } from './dynamodb.js';
-import { jsonText } from './json-text.js';
+import { claimed, end, jsonText, type TaskScope, taskKey } from './dynamodb.js';
 
 /** The claim that a fence is bound to. */
 export interface FencedClaim {

@@ -4,7 +4,6 @@ import { at, type Mutant } from './mutant.js';
 const detector = at('lib/cluster/peers/detector.ts');
 const suspicions = at('lib/cluster/peers/suspicions.ts');
 const wire = at('lib/cluster/peers/wire.ts');
-const mail = at('lib/cluster/peers/outbox.ts');
 const expiry = at('lib/cluster/expiry.ts');
 const assigner = at('lib/workforce/lanes/assigner.ts');
 
@@ -76,7 +75,7 @@ export const PEERS_MUTANTS: readonly Mutant[] = [
     number: 268,
     name: 'a replayed datagram is accepted',
     breaks: 'a replayed datagram is dropped',
-    patches: [mail('if (number <= (this.#heard.get(from) ?? 0)) {', 'if (number <= 0) {')],
+    patches: [wire('if (number <= (this.#heard.get(from) ?? 0)) {', 'if (number <= 0) {')],
     by: FORGED,
   },
   {

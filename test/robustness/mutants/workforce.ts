@@ -2,9 +2,8 @@
 import { at, type Mutant } from './mutant.js';
 
 const assign = at('lib/workforce/lanes/assign.ts');
-const free = at('lib/workforce/lanes/free-lane.ts');
 const waits = at('lib/lease/observed-age.ts');
-const authority = at('lib/workforce/lanes/authority.ts');
+const heldLane = at('lib/workforce/lanes/held-lane.ts');
 const assigner = at('lib/workforce/lanes/assigner.ts');
 const holder = at('lib/workforce/lanes/holder.ts');
 const plans = at('lib/workforce/lanes/dynamodb.ts');
@@ -43,7 +42,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 172,
     name: 'the lanes of a worker are free as soon as it leaves the cluster',
     breaks: 'S14',
-    patches: [free("lease.reason === 'expired' ||", "lease.reason === 'expired' || lease.reason === 'resigned' ||")],
+    patches: [assign("lease.reason === 'expired' ||", "lease.reason === 'expired' || lease.reason === 'resigned' ||")],
     by: { scenario: 'a worker that leaves the cluster stops before its lanes move' },
   },
   {
@@ -51,7 +50,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: 'a worker keeps its lanes while it is a member, regardless of the plan',
     breaks: 'it has stopped',
     patches: [
-      authority(
+      heldLane(
         'Math.min(memberMs, leftOfLease(readAt, now, timings))',
         'Math.max(memberMs, 0 * readAt.mono * now.mono * timings.drift)',
       ),
@@ -63,7 +62,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 174,
     name: 'the lanes of a worker are free as soon as it is superseded',
     breaks: 'S14',
-    patches: [free("lease.reason === 'expired' ||", "lease.reason === 'expired' || lease.reason === 'revoked' ||")],
+    patches: [assign("lease.reason === 'expired' ||", "lease.reason === 'expired' || lease.reason === 'revoked' ||")],
     by: { scenario: 'a superseded worker keeps its lanes for as long as it may be unaware' },
   },
   {

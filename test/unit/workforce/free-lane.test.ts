@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import type { Instant } from '../../../lib/base/clock.js';
 import { Waits } from '../../../lib/lease/observed-age.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
-import { judgeLane, leftOfLane } from '../../../lib/workforce/lanes/authority.js';
-import { isFree, type Owner } from '../../../lib/workforce/lanes/free-lane.js';
+import { isFree, type Owner } from '../../../lib/workforce/lanes/assign.js';
+import { judgeLane, leftOfLane } from '../../../lib/workforce/lanes/held-lane.js';
 import { type Lane, STOPPED } from '../../../lib/workforce/lanes/plan.js';
 
 const LEASE_MS = 10_000;

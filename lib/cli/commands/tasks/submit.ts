@@ -145,7 +145,7 @@ async function tasksOf({ words: [, payload], options }: CommandCall<SubmitFlags>
 
 /** @throws Failure for invalid JSON, TenureError for an oversized payload */
 async function payloadOf(what: string, json: string): Promise<unknown> {
-  const { jsonText } = await import('../../../workforce/tasks/json-text.js');
+  const { jsonText } = await import('../../../workforce/tasks/dynamodb.js');
   let payload: unknown;
   try {
     payload = JSON.parse(json);

@@ -4,8 +4,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { openUdp } from '../../../../lib/base/udp.js';
 import type { Message } from '../../../../lib/cluster/peers/message.js';
-import { Mail } from '../../../../lib/cluster/peers/outbox.js';
-import { MOST_BYTES, MOST_RUMORS, peerKey } from '../../../../lib/cluster/peers/wire.js';
+import { Mail, MOST_BYTES, MOST_RUMORS, peerKey } from '../../../../lib/cluster/peers/wire.js';
 import { measure } from '../../../support/simulation/cluster/peers/measure.js';
 import { PEERS_SCENARIOS } from '../../../support/simulation/cluster/peers/scenarios.js';
 

@@ -1,6 +1,5 @@
 /** Directed scenarios of peers. Every mutant of the peers must fail one of them (`npm run mutants`). */
-import { Mail } from '../../../../../lib/cluster/peers/outbox.js';
-import { peerKey } from '../../../../../lib/cluster/peers/wire.js';
+import { Mail, peerKey } from '../../../../../lib/cluster/peers/wire.js';
 import type { Scenario } from '../../election/directed-world.js';
 import { type Hand, WorkWorld } from '../../workforce/world.js';
 import { chaos } from '../chaos.js';
