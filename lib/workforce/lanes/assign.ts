@@ -10,7 +10,7 @@ import { type Lane, STOPPED, type Word } from './plan.js';
 /** The assigner's knowledge of a lane's owner. */
 export interface Owner {
   /** Undefined if it has not acknowledged anything. */
-  readonly word: Word | undefined;
+  readonly ack: Word | undefined;
   /** Its membership lease: `gone` if the item was deleted, `unknown` if it is malformed. */
   readonly lease: LeaseRecord | 'gone' | 'unknown';
 }
@@ -21,9 +21,9 @@ export interface Owner {
  *
  * @param leaseMs the plan's lease on a lane
  */
-export function isFree(lane: Lane, number: number, { word, lease }: Owner, leaseMs: number, waited: Waited): boolean {
+export function isFree(lane: Lane, number: number, { ack, lease }: Owner, leaseMs: number, waited: Waited): boolean {
   const { owner, drain } = lane;
-  const hasStopped = word !== undefined && word.followed >= (drain ?? STOPPED) && !word.atWork.includes(number);
+  const hasStopped = ack !== undefined && ack.ackedRevision >= (drain ?? STOPPED) && !ack.busyLanes.includes(number);
   if (owner === undefined || lease === 'gone' || hasStopped) return true;
   if (lease !== 'unknown' && lease.holder === undefined) {
     // An owner that left without acknowledging, or was superseded, may not know it yet.

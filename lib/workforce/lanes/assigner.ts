@@ -59,7 +59,7 @@ export class Dealer {
   async #round(leadership: Leadership, waits: Waits, sightings: Sightings): Promise<void> {
     const { plans, cluster } = this.context;
     // Read the members last: any worker that owns or has asked for a lane registered before that.
-    const { plan, words, malformed } = await plans.look();
+    const { plan, acks, malformed } = await plans.look();
     const { entries, malformed: unreadable } = await cluster.store.list();
     const now = cluster.clock.now();
     const waited = waits.look(now);
@@ -72,26 +72,26 @@ export class Dealer {
       members.get(incarnationOf(worker))?.record ?? (unreadable.length > 0 ? 'unknown' : 'gone');
     const isLaneFree = (lane: Lane, number: number) => {
       const owner = lane.owner!;
-      return isFree(lane, number, { word: words.get(owner), lease: leaseOf(owner) }, plan.leaseMs, waited);
+      return isFree(lane, number, { ack: acks.get(owner), lease: leaseOf(owner) }, plan.leaseMs, waited);
     };
-    const isLeaving = (worker: string) => words.get(worker)?.followed === STOPPED;
+    const isLeaving = (worker: string) => acks.get(worker)?.ackedRevision === STOPPED;
     const isReady = (worker: string) => {
       const entry = members.get(incarnationOf(worker));
       if (isLeaving(worker) || entry === undefined || !isLive(entry) || entry.member.status !== 'up') return false;
       // Revoke these members' lanes now, because the brake may keep them registered for many leases.
       return !sightings.isStill(entry, now) && !replaced.has(entry);
     };
-    const ready = [...words.keys()].filter(isReady);
+    const ready = [...acks.keys()].filter(isReady);
     const isSuspected = (worker: string) => isDoubted(cluster, incarnationOf(worker));
     const lanes = deal(plan.lanes, plan.rev + 1, ready, isLaneFree, isSuspected, isLeaving);
     // Look two polls ahead: one may pass before the plan is written, and another before a worker reads it.
     const isExpiring = ({ owner }: Lane) =>
       owner !== undefined && sightings.isExpiring(incarnationOf(owner), now, 2 * cluster.pollMs);
     const next = { term: leadership.term, lanes: lanes ?? plan.lanes };
-    const expiring = words.size <= MOST_QUICK_READERS && next.lanes.some(isExpiring);
+    const expiring = acks.size <= MOST_QUICK_READERS && next.lanes.some(isExpiring);
     leadership.assertHeld();
     if (lanes !== undefined || expiring !== plan.expiring) await plans.replace(plan, { ...next, expiring });
-    const gone = [...words.keys()].filter((worker) => leaseOf(worker) === 'gone');
+    const gone = [...acks.keys()].filter((worker) => leaseOf(worker) === 'gone');
     await Promise.all(gone.map((worker) => plans.forget(worker)));
   }
 

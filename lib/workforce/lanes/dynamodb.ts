@@ -30,6 +30,7 @@ const PLAN: Attributes = {
   lanes: must(text(2, 200_000)),
   expiring: may(flag),
 };
+/** The stored names of `seq`, `ackedRevision` and `busyLanes`. */
 const WORKER: Attributes = { nth: must(whole(1)), followed: must(whole(0)), atWork: must(text(2, 10_000)) };
 
 const isNumbers = (value: unknown): value is number[] => Array.isArray(value) && value.every(Number.isSafeInteger);
@@ -75,7 +76,7 @@ export class DynamoPlanStore implements PlanStore {
 
   async look(): Promise<Looked> {
     let plan: Plan | undefined;
-    const words = new Map<string, Word>();
+    const acks = new Map<string, Word>();
     const faults: TenureError[] = [];
     const prefix = this.#sk('worker#');
     for (const item of await this.#sent(() => itemsOf(this.client, this.place, this.#sk('')))) {
@@ -86,13 +87,13 @@ export class DynamoPlanStore implements PlanStore {
       }
       const worker = sk.slice(prefix.length);
       try {
-        words.set(worker, wordOf(`acknowledgement of worker ${show(worker)}`, item));
+        acks.set(worker, wordOf(`acknowledgement of worker ${show(worker)}`, item));
       } catch (error) {
         if (!isTenureError(error)) throw error;
         faults.push(error);
       }
     }
-    return { plan, words, malformed: faults };
+    return { plan, acks, malformed: faults };
   }
 
   async create({ leaseMs, table, lanes }: Parameters<PlanStore['create']>[0]): Promise<Plan> {
@@ -107,9 +108,9 @@ export class DynamoPlanStore implements PlanStore {
     await this.#update('plan', { when, set: { rev: seen.rev + 1, term, lanes: textOf(lanes), expiring }, remove: [] });
   }
 
-  async say(worker: string, { followed, atWork }: Word, nth: number): Promise<void> {
-    const set = { nth, followed, atWork: JSON.stringify(atWork) };
-    await this.#update(`worker#${worker}`, { when: [either(absent('pk'), below('nth', nth))], set, remove: [] });
+  async say(worker: string, { ackedRevision, busyLanes }: Word, seq: number): Promise<void> {
+    const set = { nth: seq, followed: ackedRevision, atWork: JSON.stringify(busyLanes) };
+    await this.#update(`worker#${worker}`, { when: [either(absent('pk'), below('nth', seq))], set, remove: [] });
   }
 
   async forget(worker: string): Promise<void> {
@@ -175,5 +176,5 @@ function wordOf(title: string, item: Item): Word {
   const { followed, atWork } = parse(title, WORKER, item) as { followed: number; atWork: string };
   const data = fromJsonText(atWork);
   if (!isNumbers(data)) throw malformed(title, WORKER, item, 'atWork', 'a JSON array of lane numbers');
-  return { followed, atWork: data };
+  return { ackedRevision: followed, busyLanes: data };
 }

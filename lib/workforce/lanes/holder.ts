@@ -84,11 +84,11 @@ export class LaneHolder {
         leaseMs = plan?.leaseMs ?? leaseMs;
         if (plan?.expiring) pauseMs = pollMs / 5;
         if (plan !== undefined) this.#follow(plan, readAt, isEnding);
-        const word = this.#word(plan?.lanes ?? [], said?.followed ?? 0, isEnding);
-        if (!isDeepStrictEqual(word, said)) {
+        const ack = this.#ack(plan?.lanes ?? [], said?.ackedRevision ?? 0, isEnding);
+        if (!isDeepStrictEqual(ack, said)) {
           nth += 1;
-          await plans.say(this.#name, word, nth);
-          said = word;
+          await plans.say(this.#name, ack, nth);
+          said = ack;
         }
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Polling the plan'));
@@ -141,15 +141,15 @@ export class LaneHolder {
   }
 
   /** The current acknowledgement. It lists the busy lanes, so that they do not hold back the others. */
-  #word(lanes: readonly Lane[], followed: number, isEnding: boolean): Word {
+  #ack(lanes: readonly Lane[], ackedRevision: number, isEnding: boolean): Word {
     this.#forgetEnded();
-    if (isEnding) return { followed: STOPPED, atWork: [...this.#lanes.keys()] };
+    if (isEnding) return { ackedRevision: STOPPED, busyLanes: [...this.#lanes.keys()] };
     const asked = lanes.flatMap(({ owner, drain }, number) =>
       owner === this.#name && drain !== undefined ? [{ drain, number }] : [],
     );
     return {
-      followed: Math.max(followed, ...asked.map(({ drain }) => drain)),
-      atWork: asked.map(({ number }) => number).filter((number) => this.#lanes.has(number)),
+      ackedRevision: Math.max(ackedRevision, ...asked.map(({ drain }) => drain)),
+      busyLanes: asked.map(({ number }) => number).filter((number) => this.#lanes.has(number)),
     };
   }
 
@@ -160,7 +160,7 @@ export class LaneHolder {
     const until = clock.now().mono + timings.leaseMs;
     while (clock.now().mono < until) {
       try {
-        return await plans.say(this.#name, { followed: STOPPED, atWork: [] }, STOPPED); // the highest sequence number
+        return await plans.say(this.#name, { ackedRevision: STOPPED, busyLanes: [] }, STOPPED); // the highest sequence number
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Releasing the lanes'));
         await sleep(clock, timings.renewMs);

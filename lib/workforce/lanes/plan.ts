@@ -36,15 +36,15 @@ export interface Plan {
 /** A worker's acknowledgement of revocations. */
 export interface Word {
   /** The highest revocation it has seen; {@link STOPPED} if it takes no more work. */
-  readonly followed: number;
+  readonly ackedRevision: number;
   /** The revoked lanes on which it is still working. */
-  readonly atWork: readonly number[];
+  readonly busyLanes: readonly number[];
 }
 
 export interface Looked {
   readonly plan: Plan | undefined;
   /** The latest acknowledgement of each worker. */
-  readonly words: ReadonlyMap<string, Word>;
+  readonly acks: ReadonlyMap<string, Word>;
   /** One error per malformed acknowledgement. */
   readonly malformed: readonly TenureError[];
 }
@@ -67,7 +67,7 @@ export interface PlanStore {
    */
   replace(seen: Plan, next: Pick<Plan, 'term' | 'lanes' | 'expiring'>): Promise<void>;
   /** @param seq increases with each acknowledgement, so that a delayed one never replaces a newer one */
-  say(worker: string, word: Word, nth: number): Promise<void>;
+  say(worker: string, ack: Word, nth: number): Promise<void>;
   /** Deletes the acknowledgement of a worker whose registration is gone. */
   forget(worker: string): Promise<void>;
 }

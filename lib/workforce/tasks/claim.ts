@@ -74,8 +74,8 @@ export class Claim {
   ): Promise<Claim | 'needs isolation' | undefined> {
     const { key } = readDue(due);
     const write = { due, token: lane.token, attempt: context.cluster.chance.attempt(), worker };
-    for (let mostClaims = isAlone ? Number.MAX_SAFE_INTEGER : 0; ; ) {
-      const reply = await insist(context, lane, () => context.tasks.claim(key, { ...write, mostClaims }));
+    for (let maxClaims = isAlone ? Number.MAX_SAFE_INTEGER : 0; ; ) {
+      const reply = await insist(context, lane, () => context.tasks.claim(key, { ...write, maxClaims }));
       const task = reply?.task;
       // A refusal that shows our token means that an earlier request of this worker succeeded, unacknowledged or late.
       const isMine = task?.state === 'open' && task.token === lane.token && task.attempt !== undefined;
@@ -83,10 +83,10 @@ export class Claim {
         const claim = new Claim(context, lane, task);
         return isAlone || !isSuspect(task.claims, task) ? claim : claim.release().then(() => 'needs isolation');
       }
-      if (task?.state !== 'open' || task.due !== due || task.token > lane.token || task.claims <= mostClaims)
+      if (task?.state !== 'open' || task.due !== due || task.token > lane.token || task.claims <= maxClaims)
         return undefined;
       if (isSuspect(task.claims + 1, task)) return 'needs isolation';
-      mostClaims = task.claims;
+      maxClaims = task.claims;
     }
   }
 

@@ -112,12 +112,12 @@ export const submit = (scope: TaskScope, { lane, at, ...said }: Submission): Upd
   remove: [],
 });
 
-const claim = ({ due, token, attempt, worker, mostClaims }: ClaimWrite): Update => ({
+const claim = ({ due, token, attempt, worker, maxClaims }: ClaimWrite): Update => ({
   // The same token can claim again only after a retry or a release.
   when: [
     isOpen,
     is('due', due),
-    atMost('claims', mostClaims),
+    atMost('claims', maxClaims),
     either(below('token', token), all(is('token', token), absent('attempt'))),
     ...READABLE,
   ],

@@ -51,7 +51,7 @@ export interface ClaimWrite {
   readonly token: number;
   readonly attempt: string;
   readonly worker: string;
-  readonly mostClaims: number;
+  readonly maxClaims: number;
 }
 
 /** The final write of a claim. */

@@ -38,7 +38,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   let tasks: TaskStore;
   const scope = () => ({ tableName: given().tableName, cluster: 'shop', pool });
   const claimOf = (key: string, token: number, attempt = `${key}-${token}`, due = submission(key).due) =>
-    tasks.claim(key, { due, token, attempt, worker: 'w.1', mostClaims: 100 });
+    tasks.claim(key, { due, token, attempt, worker: 'w.1', maxClaims: 100 });
   /** As a careless operator would. */
   const spoil = ({ pk, sk }: { pk: string; sk: string }, attribute: string, text: string) =>
     given().client.send(
@@ -61,8 +61,8 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 1);
     const write = { due: submission('a').due, token: 2, attempt: 'next', worker: 'w.2' };
-    expect(await tasks.claim('a', { ...write, mostClaims: 0 })).toMatchObject({ applied: false, task: { claims: 1 } });
-    expect(await tasks.claim('a', { ...write, mostClaims: 1 })).toMatchObject({ applied: true, task: { claims: 2 } });
+    expect(await tasks.claim('a', { ...write, maxClaims: 0 })).toMatchObject({ applied: false, task: { claims: 1 } });
+    expect(await tasks.claim('a', { ...write, maxClaims: 1 })).toMatchObject({ applied: true, task: { claims: 2 } });
   });
 
   test('a key is submitted once, and its writer knows its own task again', async () => {
@@ -305,7 +305,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   test('the pools of a cluster are found, with their tables', async () => {
     const { client, tableName } = given();
     await plansOf().create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
-    await plansOf().say('w.1', { followed: 0, atWork: [] }, 1);
+    await plansOf().say('w.1', { ackedRevision: 0, busyLanes: [] }, 1);
     expect(await poolsOf(client, { tableName, cluster: scope().cluster })).toContainEqual({
       name: pool,
       tableName: 'tasks',
@@ -316,32 +316,32 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     const plans = plansOf();
     const plan = await plans.create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
     const [ready, stopped] = [
-      { followed: 0, atWork: [] },
-      { followed: 7, atWork: [0, 12] },
+      { ackedRevision: 0, busyLanes: [] },
+      { ackedRevision: 7, busyLanes: [0, 12] },
     ];
     await plans.say('w.1', ready, 1);
     await plans.say('w.2', stopped, 2);
     await plans.say('w.2', ready, 1); // late
     const seen = async () => {
       const looked = await plans.look();
-      return { ...looked, words: Object.fromEntries(looked.words) };
+      return { ...looked, acks: Object.fromEntries(looked.acks) };
     };
-    expect(await seen()).toEqual({ plan, words: { 'w.1': ready, 'w.2': stopped }, malformed: [] });
+    expect(await seen()).toEqual({ plan, acks: { 'w.1': ready, 'w.2': stopped }, malformed: [] });
     await plans.forget('w.1');
     await plans.forget('w.1');
-    expect((await seen()).words).toEqual({ 'w.2': stopped });
+    expect((await seen()).acks).toEqual({ 'w.2': stopped });
   });
 
   test('a malformed word of a worker hides no other, and a malformed plan is not overwritten', async () => {
     const plans = plansOf();
     const itemOf = (what: string) => ({ pk: 'cluster#shop', sk: `pool#${pool}#${what}` });
     const plan = await plans.create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
-    const word = { followed: 1, atWork: [] };
+    const word = { ackedRevision: 1, busyLanes: [] };
     for (const worker of ['w.1', 'w.2', 'w.3']) await plans.say(worker, word, 1);
     await spoil(itemOf('worker#w.1'), 'followed', 'far');
     await spoil(itemOf('worker#w.3'), 'atWork', 'here');
-    const { words, malformed } = await plans.look();
-    expect([...words]).toEqual([['w.2', word]]);
+    const { acks, malformed } = await plans.look();
+    expect([...acks]).toEqual([['w.2', word]]);
     const fault = expect.objectContaining({ code: 'MalformedRecord' });
     expect(malformed).toEqual([fault, fault]);
     await spoil(itemOf('plan'), 'leaseMs', 'long');

@@ -261,7 +261,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 201,
     name: 'a delayed acknowledgement replaces a newer one',
     breaks: 'a has all',
-    patches: [plans("either(absent('pk'), below('nth', nth))", "either(absent('pk'), below('nth', 1e9 + nth))")],
+    patches: [plans("either(absent('pk'), below('nth', seq))", "either(absent('pk'), below('nth', 1e9 + seq))")],
     by: { scenario: "a closed worker's first acknowledgement lands after its last" },
   },
   {

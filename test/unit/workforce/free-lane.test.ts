@@ -33,17 +33,17 @@ describe('a lane is free', () => {
     ['if it was revoked from an owner whose item is malformed', ASKED, 0, 'unknown', 'after a lease'],
     ['if the item of its owner was deleted', OWNED, 0, 'gone', 'now'],
   ];
-  test.each(cases)('%s', (_, lane, followed, lease, when) => {
+  test.each(cases)('%s', (_, lane, ackedRevision, lease, when) => {
     const waits = new Waits(DRIFT);
     const free = (ms: number) =>
-      isFree(lane, 0, { word: { followed, atWork: [1] }, lease }, LEASE_MS, waits.look(at(ms)));
+      isFree(lane, 0, { ack: { ackedRevision, busyLanes: [1] }, lease }, LEASE_MS, waits.look(at(ms)));
     expect(free(5)).toBe(when === 'now');
     expect(free(5 + LEASE_MS)).toBe(when === 'now');
     expect(free(6 + LEASE_MS * (1 + DRIFT))).toBe(when !== 'never');
   });
 
   test('not while its owner is busy on it, even if other lanes are released', () => {
-    const owner = { word: { followed: 7, atWork: [3] }, lease: living };
+    const owner = { ack: { ackedRevision: 7, busyLanes: [3] }, lease: living };
     const free = (number: number) => isFree(ASKED, number, owner, LEASE_MS, () => false);
     expect([free(3), free(4)]).toEqual([false, true]);
   });
@@ -51,7 +51,7 @@ describe('a lane is free', () => {
   test('only after a whole lease of continuous observation', () => {
     const waits = new Waits(DRIFT);
     const free = (ms: number, lane = ASKED) =>
-      isFree(lane, 0, { word: undefined, lease: living }, LEASE_MS, waits.look(at(ms)));
+      isFree(lane, 0, { ack: undefined, lease: living }, LEASE_MS, waits.look(at(ms)));
     free(0);
     free(5_000, OWNED);
     expect(free(11_000)).toBe(false);
@@ -60,7 +60,7 @@ describe('a lane is free', () => {
 
   test('not when only one of the two clocks has advanced', () => {
     const waits = new Waits(DRIFT);
-    const free = (now: Instant) => isFree(ASKED, 0, { word: undefined, lease: living }, LEASE_MS, waits.look(now));
+    const free = (now: Instant) => isFree(ASKED, 0, { ack: undefined, lease: living }, LEASE_MS, waits.look(now));
     free(at(0));
     expect(free({ mono: 11_000, wall: 1_000 })).toBe(false);
   });
@@ -98,7 +98,7 @@ describe('at every timing of a drain, the owner has stopped before the lane is f
     for (let sent = 0; ; sent += 100) {
       const now = at((sent + leaderLate) * rate.leader);
       const lane = served(sent + leaderLate / 2);
-      if (isFree(lane, 0, { word: undefined, lease: living }, LEASE_MS, waits.look(now)))
+      if (isFree(lane, 0, { ack: undefined, lease: living }, LEASE_MS, waits.look(now)))
         return sent + leaderLate - stopsAt + 100;
     }
   }
@@ -143,8 +143,8 @@ describe('a free lane has no running work, in any order of read, response, ackno
         const isAtWork = (t: number) => left(t) > 0 && (t < answered || t < stops);
         const waits = new Waits(DRIFT);
         const isFreeAt = (t: number) => {
-          const word = { followed: t < lands ? 0 : 7, atWork: [] };
-          return isFree(ASKED, 0, { word, lease: living }, LEASE_MS, waits.look(at(t * leader)));
+          const ack = { ackedRevision: t < lands ? 0 : 7, busyLanes: [] };
+          return isFree(ASKED, 0, { ack, lease: living }, LEASE_MS, waits.look(at(t * leader)));
         };
         let t = 0;
         for (; !isFreeAt(t); t += 50) expect(t).toBeLessThan(1.1 * FREE_AT);
