@@ -149,7 +149,7 @@ export const ENTRIES = [
         'WatchOptions',
         'MemberChange',
         'Change',
-        'LeftWhy',
+        'LeaveReason',
         'DiscoverOptions',
         'Target',
       ],
@@ -164,7 +164,7 @@ export const ENTRIES = [
     page: 'workforce.md',
     about: "Worker pools: `import { Workforce } from 'tenure/workforce'`. See the [guide](../../guides/tasks.md).",
     sections: {
-      Workforce: ['Workforce', 'WorkforceOptions', 'createWorkTable', 'listPools', 'LaneView'],
+      Workforce: ['Workforce', 'WorkforceOptions', 'createWorkTable', 'listPools', 'LanesOptions', 'LaneView'],
       Tasks: ['SubmitOptions', 'Submitted', 'Priority', 'TaskResult', 'TaskState', 'WaitOptions'],
       Workers: ['WorkOptions', 'Worker', 'Handler', 'Task', 'TaskFence', 'LaneWork', 'OwnedLane'],
     },

@@ -14,7 +14,7 @@ import { type Entry, isLive, isSame, isStatus, isTexts, type Member } from './me
  * registration has its id (`superseded`). That registration may be another process's, or its own after it lost its
  * lease.
  */
-export type LeftWhy = 'left' | 'expired' | 'superseded';
+export type LeaveReason = 'left' | 'expired' | 'superseded';
 
 /** One membership change in the log. */
 export interface Change {
@@ -23,7 +23,7 @@ export interface Change {
   /** The member after the change. For `left`, its last known state. */
   readonly member: Member;
   /** The reason for `left`; undefined for other changes. */
-  readonly why?: LeftWhy | undefined;
+  readonly why?: LeaveReason | undefined;
 }
 
 /** The maximum number of changes in one slot. */
@@ -102,7 +102,7 @@ function changeOf(entry: Entry): Change | undefined {
   return logged && { what: 'left', member: logged.member, why: whyOf(record.reason) };
 }
 
-function whyOf(reason: string | undefined): LeftWhy {
+function whyOf(reason: string | undefined): LeaveReason {
   if (reason === 'resigned') return 'left';
   return reason === 'revoked' ? 'superseded' : 'expired';
 }

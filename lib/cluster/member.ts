@@ -25,7 +25,7 @@ export interface MemberDetails {
 }
 
 /** Member details to publish. A field that is omitted or `undefined` keeps its current or default value. */
-export type GivenDetails = {
+export type MemberDetailsInput = {
   readonly [name in keyof MemberDetails as Exclude<name, 'peersAt'>]?: MemberDetails[name] | undefined;
 };
 

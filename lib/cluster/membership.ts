@@ -12,12 +12,12 @@ import type { WakeOptions } from '../election/options.js';
 import { resolveWake } from '../election/options.js';
 import { copyValue, hasReservedKey } from '../lease/value.js';
 import type { ClusterContext } from './context.js';
-import { type GivenDetails, isTexts, type MemberDetails } from './member.js';
+import { isTexts, type MemberDetails, type MemberDetailsInput } from './member.js';
 import type { Peers, PeersReport } from './peers/peers.js';
 import type { Registered, Registration } from './registration.js';
 
 /** Options of `Cluster.join`, including the details to publish. All are optional. */
-export interface JoinOptions extends GivenDetails {
+export interface JoinOptions extends MemberDetailsInput {
   /**
    * The name of this process, 1 to 64 bytes. Default: the host name, the process id and four random bytes; on Fargate,
    * the task id and four random bytes. If two processes use one id, the later one stays and the other's membership ends
@@ -68,7 +68,7 @@ export function resolveJoining(options: JoinOptions): Joining {
 }
 
 /** @throws TenureError `BadOption` or `RecordTooLarge` */
-export function checkDetails(given: GivenDetails & Pick<MemberDetails, 'peersAt'>): MemberDetails {
+export function checkDetails(given: MemberDetailsInput & Pick<MemberDetails, 'peersAt'>): MemberDetails {
   const { status = 'up', address, zone, metadata = {}, peersAt } = given;
   if (!['starting', 'up', 'draining'].includes(status)) throw bad('`status`', 'starting, up or draining', status);
   for (const [name, text] of Object.entries({ address, zone })) {
@@ -157,7 +157,7 @@ export class Membership implements AsyncDisposable {
    * @throws TenureError `BadOption` or `RecordTooLarge`; `MembershipLost` or `IdTaken` if the membership ends first
    * @example await me.set({ status: 'draining' });
    */
-  async set(details: GivenDetails): Promise<void> {
+  async set(details: MemberDetailsInput): Promise<void> {
     checkKeys('set()', details, ['status', 'address', 'zone', 'metadata']);
     const { registration, context } = this;
     const before = registration.details;

@@ -88,7 +88,7 @@ export class WatchedCluster {
       const pool = this.#pools.get(name) ?? new Workforce({ cluster: this.#cluster, name, tableName });
       this.#pools.set(name, pool);
       const leader = await this.#leader(dealerOf(this.#cluster.name, name));
-      return { name, leader, lanes: await pool.lanes({ most: MOST_COUNTED }) };
+      return { name, leader, lanes: await pool.lanes({ max: MOST_COUNTED }) };
     } catch (error) {
       return { name, lanes: [], trouble: inWords(error) };
     }

@@ -81,5 +81,5 @@ export function taskWorker(
 }
 
 async function isDue(pool: Workforce): Promise<boolean> {
-  return (await pool.lanes({ most: 1 })).some(({ oldestMs }) => oldestMs > 0);
+  return (await pool.lanes({ max: 1 })).some(({ oldestMs }) => oldestMs > 0);
 }

@@ -12,4 +12,11 @@ export type { SubmitOptions, Submitted } from './tasks/submission.js';
 export type { TaskFence } from './tasks/task-fence.js';
 export { createWorkTable } from './tasks/work-table.js';
 export type { Worker } from './worker.js';
-export { listPools, type WaitOptions, Workforce, type WorkforceOptions, type WorkOptions } from './workforce.js';
+export {
+  type LanesOptions,
+  listPools,
+  type WaitOptions,
+  Workforce,
+  type WorkforceOptions,
+  type WorkOptions,
+} from './workforce.js';

@@ -64,6 +64,14 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** Options of {@link Workforce.lanes}. */
+export interface LanesOptions {
+  /** Roughly how many tasks to count per lane: 1 to 1,000. Default 100. */
+  readonly max?: number | undefined;
+  /** @deprecated Use `max`. */
+  readonly most?: number | undefined;
+}
+
 /** The timeout of a request, including its retry. */
 const REQUEST_TIMEOUT_MS = 3_000;
 /**
@@ -245,14 +253,15 @@ export class Workforce implements AsyncDisposable {
    * Lists the lanes with their owners and backlogs, for operators and metrics. It reads the plan, the members and each
    * lane's index.
    *
-   * @param options.max roughly how many tasks to count per lane: 1 to 1,000. Default 100
+   * @param options see {@link LanesOptions}
    * @returns an empty list if the pool has never been used
    * @throws TenureError `BadOption`, `RequestFailed`, or a permanent failure
    * @example const idle = (await pool.lanes()).filter(({ owner }) => owner === undefined).length;
    */
-  async lanes(options: { most?: number | undefined } = {}): Promise<LaneView[]> {
-    checkKeys('lanes()', options, ['most']);
-    return lanesNow(this.#open(), wholeNumber('most', options.most ?? 100, 1, 1000));
+  async lanes(options: LanesOptions = {}): Promise<LaneView[]> {
+    checkKeys('lanes()', options, ['max', 'most']);
+    const name = options.max === undefined ? 'most' : 'max';
+    return lanesNow(this.#open(), wholeNumber(name, options[name] ?? 100, 1, 1000));
   }
 
   /**
