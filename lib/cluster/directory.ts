@@ -5,8 +5,8 @@ import { Latch } from '../base/latch.js';
 import { bad, checkKeys } from '../base/option-checks.js';
 import { asTenureError } from '../election/request.js';
 import { type ClusterContext, isDoubted } from './context.js';
+import { Sightings } from './heartbeat-tracker.js';
 import { isLive, type Member } from './member.js';
-import { Sightings } from './sightings.js';
 
 /** For how long a member is skipped after a failed request. */
 const FAILED_MS = 10_000;

@@ -4,8 +4,8 @@ import type { Once } from '../base/latch.js';
 import { waitMs } from '../lease/timing.js';
 import { brake, isMissing } from './brake.js';
 import type { ClusterContext } from './context.js';
+import { Sightings } from './heartbeat-tracker.js';
 import type { Entry } from './member.js';
-import { Sightings } from './sightings.js';
 
 const isHeld = ({ record }: Entry): boolean => record.holder !== undefined;
 const isExpired = (entry: Entry): boolean => !isHeld(entry) && entry.record.reason === 'expired';

@@ -12,8 +12,8 @@ import type { Leadership } from '../election/term/leadership.js';
 import { memberPlace } from '../lease/key.js';
 import { sameVersion } from '../lease/record.js';
 import { type ClusterContext, registrarOf } from './context.js';
+import { Sightings } from './heartbeat-tracker.js';
 import { type Entry, isLive, type MemberDetails } from './member.js';
-import { Sightings } from './sightings.js';
 
 /** A registration whose lease has been created and renewed once. */
 export interface Registered {

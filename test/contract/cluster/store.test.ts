@@ -11,7 +11,7 @@ import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
 import { clusterKey, memberPlace, type Place } from '../../../lib/lease/key.js';
 import type { LeaseStore } from '../../../lib/lease/store.js';
 import { AT, by, DECLARED, officeOf, onEachEngine } from '../../support/lease.js';
-import { ClusterWorld } from '../../support/simulation/cluster/world.js';
+import { ClusterWorld } from '../../support/simulation/cluster/simulation.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 
 interface Stores {

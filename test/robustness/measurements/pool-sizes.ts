@@ -6,9 +6,9 @@ import { showSeconds } from '../../../lib/base/durations.js';
 import '../../support/no-aws.js';
 import { parseArgs } from 'node:util';
 import { type Item, itemBytes } from '../../../lib/dynamo/item.js';
+import { ClusterWorld } from '../../support/simulation/cluster/simulation.js';
 import { LEASE_MS } from '../../support/simulation/cluster/table.js';
-import { ClusterWorld } from '../../support/simulation/cluster/world.js';
-import { WorkWorld } from '../../support/simulation/workforce/world.js';
+import { WorkWorld } from '../../support/simulation/workforce/simulation.js';
 
 /** The source of the cost per task in docs/operating/costs.md. */
 const MOST_WRITE_UNITS = 5.1;

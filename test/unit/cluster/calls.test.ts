@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest';
 import { sleep } from '../../../lib/base/clock.js';
 import type { MemberChange, Target } from '../../../lib/cluster/index.js';
-import { ClusterWorld } from '../../support/simulation/cluster/world.js';
+import { ClusterWorld } from '../../support/simulation/cluster/simulation.js';
 
 async function scene() {
   const world = new ClusterWorld(1);

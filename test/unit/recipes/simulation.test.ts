@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { ReadWriteLock } from '../../../lib/recipes/index.js';
 import { RECIPE_SCENARIOS } from '../../support/simulation/recipes/scenarios.js';
-import { OPTIONS, RecipeWorld } from '../../support/simulation/recipes/world.js';
+import { OPTIONS, RecipeWorld } from '../../support/simulation/recipes/simulation.js';
 
 test.each(Object.values(RECIPE_SCENARIOS))('$title', async ({ play }) => {
   expect(await play()).toEqual([]);

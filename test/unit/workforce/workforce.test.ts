@@ -4,7 +4,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { Workforce, type WorkforceOptions } from '../../../lib/workforce/index.js';
 import type { Handler } from '../../../lib/workforce/tasks/claim.js';
 import type { SubmitOptions } from '../../../lib/workforce/tasks/submission.js';
-import { type Hand, LANES, WorkWorld } from '../../support/simulation/workforce/world.js';
+import { type Hand, LANES, WorkWorld } from '../../support/simulation/workforce/simulation.js';
 
 /** A pool whose only worker runs one task at a time. */
 async function scene(): Promise<{ world: WorkWorld; hand: Hand; in: <T>(promise: Promise<T>) => Promise<T> }> {

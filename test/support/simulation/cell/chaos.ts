@@ -1,6 +1,6 @@
 /** A cell under faults of all kinds, drawn from a seed. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
-import { mishapsOf } from '../cluster/mishaps.js';
+import { mishapsOf } from '../cluster/faults.js';
 import type { Gateway } from './gateway.js';
 import { ledger } from './ledger.js';
 import { CellWorld, LEASE_MS } from './simulation.js';

@@ -1,8 +1,8 @@
 /** A simulated cluster under random faults, generated from a seed. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
-import { mishapsOf } from './mishaps.js';
+import { mishapsOf } from './faults.js';
+import { ClusterWorld, type Process } from './simulation.js';
 import { LEASE_MS } from './table.js';
-import { ClusterWorld, type Process } from './world.js';
 
 const RATES = {
   'request lost': 0.03,

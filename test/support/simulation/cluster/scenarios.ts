@@ -8,8 +8,8 @@ import type { MemberChange } from '../../../../lib/cluster/index.js';
 import type { Worlds } from '../../../robustness/simulation/worker.js';
 import type { Scenario } from '../election/directed-world.js';
 import { chaos } from './chaos.js';
+import { ClusterWorld, type Process } from './simulation.js';
 import { LEASE_MS } from './table.js';
-import { ClusterWorld, type Process } from './world.js';
 
 /** Wraps `play`, turning an error from it or from the simulation's checks into a violation. */
 export const scenario = (title: string, play: () => Promise<void>): [string, Scenario] => [

@@ -4,11 +4,11 @@
  */
 import { sleep } from '../../../../lib/base/clock.js';
 import { Barrier, type Lease, type Lock, Mutex, ReadWriteLock, Semaphore } from '../../../../lib/recipes/index.js';
-import { mishapsOf } from '../cluster/mishaps.js';
+import { mishapsOf } from '../cluster/faults.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import type { Scenario } from '../election/directed-world.js';
-import { OPTIONS, type Process, RecipeWorld } from './world.js';
+import { OPTIONS, type Process, RecipeWorld } from './simulation.js';
 
 /** The first seed, and the number of random runs per recipe. */
 const { RECIPE_SEED = '1', RECIPE_WORLDS = '4' } = process.env;

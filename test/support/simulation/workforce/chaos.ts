@@ -1,8 +1,8 @@
 /** A simulated workforce under random faults, generated from a seed. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
-import { mishapsOf } from '../cluster/mishaps.js';
+import { mishapsOf } from '../cluster/faults.js';
 import { LEASE_MS } from '../cluster/table.js';
-import { type Duty, type Hand, WorkWorld } from './world.js';
+import { type Duty, type Hand, WorkWorld } from './simulation.js';
 
 const RATES = {
   'request lost': 0.03,

@@ -4,8 +4,8 @@
  */
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
-import { crew, done } from './crew.js';
-import type { Duty, Hand, WorkWorld } from './world.js';
+import { crew, done } from './setup.js';
+import type { Duty, Hand, WorkWorld } from './simulation.js';
 
 const IN_GROUP = { group: 'g', isPlain: true };
 const APPEND = 'TransactWriteItemsCommand pool';

@@ -7,10 +7,10 @@ import { firstWorlds, must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import type { Scenario } from '../election/directed-world.js';
 import { chaos } from './chaos.js';
-import { crew, done, OWNS, owned } from './crew.js';
 import { GROUPS } from './scenarios-groups.js';
-import { LESSONS } from './scenarios-lessons.js';
-import { LANES, WorkWorld } from './world.js';
+import { LESSONS } from './scenarios-known-bugs.js';
+import { crew, done, OWNS, owned } from './setup.js';
+import { LANES, WorkWorld } from './simulation.js';
 
 const SCENARIOS = [
   scenario('workforces under random faults', () => firstWorlds('workforce', 12, chaos)),

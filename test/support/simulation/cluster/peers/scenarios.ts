@@ -1,7 +1,7 @@
 /** Directed scenarios of peers. Every mutant of the peers must fail one of them (`npm run mutants`). */
 import { Mail, peerKey } from '../../../../../lib/cluster/peers/wire.js';
 import type { Scenario } from '../../election/directed-world.js';
-import { type Hand, WorkWorld } from '../../workforce/world.js';
+import { type Hand, WorkWorld } from '../../workforce/simulation.js';
 import { chaos } from '../chaos.js';
 import { must, scenario } from '../scenarios.js';
 import { LEASE_MS } from '../table.js';

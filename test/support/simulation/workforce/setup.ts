@@ -1,6 +1,6 @@
 /** Setup and wait helpers for workforce scenarios. */
 import { LEASE_MS } from '../cluster/table.js';
-import { type Hand, WorkWorld } from './world.js';
+import { type Hand, WorkWorld } from './simulation.js';
 
 type HireOptions = Parameters<WorkWorld['hire']>[1];
 

@@ -2,8 +2,8 @@
 import { BatchExecuteStatementCommand, type BatchStatementRequest, type QueryInput } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { LEASE_MS } from '../../support/simulation/cluster/table.js';
-import { crew, OWNS } from '../../support/simulation/workforce/crew.js';
-import { type Hand, LANES, WorkWorld } from '../../support/simulation/workforce/world.js';
+import { crew, OWNS } from '../../support/simulation/workforce/setup.js';
+import { type Hand, LANES, WorkWorld } from '../../support/simulation/workforce/simulation.js';
 
 test.each([
   ['tasks', 'QueryCommand open'],

@@ -1,6 +1,6 @@
 /** Checks "one owner per lane" (S14) after every event, judging each worker's ownership by its own clock. */
 import { LEASE_MS } from '../cluster/table.js';
-import type { Hand, WorkWorld } from './world.js';
+import type { Hand, WorkWorld } from './simulation.js';
 
 /** The number of owners of a lane, and the last one found. */
 export interface Holder {

@@ -11,8 +11,8 @@ import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import type { Task } from '../../../../lib/workforce/tasks/claim.js';
 import type { Worker } from '../../../../lib/workforce/worker.js';
 import { Workforce } from '../../../../lib/workforce/workforce.js';
-import { ClusterWorld, type Process } from '../cluster/world.js';
-import { LaneWatch } from './lane-watch.js';
+import { ClusterWorld, type Process } from '../cluster/simulation.js';
+import { LaneWatch } from './lane-checker.js';
 import { MemoryTable, requestsOf } from './memory-table.js';
 
 export const LANES = 5;

@@ -3,8 +3,8 @@
 import { dueOf } from '../../../../lib/workforce/tasks/store.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
-import { crew, done, OWNS, owned } from './crew.js';
-import { LANES, WorkWorld } from './world.js';
+import { crew, done, OWNS, owned } from './setup.js';
+import { LANES, WorkWorld } from './simulation.js';
 
 export const LESSONS = [
   // A zombie leader.
