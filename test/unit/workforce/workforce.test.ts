@@ -164,7 +164,7 @@ describe('invalid input', () => {
       new Workforce({ cluster, name: 'work', tableName: 'tasks', ...options } as WorkforceOptions);
     expect(make({ cluster: {} })).toThrow(bad('`cluster` must be a Cluster'));
     expect(make({ name: 'a.b' })).toThrow(bad('`name` must be letters, digits, `_` or `-`'));
-    expect(make({ name: 'x'.repeat(60) })).toThrow(bad('58 at most'));
+    expect(make({ name: 'x'.repeat(60) })).toThrow(bad('at most 58'));
     expect(make({ tableName: '' })).toThrow(bad('`tableName`'));
     expect(make({ tableName: 'in-memory' })).toThrow(bad('other than the table of the cluster'));
     expect(make({ lanes: 0 })).toThrow(bad('`lanes` must be a whole number from 1 to 1024'));
