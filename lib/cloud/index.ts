@@ -43,7 +43,6 @@ export type { Mode } from './election/mode.js';
 export type { AlarmName } from './election/monitoring/alarm-table.js';
 export type { MonitoredFunctions, MonitoredQueues } from './election/monitoring/monitored-parts.js';
 export {
-  type DashboardSettings,
   Monitoring,
   type MonitoringOptions,
   type MonitoringProps,
@@ -61,6 +60,7 @@ export {
 } from './election/standby-counter.js';
 export { Watchdog, type WatchdogProps } from './election/watchdog.js';
 export type { AlarmSettings, AlarmsSettings } from './monitoring/alarms.js';
+export type { DashboardSettings } from './monitoring/monitor.js';
 export type { StackTemplate } from './rules/deployment.js';
 export { checkTemplates, type RuleId, TenureRules, type Violation } from './rules/tenure-rules.js';
 export type { Connectable, ConnectOptions } from './shared/connect.js';

@@ -1,16 +1,6 @@
-/** The watch over a cluster and its pools: metrics, alarms and a dashboard. */
+/** Metrics, alarms and a dashboard for a cluster and its pools. */
 
-import {
-  type Alarm,
-  AlarmStatusWidget,
-  Dashboard,
-  Metric,
-  type MetricOptions,
-  PeriodOverride,
-  type Row,
-  Stats,
-  TextWidget,
-} from 'aws-cdk-lib/aws-cloudwatch';
+import { type Alarm, type Metric, type MetricOptions, type Row, Stats } from 'aws-cdk-lib/aws-cloudwatch';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { Duration } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
@@ -20,19 +10,16 @@ import {
   POOL_METRICS,
   type PoolMetricName,
 } from '../../names/cluster-metrics.js';
-import { METRIC_NAMESPACE } from '../../names/metrics.js';
-import type { AlarmPlan } from '../election/monitoring/alarm-table.js';
-import { wordsOf } from '../election/monitoring/metrics.js';
-import type { MonitoringOptions } from '../election/monitoring.js';
-import { type AlarmsSettings, checkAlarms, makeAlarm, settingsOfAlarm } from '../monitoring/alarms.js';
-import { Board, graph, row } from '../monitoring/widgets.js';
+import type { AlarmsSettings } from '../monitoring/alarms.js';
+import { labelOf, tenureMetric } from '../monitoring/metrics.js';
+import { type DashboardContent, Monitor, type MonitorOptions } from '../monitoring/monitor.js';
+import { graph, row } from '../monitoring/widgets.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { CLUSTER_ALARMS, type ClusterAlarmName, type MonitoredCluster, POOL_ALARMS } from './alarm-table.js';
 
-/** What can be chosen of the watch over a cluster; every property is optional. */
-export interface ClusterMonitoringOptions
-  extends Pick<MonitoringOptions, 'topic' | 'actions' | 'runbook' | 'dashboard'> {
-  /** Tunes single alarms, leaves them out, or sends them elsewhere: alike for all pools. `false`: no alarms. */
+/** Settings of a cluster's alarms and dashboard. */
+export interface ClusterMonitoringOptions extends MonitorOptions {
+  /** Tunes, disables or reroutes individual alarms, for all pools alike. `false` disables all of them. */
   readonly alarms?: false | AlarmsSettings<ClusterAlarmName>;
 }
 
@@ -40,135 +27,102 @@ interface ClusterMonitoringProps extends ClusterMonitoringOptions {
   readonly cluster: string;
   readonly leaseMs: number;
   readonly table: ILeaseTable;
-  /** What counts. */
+  /** The function that emits the metrics. */
   readonly registrar: IFunction;
 }
 
-/** Made by `TenureCluster`. */
-export class ClusterMonitoring extends Construct implements MonitoredCluster {
+/** Metrics, alarms and a dashboard for a cluster and its pools. Created by `TenureCluster`. */
+export class ClusterMonitoring extends Monitor<ClusterAlarmName> {
+  /** The name of the cluster. */
   readonly cluster: string;
-  /** The dashboard, if there is one. More widgets can be added below. */
-  readonly dashboard: Dashboard | undefined;
-  /** @internal */
-  readonly leaseMs: number;
-  readonly #props: ClusterMonitoringProps;
-  readonly #pools: string[] = [];
-  readonly #functions = new Map<IFunction, string>();
-  readonly #alarms = new Map<string, Alarm>();
+  readonly #monitored: MonitoredCluster;
+  /** The scope of each pool's alarms. */
+  readonly #pools = new Map<string, Construct>();
+  readonly #functionLabels = new Map<IFunction, string>();
 
   /** @internal */
   constructor(scope: Construct, id: string, props: ClusterMonitoringProps) {
-    super(scope, id);
-    this.#props = props;
-    this.cluster = props.cluster;
-    this.leaseMs = props.leaseMs;
-    const { alarms, dashboard } = props;
-    this.addFunction('Registrar', props.registrar);
-    if (alarms) checkAlarms(this, alarms, Object.keys({ ...CLUSTER_ALARMS, ...POOL_ALARMS }));
-    this.#alarm(this, 'brakeOn', CLUSTER_ALARMS.brakeOn(this));
-    if (dashboard === false) return;
-    this.dashboard = new Dashboard(this, 'Dashboard', {
-      dashboardName: dashboard?.name,
-      defaultInterval: dashboard?.interval ?? Duration.days(1),
-      periodOverride: PeriodOverride.INHERIT,
-    });
-    this.dashboard.addWidgets(new Board(() => this.#rows()));
+    super(scope, id, props, { ...CLUSTER_ALARMS, ...POOL_ALARMS });
+    const { cluster, leaseMs, table, registrar } = props;
+    this.cluster = cluster;
+    this.#monitored = { cluster, leaseMs, table, registrar, metrics: this };
+    this.addFunction('Registrar', registrar);
+    this.#clusterAlarm('brakeOn');
   }
 
-  /** @internal */
-  get tableName(): string {
-    return this.#props.table.tableName;
-  }
-
-  /** @internal */
-  get functionName(): string {
-    return this.#props.registrar.functionName;
-  }
-
-  /** The existing alarms. */
+  /** The alarms that were created. */
   get alarms(): readonly Alarm[] {
-    return [...this.#alarms.values()];
+    return [...this.createdAlarms];
   }
 
-  /** A metric of the cluster, by its name. */
+  /** Returns a metric of the cluster. */
   metric(name: ClusterMetricName, options: MetricOptions = {}): Metric {
-    return this.#metric(name, { Cluster: this.cluster }, options);
+    return tenureMetric(name, { Cluster: this.cluster }, { statistic: Stats.MAXIMUM, ...options });
   }
 
-  /** A metric of a pool, by its name. */
+  /** Returns a metric of one pool. */
   metricOfPool(pool: string, name: PoolMetricName, options: MetricOptions = {}): Metric {
-    return this.#metric(name, { Cluster: this.cluster, Pool: pool }, options);
+    const defaults = { statistic: Stats.MAXIMUM, label: `${pool}: ${labelOf(name)}` };
+    return tenureMetric(name, { Cluster: this.cluster, Pool: pool }, { ...defaults, ...options });
   }
 
   /** @internal */
-  addFunction(label: string, one: IFunction): void {
-    this.#functions.set(one, label);
+  addFunction(label: string, fn: IFunction): void {
+    this.#functionLabels.set(fn, label);
   }
 
-  /** @internal There are members all the time. */
+  /** @internal Adds the alarm for a cluster whose members run continuously. */
   expectMembers(): void {
-    this.#alarm(this, 'noMembers', CLUSTER_ALARMS.noMembers(this));
+    this.#clusterAlarm('noMembers');
   }
 
   /** @internal */
   addPool(pool: string): void {
-    this.#pools.push(pool);
-    const scope = new Construct(this, `Pool-${pool}`);
-    for (const name of ['oldestTask', 'deadTasks'] as const)
-      this.#alarm(scope, name, POOL_ALARMS[name](this, pool), pool);
+    this.#pools.set(pool, new Construct(this, `Pool-${pool}`));
+    this.#poolAlarm(pool, 'oldestTask');
+    this.#poolAlarm(pool, 'deadTasks');
   }
 
-  /** @internal There are workers all the time. */
+  /** @internal Adds the alarm for a pool whose workers run continuously. */
   expectWorkers(pool: string): void {
-    const scope = this.node.findChild(`Pool-${pool}`) as Construct;
-    this.#alarm(scope, 'lanesUnowned', POOL_ALARMS.lanesUnowned(this, pool), pool);
+    this.#poolAlarm(pool, 'lanesUnowned');
   }
 
-  #metric(metricName: string, dimensionsMap: Record<string, string>, options: MetricOptions): Metric {
-    const { Pool } = dimensionsMap;
-    const label = Pool === undefined ? wordsOf(metricName) : `${Pool}: ${wordsOf(metricName)}`;
-    const [namespace, period] = [METRIC_NAMESPACE, Duration.minutes(1)];
-    return new Metric({ statistic: Stats.MAXIMUM, period, label, ...options, namespace, metricName, dimensionsMap });
+  protected dashboardContent(): DashboardContent {
+    const { cluster, leaseMs, table } = this.#monitored;
+    const period = Duration.minutes(1);
+    const errors = [...this.#functionLabels].map(([fn, label]) => fn.metricErrors({ period, label }));
+    return {
+      header: `# Tenure: cluster ${cluster}\nLease ${leaseMs} ms. Table \`${table.tableName}\`, pk \`cluster#${cluster}\`.`,
+      rows: [
+        row(6, [
+          graph('Members', { left: [this.metric('Members'), this.metric('Suspects')] }),
+          graph('Brake: so many are silent that none is taken for dead', { left: [this.metric('BrakeOn')] }),
+          graph('Functions: errors', { left: errors }),
+        ]),
+        ...(this.#pools.size > 0 ? [this.#poolRow()] : []),
+      ],
+      metrics: { ...CLUSTER_METRICS, ...POOL_METRICS },
+    };
   }
 
-  /** Makes an alarm, unless it exists or is not wanted. */
-  #alarm(scope: Construct, name: ClusterAlarmName, plan: AlarmPlan, pool?: string): void {
-    const settings = settingsOfAlarm(this.#props, name);
-    const key = `${name} ${pool ?? ''}`;
-    if (settings === false || this.#alarms.has(key)) return;
-    const of = `Cluster ${this.cluster}${pool === undefined ? '' : `, pool ${pool}`}`;
-    this.#alarms.set(key, makeAlarm(scope, name, of, plan, settings));
+  #poolRow(): Row {
+    const pools = [...this.#pools.keys()];
+    const byPool = (name: PoolMetricName) => ({ left: pools.map((pool) => this.metricOfPool(pool, name)) });
+    return row(6, [
+      graph('Open tasks', byPool('OpenTasks')),
+      graph('The oldest task is due for (ms)', byPool('OldestTask')),
+      graph('Lanes without an owner', byPool('LanesUnowned')),
+      graph('Dead tasks of the last hour', byPool('DeadTasks')),
+    ]);
   }
 
-  #rows(): Row[] {
-    const { cluster, leaseMs, tableName, alarms } = this;
-    const errors = [...this.#functions].map(([one, label]) => one.metricErrors({ period: Duration.minutes(1), label }));
-    const header = `# Tenure: cluster ${cluster}\nLease ${leaseMs} ms. Table \`${tableName}\`, pk \`cluster#${cluster}\`.`;
-    const names = Object.entries({ ...CLUSTER_METRICS, ...POOL_METRICS });
-    const lines = names.map(([name, { label }]) => `${wordsOf(name)} | ${label}`);
-    const meanings = ['Metric | What it says', '--- | ---', ...lines].join('\n');
-    const ofPools = (name: PoolMetricName) => ({ left: this.#pools.map((pool) => this.metricOfPool(pool, name)) });
-    return [
-      row(2, [(size) => new TextWidget({ markdown: header, ...size })]),
-      ...(alarms.length > 0
-        ? [row(3, [(size) => new AlarmStatusWidget({ title: 'Alarms', alarms: [...alarms], ...size })])]
-        : []),
-      row(6, [
-        graph('Members', { left: [this.metric('Members'), this.metric('Suspects')] }),
-        graph('Brake: so many are silent that none is taken for dead', { left: [this.metric('BrakeOn')] }),
-        graph('Functions: errors', { left: errors }),
-      ]),
-      ...(this.#pools.length > 0
-        ? [
-            row(6, [
-              graph('Open tasks', ofPools('OpenTasks')),
-              graph('The oldest task is due for (ms)', ofPools('OldestTask')),
-              graph('Lanes without an owner', ofPools('LanesUnowned')),
-              graph('Dead tasks of the last hour', ofPools('DeadTasks')),
-            ]),
-          ]
-        : []),
-      row(6, [(size) => new TextWidget({ markdown: meanings, ...size })]),
-    ];
+  #clusterAlarm(name: keyof typeof CLUSTER_ALARMS): void {
+    this.ensureAlarm(name, `Cluster ${this.cluster}`, CLUSTER_ALARMS[name](this.#monitored));
+  }
+
+  #poolAlarm(pool: string, name: keyof typeof POOL_ALARMS): void {
+    const subject = `Cluster ${this.cluster}, pool ${pool}`;
+    this.ensureAlarm(name, subject, POOL_ALARMS[name](this.#monitored, pool), this.#pools.get(pool));
   }
 }

@@ -1,48 +1,27 @@
 /** The watch over an election: metrics, alarms and a dashboard, all from the one table of metrics in lib/names. */
 
-import { type Alarm, Dashboard, type IAlarmAction, PeriodOverride } from 'aws-cdk-lib/aws-cloudwatch';
+import type { Alarm } from 'aws-cdk-lib/aws-cloudwatch';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
-import type { ITopic } from 'aws-cdk-lib/aws-sns';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
-import { Duration } from 'aws-cdk-lib/core';
 import type { Construct, IConstruct } from 'constructs';
 import { processWide } from '../../base/process-wide.js';
-import { type AlarmsSettings, checkAlarms, makeAlarm, settingsOfAlarm } from '../monitoring/alarms.js';
-import { Board } from '../monitoring/widgets.js';
+import type { AlarmsSettings } from '../monitoring/alarms.js';
+import type { DashboardContent, MonitorOptions } from '../monitoring/monitor.js';
 import { aliased } from '../shared/aliases.js';
-import { checkName, checkWhole, refusal, show } from '../shared/errors.js';
+import { checkName, checkWhole, refusal } from '../shared/errors.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { resolveTimings, type Timings } from '../shared/timings.js';
 import { type Mode, resolveMode } from './mode.js';
-import { ALARMS, type AlarmName, type AlarmPlan } from './monitoring/alarm-table.js';
-import { rowsOf } from './monitoring/dashboard.js';
+import { ALARMS, type AlarmName } from './monitoring/alarm-table.js';
+import { electionDashboard } from './monitoring/dashboard.js';
 import { ElectionMetrics } from './monitoring/metrics.js';
 import type { MonitoredElection, MonitoredFunctions, MonitoredQueues } from './monitoring/monitored-parts.js';
 
-/** What can be chosen for the dashboard. */
-export interface DashboardSettings {
-  /** Letters, digits, `-` and `_`. Default: CloudFormation makes one. */
-  readonly name?: string;
-  /** How far back it looks when it is opened. Default: a day. */
-  readonly interval?: Duration;
-}
-
-/** What can be chosen of the watch over an election; every property is optional. */
-export interface MonitoringOptions {
-  /**
-   * Where alarms are sent, when they begin and when they end. Default: nowhere; they show only on the dashboard.
-   * Topics of this app are made to let CloudWatch publish; for imported ones, a warning has what their owner must allow.
-   */
-  readonly topic?: ITopic | readonly ITopic[];
-  /** What else alarms do when they begin and when they end: any action of CloudWatch. Default: nothing. */
-  readonly actions?: IAlarmAction | readonly IAlarmAction[];
-  /** A link to your own instructions. The name of the alarm is added to it, e.g. `https://wiki/tenure#` + `noLeader`. */
-  readonly runbook?: string;
+/** Settings of an election's alarms and dashboard. */
+export interface MonitoringOptions extends MonitorOptions {
   /** Tunes single alarms, leaves them out, or sends them elsewhere. `false`: no alarms. Default: all that apply here. */
   readonly alarms?: false | AlarmsSettings;
-  /** `false`: no dashboard. */
-  readonly dashboard?: false | DashboardSettings;
   /**
    * How many candidates stand, functions and others. With only one, no standby is expected, and there is no alarm
    * noStandby unless you set it. Default: the number of heartbeaters; with a roll call, more than one.
@@ -90,8 +69,6 @@ export interface MonitoringProps extends MonitoringOptions, Timings {
 export class Monitoring extends ElectionMetrics {
   /** The election that is watched. */
   readonly election: string;
-  /** The dashboard, if there is one. More widgets can be added below. */
-  readonly dashboard: Dashboard | undefined;
   readonly #alarms: Partial<Record<AlarmName, Alarm>> = {};
   readonly #heartbeaters: IFunction[] = [];
   readonly #monitored: MonitoredElection & {
@@ -100,13 +77,12 @@ export class Monitoring extends ElectionMetrics {
   readonly #props: MonitoringProps;
 
   constructor(scope: Construct, id: string, props: MonitoringProps) {
-    super(scope, id);
-    const { alarms, candidatesExpected, queues = {}, table, changes } = props;
+    super(scope, id, props, ALARMS);
+    const { candidatesExpected, queues = {}, table, changes } = props;
     this.#props = props;
     this.election = checkName(this, 'an election', props.election);
     const mode = resolveMode(this, props.mode ?? 'always');
     if (candidatesExpected !== undefined) checkWhole(this, 'candidatesExpected', candidatesExpected, 0, 1_000_000);
-    if (alarms) checkAlarms(this, alarms, Object.keys(ALARMS));
     this.#monitored = {
       election: this.election,
       mode,
@@ -118,7 +94,6 @@ export class Monitoring extends ElectionMetrics {
       changes,
     };
     this.addFunctions(props.functions ?? {});
-    if (props.dashboard !== false) this.dashboard = this.#makeDashboard(props.dashboard ?? {});
   }
 
   /** The existing alarms, by their names. */
@@ -142,15 +117,19 @@ export class Monitoring extends ElectionMetrics {
     for (const name of Object.keys(ALARMS) as AlarmName[]) this.#alarm(name);
   }
 
-  /** Makes an alarm, unless it exists or is not wanted. */
+  protected dashboardContent(): DashboardContent {
+    return electionDashboard(this.#monitored, this.#alarms);
+  }
+
+  /** Creates an alarm if it applies by default or the user configured it. */
   #alarm(name: AlarmName): void {
-    const settings = settingsOfAlarm(this.#props, name);
     const { alarms = {} } = this.#props;
-    const isAskedFor = alarms !== false && alarms[name] !== undefined;
-    if (this.#alarms[name] || settings === false || !(isAskedFor || this.#isExpected(name))) return;
-    const plan: AlarmPlan | undefined = ALARMS[name](this.#monitored);
-    if (plan === undefined) return; // there is nothing to watch: no ticks without heartbeaters, no dead letters without their queue
-    this.#alarms[name] = makeAlarm(this, name, `Election ${this.election}`, plan, settings);
+    const isConfigured = alarms !== false && alarms[name] !== undefined;
+    if (!isConfigured && !this.#isExpected(name)) return;
+    const spec = ALARMS[name](this.#monitored);
+    const alarm = spec && this.ensureAlarm(name, `Election ${this.election}`, spec);
+    if (alarm === undefined) return;
+    this.#alarms[name] = alarm;
     const { deadLetters } = this.#monitored.queues;
     if (name === 'deadLetters' && deadLetters) WATCHED.set(deadLetters, this);
   }
@@ -169,19 +148,5 @@ export class Monitoring extends ElectionMetrics {
     if (name === 'noStandby')
       return this.#monitored.functions.standbyCounter ? candidatesExpected !== 1 : candidates > 1;
     return true;
-  }
-
-  #makeDashboard({ name, interval = Duration.days(1) }: DashboardSettings): Dashboard {
-    if (name !== undefined && !/^[A-Za-z0-9_-]{1,255}$/.test(name)) {
-      throw refusal(this, `\`dashboard.name\` must be letters, digits, \`-\` and \`_\`, but is ${show(name)}.`);
-    }
-    const dashboard = new Dashboard(this, 'Dashboard', {
-      dashboardName: name,
-      defaultInterval: interval,
-      // Sums are of a minute: stretched periods would show more candidates than there are.
-      periodOverride: PeriodOverride.INHERIT,
-    });
-    dashboard.addWidgets(new Board(() => rowsOf(this.#monitored, this.#alarms)));
-    return dashboard;
   }
 }

@@ -1,14 +1,52 @@
 /** Makes alarms from the table of alarms and the user's settings. */
 
-import { Alarm, type IAlarmAction, Metric, type TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
+import { Alarm, ComparisonOperator, type IAlarmAction, Metric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
 import type { ITopic } from 'aws-cdk-lib/aws-sns';
-import { type Duration, Lazy } from 'aws-cdk-lib/core';
+import { Duration, Lazy } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
-import type { AlarmName, AlarmPlan, Limits } from '../election/monitoring/alarm-table.js';
+import type { AlarmName } from '../election/monitoring/alarm-table.js';
 import { checkWhole, refusal, show } from '../shared/errors.js';
 import { describeWithin } from './description.js';
 import { letAlarmsIn } from './topics.js';
+
+/** The condition of an alarm: its defaults, or the result of the user's tuning. */
+interface Limits {
+  readonly threshold: number;
+  readonly period: Duration;
+  readonly evaluationPeriods: number;
+  readonly datapointsToAlarm: number;
+  readonly treatMissingData: TreatMissingData;
+}
+
+/** An entry in a table of alarms. Each watches one metric: metric math and composite alarms cost more and are harder to diagnose. */
+export interface AlarmSpec extends Limits {
+  readonly metric: Metric;
+  readonly comparison: ComparisonOperator;
+  /** Returns the meaning and the first steps. `when` is the evaluation window in words. Called at synthesis. */
+  readonly describe: (limits: Limits, when: string) => string;
+}
+
+/** Fires when `datapointsToAlarm` of the last `evaluationPeriods` minutes breach the threshold. */
+export const minutes = (datapointsToAlarm: number, evaluationPeriods: number = datapointsToAlarm) => ({
+  period: Duration.minutes(1),
+  evaluationPeriods,
+  datapointsToAlarm,
+});
+
+/** Fires above the threshold. Missing data is healthy. */
+export const above = (threshold: number) => ({
+  comparison: ComparisonOperator.GREATER_THAN_THRESHOLD,
+  threshold,
+  treatMissingData: TreatMissingData.NOT_BREACHING,
+});
+
+/** Fires below the threshold, and when data is missing. */
+export const belowOrMissing = (threshold: number) => ({
+  comparison: ComparisonOperator.LESS_THAN_THRESHOLD,
+  threshold,
+  treatMissingData: TreatMissingData.BREACHING,
+});
 
 /** The settings of an alarm; what is left out keeps its default. */
 export interface AlarmSettings {
@@ -55,27 +93,6 @@ const SETTINGS: ReadonlySet<string> = new Set<keyof AlarmSettings>([
 /** In minutes. */
 const DAY = 1_440;
 
-/** How all alarms of something are set, and single ones of them. */
-export interface AllAlarms<Name extends string> {
-  readonly topic?: ITopic | readonly ITopic[];
-  readonly actions?: IAlarmAction | readonly IAlarmAction[];
-  readonly runbook?: string;
-  readonly alarms?: false | AlarmsSettings<Name>;
-}
-
-/** The settings of one alarm: its own, and for the rest those of all. `false`: it is not wanted. */
-export function settingsOfAlarm<Name extends string>(all: AllAlarms<Name>, name: Name): false | AlarmSettings {
-  const { alarms, topic, actions, runbook } = all;
-  const own: false | undefined | AlarmSettings = alarms === false ? false : alarms?.[name];
-  if (own === false) return false;
-  return {
-    ...own,
-    topic: own?.topic ?? topic,
-    actions: own?.actions ?? actions,
-    runbook: own?.runbook ?? (runbook && `${runbook}${name}`),
-  };
-}
-
 /** Refuses unknown alarms and settings: a misspelt name would leave an alarm as it was, unnoticed. */
 export function checkAlarms(scope: Construct, alarms: object, names: readonly string[]): void {
   for (const [name, settings] of Object.entries(alarms)) {
@@ -93,26 +110,32 @@ export function checkAlarms(scope: Construct, alarms: object, names: readonly st
   }
 }
 
-/**
- * Makes one alarm.
- * @param of what it watches: the beginning of its description
- */
-export function makeAlarm(scope: Construct, name: string, of: string, plan: AlarmPlan, settings: AlarmSettings): Alarm {
-  const limits = limitsOf(scope, name, plan, settings);
+interface AlarmProps {
+  /** The key in the table of alarms and in the user's settings. */
+  readonly name: string;
+  /** The start of the description. */
+  readonly subject: string;
+  readonly spec: AlarmSpec;
+  readonly settings: AlarmSettings;
+}
+
+/** Creates an alarm from its spec and the user's settings. */
+export function makeAlarm(scope: Construct, id: string, { name, subject, spec, settings }: AlarmProps): Alarm {
+  const limits = limitsOf(scope, name, spec, settings);
   const { threshold, evaluationPeriods, datapointsToAlarm, treatMissingData, period } = limits;
   const { severity, runbook, description } = settings;
-  const before = `${severity ? `[${severity}] ` : ''}${of}. `;
+  const before = `${severity ? `[${severity}] ` : ''}${subject}. `;
   const after = runbook ? ` Runbook: ${runbook}` : '';
-  const alarm = new Alarm(scope, `${name.charAt(0).toUpperCase()}${name.slice(1)}`, {
+  const alarm = new Alarm(scope, id, {
     alarmName: settings.name,
-    metric: plain(plan.metric, period),
-    comparisonOperator: plan.comparison,
+    metric: plain(spec.metric, period),
+    comparisonOperator: spec.comparison,
     threshold,
     evaluationPeriods,
     datapointsToAlarm,
     treatMissingData,
     alarmDescription: Lazy.string({
-      produce: () => describeWithin(before, description ?? plan.describe(limits, whenOf(limits)), after),
+      produce: () => describeWithin(before, description ?? spec.describe(limits, whenOf(limits)), after),
     }),
   });
   // The end of an alarm is reported as well.
@@ -131,25 +154,25 @@ function plain({ namespace, metricName, dimensions, statistic }: Metric, period:
   return new Metric({ namespace, metricName, dimensionsMap: dimensions as Record<string, string>, statistic, period });
 }
 
-/** The plan as it was tuned, checked. */
-function limitsOf(scope: Construct, name: string, plan: AlarmPlan, settings: AlarmSettings): Limits {
-  const { threshold, period, evaluationPeriods, treatMissingData } = { ...plan, ...definedOf(settings) };
-  const all = plan.datapointsToAlarm === plan.evaluationPeriods;
-  const most = Math.min(plan.datapointsToAlarm, evaluationPeriods);
+/** The spec as it was tuned, checked. */
+function limitsOf(scope: Construct, name: string, spec: AlarmSpec, settings: AlarmSettings): Limits {
+  const { threshold, period, evaluationPeriods, treatMissingData } = { ...spec, ...definedOf(settings) };
+  const all = spec.datapointsToAlarm === spec.evaluationPeriods;
+  const most = Math.min(spec.datapointsToAlarm, evaluationPeriods);
   const { datapointsToAlarm = all ? evaluationPeriods : most } = settings;
   const what = `alarms.${name}`;
   if (typeof threshold !== 'number' || !Number.isFinite(threshold)) {
     throw refusal(scope, `\`${what}.threshold\` must be a number, but is ${show(threshold)}.`);
   }
-  const minutes = period.toMinutes({ integral: false });
-  if (!Number.isInteger(minutes) || minutes < 1 || minutes > DAY) {
+  const periodMinutes = period.toMinutes({ integral: false });
+  if (!Number.isInteger(periodMinutes) || periodMinutes < 1 || periodMinutes > DAY) {
     throw refusal(
       scope,
       `\`${what}.period\` must be whole minutes, from 1 to ${DAY}, but is ${period.toHumanString()}.`,
     );
   }
-  const longest = minutes < 60 ? DAY : 7 * DAY;
-  checkWhole(scope, `${what}.evaluationPeriods`, evaluationPeriods, 1, Math.floor(longest / minutes));
+  const longest = periodMinutes < 60 ? DAY : 7 * DAY;
+  checkWhole(scope, `${what}.evaluationPeriods`, evaluationPeriods, 1, Math.floor(longest / periodMinutes));
   checkWhole(scope, `${what}.datapointsToAlarm`, datapointsToAlarm, 1, evaluationPeriods);
   return { threshold, period, evaluationPeriods, datapointsToAlarm, treatMissingData };
 }
@@ -161,8 +184,8 @@ function definedOf(settings: AlarmSettings): AlarmSettings {
 
 /** The time that an alarm looks at, as words: `for 5 minutes`, `in 2 of the last 10 minutes`, `within the last hour`. */
 function whenOf({ period, evaluationPeriods, datapointsToAlarm }: Limits): string {
-  const minutes = period.toMinutes();
-  const [count, unit] = minutes % 60 === 0 ? [minutes / 60, 'hour'] : [minutes, 'minute'];
+  const periodMinutes = period.toMinutes();
+  const [count, unit] = periodMinutes % 60 === 0 ? [periodMinutes / 60, 'hour'] : [periodMinutes, 'minute'];
   const span = (number: number) => (number === 1 ? unit : `${number} ${unit}s`);
   if (evaluationPeriods === 1) return `within the last ${span(count)}`;
   if (datapointsToAlarm === evaluationPeriods) return `for ${span(count * evaluationPeriods)}`;

@@ -1,5 +1,14 @@
 /** The grid of a dashboard: rows of widgets that fill its 24 columns. Their contents are read at synthesis. */
-import { Column, GRID_WIDTH, GraphWidget, type GraphWidgetProps, type IWidget, Row } from 'aws-cdk-lib/aws-cloudwatch';
+import {
+  Column,
+  GRID_WIDTH,
+  GraphWidget,
+  type GraphWidgetProps,
+  type IWidget,
+  Row,
+  TextWidget,
+} from 'aws-cdk-lib/aws-cloudwatch';
+import { labelOf } from './metrics.js';
 
 /** The size of a widget. */
 interface Size {
@@ -16,6 +25,12 @@ export const graph =
   (size) =>
     new GraphWidget({ title, leftYAxis: { min: 0, showUnits: false }, ...props, ...size });
 
+/** A Markdown widget. */
+export const text =
+  (markdown: string): Draw =>
+  (size) =>
+    new TextWidget({ markdown, ...size });
+
 /** Widgets side by side, in equal parts of the width or in `parts` of it (`[1, 2]`: a third and two thirds). */
 export function row(height: number, draws: readonly Draw[], parts: readonly number[] = draws.map(() => 1)): Row {
   const whole = parts.reduce((sum, part) => sum + part, 0);
@@ -31,8 +46,22 @@ export function row(height: number, draws: readonly Draw[], parts: readonly numb
   return new Row(...widgets);
 }
 
+/** A table of metrics from lib/names. */
+export type MetricTable = Readonly<Record<string, { readonly label: string }>>;
+
+/** Explains each metric, in two columns. */
+export function legendRow(metrics: MetricTable): Row {
+  const lines = Object.entries(metrics).map(([name, { label }]) => `${labelOf(name)} | ${label}`);
+  const half = Math.ceil(lines.length / 2);
+  const columns = [lines.slice(0, half), lines.slice(half)];
+  return row(
+    7,
+    columns.map((column) => text(['Metric | Meaning', '--- | ---', ...column].join('\n'))),
+  );
+}
+
 /** Rows that are made again at each reading, so that they show what was added after the dashboard was made. */
-export class Board implements IWidget {
+export class LazyRows implements IWidget {
   readonly width = GRID_WIDTH;
   readonly #rows: () => readonly Row[];
   #x = 0;

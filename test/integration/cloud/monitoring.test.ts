@@ -3,7 +3,7 @@
  * what to do; the dashboard is laid out so that it can be read; all can be tuned.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { Duration, type Stack } from 'aws-cdk-lib';
+import { Aws, Duration, type Stack } from 'aws-cdk-lib';
 import { Stats, TextWidget, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
 import { LogGroup } from 'aws-cdk-lib/aws-logs';
@@ -11,7 +11,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { describe, expect, expectTypeOf, test } from 'vitest';
 import { Monitoring, type MonitoringProps } from '../../../lib/cloud/election/monitoring.js';
-import { LeaseTable } from '../../../lib/cloud/index.js';
+import { Cell, type DashboardSettings, LeaseTable, TenureCluster } from '../../../lib/cloud/index.js';
 import { OFFICE_EVENTS } from '../../../lib/names/leadership-events.js';
 import { METRICS, type MetricName } from '../../../lib/names/metrics.js';
 import { type Change, OFFICE_EVENT_SCHEMAS } from '../../../lib/serverless/leadership-event.js';
@@ -519,6 +519,26 @@ describe('the dashboard', () => {
     const without = watch({ dashboard: false });
     expect(without.monitoring.dashboard).toBeUndefined();
     expect(new Synthesised(without.stack).of('AWS::CloudWatch::Dashboard')).toEqual({});
+  });
+});
+
+describe.each<[string, (stack: Stack, dashboard?: DashboardSettings) => unknown]>([
+  ['an election', (stack, dashboard) => new Monitoring(stack, 'Monitoring', { election: 'billing', dashboard })],
+  ['a cluster', (stack, dashboard) => new TenureCluster(stack, 'Shop', { cluster: 'shop', monitoring: { dashboard } })],
+  ['a cell', (stack, dashboard) => new Cell(stack, 'Shop', { cell: 'shop', monitoring: { dashboard } })],
+])('the dashboard of %s', (_, create) => {
+  // Regression: CloudWatch lengthened the period of the cell's graphs, which then showed multiples of the per-minute sums.
+  test('keeps the period of its graphs, and ends with a legend', () => {
+    const stack = makeStack();
+    create(stack);
+    const { periodOverride, widgets } = boardOf(stack);
+    expect(periodOverride).toBe('inherit');
+    expect(widgets.at(-1)!.properties.markdown).toMatch(/^Metric \| Meaning\n/);
+  });
+
+  test('accepts a name that is resolved at deployment, and refuses an invalid one', () => {
+    expect(() => create(makeStack(), { name: `${Aws.STACK_NAME}-tenure` })).not.toThrow();
+    expect(() => create(makeStack(), { name: 'my board' })).toThrow('`dashboard.name` must be letters, digits');
   });
 });
 

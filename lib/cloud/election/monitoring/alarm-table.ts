@@ -3,47 +3,22 @@
  * Each is of one metric: no metric math and no composite, which cost more and say less about where to look.
  */
 
-import { ComparisonOperator, type Metric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
+import { ComparisonOperator, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import { Duration } from 'aws-cdk-lib/core';
 import { waitMs } from '../../../lease/timing.js';
 import { DUTY_RESERVED_MS } from '../../../names/limits.js';
+import { type AlarmSpec, above, belowOrMissing, minutes } from '../../monitoring/alarms.js';
 import type { MonitoredElection } from './monitored-parts.js';
 
-/** The numbers of an alarm, by default or as they were tuned. */
-export interface Limits {
-  readonly threshold: number;
-  readonly period: Duration;
-  readonly evaluationPeriods: number;
-  readonly datapointsToAlarm: number;
-  readonly treatMissingData: TreatMissingData;
-}
-
-/** One alarm. */
-export interface AlarmPlan extends Limits {
-  readonly metric: Metric;
-  readonly comparison: ComparisonOperator;
-  /** What it means, and what to do first; `when` has its limits in words. Read at synthesis. */
-  readonly describe: (limits: Limits, when: string) => string;
-}
-
-const BELOW = ComparisonOperator.LESS_THAN_THRESHOLD;
-const ABOVE = ComparisonOperator.GREATER_THAN_THRESHOLD;
 const TICK_MS = 60_000;
-
-/** What most alarms have in common. Each says for itself what silence means. */
-const MINUTELY = { period: Duration.minutes(1), evaluationPeriods: 5, datapointsToAlarm: 5 };
 
 /** The alarms of an election. `undefined` for one whose metric does not exist here. */
 export const ALARMS = {
-  noLeader: (monitored: MonitoredElection): AlarmPlan => ({
-    ...MINUTELY,
+  noLeader: (monitored: MonitoredElection): AlarmSpec => ({
     metric: monitored.metrics.metricLeaderSeen(),
-    comparison: BELOW,
-    threshold: 1,
-    evaluationPeriods: minutesToRecover(monitored),
-    datapointsToAlarm: minutesToRecover(monitored),
     // Silence is the worst case: no process runs that could report a leader.
-    treatMissingData: TreatMissingData.BREACHING,
+    ...belowOrMissing(1),
+    ...minutes(minutesToRecover(monitored)),
     describe: (_, when) =>
       `${monitored.mode === 'scheduled' ? 'Nobody has done the duty' : 'Nobody has been seen to lead'} ${when}: longer than a death ` +
       'notice, a vacancy event or the minute tick take to bring in a new leader, so all of them failed, or no candidate runs. ' +
@@ -53,18 +28,15 @@ export const ALARMS = {
       'throttled, malformed record); their logs name the error. Also rings once after a first deployment, until the first tick.',
   }),
 
-  flapping: (monitored: MonitoredElection): AlarmPlan => ({
-    ...MINUTELY,
+  flapping: (monitored: MonitoredElection): AlarmSpec => ({
     metric: monitored.metrics.metricElections({ period: Duration.hours(1) }),
-    comparison: ABOVE,
     // Without faults the leader never changes (protocol, L3). A deployment or a bad host costs one or two elections; more
     // than one in ten minutes is a pattern. Duty elects once a minute by design: there the alarm is off unless asked for.
-    threshold: 5,
+    // Without faults there are no elections.
+    ...above(5),
     period: Duration.hours(1),
     evaluationPeriods: 1,
     datapointsToAlarm: 1,
-    // Without faults there are no elections.
-    treatMissingData: TreatMissingData.NOT_BREACHING,
     describe: ({ threshold }, when) =>
       `More than ${threshold} leaders were elected ${when}, relays left out: leaders are lost or give up again and ` +
       `again, and each change may cost a lease (${monitored.timings.leaseMs} ms) without a leader. ` +
@@ -73,17 +45,15 @@ export const ALARMS = {
       "or failed its health check; the leader's log says which. revoked: its task was stopped; see the events of the ECS service.",
   }),
 
-  marginTooSmall: (monitored: MonitoredElection): AlarmPlan => ({
-    ...MINUTELY,
+  marginTooSmall: (monitored: MonitoredElection): AlarmSpec => ({
     metric: monitored.metrics.metricLeaseLeft(),
-    comparison: BELOW,
     // A heartbeat that is sent later than this may be answered when the leader has stepped down already. One lost
     // heartbeat alone leaves more, by the sum that the timings are checked with; two in ten minutes are no accident.
+    comparison: ComparisonOperator.LESS_THAN_THRESHOLD,
     threshold: monitored.timings.stepDownMs + monitored.timings.requestTimeoutMs,
-    evaluationPeriods: 10,
-    datapointsToAlarm: 2,
     // Without heartbeats there is no margin to judge: short duties send none, and another alarm watches for a missing leader.
     treatMissingData: TreatMissingData.NOT_BREACHING,
+    ...minutes(2, 10),
     describe: ({ threshold }, when) =>
       `Heartbeats were sent with less than ${threshold} ms of the lease left, ${when}. At ${monitored.timings.stepDownMs} ms ` +
       'the leader steps down: one more slow answer costs it the office. ' +
@@ -93,19 +63,17 @@ export const ALARMS = {
       `choose a longer lease than ${monitored.timings.leaseMs} ms.`,
   }),
 
-  noStandby: (monitored: MonitoredElection): AlarmPlan =>
+  noStandby: (monitored: MonitoredElection): AlarmSpec =>
     monitored.functions.standbyCounter ? nobodyInLine(monitored) : tooFewSigns(monitored),
 
-  noTick: (monitored: MonitoredElection): AlarmPlan | undefined =>
+  noTick: (monitored: MonitoredElection): AlarmSpec | undefined =>
     monitored.functions.heartbeaters.length === 0
       ? undefined
       : {
-          ...MINUTELY,
           metric: monitored.metrics.metricTicks(),
-          comparison: BELOW,
-          threshold: 1,
           // Silence is what this alarm is about: a tick that does not come emits nothing.
-          treatMissingData: TreatMissingData.BREACHING,
+          ...belowOrMissing(1),
+          ...minutes(5),
           describe: (_, when) =>
             `No minute tick woke a heartbeater ${when}. The leader may go on until its invocation ends (15 minutes at most), ` +
             'but there is no relay, no duty begins, and nothing makes up for a lost notice or event. ' +
@@ -116,21 +84,17 @@ export const ALARMS = {
             'Also rings once after a first deployment, until the first tick.',
         },
 
-  deadLetters: (monitored: MonitoredElection): AlarmPlan | undefined =>
+  deadLetters: (monitored: MonitoredElection): AlarmSpec | undefined =>
     monitored.queues.deadLetters && {
-      ...MINUTELY,
       metric: monitored.queues.deadLetters.metricApproximateNumberOfMessagesVisible({
         period: Duration.minutes(1),
         statistic: 'Maximum',
         label: 'Dead letters',
       }),
-      comparison: ABOVE,
-      threshold: 0,
-      // At once, and until the queue is empty: every dead letter is a message that was not handled.
-      evaluationPeriods: 1,
-      datapointsToAlarm: 1,
       // SQS stops reporting on a queue that nobody has used for hours.
-      treatMissingData: TreatMissingData.NOT_BREACHING,
+      ...above(0),
+      // At once, and until the queue is empty: every dead letter is a message that was not handled.
+      ...minutes(1),
       describe: () =>
         'Something could not be read, delivered or handled, and was put aside. The election goes on without it, and the alarm ' +
         'rings until the queue is empty. ' +
@@ -140,16 +104,12 @@ export const ALARMS = {
         'Fix the cause. Notices and events are out of date by then: delete them. Messages are lost after two weeks.',
     },
 
-  termFell: (monitored: MonitoredElection): AlarmPlan => ({
-    ...MINUTELY,
+  termFell: (monitored: MonitoredElection): AlarmSpec => ({
     metric: monitored.metrics.metricTermFell(),
-    comparison: ABOVE,
-    threshold: 0,
-    // At once, and visible for an hour: a candidate that sees it reports it once.
-    evaluationPeriods: 60,
-    datapointsToAlarm: 1,
     // While the term has not fallen, nothing is reported.
-    treatMissingData: TreatMissingData.NOT_BREACHING,
+    ...above(0),
+    // At once, and visible for an hour: a candidate that sees it reports it once.
+    ...minutes(1, 60),
     describe: () =>
       'The term went back: the table was restored, replaced or edited. The term is the fencing token, so new leaders may use ' +
       'tokens that were used before: items with a higher stamp refuse the writes of the true leader, and old writers may pass ' +
@@ -159,19 +119,17 @@ export const ALARMS = {
       `--expression-attribute-values '{":t":{"N":"..."}}'. The leader steps down, and a new one follows within a lease. ` +
       'The cause is in CloudTrail: RestoreTable..., UpdateItem.',
   }),
-} as const satisfies Record<string, (monitored: MonitoredElection) => AlarmPlan | undefined>;
+} as const satisfies Record<string, (monitored: MonitoredElection) => AlarmSpec | undefined>;
 
 /** The name of an alarm. When each rings and what it means is in [operating](../../../docs/operating.md). */
 export type AlarmName = keyof typeof ALARMS;
 
 /** No standby, where candidates are on a roster: a function that is not a candidate itself counts them. */
-const nobodyInLine = (monitored: MonitoredElection): AlarmPlan => ({
-  ...MINUTELY,
+const nobodyInLine = (monitored: MonitoredElection): AlarmSpec => ({
   metric: monitored.metrics.metricStandbys(),
-  comparison: BELOW,
-  threshold: 1,
   // Silence: the roll call does not run, or cannot read the roster. Then no standby is known.
-  treatMissingData: TreatMissingData.BREACHING,
+  ...belowOrMissing(1),
+  ...minutes(5),
   describe: ({ threshold }, when) =>
     `Fewer than ${threshold} candidates stood by on the roster, ${when}. Somebody may lead and all may look well, but when ` +
     `that leader dies no candidate in the line of succession can take over${
@@ -184,14 +142,12 @@ const nobodyInLine = (monitored: MonitoredElection): AlarmPlan => ({
 });
 
 /** No standby, where candidates are counted by their own signs of life. */
-const tooFewSigns = (monitored: MonitoredElection): AlarmPlan => ({
-  ...MINUTELY,
+const tooFewSigns = (monitored: MonitoredElection): AlarmSpec => ({
   metric: monitored.metrics.metricCandidates(),
-  comparison: BELOW,
-  threshold: 2,
   // Five of five: an invocation that takes over as a relay gives its sign of life a minute late.
   // Silence: no candidate gave a sign of life, not even the leader. So there is no standby either.
-  treatMissingData: TreatMissingData.BREACHING,
+  ...belowOrMissing(2),
+  ...minutes(5),
   describe: ({ threshold }, when) =>
     `Fewer than ${threshold} candidates gave a sign of life a minute, ${when}. Somebody may lead and all may look well, ` +
     'but when that leader dies no candidate can take over. If noTick rings too, start there. ' +

@@ -5,23 +5,20 @@
 
 import {
   type Alarm,
-  AlarmStatusWidget,
   type CfnAlarm,
   Color,
   type HorizontalAnnotation,
-  type Row,
   SingleValueWidget,
   type SingleValueWidgetProps,
   Stats,
-  TextWidget,
 } from 'aws-cdk-lib/aws-cloudwatch';
 import { Duration } from 'aws-cdk-lib/core';
-import { METRICS, type MetricName } from '../../../names/metrics.js';
+import { METRICS } from '../../../names/metrics.js';
+import type { DashboardContent } from '../../monitoring/monitor.js';
 import { type Draw, graph, row } from '../../monitoring/widgets.js';
 import type { AlarmName } from './alarm-table.js';
 import { changesOfLeader, leadsNow } from './changes.js';
 import { functionRows, queueGraphs, tableRow } from './health.js';
-import { wordsOf } from './metrics.js';
 import type { MonitoredElection } from './monitored-parts.js';
 
 const number =
@@ -29,36 +26,34 @@ const number =
   (size) =>
     new SingleValueWidget({ title, ...props, ...size });
 
-/** All rows. `alarms` are the existing ones. */
-export function rowsOf(
+/** Builds the dashboard. `alarms` are those that were created; their thresholds are drawn on the graphs. */
+export function electionDashboard(
   monitored: MonitoredElection,
   alarms: Readonly<Partial<Record<AlarmName, Alarm>>>,
-): readonly Row[] {
+): DashboardContent {
   const { changes } = monitored;
-  const shown = Object.values(alarms);
-  return [
-    row(2, [header(monitored)]),
-    ...(shown.length > 0
-      ? [row(3, [(size) => new AlarmStatusWidget({ title: 'Alarms', alarms: shown, ...size })])]
-      : []),
-    row(3, now(monitored)),
-    ...(changes ? [row(6, [leadsNow(monitored, changes), changesOfLeader(monitored, changes)], [1, 2])] : []),
-    row(6, theElection(monitored)),
-    row(6, heartbeats(monitored, alarms)),
-    row(6, [trouble(monitored), ...queueGraphs(monitored)]),
-    ...functionRows(monitored),
-    ...tableRow(monitored),
-    row(7, meanings()),
-  ];
+  return {
+    header: header(monitored),
+    rows: [
+      row(3, now(monitored)),
+      ...(changes ? [row(6, [leadsNow(monitored, changes), changesOfLeader(monitored, changes)], [1, 2])] : []),
+      row(6, theElection(monitored)),
+      row(6, heartbeats(monitored, alarms)),
+      row(6, [trouble(monitored), ...queueGraphs(monitored)]),
+      ...functionRows(monitored),
+      ...tableRow(monitored),
+    ],
+    metrics: METRICS,
+  };
 }
 
-function header({ election, mode, timings: { leaseMs, renewMs, stepDownMs }, table }: MonitoredElection): Draw {
+function header({ election, mode, timings: { leaseMs, renewMs, stepDownMs }, table }: MonitoredElection): string {
   const leads = mode === 'scheduled' ? 'one candidate works each minute' : 'one candidate leads at all times';
-  const text =
+  return (
     `# Tenure: election ${election}\n` +
     `Mode ${mode}: ${leads}. Lease ${leaseMs} ms, a heartbeat every ${renewMs} ms, step-down ${stepDownMs} ms before the end.` +
-    (table ? ` Record: table \`${table.tableName}\`, pk \`election#${election}\`.` : '');
-  return (size) => new TextWidget({ markdown: text, ...size });
+    (table ? ` Record: table \`${table.tableName}\`, pk \`election#${election}\`.` : '')
+  );
 }
 
 /** Four numbers. Each has its own time range, so that an old value is not taken for the present. */
@@ -148,15 +143,5 @@ function trouble({ metrics }: MonitoredElection): Draw {
       metrics.metricMalformed(),
       metrics.metricTermFell({ color: Color.RED }),
     ],
-  });
-}
-
-/** What the metrics mean, in the words of the table of metrics. */
-function meanings(): readonly Draw[] {
-  const names = Object.keys(METRICS) as MetricName[];
-  const half = Math.ceil(names.length / 2);
-  return [names.slice(0, half), names.slice(half)].map((some) => (size) => {
-    const lines = some.map((name) => `${wordsOf(name)} | ${METRICS[name].label}`);
-    return new TextWidget({ markdown: ['Metric | What it says', '--- | ---', ...lines].join('\n'), ...size });
   });
 }

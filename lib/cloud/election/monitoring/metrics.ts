@@ -1,23 +1,19 @@
 /** The metrics of one election, from the same table that the functions use to emit them: one method for each. */
 
-import { Metric, type MetricOptions } from 'aws-cdk-lib/aws-cloudwatch';
-import { Duration } from 'aws-cdk-lib/core';
-import { Construct } from 'constructs';
-import { METRIC_DIMENSION, METRIC_NAMESPACE, METRICS, type MetricName } from '../../../names/metrics.js';
+import type { Metric, MetricOptions } from 'aws-cdk-lib/aws-cloudwatch';
+import { METRIC_DIMENSION, METRICS, type MetricName } from '../../../names/metrics.js';
+import { tenureMetric } from '../../monitoring/metrics.js';
+import { Monitor } from '../../monitoring/monitor.js';
+import type { AlarmName } from './alarm-table.js';
 
 /** A metric of the table without a method, or a method without a metric, does not compile. */
 type MetricMethods = { [Name in MetricName as `metric${Name}`]: (options?: MetricOptions) => Metric };
-
-/** `TimeWithoutLeader` as words, for legends and titles: `Time without leader`. */
-export function wordsOf(name: string): string {
-  return name.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-}
 
 /**
  * The metrics of an election in CloudWatch. Every method takes the options of a CloudWatch metric. By default, the
  * period is a minute, and the statistic the one that suits the metric. The namespace and the dimension are fixed.
  */
-export abstract class ElectionMetrics extends Construct implements MetricMethods {
+export abstract class ElectionMetrics extends Monitor<AlarmName> implements MetricMethods {
   /** The election that is watched. */
   abstract readonly election: string;
 
@@ -27,15 +23,8 @@ export abstract class ElectionMetrics extends Construct implements MetricMethods
    * monitoring.metric('FailoverTime', { period: Duration.hours(1) })
    */
   metric(name: MetricName, options: MetricOptions = {}): Metric {
-    return new Metric({
-      statistic: METRICS[name].statistic,
-      period: Duration.minutes(1),
-      label: wordsOf(name),
-      ...options,
-      namespace: METRIC_NAMESPACE,
-      metricName: name,
-      dimensionsMap: { [METRIC_DIMENSION]: this.election },
-    });
+    const dimensions = { [METRIC_DIMENSION]: this.election };
+    return tenureMetric(name, dimensions, { statistic: METRICS[name].statistic, ...options });
   }
 
   /** 1 if a candidate led or saw a leader within the minute, 0 if those that looked saw none. */
