@@ -14,7 +14,7 @@ import { type Cli, test } from './cli.js';
 
 const LEASE = ['--lease', '20s'];
 
-/** An elections table that no other test uses, a ZooKeeper to import from, and the command line with TENURE_TABLE. */
+/** Creates a private elections table and a ZooKeeper to import from, and points the CLI at the table. */
 async function setUp(cli: Cli) {
   const { client, tableName, endpoint } = await freshTable();
   const source = await startGateway(zookeeperProtocol, { leaseMs: 20_000, zookeeper: { port: 0 } });
@@ -104,7 +104,7 @@ test('the elections table may be missing, or forbidden to the caller', async ({ 
   expect(later).toMatchObject({ code: 0, err: '' });
 });
 
-/** Answers requests for one table as IAM does, and forwards the others to the engine. */
+/** Denies requests for one table as IAM would, and forwards the others to the engine. */
 async function denyingProxy(endpoint: string, tableName: string): Promise<string> {
   const server = createServer(async (request, response) => {
     const body = await text(request);

@@ -1,4 +1,4 @@
-/** What operators do to a cell, on a table, as ZooKeeper's clients see it. */
+/** The cell maintenance commands, as ZooKeeper clients experience them. */
 import { PutItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { openCell } from '../../../lib/cell/options.js';
@@ -40,7 +40,7 @@ const ask = (client: WireClient, request: Request) =>
 const create = (client: WireClient, path: string, mode = 0, data = '') =>
   ask(client, { ask: 'create', path, data, acl: [[31, 'world', 'anyone']], mode });
 
-test('upgrade waits for the last older gateway, and keeps it out afterwards', async () => {
+test('upgrade is refused while an older gateway runs, and locks older gateways out afterwards', async () => {
   expect(await cell('upgrade --cell old')).toMatchObject(failure('There is no cell "old"'));
   const listener = { events() {}, sessionLost() {}, hangUp() {} };
   const use = {
@@ -59,7 +59,7 @@ test('upgrade waits for the last older gateway, and keeps it out afterwards', as
   await expect(open()).rejects.toMatchObject({ code: 'NewerFormat' });
 });
 
-test("a client that fills the tree gets ZooKeeper's code, and can make room", async () => {
+test("a client that exceeds the quota gets ZooKeeper's error code, and can free space", async () => {
   const client = await WireClient.connect(await serve('full'));
   const data = 'x'.repeat(400_000);
   await create(client, '/a', 0, data);
@@ -69,7 +69,7 @@ test("a client that fills the tree gets ZooKeeper's code, and can make room", as
   expect((await create(client, '/b', 0, data)).error).toBe(0);
 });
 
-test('after a restore no zxid, session id or sequence number comes again, and the sessions have ended', async () => {
+test('restore ends all sessions, and no zxid, session id or sequence number repeats', async () => {
   const [lost, backup] = await Promise.all([freshTable(), freshTable()]);
   const before = await serve('shop', lost);
   const holder = await WireClient.connect(before);

@@ -1,7 +1,4 @@
-/**
- * The command line as its users have it: built as it ships, and run by node as a process of its own. Whatever was started
- * is killed when the test ends, and what the commands left behind is seen.
- */
+/** Runs the built CLI as a child process. Every process is killed when its test ends. */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,7 +19,7 @@ export interface Ended {
 /** The built program. */
 export const PROGRAM = built('bin/tenure.ts');
 
-/** One call of `tenure`, under way. */
+/** A running `tenure` process. */
 export class Tenure extends Subprocess {
   readonly ended: Promise<Ended> = this.closed.then((exit) => ({ ...exit, out: this.out, err: this.err }));
 
@@ -69,12 +66,12 @@ export class Cli {
     return this.start(args, { input: '', ...options }).ended;
   }
 
-  /** The same in this process, without input: cheaper, for what it says. */
+  /** Runs the CLI in this process, without input. Faster, when only the output matters. */
   ask(args: readonly string[], tableName = this.scene.table.tableName): Promise<Said> {
     return tenure(...args, '--table', tableName, '--endpoint', this.scene.table.endpoint);
   }
 
-  /** A file of this test. */
+  /** A path in this test's temporary folder. */
   file(name: string): string {
     return join(this.#folder, name);
   }
@@ -87,7 +84,7 @@ export const test = staged.extend<{ stream: boolean; cli: Cli }>({
   },
 });
 
-/** The lines of a file; none while it is not there. */
+/** The lines of a file, or none if it does not exist. */
 export function linesOf(file: string): string[] {
   try {
     return readFileSync(file, 'utf8').split('\n').filter(Boolean);
@@ -96,7 +93,7 @@ export function linesOf(file: string): string[] {
   }
 }
 
-/** Whether the process runs: what has ended and was not yet waited for does not. */
+/** Whether the process is running. A zombie is not. */
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);

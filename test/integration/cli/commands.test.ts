@@ -1,4 +1,4 @@
-/** The other commands, right and wrong: what they print, their JSON, and how they end. */
+/** The election and table commands: their text, JSON and exit codes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CreateTableCommand,
@@ -16,14 +16,14 @@ import { tenure } from './in-process.js';
 
 const json = (text: string) => JSON.parse(text);
 const linesOfJson = (text: string) => text.trim().split('\n').filter(Boolean).map(json);
-/** A leader of this process, patient with a noisy machine. */
+/** An in-process leader, with timings that tolerate a busy machine. */
 const lead = async (scene: Scene, options: object = {}) => {
   const candidate = scene.candidate({ ...OUTSIDE, id: 'ada', value: { at: '10.0.0.7' }, ...options });
   return { candidate, leadership: await candidate.lead() };
 };
 
 describe.concurrent('commands', () => {
-  test('what is unknown ends with 2 and a suggestion', async ({ cli }) => {
+  test('an unknown command or option exits with 2 and a suggestion', async ({ cli }) => {
     const [wrong, version] = await Promise.all([['statsu'], ['--version']].map((args) => cli.run(args)));
     const calls = [['help', 'status'], ['status', '--tabel', 'x'], [], ['revoke', 'x']];
     const [help, option, nothing, noTerm] = await Promise.all(calls.map((args) => tenure(...args)));
@@ -50,7 +50,7 @@ describe.concurrent('commands', () => {
     expect(asJson.leaseLeftMs).toBeGreaterThan(0);
     expect(asJson.leaseLeftMs).toBeLessThanOrEqual(30_000);
     await leadership.resign({ to: 'ben' });
-    // The changes are shown only where the stream was read in time: a busy machine is asked again.
+    // Changes appear only if the stream is read in time, so poll.
     const vacant = await until('the changes', async () => {
       const shown = await cli.ask(['status', scene.name]);
       return shown.out.includes('ada resigned') ? shown : undefined;
@@ -69,7 +69,7 @@ describe.concurrent('commands', () => {
     expect(changes.map(({ type }: { type: string }) => type)).toEqual(['Leader Elected', 'Leader Resigned']);
   });
 
-  test('status: a leader that is silent is said to be so', async ({ cli, scene }) => {
+  test('status: reports a leader whose lease has expired', async ({ cli, scene }) => {
     const long = { N: `${Date.now() - 60_000}` };
     await scene.dead({ acquiredAt: long, renewedAt: long });
     const { out, code } = await cli.ask(['status', scene.name]);
@@ -79,7 +79,7 @@ describe.concurrent('commands', () => {
     expect(json((await cli.ask(['status', scene.name, '--json'])).out).state).toBe('silent');
   });
 
-  test('ls, status and watch of all: each election of the table, and no other item', async ({ cli, scene }) => {
+  test('ls, status and watch without a name show every election, and no other item', async ({ cli, scene }) => {
     const table = await freshTable(undefined, { stream: true });
     const env = { TENURE_TABLE: table.tableName };
     const none = await cli.run(['ls'], { env });
@@ -102,7 +102,7 @@ describe.concurrent('commands', () => {
     await until('both', () => linesOfJson(watch.out).length === 2);
     watch.kill('SIGINT');
     expect((await watch.ended).code).toBe(0);
-    // One that cannot be read hides no other.
+    // A malformed record does not hide the others.
     await table.put('broken', { ...item, term: { S: 'one' } });
     const broken = await cli.ask(['ls'], table.tableName);
     expect(broken.code).toBe(1);
@@ -110,7 +110,7 @@ describe.concurrent('commands', () => {
     expect(broken.err).toContain('`term` must be');
   });
 
-  test('watch: a line for each change of office', async ({ cli, scene }) => {
+  test('watch: prints a line for each leadership change', async ({ cli, scene }) => {
     const watch = cli.start(['watch', scene.name]);
     const programs = cli.start(['watch', scene.name, '--json']);
     await watch.says('no leader has been elected yet', 'out');
@@ -128,7 +128,7 @@ describe.concurrent('commands', () => {
     expect(states.at(-1)).toBe('vacant');
   });
 
-  test('challenge and resign: the leader gives the office up', async ({ cli, scene }) => {
+  test('challenge and resign: the leader steps down', async ({ cli, scene }) => {
     const nobody = await cli.ask(['challenge', scene.name]);
     expect(nobody.code).toBe(3);
     const { candidate, leadership } = await lead(scene, { leaseMs: 6_000, renewMs: 1_000, requestTimeoutMs: 1_000 });
@@ -140,10 +140,7 @@ describe.concurrent('commands', () => {
     expect(candidate.seen('challenged')[0]!.challenger.why).toBe('deploy');
   });
 
-  test('transfer: the leader gives the office up in favour of a candidate of the operator’s choice', async ({
-    cli,
-    scene,
-  }) => {
+  test('transfer: the chosen candidate takes over', async ({ cli, scene }) => {
     const to = (id: string, ...more: string[]) => cli.ask(['transfer', scene.name, '--to', id, ...more]);
     expect((await to('ben')).code).toBe(3); // nobody leads
     expect((await cli.ask(['transfer', scene.name])).code).toBe(2);
@@ -172,7 +169,7 @@ describe.concurrent('commands', () => {
     await Promise.all(standing);
   });
 
-  test('transfer: a leader that does not answer is waited for only so long; asked again, the later wish counts', async ({
+  test('transfer: times out on an unresponsive leader, and a later request replaces the earlier one', async ({
     cli,
     scene,
   }) => {
@@ -187,10 +184,7 @@ describe.concurrent('commands', () => {
     expect((await cli.ask(['status', scene.name])).out).toContain('; in favour of cleo');
   });
 
-  test('challenge: one that does not answer is waited for only so long, and may be asked again', async ({
-    cli,
-    scene,
-  }) => {
+  test('challenge: times out on an unresponsive leader, and can be repeated', async ({ cli, scene }) => {
     await scene.dead();
     const first = await cli.run(['challenge', scene.name, '--why', 'deploy']);
     expect(first.code).toBe(0);
@@ -206,7 +200,7 @@ describe.concurrent('commands', () => {
     expect(long.code).toBe(2);
   });
 
-  test('revoke: the term named, asked about, and the proof of death later', async ({ cli, scene }) => {
+  test('revoke: needs the right term and a confirmation, and accepts --dead later', async ({ cli, scene }) => {
     await scene.dead();
     const unasked = await cli.run(['revoke', scene.name, '--term', '1']);
     expect(unasked.code).toBe(2);
@@ -226,12 +220,12 @@ describe.concurrent('commands', () => {
     expect((await scene.item())?.dead?.BOOL).toBe(true);
   });
 
-  test('history: the changes of office, in order and once each', async ({ cli, scene }) => {
+  test('history: lists each leadership change once, in order', async ({ cli, scene }) => {
     const none = await cli.ask(['history', scene.name]);
     expect(none.code).toBe(0);
     expect(none.err).toContain('has no leadership change');
     const one = await lead(scene);
-    await one.leadership.proclaim('beat'); // heartbeats are no changes of office
+    await one.leadership.proclaim('beat'); // heartbeats are not leadership changes
     await one.leadership.resign();
     const two = await lead(scene, { id: 'ben' });
     await cli.ask(['revoke', scene.name, '--term', '2', '--yes', '--dead']);
@@ -250,11 +244,11 @@ describe.concurrent('commands', () => {
     await two.leadership.resign();
   });
 
-  // Caught: a reader of the stream that follows a leader's heartbeats for ever.
-  test('history ends although a leader goes on', async ({ cli, scene }) => {
+  // Regression: the stream reader followed a leader's heartbeats forever.
+  test('history: finishes while a leader keeps writing', async ({ cli, scene }) => {
     const leadership = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
     const history = cli.run(['history', scene.name]);
-    // Each proclamation is a heartbeat. Timings as quick as this would leave a request no time for its answer.
+    // Proclaiming acts as a heartbeat. A real heartbeat period this short would make requests time out.
     for (let n = 0; !(await Promise.race([history, sleep(50)])); n += 1) await leadership.proclaim(n);
     const { code, out } = await history;
     expect(code).toBe(0);
@@ -262,10 +256,7 @@ describe.concurrent('commands', () => {
     await leadership.resign();
   });
 
-  test('table create: made, left as it is, and its stream turned on; history says so where it is off', async ({
-    cli,
-    scene,
-  }) => {
+  test('table create: is idempotent, and --stream enables the stream that history needs', async ({ cli, scene }) => {
     const tableName = `${scene.table.tableName}-made`;
     const client = engineClient(scene.table.endpoint);
     const env = { TENURE_TABLE: tableName };
@@ -287,7 +278,7 @@ describe.concurrent('commands', () => {
     client.destroy();
   });
 
-  test('table create --tasks: a table of its own, with the index that a workforce needs', async ({ cli, scene }) => {
+  test('table create --tasks: creates a separate table with the index of open tasks', async ({ cli, scene }) => {
     const tableName = `${scene.table.tableName}-work`;
     const client = engineClient(scene.table.endpoint);
     for (let times = 0; times < 2; times += 1) {
@@ -301,7 +292,7 @@ describe.concurrent('commands', () => {
     client.destroy();
   });
 
-  test('what is missing is said, with what to do about it', async ({ cli, scene }) => {
+  test('a bad endpoint, Region or credentials get an error with advice', async ({ cli, scene }) => {
     const unreachable = await tenure('status', scene.name, '--endpoint', 'http://127.0.0.1:1');
     expect(unreachable.code).toBe(1);
     expect(unreachable.err).toContain('http://127.0.0.1:1 cannot be reached');
@@ -325,12 +316,12 @@ describe.concurrent('commands', () => {
     expect(noKeys.code).toBe(1);
     expect(noKeys.err).toContain('AWS_PROFILE');
     for (const { err } of [unreachable, noRegion, noKeys]) expect(err).not.toContain('    at ');
-    // An engine on this machine needs neither.
+    // A local engine needs neither.
     const here = await cli.run(['ls', '--endpoint', scene.table.endpoint], { env: bare });
     expect(here.code).toBe(0);
   });
 
-  test('a table with another key is recognised by every command that needs one', async ({ cli, scene }) => {
+  test('every command recognises a table with the wrong key schema', async ({ cli, scene }) => {
     const client = engineClient(scene.table.endpoint);
     const tableName = `${scene.table.tableName}-of-others`;
     await client.send(
@@ -352,7 +343,7 @@ describe.concurrent('commands', () => {
     client.destroy();
   });
 
-  test('what is wrong with a command line is said in its own words', async ({ cli }) => {
+  test('usage errors name the offending flag', async ({ cli }) => {
     const lines: readonly (readonly [string, RegExp])[] = [
       ['ls --table a/b', /--table must be the name of a table .* but is "a\/b"/],
       ['run billing node worker.js --port 80', /Put the command and its flags after --/],
@@ -368,7 +359,7 @@ describe.concurrent('commands', () => {
     expect((await cli.run(['ls'], { env })).err).toContain('There is no AWS profile "nobody"');
   });
 
-  test('a reader that goes away ends it quietly', async ({ cli, scene }) => {
+  test('exits quietly when its output pipe closes', async ({ cli, scene }) => {
     const { leadership } = await lead(scene);
     const watch = cli.start(['watch', scene.name]);
     await watch.says('ada leads', 'out');
@@ -379,7 +370,7 @@ describe.concurrent('commands', () => {
   });
 });
 
-/** An election's record as it stands in a table. */
+/** A valid election item. */
 async function template(scene: Scene) {
   await scene.dead();
   return (await scene.item())!;

@@ -1,4 +1,4 @@
-/** Completion: a real bash asks the real program; for the other shells, the script and what it is answered. */
+/** Completion in a real bash, and the scripts for the other shells. See also shells.test.ts. */
 import { execFile } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -10,7 +10,7 @@ import { tenure } from './in-process.js';
 
 const exec = promisify(execFile);
 
-/** A bash that has `tenure` in its PATH, and its completion; what it offers for a line whose last word is being written. */
+/** Sets up bash with `tenure` and its completion script. Returns a function that completes the last of its words. */
 async function bash(cli: Cli): Promise<(...words: string[]) => Promise<string[]>> {
   const folder = cli.file('.');
   writeFileSync(`${folder}/tenure`, `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' "$@"\n`, { mode: 0o755 });
@@ -32,7 +32,7 @@ describe.concurrent('completion', () => {
   test('bash: commands, options, choices, names of elections', async ({ cli, scene }) => {
     await scene.dead();
     const offers = await bash(cli);
-    // Each line starts a shell and the program: they are asked side by side.
+    // Each case starts a shell and the CLI, so they run in parallel.
     const lines: [string[], (found: string[]) => void][] = [
       [['re'], (found) => expect(found).toEqual(['resign', 'revoke'])],
       [['run', '--on'], (found) => expect(found).toEqual(['--once', '--on-lost'])],
@@ -44,11 +44,11 @@ describe.concurrent('completion', () => {
       [['table', ''], (found) => expect(found).toContain('create')],
     ];
     await Promise.all(lines.map(async ([words, check]) => check(await offers(...words))));
-    // What a busy machine finds too late is not offered: it is asked again.
+    // Names are omitted if a busy machine is too slow, so poll.
     await until('the name', async () => (await offers('status', 'office-')).includes(scene.name));
   });
 
-  test('bash: the standbys of the election in which the office is transferred', async ({ cli, scene }) => {
+  test('bash: standbys for transfer --to', async ({ cli, scene }) => {
     const listed = { leaseMs: 6_000, renewMs: 1_000, requestTimeoutMs: 1_000, succession: 'seniority' as const };
     const [ada, ben] = ['ada', 'ben'].map((id) => scene.candidate({ ...listed, id }));
     const stop = new AbortController();
@@ -68,20 +68,20 @@ describe.concurrent('completion', () => {
     await Promise.all(standing);
   });
 
-  test('what a user has written is never run as a command', async ({ cli }) => {
+  test('typed text is never executed', async ({ cli }) => {
     const offers = await bash(cli);
     await offers('status', `$(touch ${cli.file('victim')})`, '');
     expect(existsSync(cli.file('victim'))).toBe(false);
   });
 
-  test.for(['zsh', 'fish', 'powershell'])('%s: a script that asks the program', async (shell) => {
+  test.for(['zsh', 'fish', 'powershell'])('%s: the script calls tenure complete', async (shell) => {
     const { code, out } = await tenure('completion', shell);
     expect(code).toBe(0);
     expect(out).toMatch(/\bcomplete \S*--/);
     expect(out).toContain('tenure');
   });
 
-  test('another shell is refused with those that are known', async () => {
+  test('an unknown shell is refused, with the supported ones', async () => {
     const { code, err } = await tenure('completion', 'tcsh');
     expect(code).toBe(2);
     expect(err).toContain('bash, zsh, fish, powershell');

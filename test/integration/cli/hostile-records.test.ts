@@ -1,6 +1,6 @@
 /**
- * Whatever one candidate writes into the table: the commands that show it end in order, show text alone, show it briefly, and
- * show the other elections as ever. The table is a server of the test's own, because no engine would take all of this.
+ * Whatever a candidate writes to the table, the commands exit cleanly, print only bounded plain text, and still show
+ * the other elections. The table is a mock server, because no engine would accept all of these items.
  */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -13,9 +13,9 @@ import { spoilt, texts, UNSEEN } from '../../support/hostile.js';
 import { tenure } from './in-process.js';
 
 const SEED = Number(process.env.TENURE_SEED ?? Math.floor(Math.random() * 2 ** 31));
-/** Each runs a command; the seed is another each time. */
+/** Each run executes commands, so there are few, and the seed varies instead. */
 const RUNS = 30;
-/** Of a whole answer to one hostile record among others. */
+/** The limit on a command's output with one hostile record. */
 const MOST_CHARS = 20_000;
 const record = (): Item => ({
   format: { N: '1' },
@@ -36,7 +36,7 @@ let server: Server;
 let evil: Item = {};
 let evilName = 'evil';
 
-/** What DynamoDB would answer. */
+/** A mock DynamoDB response. */
 function answer(operation: string | undefined): object {
   const item = { pk: { S: `election#${evilName}` }, sk: { S: 'leader' }, ...evil };
   const other = { pk: { S: 'election#healthy' }, sk: { S: 'leader' }, ...record() };
@@ -70,7 +70,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-/** Runs the command line here, and returns all that it wrote. */
+/** Runs the CLI in this process, and returns all of its output. */
 async function run(...args: string[]): Promise<string> {
   const { port } = server.address() as AddressInfo;
   const { out, err } = await tenure(...args, '--endpoint', `http://127.0.0.1:${port}`);
@@ -83,7 +83,7 @@ const check = (said: string, most = MOST_CHARS) => {
   expect(said.length).toBeLessThan(most);
 };
 
-test('ls and status of a table: a hostile record is shown as text, or reported, and hides no other', async () => {
+test('ls and status escape or report a hostile record, and still show the others', async () => {
   await fc.assert(
     fc.asyncProperty(hostile, fc.oneof(fc.constant('evil'), texts), async (item, name) => {
       [evil, evilName] = [item, name];
@@ -100,7 +100,7 @@ test('ls and status of a table: a hostile record is shown as text, or reported, 
   );
 });
 
-test('status of a hostile election with 4,000 candidates names the first 50, and all of them if asked', async () => {
+test('status lists the first 50 of 4,000 hostile candidates, and all with --all', async () => {
   evilName = 'evil';
   await fc.assert(
     fc.asyncProperty(hostile, async (item) => {
@@ -114,7 +114,7 @@ test('status of a hostile election with 4,000 candidates names the first 50, and
   expect(await run('status', 'evil', '--all')).toContain('3999\\u001b[2J');
 });
 
-test('changes of office from a hostile stream are rows of text, or counted as malformed', () => {
+test('hostile stream records become rows of text, or count as malformed', () => {
   fc.assert(
     fc.property(hostile, hostile, (OldImage, NewImage) => {
       const change = changeOf({ dynamodb: { Keys: { pk: { S: 'election#evil' } }, OldImage, NewImage } });

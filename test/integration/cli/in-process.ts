@@ -1,6 +1,6 @@
 /**
- * The command line in this process: for what it says and its exit code, at a tenth of the cost. That a process ends, and what
- * it does with signals and its environment, is seen where `cli.ts` starts one.
+ * Runs the CLI in this process, ten times faster than a child process. Use `cli.ts` to test signals, the environment
+ * and process exit.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { main } from '../../../lib/cli/main.js';
@@ -11,7 +11,7 @@ export interface Said {
   readonly err: string;
 }
 
-/** Each call has its own, however many there are at a time. */
+/** Keeps the output of concurrent calls apart. */
 const calls = new AsyncLocalStorage<{ out: string; err: string }>();
 
 function collect(stream: NodeJS.WriteStream, where: 'out' | 'err'): void {
@@ -22,13 +22,13 @@ function collect(stream: NodeJS.WriteStream, where: 'out' | 'err'): void {
     said[where] += text;
     return true;
   };
-  stream.setMaxListeners(0); // each call listens for its errors
+  stream.setMaxListeners(0); // each call adds an error listener
 }
 
 collect(process.stdout, 'out');
 collect(process.stderr, 'err');
 
-/** `tenure` with these arguments. */
+/** Runs `tenure` with these arguments. */
 export async function tenure(...args: readonly string[]): Promise<Said> {
   const said = { out: '', err: '' };
   const code = await calls.run(said, () => main(args));

@@ -1,4 +1,4 @@
-/** `tenure members` and `tenure member`: what they print, their JSON, and what an operator's word does. */
+/** `tenure members` and `tenure member`: their text, their JSON, and the effect of an override. */
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { Cluster, type JoinOptions } from '../../../lib/cluster/index.js';
@@ -32,7 +32,7 @@ describe.concurrent('members', () => {
     expect(listed).toEqual(JSON.parse(JSON.stringify(await cluster.members())));
   });
 
-  test('are set down by an operator, and up again', async ({ cli, scene }) => {
+  test('can be marked down by an operator, and up again', async ({ cli, scene }) => {
     const cluster = await clusterOf(scene, WEB);
     const down = await cli.run(['member', 'down', scene.name, 'web-1', '--why', 'its disk is full']);
     expect(down).toMatchObject({
@@ -81,10 +81,7 @@ describe.concurrent('members', () => {
     ]);
   });
 
-  test('that others have written are shown as text, and one that cannot be read hides no other', async ({
-    cli,
-    scene,
-  }) => {
+  test('are shown as escaped text, and a malformed one does not hide the others', async ({ cli, scene }) => {
     await clusterOf(scene, { ...WEB, metadata: { name: '\u001b[2J\u202e' } });
     const sk = { S: 'member#\u001b]0;evil\u0007#x' };
     const Item = { pk: { S: `cluster#${scene.name}` }, sk, term: { S: 'one' } };

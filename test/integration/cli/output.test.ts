@@ -1,4 +1,4 @@
-/** Where the output goes to a reader that leaves, or to a full disk: each command ends with a sentence or quietly, never with a stack. */
+/** With a closed pipe or a full disk, every command exits quietly or with a message, never with a stack trace. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { describe, expect } from 'vitest';
@@ -18,7 +18,7 @@ const COMMANDS = ['ls', 'status "$NAME"', 'history "$NAME" --json', '--help', 'c
 
 describe.concurrent('output that cannot be written', () => {
   test.runIf(existsSync('/dev/full')).for(COMMANDS)(
-    '%s > /dev/full says so, and fails',
+    '%s > /dev/full fails with a message',
     async (command, { cli, scene }) => {
       await scene.dead();
       const { code, err } = await bash(cli, `NAME=${scene.name}; tenure ${command} > /dev/full`);
@@ -27,13 +27,13 @@ describe.concurrent('output that cannot be written', () => {
     },
   );
 
-  test.for(COMMANDS)('%s | true ends quietly', async (command, { cli, scene }) => {
+  test.for(COMMANDS)('%s | true exits quietly', async (command, { cli, scene }) => {
     await scene.dead();
     const { code, err } = await bash(cli, `NAME=${scene.name}; set -o pipefail; tenure ${command} | true`);
     expect({ code, err }).toEqual({ code: 0, err: '' });
   });
 
-  test('a command that leads goes on without its notes', async ({ cli, scene }) => {
+  test('run keeps leading when standard error cannot be written', async ({ cli, scene }) => {
     const { code, out } = await bash(cli, `tenure run ${scene.name} --lease 30s --once -- echo done 2> /dev/full`);
     expect({ code, out }).toEqual({ code: 0, out: 'done\n' });
   });

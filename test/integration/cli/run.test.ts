@@ -1,19 +1,19 @@
-/** `tenure run`: a command runs in the leader alone, with real processes and real signals. */
+/** `tenure run`, with real processes and signals. */
 import { describe, expect } from 'vitest';
 import { until } from '../../support/until.js';
 import { type Cli, isAlive, linesOf, type Tenure, test } from './cli.js';
 import { tenure } from './in-process.js';
 
-/** For a lease that is to run out: long enough for processes that compete for two cores. */
+/** For tests in which the lease expires. Long enough for a busy machine. */
 const LEASE = ['--lease', '6s'];
-/** For one that is not: patient with a machine that is slow to answer, and soon closed. */
+/** For all other tests: a long lease, with a short heartbeat for a quick shutdown. */
 const PATIENT = ['--lease', '30s', '--heartbeat', '2s', '--grace', '8s'];
 
-/** Writes down its candidate and term, and runs until it is ended. */
+/** Records its candidate, term and pid, and runs until it is stopped. */
 const WORKER = 'echo "$TENURE_CANDIDATE $TENURE_TERM $$" >> "$FILE"; exec sleep 1000';
-/** The same, with a grandchild; neither listens to SIGTERM. */
+/** The same, with a grandchild. Both ignore SIGTERM. */
 const STUBBORN = `trap '' TERM; sleep 1000 & echo "$TENURE_CANDIDATE $TENURE_TERM $$ $!" >> "$FILE"; wait; sleep 1000`;
-/** Writes down every 5 ms that it is alive: what is written can be compared, for all share the host's clock. */
+/** Records a timestamp every 5 ms. Timestamps are comparable, because all processes share the host's clock. */
 const TICKER = `
   const { appendFileSync } = require('node:fs');
   process.on('SIGTERM', () => {});
@@ -28,7 +28,7 @@ interface Run {
   readonly pids: number[];
 }
 
-/** The runs of the commands above, in their order. */
+/** The recorded runs, in order. */
 const runsIn = (file: string): Run[] =>
   linesOf(file).map((line) => {
     const [candidate = '', term, ...pids] = line.split(' ');
@@ -57,19 +57,19 @@ describe.concurrent('tenure run', () => {
     expect((await scene.item())?.reason?.S).toBe('resigned');
   });
 
-  test('what the command did not set aside is not in its environment', async ({ cli, scene }) => {
+  test('does not leak its own variables into the environment of the command', async ({ cli, scene }) => {
     const script = 'echo "[$AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED]"';
     const env = { AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: undefined };
     const { out } = await cli.run(['run', scene.name, '--once', ...PATIENT, '--', ...shell(script)], { env });
     expect(out).toBe('[]\n');
   });
 
-  test("a command's signal is reported as a shell does", async ({ cli, scene }) => {
+  test('exits with 128 + n when signal n ends the command', async ({ cli, scene }) => {
     const { code } = await cli.run(['run', scene.name, '--once', ...PATIENT, '--', ...shell('kill -KILL $$')]);
     expect(code).toBe(128 + 9);
   });
 
-  test('a command that is not there is refused before the process campaigns', async ({ cli, scene }) => {
+  test('refuses a missing command before campaigning', async ({ cli, scene }) => {
     const commands = ['no-such-command', `${cli.file('.')}/nothing`, '/etc/passwd'];
     const runs = commands.map((command) => cli.run(['run', scene.name, '--', command]));
     const [missing, folder, notExecutable] = await Promise.all(runs);
@@ -79,7 +79,7 @@ describe.concurrent('tenure run', () => {
     expect(await scene.item()).toBeUndefined();
   });
 
-  test('timings that cannot be are refused with the sum', async () => {
+  test('refuses impossible timings, and explains why', async () => {
     const { code, err } = await tenure('run', 'billing', '--lease', '3s', '--grace', '3s', '--', 'true');
     expect(code).toBe(2);
     expect(err).toMatch(/--lease 3s could not survive one lost heartbeat.*\(--grace\) 3\.06s.*Use --lease \d/);
@@ -103,7 +103,7 @@ describe.concurrent('tenure run', () => {
     await gone(pids);
   });
 
-  test('SIGTERM: the command gets its time, and the office is given back', async ({ cli, scene }) => {
+  test('SIGTERM stops the command gracefully, and releases the lease', async ({ cli, scene }) => {
     const script = `trap 'echo bye; exit 3' TERM; echo here; while :; do sleep 0.05; done`;
     const ada = stand(cli, scene.name, 'ada', shell(script), PATIENT);
     await ada.says('here', 'out');
@@ -121,13 +121,13 @@ describe.concurrent('tenure run', () => {
     const { pids } = await runAfter(file, 0);
     ada.kill('SIGTERM');
     await ada.says('stopping when the next heartbeat');
-    ada.kill('SIGTERM'); // long before the next heartbeat's place
+    ada.kill('SIGTERM'); // long before the next heartbeat is due
     expect((await ada.ended).code).toBe(128 + 15);
     await gone(pids);
     expect((await scene.item())?.reason?.S).toBe('resigned');
   });
 
-  test('a standby ends at SIGINT', async ({ cli, scene }) => {
+  test('a standby exits on SIGINT', async ({ cli, scene }) => {
     const ada = stand(cli, scene.name, 'ada', shell(WORKER));
     await runAfter(cli.file('runs'), 0);
     const ben = stand(cli, scene.name, 'ben', shell(WORKER));
@@ -139,7 +139,7 @@ describe.concurrent('tenure run', () => {
     expect((await ada.ended).code).toBe(0);
   });
 
-  test('signals of its own reach the command', async ({ cli, scene }) => {
+  test('forwards SIGUSR1 to the command', async ({ cli, scene }) => {
     const script = `trap 'echo one; exit 0' USR1; echo here; while :; do sleep 0.05; done`;
     const ada = stand(cli, scene.name, 'ada', shell(script), [...PATIENT, '--once']);
     await ada.says('here', 'out');
@@ -148,10 +148,7 @@ describe.concurrent('tenure run', () => {
     expect({ code, out }).toEqual({ code: 0, out: 'here\none\n' });
   });
 
-  test('revoked by the command line: a group that ignores SIGTERM is killed, and it stands again', async ({
-    cli,
-    scene,
-  }) => {
+  test('after a revoke, kills a group that ignores SIGTERM, and campaigns again', async ({ cli, scene }) => {
     const file = cli.file('runs');
     const ada = stand(cli, scene.name, 'ada', shell(STUBBORN), LEASE);
     const first = await runAfter(file, 0);
@@ -167,18 +164,18 @@ describe.concurrent('tenure run', () => {
     await gone(second.pids);
   });
 
-  test('the same line on two hosts runs the job once: --apart', async ({ cli, scene }) => {
+  test('--apart runs the job once when several hosts start it', async ({ cli, scene }) => {
     const file = cli.file('runs');
     const host = () =>
       cli
         .run(['run', scene.name, '--apart', '1h', '--lease', '10m', '--', ...shell(`echo run >> ${file}`)])
         .then(({ code }) => code);
     expect((await Promise.all([host(), host()])).sort()).toEqual([0, 75]);
-    expect(await host()).toBe(75); // its clock is late
+    expect(await host()).toBe(75); // a host whose clock is behind
     expect(linesOf(file)).toEqual(['run']);
   });
 
-  test('--try leaves a leader alone, --wait waits for it, and --timeout ends the command', async ({ cli, scene }) => {
+  test('--try, --wait and --timeout exit with 75 while another candidate leads', async ({ cli, scene }) => {
     const file = cli.file('runs');
     const ada = stand(cli, scene.name, 'ada', shell(WORKER), [...PATIENT, '--timeout', '1h']);
     await runAfter(file, 0);
@@ -194,7 +191,7 @@ describe.concurrent('tenure run', () => {
     await ada.ended;
   });
 
-  test('--on-lost exit ends with 75', async ({ cli, scene }) => {
+  test('--on-lost exit exits with 75', async ({ cli, scene }) => {
     const file = cli.file('runs');
     const ada = stand(cli, scene.name, 'ada', shell(WORKER), [...PATIENT, '--on-lost', 'exit']);
     const { pids } = await runAfter(file, 0);
@@ -203,7 +200,7 @@ describe.concurrent('tenure run', () => {
     await gone(pids);
   });
 
-  test('others of its group do not outlive the command', async ({ cli, scene }) => {
+  test('no process in the group outlives the command', async ({ cli, scene }) => {
     const script = `sleep 1000 & echo "x 1 $!" >> "$FILE"; exit 0`;
     const ada = stand(cli, scene.name, 'ada', shell(script), [...PATIENT, '--once']);
     const { code, err } = await ada.ended;
@@ -222,7 +219,7 @@ describe.concurrent('tenure run', () => {
     ada.kill('SIGSTOP');
     await until('ben works', () => linesOf(file).some((line) => line.startsWith('2 ')));
     const [first] = linesOf(`${file}.pids`).map(Number);
-    expect(isAlive(first!)).toBe(false); // its parent stands still: the deadline enforcer has killed it
+    expect(isAlive(first!)).toBe(false); // its parent is stopped, so the deadline enforcer killed it
     ada.kill('SIGCONT');
     await ada.says('term 1 is over');
     ben.kill('SIGTERM');
@@ -233,7 +230,7 @@ describe.concurrent('tenure run', () => {
     expect(lastOfAda).toBeLessThan(firstOfBen);
   });
 
-  test('events as JSON lines, on standard error', async ({ cli, scene }) => {
+  test('--json prints events on standard error', async ({ cli, scene }) => {
     const { err, out } = await cli.run(['run', scene.name, '--json', '--once', '--lease', '60s', '--', 'echo', 'x']);
     expect(out).toBe('x\n');
     const events = err

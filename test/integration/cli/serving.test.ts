@@ -1,4 +1,4 @@
-/** The commands that serve: they print where, answer there, and end at a signal. */
+/** The server commands print their address, serve requests there, and exit on a signal. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,8 +10,8 @@ import { test } from './cli.js';
 
 const ADDRESS = /http:\/\/127\.0\.0\.1:\d+\/?(\?token=\S+)?/;
 
-describe.concurrent('commands that serve', () => {
-  test('console: the page and its facts, until SIGTERM', async ({ cli, scene }) => {
+describe.concurrent('server commands', () => {
+  test('console: serves the page until SIGTERM', async ({ cli, scene }) => {
     const leadership = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
     const serving = cli.start(['console', scene.name, '--port', '0']);
     await serving.says('Ctrl-C', 'out');
@@ -25,7 +25,7 @@ describe.concurrent('commands that serve', () => {
     await leadership.resign();
   });
 
-  test('agent: the lease API, until SIGINT', async ({ cli, scene }) => {
+  test('agent: serves the lease API until SIGINT', async ({ cli, scene }) => {
     const leadership = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
     const serving = cli.start(['agent', scene.name, '--port', '0', '--json', '--no-token']);
     await serving.says('url', 'out');
@@ -41,10 +41,7 @@ describe.concurrent('commands that serve', () => {
     await leadership.resign();
   });
 
-  test('serve: a tree for clients of ZooKeeper, which goes on at another gateway after SIGTERM', async ({
-    cli,
-    scene,
-  }) => {
+  test('serve: a ZooKeeper session moves to another gateway after SIGTERM', async ({ cli, scene }) => {
     const start = async () => {
       const serving = cli.start([
         'serve',
@@ -74,7 +71,7 @@ describe.concurrent('commands that serve', () => {
     expect(again.session.id).toBe(client.session.id);
   });
 
-  test('serve: what is kept in a file is there at the next start', async ({ cli }) => {
+  test('serve: --file keeps the state across a restart', async ({ cli }) => {
     const folder = mkdtempSync(join(tmpdir(), 'tenure-serve-'));
     const start = async () => {
       const serving = cli.start(['serve', '--file', join(folder, 'state.db'), '--zookeeper', '0']);
@@ -92,7 +89,7 @@ describe.concurrent('commands that serve', () => {
     rmSync(folder, { recursive: true });
   });
 
-  test('what cannot be served says what to do', async ({ cli }) => {
+  test('start-up errors include advice', async ({ cli }) => {
     const port = await cli.run(['console', '--port', '70000']);
     expect(port.code).toBe(2);
     expect(port.err).toContain('from 0 to 65535');
@@ -112,7 +109,7 @@ describe.concurrent('commands that serve', () => {
     expect([absent.code, absent.err]).toEqual([1, expect.stringContaining('tenure table create --cells')]);
   });
 
-  test('status: which candidate comes next, where candidates are listed', async ({ cli, scene }) => {
+  test('status: shows the next candidate if there is a roster', async ({ cli, scene }) => {
     const patient = { ...OUTSIDE, succession: 'seniority', rosterMs: 2_000 } as const;
     const leadership = await scene.candidate({ ...patient, id: 'ada' }).lead();
     const stop = new AbortController();

@@ -1,6 +1,6 @@
 /**
- * A Tab in a real shell, on a real terminal: what others have written into the table is inserted as one plain argument, and
- * nothing of it runs at Enter.
+ * Tab completion in real shells on a real terminal: untrusted text from the table is inserted as one argument, and
+ * never executed.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { until } from '../../support/until.js';
 import { type Cli, PROGRAM, test } from './cli.js';
 import { tenure } from './in-process.js';
 
-/** How each is started without its user's settings, and made to read its completions. */
+/** How to start each shell without user settings, and how to load a completion script. */
 const SHELLS: Readonly<Record<string, { readonly start: string; readonly load: (script: string) => string }>> = {
   bash: { start: 'bash --norc --noprofile -i', load: (script) => `source ${script}` },
   zsh: { start: 'zsh -f -i', load: (script) => `autoload -Uz compinit; compinit -u -D; source ${script}` },
@@ -38,14 +38,14 @@ for (const shell of Object.keys(SHELLS)) {
   if (!tested.includes(shell)) console.log(`[completion] ${shell} is not tested: ${install}`);
 }
 
-/** Everything that a shell takes for more than text, with commands that would leave a trace. */
+/** Every shell metacharacter, with commands that would leave a trace. */
 const HOSTILE = 'a$(touch x)`touch x` \'b\' "c" \\d;touch x&|<>(e){f,g}*?[h]~#!i\u2019\u201c=%: $HOME {y} ^j end';
-/** Never offered: what a terminal obeys, and what would be taken for an option. */
+/** Never offered: control characters, and text that looks like an option. */
 const UNSEEN = ['one\r\ntouch x\r', '\u001b]0;x\u0007', 'ab\u202ecd', '--dead'];
 
 const WHERE_IS_THE_CURSOR = '\u001b[6n';
 
-/** A shell whose `tenure` completes as the real one does, and writes down what else it is called with. */
+/** Opens a shell whose `tenure` delegates completion to the real CLI, and records all other calls. */
 async function open(cli: Cli, shell: string) {
   const folder = cli.file(shell);
   const [script, calls] = [join(folder, 'completion'), join(folder, 'calls')];
@@ -55,7 +55,7 @@ async function open(cli: Cli, shell: string) {
     join(folder, 'tenure'),
     `#!/bin/sh
 if [ "$1" = complete ]; then
-  # On a busy machine names may come too late to be offered: the shell is given what is offered in the end.
+  # A busy machine can miss the time limit for names, so retry until there are some.
   until offered=$('${process.execPath}' '${PROGRAM}' "$@") && [ -n "$offered" ]; do :; done
   printf '%s\\n' "$offered"; exit
 fi
@@ -95,9 +95,9 @@ printf '%s\\0' "$@" >> '${calls}'; printf '\\1' >> '${calls}'\n`,
   };
 }
 
-describe.concurrent('a Tab, and Enter', () => {
+describe.concurrent('Tab, then Enter', () => {
   test.for(tested)(
-    '%s inserts the id of a candidate as one argument, and runs nothing of it',
+    '%s inserts a candidate id as one argument, and executes none of it',
     async (shell, { cli, scene }) => {
       const roster = new DynamoRosterStore(scene.table.client, scene.table.tableName, scene.name);
       const alive = {

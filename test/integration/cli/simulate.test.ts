@@ -1,4 +1,4 @@
-/** `tenure simulate` as its users have it: no table, no credentials, real worlds. */
+/** `tenure simulate`, run as the built program. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { suggest } from '../../../lib/cli/commands/local/completion.js';
 import { makeProgram } from '../../../lib/cli/program.js';
@@ -6,7 +6,7 @@ import { MUTANTS } from '../../robustness/mutants/mutants.js';
 import { bundle } from '../../support/simulation/build.js';
 import { type Ended, PROGRAM, Tenure } from './cli.js';
 
-/** Neither a Region nor credentials: whatever wanted AWS would fail. */
+/** No Region or credentials, so any use of AWS would fail. */
 const ENV = { PATH: process.env.PATH, AWS_EC2_METADATA_DISABLED: 'true' };
 
 async function simulate(args: string, program?: string): Promise<Ended> {
@@ -17,8 +17,8 @@ async function simulate(args: string, program?: string): Promise<Ended> {
 
 const json = async (args: string) => JSON.parse((await simulate(`${args} --json`)).out);
 
-describe('one world', () => {
-  test('is shown from its beginning to its end', async () => {
+describe('one seed', () => {
+  test('prints its settings, timeline and result', async () => {
     const { code, out, err } = await simulate('--seed 3 --lease 10s --heartbeat 3s --fault kill');
     expect(err).toBe('');
     expect(out).toContain('timings        lease 10 s, heartbeat 3.0 s, drift 0.01');
@@ -31,7 +31,7 @@ describe('one world', () => {
     expect(code).toBe(0);
   });
 
-  test('is the same each time, in words and as JSON', async () => {
+  test('is reproducible, as text and as JSON', async () => {
     for (const args of ['--seed 11', '--seed 12 --lease 5s --candidates 4 --pace 2s --json']) {
       const first = await simulate(args);
       expect(first.out.length).toBeGreaterThan(300);
@@ -39,7 +39,7 @@ describe('one world', () => {
     }
   });
 
-  test('as JSON has its settings, what happened, and the failovers', async () => {
+  test('has its settings, timeline and failovers in JSON', async () => {
     const result = await json('--seed 3 --lease 10s --candidates 2 --delay 20ms --fault kill');
     expect(result).toMatchObject({ seed: 3, violations: [] });
     expect(result.world).toMatchObject({ leaseMs: 10_000, renewMs: 3_000, processes: 2, functions: 0, maxDelayMs: 20 });
@@ -52,8 +52,8 @@ describe('one world', () => {
   });
 });
 
-describe('many worlds', () => {
-  test('give the same output each time, whichever thread was quicker', async () => {
+describe('many seeds', () => {
+  test('give the same output however the threads are scheduled', async () => {
     for (const args of ['--seeds 8', '--seeds 8 --seed 100 --lease 3s --json']) {
       const { out, code } = await simulate(args);
       expect(code).toBe(0);
@@ -61,7 +61,7 @@ describe('many worlds', () => {
     }
   });
 
-  test('a crash costs what is left of the lease, by the timings that are given', async () => {
+  test('failover after a crash takes the rest of the configured lease', async () => {
     for (const [leaseMs, renewMs] of [
       [10_000, 3_000],
       [4_000, 500],
@@ -71,13 +71,14 @@ describe('many worlds', () => {
       const { times, ms } = result.failovers.find(({ cause }: { cause: string }) => cause === 'crash');
       expect(times).toBeGreaterThan(10);
       expect(ms.p50).toBeGreaterThan(leaseMs - renewMs);
-      // L1: a heartbeat until it is seen, the lease with both margins, 1,250 ms of courtesy, and the requests.
+      // "Bounded failover": one heartbeat to observe, the lease with both drift margins, 1,250 ms of stagger delay, and
+      // requests.
       expect(ms.max).toBeLessThan(renewMs + leaseMs * (1.01 / 0.99) + 1_250 + 500);
       expect(ms.p50).toBeLessThanOrEqual(ms.p90);
     }
   });
 
-  test('without faults nobody has to follow, and reads are counted', async () => {
+  test('without faults there is no failover, and reads are counted', async () => {
     const result = await json('--seeds 6 --lease 10s --fault none');
     expect(result).toMatchObject({ elections: 6, failovers: [], faults: {} });
     expect(result.readsAtRest).toBeGreaterThan(0.9);
@@ -105,23 +106,23 @@ test.each([
   ['--delay 2s', /--delay must be from 1ms to 750ms, but is "2s"/],
   ['--pace 1ms', /--pace must be from a tenth of the lease.*but is "1ms"/],
   ['billing', /too many arguments/],
-])('%s is refused, in words', async (args, said) => {
+])('%s is refused with an explanation', async (args, said) => {
   expect((await refusal(args.split(' '))).replaceAll('\n', ' ')).toMatch(said);
 });
 
-test('a refusal has the exit code of a command line that cannot be used, and no result', async () => {
+test('a usage error exits with 2 and prints no result', async () => {
   for (const args of ['--fault gremlins', '--lease soon']) {
     expect(await simulate(args)).toMatchObject({ code: 2, out: '' });
   }
 });
 
-test('a shell is offered the faults', async () => {
+test('completion offers the faults', async () => {
   const names = { elections: async () => [], standbys: async () => [] };
   const offered = await suggest(makeProgram({ exitCode: 0 }), ['simulate', '--fault', 'one'], names);
   expect(offered.map(({ value }) => value)).toEqual(['one-way-partition']);
 });
 
-/** What is said to a command line that cannot be used. */
+/** The error message for an invalid command line. */
 async function refusal(args: readonly string[]): Promise<string> {
   const program = makeProgram({ exitCode: 0 });
   let said = '';
@@ -130,14 +131,14 @@ async function refusal(args: readonly string[]): Promise<string> {
   };
   for (const command of program.commands) command.configureOutput({ writeErr });
   const end = await program.parseAsync(['simulate', ...args], { from: 'user' }).then(
-    () => 'it was taken',
+    () => 'it was accepted',
     (error: Error) => error.message,
   );
   return said + end;
 }
 
-test('a broken promise is reported, with the command that repeats it, and the exit code says so', async () => {
-  // The command as it ships, around a known-bad election: a takeover that keeps the term.
+test('a violation exits with 1, and prints the command that reproduces it', async () => {
+  // The real CLI, bundled with a mutant whose takeover does not increase the term.
   const { patches } = MUTANTS.find(({ number }) => number === 7)!;
   const program = await bundle('bin/tenure.ts', patches, ['lib/simulation/election/worker.ts']);
   onTestFinished(program.remove);

@@ -1,6 +1,6 @@
 /**
- * Pools and tasks on the command line: what is printed, the JSON and the exit codes for scripts, and how the command of a task
- * ends. The program runs in this process, but for `tenure work`, which is killed here.
+ * The pool and task commands: their text, JSON and exit codes, and how a task's command is stopped. The CLI runs in
+ * this process, except where it gets signals.
  */
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -36,7 +36,7 @@ async function tenure(scene: Scene, args: readonly string[], input = ''): Promis
   }
 }
 
-/** A pool that was used, named as on the command line. */
+/** An existing pool, with its command-line name. */
 async function poolOf(scene: Scene) {
   const { client, tableName } = scene.table;
   const cluster = new Cluster({ name: scene.name, tableName, client, leaseMs: 4_000 });
@@ -111,17 +111,17 @@ describe('without a worker', () => {
     expect(await pool.cancel('made')).toBe(true);
   });
 
-  test('the lines of a file run in their order with --ordered, once a worker comes', async ({ scene }) => {
+  test('--ordered runs the lines of a file in order', async ({ scene }) => {
     const { cluster, pool, title } = await poolOf(scene);
     const lines = [5, 3, 4, 1, 2];
     await tenure(scene, ['submit', title, '--file', '-', '--group', 'g', '--ordered'], lines.join('\n'));
     const begun = new Set();
     pool.work(await cluster.join(), ({ payload }) => void begun.add(payload));
-    await until('all have begun', () => begun.size === lines.length);
+    await until('all to start', () => begun.size === lines.length);
     expect([...begun]).toEqual(lines);
   });
 
-  test('what cannot be used is refused before anything is submitted', async ({ scene }) => {
+  test('invalid input is refused before anything is submitted', async ({ scene }) => {
     const { title } = await poolOf(scene);
     const refused = async (code: number, text: string, args: string[], input?: string) =>
       expect(await tenure(scene, args, input)).toMatchObject({ code, out: '', err: expect.stringContaining(text) });
@@ -134,9 +134,7 @@ describe('without a worker', () => {
     expect((await tenure(scene, ['tasks', title, '--json'])).out).not.toContain('bad-1');
   });
 
-  test('what others have written is shown as text, and a task that cannot be read hides no other', async ({
-    scene,
-  }) => {
+  test('untrusted text is escaped, and a malformed task does not hide the others', async ({ scene }) => {
     const { pool, title } = await poolOf(scene);
     await pool.submit('\u001b[2J\u202e', { key: 'hostile' });
     await pool.submit(1, { key: 'spoilt' });
@@ -158,7 +156,7 @@ describe('without a worker', () => {
   });
 });
 
-test('table create --tasks never makes the table of the elections one of tasks', async ({ scene }) => {
+test('table create --tasks never reuses the elections table', async ({ scene }) => {
   const { tableName } = scene.table;
   const said = await tenure(scene, ['table', 'create', '--tasks']);
   expect(said.out).toContain(`Table ${tableName}-work `);
@@ -166,7 +164,7 @@ test('table create --tasks never makes the table of the elections one of tasks',
   expect(named).toMatchObject({ code: 2, err: expect.stringContaining('not a table of tasks') });
 });
 
-test('a shell is offered clusters and pools', async () => {
+test('completion offers clusters and pools', async () => {
   const elections = async () => ['billing', 'cluster.shop', 'cluster.a.b', 'work.a.b.sums'];
   const offered = async (...words: string[]) => {
     const found = await suggest(makeProgram({ exitCode: 0 }), words, { elections, standbys: async () => [] });
@@ -176,7 +174,7 @@ test('a shell is offered clusters and pools', async () => {
   expect(await offered('lanes', '')).toEqual(['a.b/sums']);
 });
 
-test('brake release expires those that are silent, and no other', async ({ scene }) => {
+test('brake release does not expire a live member', async ({ scene }) => {
   const { tableName, client } = scene.table;
   const cluster = new Cluster({ name: scene.name, tableName, client, leaseMs: 2_000 });
   scene.afterwards(() => cluster.close());
@@ -186,7 +184,7 @@ test('brake release expires those that are silent, and no other', async ({ scene
   );
 });
 
-/** Sums numbers, prints a text for a text, fails for 0, and for `null` goes on until it is let go. */
+/** Echoes its payload. Fails for 0, and for `null` blocks until the file `go` exists. */
 const SCRIPT = `
 read -r payload
 echo "$TENURE_TASK_KEY $TENURE_TASK_TOKEN $$" >> "$FOLDER/begun"
@@ -196,7 +194,7 @@ case "$payload" in
   *) echo "seen $payload" ;;
 esac`;
 
-test('work runs the command for each task; killed, it leaves nothing running; SIGTERM lets it finish', async ({
+test('work runs the command for each task, leaves nothing running after SIGKILL, and finishes its task on SIGTERM', async ({
   scene,
   cli,
 }) => {
@@ -235,7 +233,7 @@ test('work runs the command for each task; killed, it leaves nothing running; SI
   expect((await cluster.members()).map(({ id }) => id)).not.toContain('second');
 });
 
-test('Ctrl-C ends the waiting, not the tasks, and the command that it prints waits again', async ({ scene, cli }) => {
+test('Ctrl-C stops waiting but not the tasks, and prints a command that resumes waiting', async ({ scene, cli }) => {
   const { pool, title } = await poolOf(scene);
   const keys = Array.from({ length: 12 }, (_, n) => `Ada's-${n + 1}`);
   const input = keys.map((_, n) => `${n}\n`).join('');

@@ -1,4 +1,4 @@
-/** The agent: which requests it accepts, and the candidates that it keeps for the program beside it. */
+/** The agent's managed candidates, request checks and options. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
@@ -12,7 +12,7 @@ import { OUTSIDE, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost } from './hosts.js';
 
-/** A program that asks the agent beside it. */
+/** A client of the agent. */
 class Program {
   readonly id = randomBytes(12).toString('hex');
 
@@ -34,9 +34,9 @@ class Program {
     return this.host.ask('POST', `/elections/${this.election}/${what}`, { program: this.id, ...body });
   }
 
-  /** Asks until it may work; a candidacy that has ended never leads. */
+  /** Polls until it may work. Throws if the candidacy has ended. */
   async lead() {
-    const body = await until('the office', async () => {
+    const body = await until('leadership', async () => {
       const { body } = await this.leadership(5_000);
       return (body.held || body.ended !== undefined) && body;
     });
@@ -45,8 +45,8 @@ class Program {
   }
 }
 
-describe.concurrent('its own candidates', () => {
-  test('stands, leads, proclaims, resigns', async ({ scene }) => {
+describe.concurrent('managed candidates', () => {
+  test('campaigns, leads, proclaims and resigns', async ({ scene }) => {
     const host = await agentHost(scene);
     const program = new Program(host, scene.name);
     expect((await program.campaign({ id: 'p', value: 'one' })).body).toMatchObject({
@@ -56,7 +56,7 @@ describe.concurrent('its own candidates', () => {
     });
     const led = await program.lead();
     expect(led).toMatchObject({ state: 'leading', term: 1 });
-    expect(led.remainingMs).toBeLessThanOrEqual(2_700); // the lease less the drift and the time to step down
+    expect(led.remainingMs).toBeLessThanOrEqual(2_700); // the lease minus drift and the step-down margin
     expect((await program.campaign({ id: 'p', value: 'one' })).body).toMatchObject({ held: true, term: 1 });
     expect((await program.campaign({ id: 'q' })).body).toMatchObject({ code: 'Busy' });
     await program.lead();
@@ -79,7 +79,7 @@ describe.concurrent('its own candidates', () => {
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
   });
 
-  test('resigns for a program that stops asking, and never before its promise is over', async ({ scene }) => {
+  test('resigns for an unresponsive client, but not before its grant expires', async ({ scene }) => {
     const host = await agentHost(scene);
     const program = new Program(host, scene.name);
     await program.campaign({ contactMs: 1_500 });
@@ -97,29 +97,27 @@ describe.concurrent('its own candidates', () => {
     expect((await next.lead()).term).toBe(2);
   });
 
-  test('keeps the office while it is challenged until its promise to the program has run out', async ({ scene }) => {
+  test('keeps the lease after a challenge until the grant expires', async ({ scene }) => {
     const host = await agentHost(scene);
     const program = new Program(host, scene.name);
-    // The program is silent for longer than its promise: its silence must not end the candidacy, however slow the machine.
+    // The client must not time out while its grant expires, however slow the machine.
     await program.campaign({ contactMs: 60_000 });
     await program.lead();
     const operator = scene.candidate(OUTSIDE);
-    // Before it is sent: the promise counts from then, and the answer takes its time.
+    // The grant counts from before the request is sent.
     const asked = performance.now();
     const { body } = await program.leadership();
     expect((await operator.election.challenge()).challenged).toBe(true);
-    await until('the office changing', async () => {
+    await until('the leadership change', async () => {
       const item = await scene.item();
       return item?.holder === undefined || Number(item.term?.N) > 1;
     });
     expect(performance.now() - asked).toBeGreaterThanOrEqual(body.remainingMs);
-    // It goes on standing, and leads again in another term.
+    // It keeps campaigning, and wins the next term.
     expect((await program.lead()).term).toBe(2);
   });
 
-  test('another run of the program does not share the first one’s leadership, and has it when that one is gone', async ({
-    scene,
-  }) => {
+  test('a second client process does not share a term, and takes over when the first times out', async ({ scene }) => {
     const host = await agentHost(scene);
     const [first, second] = [new Program(host, scene.name), new Program(host, scene.name)];
     await first.campaign({ contactMs: 1_500 });
@@ -132,7 +130,7 @@ describe.concurrent('its own candidates', () => {
     expect((await first.leadership()).body).toMatchObject({ code: 'Busy' });
   });
 
-  test('resigns when the program’s own health check fails', async ({ scene }) => {
+  test('resigns when the health check of the client fails', async ({ scene }) => {
     let healthy = true;
     const health = createServer((_, answer) => answer.writeHead(healthy ? 204 : 500).end());
     await new Promise<void>((resolve) => health.listen(0, '127.0.0.1', resolve));
@@ -148,7 +146,7 @@ describe.concurrent('its own candidates', () => {
     await until('the vacancy', async () => (await scene.item())?.reason?.S === 'resigned');
   });
 
-  test('a close of the agent gives the office back when the program has stopped', async ({ scene }) => {
+  test('closing the agent releases the lease once the client has resigned', async ({ scene }) => {
     const host = await agentHost(scene);
     const program = new Program(host, scene.name);
     await program.campaign();
@@ -161,13 +159,13 @@ describe.concurrent('its own candidates', () => {
     await expect(program.leadership()).rejects.toThrow();
   });
 
-  test('says that there is no candidate before one was asked for', async ({ scene }) => {
+  test('reports NoCandidate before a campaign', async ({ scene }) => {
     const program = new Program(await agentHost(scene), scene.name);
     expect(await program.leadership()).toMatchObject({ status: 404, body: { code: 'NoCandidate' } });
   });
 });
 
-/** A request with any Host header, which `fetch` does not let through. */
+/** Sends a request with an arbitrary Host header, which `fetch` does not allow. */
 function status(port: number, headers: Record<string, string>): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const asking = request({ host: '127.0.0.1', port, path: '/openapi.json', headers }, (answer) => {
@@ -180,8 +178,8 @@ function status(port: number, headers: Record<string, string>): Promise<number |
 
 const portOf = (url: string) => Number(new URL(url).port);
 
-describe('which requests it accepts', () => {
-  test('by the names of this machine alone: a page whose name points here is refused', async ({ scene }) => {
+describe('request checks', () => {
+  test('accepts only loopback and allowed host names, which prevents DNS rebinding', async ({ scene }) => {
     const port = portOf((await agentHost(scene, { allowedHosts: ['Sidecar'] })).url);
     for (const host of ['127.0.0.1', `127.0.0.1:${port}`, 'localhost:1', '[::1]:80', 'sidecar:7654', 'LOCALHOST']) {
       expect(await status(port, { host }), host).toBe(200);
@@ -191,19 +189,19 @@ describe('which requests it accepts', () => {
     }
   });
 
-  test('no page of another origin, of another port of this machine, too', async ({ scene }) => {
+  test('rejects cross-origin requests, including those from other local ports', async ({ scene }) => {
     const port = portOf((await agentHost(scene)).url);
     for (const origin of ['https://example.com', 'null', `http://localhost:${port}`, `http://127.0.0.1:${port + 1}`]) {
       expect(await status(port, { origin }), origin).toBe(403);
     }
     expect(await status(port, { origin: `http://127.0.0.1:${port}` })).toBe(200);
-    // An image or a frame has no Origin, but browsers say where the request comes from.
+    // Images and frames send no Origin, but do send Sec-Fetch-Site.
     for (const site of ['cross-site', 'same-site'])
       expect(await status(port, { 'sec-fetch-site': site }), site).toBe(403);
     for (const site of ['none', 'same-origin']) expect(await status(port, { 'sec-fetch-site': site }), site).toBe(200);
   });
 
-  test('beyond this machine, by the names that it was given and by any address', async ({ scene }) => {
+  test('with beyondThisMachine, accepts allowed names and any IP address', async ({ scene }) => {
     const token = 'a-token-of-some-length';
     const options = { host: '0.0.0.0', beyondThisMachine: true, allowedHosts: ['tenure.internal'], token };
     const port = portOf((await agentHost(scene, options)).url);
@@ -219,7 +217,7 @@ describe('which requests it accepts', () => {
     expect(Number(/timeout=(\d+)/.exec(headers.get('keep-alive') ?? '')?.[1])).toBeGreaterThan(60);
   });
 
-  test('nobody without the token, where there is one', async ({ scene }) => {
+  test('rejects requests without the configured token', async ({ scene }) => {
     const token = 'a-token-of-some-length';
     const folder = mkdtempSync(join(tmpdir(), 'tenure-token-'));
     scene.afterwards(() => rmSync(folder, { recursive: true }));
@@ -234,28 +232,24 @@ describe('which requests it accepts', () => {
   });
 });
 
-describe('its options', () => {
+describe('invalid options', () => {
   const refused: [string, Record<string, unknown>, RegExp][] = [
     ['no table', { tableName: undefined }, /`tableName` must be the name or ARN of a DynamoDB table, but is undefined/],
-    ['an unknown one', { ports: 1 }, /Unknown option `ports`. An agent knows: tableName, client,/],
+    ['an unknown option', { ports: 1 }, /Unknown option `ports`. An agent knows: tableName, client,/],
     ['a port', { port: 70_000 }, /`port` must be a whole number from 0 to 65535, but is 70000/],
     [
-      'a host of others',
+      'a non-loopback host',
       { host: '0.0.0.0' },
       /`host` must be 127.0.0.1, localhost or ::1, unless `beyondThisMachine` is/,
     ],
     [
-      'others without a token',
+      'a non-loopback host without a token',
       { host: '0.0.0.0', beyondThisMachine: true, token: false },
       /`token` must be omitted or a string when other machines/,
     ],
     ['a short token', { token: 'short' }, /The token must have 16 or more visible ASCII characters/],
-    ['a token that is no text', { token: 7 }, /The token must have 16 or more/],
-    [
-      'a file that is not there',
-      { tokenFile: '/nowhere/token' },
-      /`tokenFile` must be a readable file, but is "\/nowh/,
-    ],
+    ['a token that is not a string', { token: 7 }, /The token must have 16 or more/],
+    ['a missing token file', { tokenFile: '/nowhere/token' }, /`tokenFile` must be a readable file, but is "\/nowh/],
     ['two tokens', { token: 'x'.repeat(16), tokenFile: '/x' }, /`tokenFile` must be omitted when `token` is set/],
     [
       'names of hosts',
@@ -278,7 +272,7 @@ describe('its options', () => {
     await expect(startAgent(all)).rejects.toMatchObject({ code: 'BadOption' });
   });
 
-  test('a token with a mistake in it is not shown', async () => {
+  test('an invalid token is not echoed', async () => {
     const failed = await startAgent({ tableName: 'tenure', token: 'secret\nsecret secret' }).catch(
       (error: Error) => error,
     );
@@ -286,7 +280,7 @@ describe('its options', () => {
     expect((failed as Error).message).not.toContain('secret');
   });
 
-  test('a port that is taken is reported as that', async ({ scene }: { scene: Scene }) => {
+  test('a port that is in use is reported', async ({ scene }: { scene: Scene }) => {
     const port = portOf((await agentHost(scene)).url);
     await expect(startAgent({ tableName: 'tenure', port, token: false })).rejects.toThrow(/port \d+: it is in use/);
   });

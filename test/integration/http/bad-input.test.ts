@@ -1,4 +1,4 @@
-/** What is refused, by which status, and in which words: what was expected, what came, what to do. */
+/** The status, code and detail of the response to each invalid request. */
 import { describe, expect } from 'vitest';
 import { test } from '../../support/scene.js';
 import { agentHost } from './hosts.js';
@@ -18,7 +18,7 @@ const ID = 'a string of 1 to 128 bytes';
 const WHOLE = `a whole number from 1 to ${Number.MAX_SAFE_INTEGER}`;
 const lease = (least: number) => `a whole number of milliseconds from ${least} to 900000`;
 
-/** Every field: what will not do, and what is said of it. */
+/** For each field: invalid values, and the expectation that the error states. */
 const FIELDS: [What, string, unknown[], string][] = [
   ['acquire', 'id', [undefined, '', 7, 'x'.repeat(129), 'é'.repeat(65), null], ID],
   ['acquire', 'attempt', [undefined, 'short', 'a'.repeat(65), 'with spaces in it', 7], ATTEMPT],
@@ -76,13 +76,13 @@ describe('fields', () => {
     expect((await ask({ version: 'none', unchangedMs: 1, more: 1 })).body.detail).toMatch(/^Unknown field `seen.more`/);
   });
 
-  test('an unknown field is refused, with the known ones', async ({ scene }) => {
+  test('an unknown field is rejected, with the known ones', async ({ scene }) => {
     const host = await agentHost(scene);
     const reply = await host.ask('POST', `/elections/${scene.name}/heartbeat`, { ...OK.heartbeat, leaseMs: 1, x: 2 });
     expect(reply.body.detail).toBe('Unknown field `leaseMs`, `x`. Known fields: id, term, attempt, beat.');
   });
 
-  test('timings that cannot survive a lost heartbeat, with the sum', async ({ scene }) => {
+  test('timings that cannot survive a lost heartbeat', async ({ scene }) => {
     const host = await agentHost(scene);
     for (const [what, wishes] of [
       ['acquire', OK.acquire],
@@ -98,7 +98,7 @@ describe('fields', () => {
     }
   });
 
-  test('a value that does not fit beside the lease', async ({ scene }) => {
+  test('a value that is too large', async ({ scene }) => {
     const host = await agentHost(scene);
     const value = 'x'.repeat(401);
     for (const [what, body] of [
@@ -125,7 +125,7 @@ describe('requests', () => {
     }
   });
 
-  test('a body that is not declared as JSON: no form of a web page is taken', async ({ scene }) => {
+  test('a content type other than JSON, as an HTML form would send', async ({ scene }) => {
     const host = await agentHost(scene);
     const text = JSON.stringify(OK.acquire);
     for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'application/jsonp']) {
@@ -144,7 +144,7 @@ describe('requests', () => {
     expect(reply).toMatchObject({ status: 413, body: { code: 'BodyTooLarge' } });
   });
 
-  test('another method, with those that there are', async ({ scene }) => {
+  test('an unsupported method, with the allowed ones', async ({ scene }) => {
     const host = await agentHost(scene);
     const reply = await host.ask('DELETE', path(scene.name));
     expect(reply).toMatchObject({ status: 405, body: { code: 'MethodNotAllowed' } });
@@ -152,7 +152,7 @@ describe('requests', () => {
     expect((await host.ask('POST', `/elections/${scene.name}/leader`, {})).headers.get('allow')).toBe('GET');
   });
 
-  test('another path, another name, another election than those that are served', async ({ scene }) => {
+  test('an unknown path, an invalid name, or an election that is not served', async ({ scene }) => {
     const host = await agentHost(scene, { elections: ['billing', scene.name] });
     expect(await host.ask('GET', '/nowhere')).toMatchObject({ status: 404, body: { code: 'NotFound' } });
     expect((await host.ask('GET', '/elections/a%20b/leader')).body.detail).toContain('but is "a b"');
@@ -173,7 +173,7 @@ describe('requests', () => {
     expect((await host.ask('GET', `/elections/${scene.name}/leader`)).status).toBe(200);
   });
 
-  test('parameters of the query', async ({ scene }) => {
+  test('invalid query parameters', async ({ scene }) => {
     const host = await agentHost(scene);
     const ask = async (query: string) => (await host.ask('GET', `/elections/${scene.name}/${query}`)).body.detail;
     expect(await ask('observe?waitMs=soon')).toMatch(/^`waitMs` must be a whole number.*but is "soon"\.$/);
@@ -185,7 +185,7 @@ describe('requests', () => {
     expect((await host.ask('GET', '/leader')).body.detail).toMatch(/^`election` must be 1 to 64 letters/);
   });
 
-  test('a record that nobody can read is shown, and reported as the server’s trouble', async ({ scene }) => {
+  test('a malformed record is a server error that shows the bad value', async ({ scene }) => {
     const host = await agentHost(scene);
     await scene.dead({ leaseMs: { S: 'ten seconds' } });
     const reply = await host.ask('POST', path(scene.name), OK.acquire);
@@ -194,7 +194,7 @@ describe('requests', () => {
     expect((await host.ask('GET', `/elections/${scene.name}/observe?waitMs=20000`)).status).toBe(500);
   });
 
-  test('a table that is not there', async ({ scene }) => {
+  test('a missing table', async ({ scene }) => {
     const failures: unknown[] = [];
     const host = await agentHost(scene, { tableName: 'no-such-table', report: (error) => failures.push(error) });
     const reply = await host.ask('GET', `/elections/${scene.name}/leader`);

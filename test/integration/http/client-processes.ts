@@ -1,4 +1,4 @@
-/** The clients that users copy, as processes of a test. */
+/** Runs the example clients as child processes. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,13 +9,13 @@ import type { Scene } from '../../support/scene.js';
 
 /** The path of a client. */
 export const file = (name: string) => fileURLToPath(new URL(`../../../examples/http/${name}`, import.meta.url));
-/** Each heartbeat of a shell starts processes: on a busy machine they take a while. */
+/** Each heartbeat of the shell client spawns processes, which is slow on a busy machine. */
 const LEASE_MS = '8000';
 
 /** A running client. `ended` resolves with its exit code. */
 type Process = Subprocess & { readonly ended: Promise<number | null> };
 
-/** Starts a program, and ends it with the test. */
+/** Starts a program, and kills it when the test ends. */
 export function run(scene: Scene, command: string, args: string[], env: Record<string, string> = {}): Process {
   // A process group, so that a shell and its command end together.
   const client = new Subprocess(command, args, {
@@ -27,7 +27,7 @@ export function run(scene: Scene, command: string, args: string[], env: Record<s
   return Object.assign(client, { ended: client.exited.then(({ code }) => code) });
 }
 
-/** A folder that goes with the test. */
+/** A temporary folder that is removed when the test ends. */
 export function folder(scene: Scene): string {
   const path = mkdtempSync(join(tmpdir(), 'tenure-http-'));
   scene.afterwards(() => rmSync(path, { recursive: true, force: true }));

@@ -1,4 +1,4 @@
-/** The clients that users copy, as processes, against a real agent: one leads, another takes over, a paused one does no harm. */
+/** The example clients against a real agent: failover, hand-over, and fencing after a pause. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
@@ -11,15 +11,13 @@ describe.concurrent('worker.py', () => {
   const worker = (scene: Scene, url: string, id: string, ledger: string, env = {}) =>
     run(scene, 'python3', [file('worker.py'), url, scene.name, id, ledger], env);
 
-  test('a standby does nothing while the leader renews, and leads the next term once that resigns at SIGTERM', async ({
-    scene,
-  }) => {
+  test('a standby waits while the leader renews, and takes over when it resigns on SIGTERM', async ({ scene }) => {
     const { url } = await agentHost(scene);
     const ledger = join(folder(scene), 'ledger.sqlite');
     const a = worker(scene, url, 'a', ledger);
     await a.waitFor('charged in term 1');
     const b = worker(scene, url, 'b', ledger);
-    await until('b asking', () => b.child.pid !== undefined);
+    await until('b to start', () => b.child.pid !== undefined);
     await until('heartbeats of a', async () => Number((await scene.item())?.beat?.N) > 1);
     expect((await scene.item())?.holder).toEqual({ S: 'a' });
     expect(b.output).toBe('');
@@ -30,10 +28,10 @@ describe.concurrent('worker.py', () => {
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
   });
 
-  test('a paused one finds that it no longer leads, and its ledger refuses what it had begun', async ({ scene }) => {
+  test('a paused leader notices that its term is over, and the ledger rejects its late write', async ({ scene }) => {
     const { url } = await agentHost(scene);
     const ledger = join(folder(scene), 'ledger.sqlite');
-    // Its work takes long enough that the pause meets it there, and not in the write.
+    // The step is long enough for the pause to hit the work, not the write.
     const a = worker(scene, url, 'a', ledger, { STEP_S: '1' });
     await a.waitFor('charged in term 1');
     a.child.kill('SIGSTOP');
@@ -44,7 +42,7 @@ describe.concurrent('worker.py', () => {
     a.child.kill('SIGCONT');
     await a.waitFor('term 1 is over');
     const after = a.output.slice(before.length);
-    // It was paused in its work, between asking and writing, but for the instants of the writes themselves.
+    // It was paused between its check and its write.
     expect(after).not.toContain('charged in term 1');
     expect(after).toContain('refused: the ledger has seen a later term than 1');
     expect(after).toContain('held: False');
@@ -52,14 +50,14 @@ describe.concurrent('worker.py', () => {
   });
 });
 
-describe.concurrent('asked by an operator to go in favour of another', () => {
+describe.concurrent('a transfer by an operator', () => {
   test.for<[string, (url: string, scene: Scene) => [string, string[]]]>([
     [
       'worker.py',
       (url, scene) => ['python3', [file('worker.py'), url, scene.name, 'a', join(folder(scene), 'ledger.sqlite')]],
     ],
     ['lease.sh', (url, scene) => [file('lease.sh'), [url, scene.name, 'a', 'sleep', '1000']]],
-  ])('%s keeps the vacancy for it', async ([, command], { scene }) => {
+  ])('%s reserves the lease for the successor', async ([, command], { scene }) => {
     const { url } = await agentHost(scene);
     const a = run(scene, ...command(url, scene));
     await until('a heartbeat of a', async () => Number((await scene.item())?.beat?.N) > 0);
@@ -76,7 +74,7 @@ describe.concurrent('lease.sh', () => {
     run(scene, file('lease.sh'), [url, scene.name, id, 'sh', '-c', script]);
   const LOOP = 'echo "began $TENURE_TERM"; trap "echo stopped; exit 0" TERM; while :; do sleep 0.1; done';
 
-  test('runs its command in office alone, and resigns with its end', async ({ scene }) => {
+  test('runs its command only while leading, and resigns when it exits', async ({ scene }) => {
     const { url } = await agentHost(scene);
     const log = join(folder(scene), 'log');
     const script = `echo "in $TENURE_TERM" >>${log}; sleep 0.5; echo "out $TENURE_TERM" >>${log}; exit 3`;
@@ -86,7 +84,7 @@ describe.concurrent('lease.sh', () => {
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
   });
 
-  test('a paused one stops its command when it goes on', async ({ scene }) => {
+  test('stops its command when it resumes after a pause', async ({ scene }) => {
     const { url } = await agentHost(scene);
     const a = lease(scene, url, 'a', LOOP);
     await a.waitFor('began 1');
@@ -101,7 +99,7 @@ describe.concurrent('lease.sh', () => {
     expect((await scene.item())?.holder).toEqual({ S: 'b' });
   });
 
-  test('at SIGTERM its command is stopped, and the office is given back', async ({ scene }) => {
+  test('stops its command and releases the lease on SIGTERM', async ({ scene }) => {
     const { url } = await agentHost(scene);
     const a = lease(scene, url, 'a', LOOP);
     await a.waitFor('began 1');
@@ -111,7 +109,7 @@ describe.concurrent('lease.sh', () => {
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
   });
 
-  test('says what is wrong with what it is given', async ({ scene }) => {
+  test('reports invalid arguments', async ({ scene }) => {
     const usage = run(scene, file('lease.sh'), ['http://127.0.0.1:1']);
     expect(await usage.ended).toBe(64);
     expect(usage.output).toContain('usage: lease.sh URL ELECTION ID COMMAND');
@@ -124,7 +122,7 @@ describe.concurrent('lease.sh', () => {
   });
 });
 
-test('the ledger of worker.py refuses lower terms in the write itself', async ({ scene }) => {
+test('the ledger of worker.py rejects lower terms atomically', async ({ scene }) => {
   const code = readFileSync(file('worker.py'), 'utf8').replace(/\nmain\(\)\n$/, '\n');
   expect(code).not.toMatch(/\nmain\(\)\n/);
   const path = join(folder(scene), 'check.py');

@@ -1,4 +1,4 @@
-/** Clusters and their pools of work over HTTP: every answer is held against the document. */
+/** Clusters and task pools over HTTP. Every response is validated against the OpenAPI document. */
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, inject } from 'vitest';
 import { Cluster } from '../../../lib/cluster/index.js';
@@ -14,7 +14,7 @@ const tasksTable = `tasks-${randomBytes(4).toString('hex')}`;
 beforeAll(() => createWorkTable({ client: engineClient(inject('engines').main.endpoint), tableName: tasksTable }));
 
 const STREAMS = 60;
-/** Longer than a busy machine stands still. */
+/** Longer than any pause of a busy machine. */
 const leaseMs = 60_000;
 
 function clusterOf(scene: Scene): Cluster {
@@ -24,10 +24,10 @@ function clusterOf(scene: Scene): Cluster {
   return cluster;
 }
 
-/** What a run of a program makes for itself. */
+/** A random `program` id. */
 const drawn = () => randomBytes(12).toString('hex');
 
-/** A pool of work, and programs that do it. */
+/** A pool, with helpers for clients that work in it. */
 async function programsOf(scene: Scene) {
   const host = await agentHost(scene);
   const pool = new Workforce({ cluster: clusterOf(scene), name: 'sums', tableName: tasksTable, lanes: 1 });
@@ -47,7 +47,7 @@ async function programsOf(scene: Scene) {
 }
 
 describe.concurrent('a cluster', () => {
-  test('is listed, and its changes come once, to requests that wait and to streams', async ({ scene }) => {
+  test('lists its members, and delivers each change once to long polls and streams', async ({ scene }) => {
     const host = await agentHost(scene);
     const path = `/clusters/${scene.name}`;
     expect((await host.ask('GET', `${path}/changes`)).body).toEqual({ cluster: scene.name, changes: [] });
@@ -55,7 +55,7 @@ describe.concurrent('a cluster', () => {
 
     const cluster = clusterOf(scene);
     await cluster.join({ id: 'web-1', address: '10.0.0.7:80', zone: 'a' });
-    /** The next changes, however long a busy machine takes. */
+    /** Polls until there are changes. */
     const next = (after = '') =>
       until('a change', async () => {
         const { body } = await host.ask('GET', `${path}/changes?waitMs=25000${after}`);
@@ -82,7 +82,7 @@ describe.concurrent('a cluster', () => {
       if (text.includes('"why":"left"')) break;
     }
     expect([...text.matchAll(/^event: (\w+)$/gm)].map(([, what]) => what)).toEqual(['joined', 'left']);
-    // A stream that was cut off goes on after the last event that was handled.
+    // An interrupted stream resumes after the last handled event.
     const [first] = /(?<=^id: )\d+$/m.exec(text)!;
     const rest = await host.ask('GET', `${path}/changes?after=${first}`);
     expect(rest.body.changes).toMatchObject([{ what: 'left', member: { id: 'web-2' }, why: 'left' }]);
@@ -90,7 +90,7 @@ describe.concurrent('a cluster', () => {
     expect(members).toEqual(JSON.parse(JSON.stringify(await cluster.members())));
   });
 
-  test('is read for one, however many follow, and a read that fails refuses none', async ({ scene }) => {
+  test('shares table reads among all streams, and a failed read ends none of them', async ({ scene }) => {
     const proxy = await scene.proxy();
     proxy.next(({ op }) => op === 'GetItem', { kind: 'reset' });
     const { url } = await agentHost(scene, { client: scene.client(proxy, 10_000) });
@@ -111,13 +111,13 @@ describe.concurrent('a cluster', () => {
     const before = proxy.requests.GetItem!;
     await member.leave();
     await allShow('event: left');
-    // Polls go on while the change travels, on a slow machine for long: but none is for a stream of its own.
+    // Polling continues meanwhile, for long on a slow machine, but not once per stream.
     expect(proxy.requests.GetItem! - before).toBeLessThan(STREAMS);
     stop.abort();
     await Promise.allSettled(following);
   });
 
-  test('has a program as a member while it asks, and gives one member after the other', async ({ scene }) => {
+  test('keeps a responsive client as a member, and discovers members round robin', async ({ scene }) => {
     const host = await agentHost(scene);
     const path = `/clusters/${scene.name}`;
     const [first, second, silent] = [drawn(), drawn(), drawn()];
@@ -141,7 +141,7 @@ describe.concurrent('a cluster', () => {
     expect(await members()).toMatchObject([{ id: 'py-1' }, { id: 'py-2', status: 'draining' }]);
     const leaving = await host.ask('POST', `${path}/membership/leave`, { program: second });
     expect(leaving.body).toEqual({ cluster: scene.name, left: true });
-    // The agent leaves for a program that has stopped asking.
+    // The agent leaves the cluster for a client that times out.
     await host.ask('POST', `${path}/join`, { program: silent, id: 'py-3', leaseMs, contactMs: 2_000 });
     await until('its end', async () => (await members()).length === 1);
     const gone = await host.ask('GET', `${path}/membership?program=${silent}`);
@@ -149,7 +149,7 @@ describe.concurrent('a cluster', () => {
     expect((await host.ask('GET', `${path}/membership?program=${drawn()}`)).body.code).toBe('NoMember');
   });
 
-  test('takes tasks, and gives their results', async ({ scene }) => {
+  test('accepts tasks, and returns their results', async ({ scene }) => {
     const host = await agentHost(scene);
     const cluster = clusterOf(scene);
     const path = `/clusters/${scene.name}/pools/sums/tasks`;
@@ -181,13 +181,13 @@ describe.concurrent('a cluster', () => {
     expect(long).toMatchObject({ status: 400, body: { code: 'RecordTooLarge' } });
   });
 
-  test('has its tasks done by programs: each ends once', async ({ scene }) => {
+  test('lets clients claim tasks, and records one result for each', async ({ scene }) => {
     const { host, pool, path, join, claim } = await programsOf(scene);
     await pool.submit([1, 2], { key: 'first' });
     const program = await join(600_000);
     const task = await claim(program);
     expect(task).toMatchObject({ key: 'first', payload: [1, 2], tries: 0 });
-    expect(await claim(program)).toMatchObject({ key: 'first', claim: task.claim }); // the answer may have been lost
+    expect(await claim(program)).toMatchObject({ key: 'first', claim: task.claim }); // the response may have been lost
     const at = `${path}/pools/sums/tasks/first`;
     const held = await host.ask('GET', `${at}/claim?program=${program}&claim=${task.claim}`);
     expect(held.body.remainingMs).toBeGreaterThan(0);
@@ -204,7 +204,7 @@ describe.concurrent('a cluster', () => {
     expect(await pool.result('bad')).toMatchObject({ state: 'failed', error: 'no paper' });
   });
 
-  test('has a task back from a program that leaves, and one that dies has failed', async ({ scene }) => {
+  test('takes a task back from a client that leaves, and fails the try of one that times out', async ({ scene }) => {
     const { host, pool, path, join, claim } = await programsOf(scene);
     const program = await join(600_000);
     await pool.submit(0, { key: 'killer', maxTries: 1 });
@@ -217,7 +217,7 @@ describe.concurrent('a cluster', () => {
     });
   });
 
-  test('lets a program end the task that it was promised, when the agent is closed', async ({ scene }) => {
+  test('lets a client finish its claimed task while the agent shuts down', async ({ scene }) => {
     const { host, pool, path, join, claim } = await programsOf(scene);
     await pool.submit(0, { key: 'last' });
     const last = await join(600_000);
@@ -229,7 +229,7 @@ describe.concurrent('a cluster', () => {
     expect(await pool.result('last')).toMatchObject({ state: 'done', value: 'in time' });
   });
 
-  test('is not served where only elections are named, nor where another is', async ({ scene }) => {
+  test('is not served if only elections or other clusters are listed', async ({ scene }) => {
     for (const served of [{ elections: ['billing'] }, { clusters: ['shop'] }]) {
       const host = await agentHost(scene, served);
       const answers = await Promise.all([

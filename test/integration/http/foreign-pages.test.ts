@@ -1,4 +1,4 @@
-/** A page of another port of this machine, in a real browser, tries every way that a page has to reach an agent without a token. */
+/** A cross-origin page in a real browser cannot reach an agent, even one without a token. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -11,7 +11,7 @@ import { agentHost } from './hosts.js';
 
 const chromium = findChromium();
 
-/** The page does all it can at once, and then says so in its title. */
+/** Sends every kind of request, and then reports in its title. */
 const PAGE = (target: string) => `<!doctype html><title>at work</title>
 <form method="post" enctype="text/plain" target="frame" action="${target}/campaign"><input name='{"program":"' value='x"}'></form>
 <iframe name="frame"></iframe><iframe src="${target}/leader"></iframe>
@@ -45,11 +45,11 @@ function listeners(pid: number): string[] {
     .map(([, address]) => address!.split(':')[0]!);
 }
 
-/** 127.x.y.z, as an address of IPv4 or within one of IPv6. */
+/** 127.x.y.z, as an IPv4 or IPv4-mapped IPv6 address. */
 const LOOPBACK = /^(0{16}FFFF0000)?[0-9A-F]{6}7F$/;
 
 describe.skipIf(chromium === undefined)('a foreign page', () => {
-  test('reads nothing, opens no stream, and costs the table no request', async ({ scene }) => {
+  test('reads nothing, opens no stream, and causes no table request', async ({ scene }) => {
     const proxy = await scene.proxy();
     const host = await agentHost(scene, { client: scene.client(proxy) });
     const foreign = createServer((_, answer) =>
@@ -63,14 +63,14 @@ describe.skipIf(chromium === undefined)('a foreign page', () => {
     });
     const page = await browser.newPage();
     await page.goto(`http://127.0.0.1:${(foreign.address() as AddressInfo).port}`);
-    await until('all that it tried', async () => (await page.title()) === 'rejected');
+    await until('all requests to settle', async () => (await page.title()) === 'rejected');
     expect(proxy.requests).toEqual({});
     expect((await host.ask('GET', `/elections/${scene.name}/leader`)).status).toBe(200);
     expect(proxy.requests).toEqual({ GetItem: 1 });
   });
 
   test.for(['dynamodb-local', 'dynoxide'] as const)(
-    'does not reach %s, nor does another machine',
+    'cannot reach %s, which listens only on loopback',
     async (engine, { scene, skip }) => {
       const started = await startEngine({ engine }).catch((error: Error) => skip(error.message));
       scene.afterwards(() => started.stop());

@@ -1,4 +1,7 @@
-/** The lease API as its clients meet it: by real HTTP, or by the events of a function URL. Every answer is held against the document. */
+/**
+ * The lease API for tests, over HTTP or through function URL events. Every response is validated against the OpenAPI
+ * document.
+ */
 import { randomBytes } from 'node:crypto';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { LambdaEvent } from 'hono/aws-lambda';
@@ -8,16 +11,16 @@ import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { type Scene, TIMINGS } from '../../support/scene.js';
 import type { TestTable } from '../../support/table.js';
 
-/** An answer, read as JSON. */
+/** A response with its parsed JSON body. */
 export interface ApiReply {
   readonly status: number;
   readonly headers: Headers;
-  // biome-ignore lint/suspicious/noExplicitAny: tests read any field of any answer; its shape is held against the document
+  // biome-ignore lint/suspicious/noExplicitAny: tests read any field of any response, which is validated against the document
   readonly body: any;
 }
 
 export interface Host {
-  /** Asks; a body is sent as JSON. */
+  /** Sends a request, with `body` as JSON. */
   ask(method: string, path: string, body?: unknown, headers?: Record<string, string>): Promise<ApiReply>;
 }
 
@@ -34,14 +37,14 @@ const validators = Object.fromEntries(
 
 const escaped = (part: string): string => encodeURIComponent(part.replaceAll('~', '~0').replaceAll('/', '~1'));
 
-/** Throws unless the document says that this request may be answered like this. */
-function holdAgainstDocument(kind: Kind, method: string, path: string, { status, headers, body }: ApiReply): void {
+/** Throws unless the OpenAPI document allows this response. */
+function validateResponse(kind: Kind, method: string, path: string, { status, headers, body }: ApiReply): void {
   const paths = documents[kind].paths as Record<string, Record<string, { responses: Record<string, unknown> }>>;
   const bare = path.split('?')[0]!;
   const known = Object.keys(paths).find((one) => new RegExp(`^${one.replace(/{\w+}/g, '[^/]*')}$`).test(bare));
   const operation = known && paths[known]![method.toLowerCase()];
-  // What the document does not know is only ever refused.
-  if (!operation && status < 400) throw new Error(`${method} ${path} is answered ${status}, and not in the document`);
+  // An undocumented route may only return errors.
+  if (!operation && status < 400) throw new Error(`${method} ${path} returned ${status}, but is not in the document`);
   const type = status < 400 ? 'application/json' : 'application/problem+json';
   if (headers.get('content-type')?.split(';')[0] !== type) {
     throw new Error(`${method} ${path}: ${status} with content-type ${headers.get('content-type')}`);
@@ -64,10 +67,10 @@ export async function agentHost(
   options: Partial<AgentOptions> = {},
 ): Promise<Host & { readonly url: string; close(): Promise<void> }> {
   const { tableName } = scene.table;
-  // Patient with a noisy machine: what is tested is not how quick it is.
+  // A long timeout, to tolerate a busy machine.
   const patience = { requestTimeoutMs: 10_000 };
   const client = options.client ?? scene.client(undefined, patience.requestTimeoutMs);
-  // Without a token, unless a test wants one: none may write into the home of the user who runs them.
+  // No token by default, so that tests never write to the user's home folder.
   const token = options.tokenFile === undefined ? false : undefined;
   const agent = await startAgent({ tableName, port: 0, token, ...patience, ...options, client });
   scene.afterwards(() => agent.close());
@@ -87,11 +90,14 @@ async function askByHttp(
     body: body === undefined ? undefined : typeof body === 'string' ? body : JSON.stringify(body),
   });
   const reply = { status: response.status, headers: response.headers, body: await response.json() };
-  holdAgainstDocument('agent', method, path, reply);
+  validateResponse('agent', method, path, reply);
   return reply;
 }
 
-/** The function, as the runtime calls it. One module, one table: it reads its environment once. */
+/**
+ * The Lambda handler, called as the runtime calls it. It reads its environment once, so it serves one table per test
+ * file.
+ */
 export async function lambdaHost(table: TestTable): Promise<Host> {
   Object.assign(process.env, engineEnv(table.endpoint), {
     TENURE_TABLE: table.tableName,
@@ -111,13 +117,13 @@ export async function lambdaHost(table: TestTable): Promise<Host> {
       };
       const json = result.isBase64Encoded ? Buffer.from(result.body, 'base64').toString() : result.body;
       const reply = { status: result.statusCode, headers: new Headers(result.headers), body: JSON.parse(json) };
-      holdAgainstDocument('lambda', method, path, reply);
+      validateResponse('lambda', method, path, reply);
       return reply;
     },
   };
 }
 
-/** A request as a function URL with IAM hands it to its function: payload format 2.0. */
+/** The event of an IAM-authenticated function URL, in payload format 2.0. */
 function functionUrlEvent(
   method: string,
   path: string,
@@ -171,7 +177,7 @@ function functionUrlEvent(
   } as unknown as LambdaEvent;
 }
 
-/** A candidate that is nothing but its requests. */
+/** A candidate that manages its own lease through the API. */
 export class Client {
   readonly id: string;
   attempt = randomBytes(12).toString('hex');
@@ -198,7 +204,7 @@ export class Client {
     return reply;
   }
 
-  /** With the next beat, by default. */
+  /** Uses the next beat by default. */
   send(what: 'heartbeat' | 'proclaim' | 'resign', fields: object = {}): Promise<ApiReply> {
     this.beat += 1;
     const { id, term, attempt, beat } = this;

@@ -1,4 +1,4 @@
-/** The lease calls, on both hosts: what each promises, what repeating it does, and when a client may take over. */
+/** The lease routes on the agent and the function: their guarantees, retries and takeovers. */
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
@@ -12,7 +12,7 @@ const HOSTS = {
   lambda: (scene: Scene) => lambdaHost(scene.table),
 };
 
-describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %s', (kind) => {
+describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('on the %s', (kind) => {
   const test = staged.extend<{ host: Host; client: (id: string) => Client }>({
     host: async ({ scene }, use) => use(await HOSTS[kind](scene)),
     client: async ({ scene, host }, use) => use((id) => new Client(host, scene.name, id)),
@@ -31,7 +31,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
       leaseMs: TIMINGS.leaseMs,
       renewMs: TIMINGS.renewMs,
     });
-    expect((await scene.item('fence'))?.term).toEqual({ N: '1' }); // raised before anybody gets an answer
+    expect((await scene.item('fence'))?.term).toEqual({ N: '1' }); // raised before the response
     const beaten = await a.send('heartbeat');
     expect(beaten.body).toMatchObject({ term: 1, beat: 1, holdMs: HOLD_MS, yields: false });
     expect((await a.send('proclaim', { value: { at: '10.0.0.1' } })).status).toBe(200);
@@ -43,7 +43,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     expect((await leader()).body).toMatchObject({ term: 1, previous: 'a', reason: 'resigned', successor: 'b' });
   });
 
-  test('a repeated acquire finds the same term, and one attempt never has two', async ({ client }) => {
+  test('acquire is idempotent, and an owner token never wins two terms', async ({ client }) => {
     const a = client('a');
     const [first, second] = [await a.acquire(), await a.acquire()];
     expect(second.body).toEqual(first.body);
@@ -55,7 +55,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     expect(third.body).toMatchObject({ code: 'AttemptUsed', office: { term: 1, reason: 'resigned' } });
   });
 
-  test('a heartbeat is answered 200 once: repeated, it extends nothing and ends nothing', async ({ client }) => {
+  test('a repeated heartbeat neither extends nor ends the lease', async ({ client }) => {
     const a = client('a');
     await a.acquire();
     expect((await a.send('heartbeat', { beat: 3 })).status).toBe(200);
@@ -67,7 +67,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     expect((await a.send('heartbeat', { beat: 4 })).status).toBe(200);
   });
 
-  test('a resignation may be repeated, and ends the term for heartbeats on their way', async ({ client }) => {
+  test('resign is idempotent, and ends the term for heartbeats in flight', async ({ client }) => {
     const a = client('a');
     await a.acquire();
     await a.send('heartbeat');
@@ -77,9 +77,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     expect(late.body).toMatchObject({ code: 'LeadershipLost', reason: 'resigned' });
   });
 
-  test('a held office is refused, with its holder; no client takes it that has not seen a lease run out', async ({
-    client,
-  }) => {
+  test('acquire is refused, with the holder, until the client has observed an expiry', async ({ client }) => {
     const [a, b] = [client('a'), client('b')];
     await a.acquire();
     const held = await b.acquire();
@@ -92,12 +90,12 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     await a.send('heartbeat');
     const other = await b.acquire({ seen: { version, unchangedMs: 60_000 } });
     expect(other.body).toMatchObject({ code: 'Held', office: { holder: 'a', beat: 1 } });
-    // Another holder's beat of the same number is another version.
+    // The same beat of another holder is a different version.
     const forged = other.body.office.version.replace(/\.[0-9a-f]+$/, '.00000000');
     expect((await b.acquire({ seen: { version: forged, unchangedMs: 60_000 } })).status).toBe(409);
   });
 
-  test('a client that has seen the version unchanged for a lease takes over; the old term is refused everything', async ({
+  test('a client takes over after observing one version for a lease, and the old term is rejected', async ({
     client,
   }) => {
     const [a, b] = [client('a'), client('b')];
@@ -117,9 +115,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     expect((await b.send('heartbeat')).status).toBe(200);
   });
 
-  test('a request that waits watches the leader itself, and takes over when its lease has run out', async ({
-    client,
-  }) => {
+  test('a waiting acquire takes over when the lease expires', async ({ client }) => {
     const [a, b] = [client('a'), client('b')];
     await a.acquire();
     const began = performance.now();
@@ -127,7 +123,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     expect(performance.now() - began).toBeGreaterThanOrEqual(WAIT_MS);
   });
 
-  test('a request that waits is answered when its time is up, and outlives no live leader', async ({ client }) => {
+  test('a waiting acquire returns Held after waitMs if the leader is alive', async ({ client }) => {
     const [a, b] = [client('a'), client('b')];
     await a.acquire({ leaseMs: 20_000, renewMs: 4_000 });
     const began = performance.now();
@@ -136,18 +132,18 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     expect(reply.body).toMatchObject({ code: 'Held', office: { holder: 'a' } });
   });
 
-  test('what the client has seen counts together with what the request waits', async ({ client }) => {
+  test('the times of seen and waitMs add up', async ({ client }) => {
     const [a, b] = [client('a'), client('b')];
     await a.acquire({ leaseMs: 20_000, renewMs: 4_000 });
     const { version } = (await b.acquire()).body.office;
     const began = performance.now();
-    // The client says that it has seen all but the last 600 ms of a long lease.
+    // The client claims to have observed all but the last 600 ms of a long lease.
     const reply = await b.acquire({ seen: { version, unchangedMs: 20_200 - 600 }, waitMs: 10_000 });
     expect(reply.body).toMatchObject({ term: 2 });
     expect(performance.now() - began).toBeGreaterThanOrEqual(599);
   });
 
-  test('a vacancy is taken at once by a request that waits', async ({ client }) => {
+  test('a waiting acquire takes a released lease immediately', async ({ client }) => {
     const [a, b] = [client('a'), client('b')];
     await a.acquire({ leaseMs: 60_000, renewMs: 1_000 });
     const waiting = b.acquire({ waitMs: 20_000 });
@@ -155,7 +151,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     expect((await waiting).body).toMatchObject({ term: 2, id: 'b' });
   });
 
-  test('a vacancy that is kept for a candidate is left to it', async ({ client }) => {
+  test('a reserved lease goes to the successor', async ({ client }) => {
     const [a, b, c] = [client('a'), client('b'), client('c')];
     await a.acquire({ leaseMs: 60_000, renewMs: 10_000 });
     await a.send('resign', { to: 'c' });
@@ -165,7 +161,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     expect((await c.acquire()).status).toBe(200);
   });
 
-  test('of many that ask at once one leads, and all others learn which', async ({ client }) => {
+  test('one of many concurrent candidates wins, and the others learn which', async ({ client }) => {
     const clients = Array.from({ length: 12 }, (_, n) => client(`c${n}`));
     const answers = await Promise.all(clients.map((one) => one.acquire()));
     const won = answers.filter(({ status }) => status === 200);
@@ -179,12 +175,12 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     }
   });
 
-  test('terms go on above a fence that survived its record', async ({ scene, client }) => {
+  test('terms continue above a fence that outlived its record', async ({ scene, client }) => {
     await scene.table.put(scene.name, { term: { N: '41' }, attempt: { S: 'long-ago' } }, 'fence');
     expect((await client('a').acquire()).body).toMatchObject({ term: 42 });
   });
 
-  test('an operator’s challenge reaches the leader, which yields to it', async ({ scene, client }) => {
+  test("a heartbeat reports an operator's challenge", async ({ scene, client }) => {
     const a = client('a');
     await a.acquire({ leaseMs: 30_000, renewMs: 5_000 });
     const { election } = scene.candidate();
@@ -195,7 +191,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     });
   });
 
-  test('lives beside candidates without HTTP: each waits for the other’s lease', async ({ scene, client }) => {
+  test("HTTP and library candidates respect each other's leases", async ({ scene, client }) => {
     const mine = scene.candidate();
     const leadership = await mine.lead();
     const a = client('a');
@@ -205,11 +201,11 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
     const began = performance.now();
     const next = await mine.lead();
     expect(next.term).toBe(leadership.term + 2);
-    expect(performance.now() - began).toBeGreaterThanOrEqual(WAIT_MS - 500); // its watch may have begun with the acquire
+    expect(performance.now() - began).toBeGreaterThanOrEqual(WAIT_MS - 500); // its observation may have started at the acquire
     expect((await a.send('heartbeat')).body).toMatchObject({ code: 'LeadershipLost' });
   });
 
-  test('the health check is 200 for the holder alone', async ({ scene, host, client }) => {
+  test('the health check returns 200 only for the holder', async ({ scene, host, client }) => {
     await client('a').acquire();
     const health = (id: string) => host.ask('GET', `/leader?election=${scene.name}&id=${id}`);
     expect(await health('a')).toMatchObject({ status: 200, body: { id: 'a', term: 1 } });
@@ -217,23 +213,20 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('by the %
   });
 });
 
-staged(
-  'a lost answer of the table is reported as unknown, and the same request again finds the term',
-  async ({ scene }) => {
-    const proxy = await scene.proxy();
-    const host = await agentHost(scene, { client: scene.client(proxy, 2_000), requestTimeoutMs: 2_000 });
-    const a = new Client(host, scene.name, 'a');
-    // The first try is applied, the second one refused; neither answer comes.
-    const lost = proxy.next(({ op }) => op === 'UpdateItem', { kind: 'lose-reply', by: 'hang' }, { times: 2 });
-    const first = await a.acquire();
-    expect(first).toMatchObject({ status: 503, body: { code: 'RequestFailed' } });
-    await lost.landed;
-    expect((await a.acquire()).body).toMatchObject({ term: 1, beat: 0 });
-  },
-);
+staged('a lost reply from the table is an unknown outcome, and a retry finds the term', async ({ scene }) => {
+  const proxy = await scene.proxy();
+  const host = await agentHost(scene, { client: scene.client(proxy, 2_000), requestTimeoutMs: 2_000 });
+  const a = new Client(host, scene.name, 'a');
+  // The first try is applied and the second is rejected. Both replies are lost.
+  const lost = proxy.next(({ op }) => op === 'UpdateItem', { kind: 'lose-reply', by: 'hang' }, { times: 2 });
+  const first = await a.acquire();
+  expect(first).toMatchObject({ status: 503, body: { code: 'RequestFailed' } });
+  await lost.landed;
+  expect((await a.acquire()).body).toMatchObject({ term: 1, beat: 0 });
+});
 
 staged(
-  'a heartbeat whose first answer is lost is reported as taken, so that no stamp counts from too late',
+  'a heartbeat whose first reply is lost gets BeatTaken, so that no lease counts from too late',
   async ({ scene }) => {
     const proxy = await scene.proxy();
     const host = await agentHost(scene, { client: scene.client(proxy, 4_000), requestTimeoutMs: 4_000 });
@@ -245,7 +238,7 @@ staged(
   },
 );
 
-staged('a client that has gone while it waited is given no office', async ({ scene }) => {
+staged('a client that disconnects while waiting does not win a term', async ({ scene }) => {
   const { url } = await agentHost(scene);
   const { leaseMs, renewMs } = TIMINGS;
   const b = { id: 'b', attempt: 'bbbbbbbbbbbbbbbb', leaseMs, renewMs, waitMs: 20_000 };
@@ -257,9 +250,9 @@ staged('a client that has gone while it waited is given no office', async ({ sce
     body: JSON.stringify(b),
     signal: gone.signal,
   });
-  await sleep(300); // it is being watched for: too early, and the test is only weaker
+  await sleep(300); // lets the server start waiting; aborting too early only weakens the test
   gone.abort();
   await expect(asking).rejects.toThrow();
   const next = scene.candidate();
-  expect((await next.lead()).term).toBe(2); // nobody was in between
+  expect((await next.lead()).term).toBe(2); // no term in between
 });

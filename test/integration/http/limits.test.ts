@@ -1,4 +1,4 @@
-/** What one client may take of an agent, and what many of them cost the table. */
+/** Request limits, and the table reads that many clients cause. */
 import type { HttpBindings } from '@hono/node-server';
 import { Hono } from 'hono';
 import { describe, expect } from 'vitest';
@@ -11,7 +11,7 @@ import { agentHost } from './hosts.js';
 const STREAMS = 200;
 
 describe.concurrent('an agent', () => {
-  test('reads the table for one, however many follow', async ({ scene }) => {
+  test('shares table reads among all streams', async ({ scene }) => {
     const proxy = await scene.proxy();
     const { url } = await agentHost(scene, { client: scene.client(proxy, 10_000) });
     const stop = new AbortController();
@@ -27,14 +27,14 @@ describe.concurrent('an agent', () => {
     const before = proxy.requests.GetItem!;
     await scene.dead();
     await until('the change on all streams', () => texts.every((text) => text.includes('ghost')));
-    // Polls go on while the change travels, on a slow machine for long: but none is for a stream of its own.
+    // Polling continues meanwhile, for long on a slow machine, but not once per stream.
     expect(proxy.requests.GetItem! - before).toBeLessThan(STREAMS / 2);
     stop.abort();
     await Promise.all(following);
   });
 });
 
-test('a server refuses more requests at a time than it holds, and has room again when they end', async ({ scene }) => {
+test('a server rejects requests beyond its limit, and accepts them again when others finish', async ({ scene }) => {
   const app = new Hono<{ Bindings: HttpBindings }>();
   app.onError((error) => new Response(error.message, { status: 503 }));
   app.use(limitRequests((code, detail) => new Error(`${code}: ${detail}`), { most: 10, mostPerClient: 2 }));
@@ -50,11 +50,11 @@ test('a server refuses more requests at a time than it holds, and has room again
   const { server, url } = await listen('A server', app as unknown as Hono, '127.0.0.1', 0);
   scene.afterwards(() => server.close());
   const waiting = [fetch(url), fetch(url)];
-  await until('both under way', () => entered === 2);
+  await until('both to be in flight', () => entered === 2);
   const refused = await fetch(url);
   expect(refused.status).toBe(503);
   expect(await refused.text()).toContain('Overloaded: 2 requests from 127.0.0.1 are already in flight');
   open();
   for (const answer of await Promise.all(waiting)) expect(answer.status).toBe(200);
-  await until('room again', async () => (await fetch(url)).status === 200);
+  await until('a free slot', async () => (await fetch(url)).status === 200);
 });

@@ -1,4 +1,4 @@
-/** Following the office: requests that wait, and the agent's stream of events. */
+/** Observing the leader by long polls and by the agent's event stream. */
 import { performance } from 'node:perf_hooks';
 import { describe, expect } from 'vitest';
 import { type Clock, realClock } from '../../../lib/base/clock.js';
@@ -9,27 +9,30 @@ import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost, Client, lambdaHost } from './hosts.js';
 
-describe.concurrent('requests that wait', () => {
-  test.for(['agent', 'lambda'] as const)('%s: the next change, and not a heartbeat', async (kind, { scene }) => {
-    const host = kind === 'agent' ? await agentHost(scene) : await lambdaHost(scene.table);
-    const observe = (query: string) => host.ask('GET', `/elections/${scene.name}/observe?${query}`);
-    const present = (await observe('')).body;
-    expect(present).toMatchObject({ term: 0, change: 'none' });
-    const a = new Client(host, scene.name, 'a');
-    const waiting = observe('after=none&waitMs=25000');
-    await a.acquire();
-    const elected = (await waiting).body;
-    expect(elected).toMatchObject({ term: 1, holder: 'a' });
-    await a.send('heartbeat');
-    const next = observe(`after=${elected.change}&waitMs=25000`);
-    await a.send('heartbeat');
-    await a.send('resign');
-    expect((await next).body).toMatchObject({ term: 1, reason: 'resigned', previous: 'a' });
-    // What was missed meanwhile is answered at once.
-    expect((await observe(`after=${elected.change}&waitMs=25000`)).body).toMatchObject({ reason: 'resigned' });
-  });
+describe.concurrent('long polls', () => {
+  test.for(['agent', 'lambda'] as const)(
+    '%s: return the next change, and ignore heartbeats',
+    async (kind, { scene }) => {
+      const host = kind === 'agent' ? await agentHost(scene) : await lambdaHost(scene.table);
+      const observe = (query: string) => host.ask('GET', `/elections/${scene.name}/observe?${query}`);
+      const present = (await observe('')).body;
+      expect(present).toMatchObject({ term: 0, change: 'none' });
+      const a = new Client(host, scene.name, 'a');
+      const waiting = observe('after=none&waitMs=25000');
+      await a.acquire();
+      const elected = (await waiting).body;
+      expect(elected).toMatchObject({ term: 1, holder: 'a' });
+      await a.send('heartbeat');
+      const next = observe(`after=${elected.change}&waitMs=25000`);
+      await a.send('heartbeat');
+      await a.send('resign');
+      expect((await next).body).toMatchObject({ term: 1, reason: 'resigned', previous: 'a' });
+      // A missed change is returned immediately.
+      expect((await observe(`after=${elected.change}&waitMs=25000`)).body).toMatchObject({ reason: 'resigned' });
+    },
+  );
 
-  test('end when their time is up, with the office as it stands', async ({ scene }) => {
+  test('return the current status after waitMs', async ({ scene }) => {
     const host = await agentHost(scene);
     const a = new Client(host, scene.name, 'a');
     await a.acquire({ leaseMs: 60_000, renewMs: 10_000 });
@@ -47,7 +50,7 @@ interface ServerSentEvent {
   readonly data?: string;
 }
 
-/** A reader of an event stream that keeps what came, and can be cut off. */
+/** Collects the events of a stream, and can disconnect. */
 function follow(url: string, headers: Record<string, string> = {}) {
   const cut = new AbortController();
   const events: ServerSentEvent[] = [];
@@ -70,13 +73,13 @@ function follow(url: string, headers: Record<string, string> = {}) {
   return { events, ended, cut: () => cut.abort() };
 }
 
-describe.concurrent('the stream of the agent', () => {
-  test('sends each change in order, and after a break only what is new', async ({ scene }) => {
+describe.concurrent('the event stream', () => {
+  test('sends each change in order, and only new ones after a reconnect', async ({ scene }) => {
     const host = await agentHost(scene);
     const url = `${host.url}/elections/${scene.name}/observe`;
     const a = new Client(host, scene.name, 'a');
     const first = follow(url);
-    await until('the present office', () => first.events.length === 1);
+    await until('the current status', () => first.events.length === 1);
     await a.acquire();
     await until('the election', () => first.events.length === 2);
     await a.send('heartbeat');
@@ -92,15 +95,15 @@ describe.concurrent('the stream of the agent', () => {
     await a.send('resign');
     await until('the vacancy', () => second.events.length === 1);
     expect(JSON.parse(second.events[0]!.data!)).toMatchObject({ term: 1, reason: 'resigned' });
-    // A client that comes back with an old id gets the present office at once.
+    // A client that reconnects with an old id gets the current status immediately.
     const third = follow(url, { 'last-event-id': last });
-    await until('the present office', () => third.events.length === 1);
+    await until('the current status', () => third.events.length === 1);
     second.cut();
     third.cut();
   });
 
-  // Caught: the timer of a stream that could not be written to, for each page that went away in the wrong moment.
-  test('that ends by an error leaves no timer behind', async ({ scene }) => {
+  // Regression: a stream whose write failed leaked its keep-alive timer.
+  test('leaks no timer when a write fails', async ({ scene }) => {
     const timers = new Set<object>();
     const clock: Clock = {
       ...realClock,
@@ -129,12 +132,12 @@ describe.concurrent('the stream of the agent', () => {
   test('ends with the agent', async ({ scene }) => {
     const host = await agentHost(scene);
     const stream = follow(`${host.url}/elections/${scene.name}/observe`);
-    await until('the present office', () => stream.events.length === 1);
+    await until('the current status', () => stream.events.length === 1);
     await host.close();
-    await stream.ended.catch(() => {}); // it ends: a stream that went on would keep the test
+    await stream.ended.catch(() => {}); // a stream that stayed open would time out the test
   });
 
-  test('is not there by a function URL, which says what to do instead', async ({ scene }) => {
+  test('is refused by the function URL, which suggests long polling', async ({ scene }) => {
     const host = await lambdaHost(scene.table);
     const reply = await host.ask('GET', `/elections/${scene.name}/observe`, undefined, { accept: 'text/event-stream' });
     expect(reply).toMatchObject({ status: 406, body: { code: 'NotAcceptable' } });

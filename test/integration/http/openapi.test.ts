@@ -1,4 +1,4 @@
-/** The document in the package is the one that the code makes, and says what OpenAPI asks for. */
+/** The published OpenAPI document is current and well-formed. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { CLUSTER_ROUTES } from '../../../lib/http/agent/cluster-routes.js';
@@ -14,7 +14,7 @@ test('docs/openapi.json is what the code generates: else run npx tsx test/integr
   expect(written).toEqual(JSON.parse(JSON.stringify(document)));
 });
 
-test('is OpenAPI 3.1: each operation has a name of its own, and every reference leads somewhere', () => {
+test('is OpenAPI 3.1, with unique operation ids and resolvable references', () => {
   expect(document.openapi).toMatch(/^3\.1\.\d$/);
   const operations = Object.values(document.paths as Record<string, Record<string, { operationId: string }>>).flatMap(
     (methods) => Object.values(methods),
@@ -29,7 +29,7 @@ test('is OpenAPI 3.1: each operation has a name of its own, and every reference 
   }
 });
 
-staged('each host serves the document of what it has', async ({ scene }) => {
+staged('each server documents only its own routes', async ({ scene }) => {
   const [agent, lambda] = [await agentHost(scene), await lambdaHost(scene.table)];
   expect((await agent.ask('GET', '/openapi.json')).body).toEqual(written);
   const theirs = (await lambda.ask('GET', '/openapi.json')).body;

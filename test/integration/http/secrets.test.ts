@@ -1,4 +1,4 @@
-/** The agent's token where it is kept and used, and secrets where they must not be: in answers, command lines and errors. */
+/** The agent's token, and that no secret appears in responses, command lines or errors. */
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, vi } from 'vitest';
@@ -8,7 +8,7 @@ import { agentHost } from './hosts.js';
 
 afterEach(() => vi.unstubAllEnvs());
 
-/** A home of its own for the agent, and for the clients that look for its token there. */
+/** A temporary home folder for the agent and its clients. */
 function home(scene: Scene): string {
   const path = folder(scene);
   vi.stubEnv('HOME', path);
@@ -19,7 +19,7 @@ function home(scene: Scene): string {
 const defaultToken = { token: undefined };
 
 describe('the token', () => {
-  test('is made at the first start, for this user alone, and is that of the next agent too', async ({ scene }) => {
+  test('is created on first start, is private, and is shared by all agents', async ({ scene }) => {
     const kept = join(home(scene), '.tenure', 'agent-token');
     const hosts = await Promise.all([1, 2].map(() => agentHost(scene, defaultToken)));
     expect(statSync(kept).mode & 0o777).toBe(0o600);
@@ -30,7 +30,7 @@ describe('the token', () => {
     }
   });
 
-  test('is refused where other users can read it', async ({ scene }) => {
+  test('is refused if other users can read it', async ({ scene }) => {
     const kept = join(home(scene), '.tenure', 'agent-token');
     mkdirSync(join(kept, '..'));
     writeFileSync(kept, 'a-token-of-some-length');
@@ -38,11 +38,11 @@ describe('the token', () => {
     await expect(agentHost(scene, defaultToken)).rejects.toThrow(`chmod 600 ${kept}`);
   });
 
-  test('is found by the clients, and stands on no command line', async ({ scene }) => {
+  test('is found by the clients, and appears on no command line', async ({ scene }) => {
     const at = home(scene);
     const { url } = await agentHost(scene, defaultToken);
     const token = readFileSync(join(at, '.tenure', 'agent-token'), 'utf8').trim();
-    // A curl that writes down how it was called.
+    // A curl wrapper that records its arguments.
     const calls = join(at, 'calls');
     writeFileSync(join(at, 'curl'), `#!/bin/sh\necho "$@" >>${calls}\nPATH=\${PATH#*:} exec curl "$@"\n`, {
       mode: 0o755,
@@ -61,7 +61,7 @@ describe('the token', () => {
     await python.ended;
   });
 
-  test('is not made where none is wanted', async ({ scene }) => {
+  test('is not created if authentication is disabled', async ({ scene }) => {
     const at = home(scene);
     await agentHost(scene);
     expect(existsSync(join(at, '.tenure'))).toBe(false);
@@ -69,8 +69,8 @@ describe('the token', () => {
   });
 });
 
-describe('an answer', () => {
-  test('has nothing of what AWS says: that names roles and accounts. The log has it', async ({ scene }) => {
+describe('a response', () => {
+  test("omits AWS's message, which names roles and accounts and goes to the log", async ({ scene }) => {
     const secret =
       'User: arn:aws:sts::123456789012:assumed-role/billing/i-0abc is not authorized to perform: dynamodb:GetItem';
     const client = scene.client();
@@ -86,7 +86,7 @@ describe('an answer', () => {
     expect(String(reported[0])).toContain(secret);
   });
 
-  test('has no attempt: that is the key to a term', async ({ scene }) => {
+  test('never reveals the owner token', async ({ scene }) => {
     const host = await agentHost(scene);
     await scene.dead();
     const path = `/elections/${scene.name}/leader`;

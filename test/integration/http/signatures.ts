@@ -1,18 +1,18 @@
-/** Signatures of requests to a function URL, judged by another signer than those of the clients: the AWS SDK's own. */
+/** Verifies the clients' SigV4 signatures with an independent signer, that of the AWS SDK. */
 import { createServer, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { LambdaClient } from '@aws-sdk/client-lambda';
 import type { Scene } from '../../support/scene.js';
 
 export const REGION = 'eu-west-1';
-/** Temporary ones, as nearly all are: the token is signed too. */
+/** Temporary credentials, so that the session token is signed too. */
 export const CREDENTIALS = {
   accessKeyId: 'AKIDEXAMPLE',
   secretAccessKey: 'wJalr/EXAMPLE+KEY',
   sessionToken: 'a+token/==',
 };
 
-/** The credentials as clients get them, and no others. */
+/** An environment that offers only these credentials. */
 export const CREDENTIALS_ENV = {
   AWS_REGION: REGION,
   AWS_ACCESS_KEY_ID: CREDENTIALS.accessKeyId,
@@ -33,7 +33,7 @@ export interface Sent {
 
 const client = new LambdaClient({ region: REGION, credentials: CREDENTIALS });
 
-/** What the `authorization` of this request has to be, by its own list of signed headers and its own time. */
+/** The correct `authorization` header for a request, given its signed headers and timestamp. */
 export async function expectedAuthorization({ method, url, headers, body }: Sent): Promise<string | undefined> {
   const { protocol, hostname, port, host, pathname, searchParams } = new URL(url);
   const given = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
@@ -55,13 +55,13 @@ export async function expectedAuthorization({ method, url, headers, body }: Sent
   };
   const again = await signer.sign(request, {
     signingDate: new Date(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`),
-    // The SDK hashes the body into a header too, which the function URL does not ask for.
+    // The SDK also puts the body's hash into a header, which a function URL does not require.
     unsignableHeaders: new Set(signed.has('x-amz-content-sha256') ? [] : ['x-amz-content-sha256']),
   });
   return again.headers.authorization;
 }
 
-/** What stands between a client and an agent, as IAM does before a function URL: it lets through what is signed. */
+/** A proxy in front of an agent that, like IAM, forwards only correctly signed requests. */
 export async function signedGate(
   scene: Scene,
   agentUrl: string,

@@ -1,4 +1,4 @@
-/** The clients before a function URL: what they sign is what the AWS SDK signs, and without a signer they say so. */
+/** The example clients sign requests as the AWS SDK does, and report a missing signer. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { file, folder, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
 import { CREDENTIALS, CREDENTIALS_ENV, expectedAuthorization, REGION, signedGate } from './signatures.js';
 
-/** A Python that has botocore: the machine's, or the one that the end-to-end run has made. */
+/** A Python with botocore: the system's, or the one that the e2e run installed. */
 const PYTHON = ['python3', join(packageRoot(), '.engines', 'ministack', 'bin', 'python')].find((python) => {
   if (python.includes('/') && !existsSync(python)) return false;
   try {
@@ -22,7 +22,7 @@ const PYTHON = ['python3', join(packageRoot(), '.engines', 'ministack', 'bin', '
 });
 const NO_BOTOCORE = 'no Python here has botocore: the end-to-end run, which installs one, signs with it';
 
-/** Before 7.75 it could not sign. */
+/** curl can sign from version 7.75. */
 const CURL = (() => {
   try {
     const [, major, minor] = /^curl (\d+)\.(\d+)/.exec(execFileSync('curl', ['--version'], { encoding: 'utf8' })) ?? [];
@@ -32,7 +32,7 @@ const CURL = (() => {
   }
 })();
 
-/** Has `tenure.py` imported by a few lines, and returns what they print. */
+/** Runs Python lines with `tenure.py` imported, and returns their output. */
 function python(program: string, lines: string[], env: Record<string, string>, ...flags: string[]): string {
   const code = [`import sys; sys.path.insert(0, ${JSON.stringify(file(''))})`, 'import json, tenure', ...lines].join(
     '\n',
@@ -45,7 +45,7 @@ function python(program: string, lines: string[], env: Record<string, string>, .
   });
 }
 
-/** What a few lines of Python were refused with. */
+/** The standard error of Python lines that should fail. */
 function refusalOf(...given: Parameters<typeof python>): string {
   try {
     return `none: ${python(...given)}`;
@@ -58,7 +58,7 @@ describe('aws_signer() of tenure.py', () => {
   const HOST = `abcdefghijklmnopqrstuvwxyz012345.lambda-url.${REGION}.on.aws`;
 
   const cases = [
-    ['the URL of a function, whose Region is in it', `https://${HOST}/elections/billing/acquire`, 'us-west-1'],
+    ['a function URL, which contains its Region', `https://${HOST}/elections/billing/acquire`, 'us-west-1'],
     ['a URL with a port, in the Region of the environment', 'http://127.0.0.1:7654/elections/a.b_c-1/resign', REGION],
     ['a query', `https://${HOST}/elections/billing/observe?waitMs=5&after=1.2`, REGION],
   ] as const;
@@ -79,14 +79,14 @@ describe('aws_signer() of tenure.py', () => {
     expect(headers.Authorization).toBe(await expectedAuthorization({ method: 'POST', url, headers, body }));
   });
 
-  test('without botocore it says what to install, and what else would do', () => {
+  test('without botocore, names the package and the alternative', () => {
     const refusal = refusalOf('python3', ['tenure.aws_signer()'], {}, '-I', '-S');
     expect(refusal).toMatch(
       /RuntimeError: aws_signer\(\) signs with botocore.*pip install botocore.*`sign` of your own/,
     );
   });
 
-  test('without credentials, or a Region, it says so', ({ skip }) => {
+  test('reports missing credentials or a missing Region', ({ skip }) => {
     if (PYTHON === undefined) return skip(NO_BOTOCORE);
     const lines = (url: string) => [`tenure.aws_signer()("POST", "${url}", {}, b"")`];
     const { AWS_REGION: _, ...noRegion } = CREDENTIALS_ENV;
@@ -98,8 +98,8 @@ describe('aws_signer() of tenure.py', () => {
   });
 });
 
-describe.concurrent('before a gate that lets through what is signed', () => {
-  test('worker.py leads with SIGN=aws; unsigned it is refused', async ({ scene, skip }) => {
+describe.concurrent('behind a proxy that verifies signatures', () => {
+  test('worker.py leads with SIGN=aws, and is rejected without it', async ({ scene, skip }) => {
     if (PYTHON === undefined) return skip(NO_BOTOCORE);
     const { url, passed, refused } = await signedGate(scene, (await agentHost(scene)).url);
     const args = [file('worker.py'), url, scene.name, 'a', join(folder(scene), 'ledger.sqlite')];
@@ -116,7 +116,7 @@ describe.concurrent('before a gate that lets through what is signed', () => {
     expect(refused).toHaveLength(1);
   });
 
-  test('lease.sh leads with the options of curl in a file', async ({ scene, skip }) => {
+  test('lease.sh leads with curl options from a file', async ({ scene, skip }) => {
     if (!CURL) return skip('curl 7.75 or later is needed');
     const { url, passed, refused } = await signedGate(scene, (await agentHost(scene)).url);
     const config = join(folder(scene), 'sign.curl');

@@ -1,4 +1,4 @@
-/** Writes docs/openapi.json, formatted as the house does: npx tsx test/integration/http/write-openapi.ts */
+/** Regenerates docs/openapi.json: npx tsx test/integration/http/write-openapi.ts */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

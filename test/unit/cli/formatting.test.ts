@@ -1,4 +1,4 @@
-/** The pure parts: durations, columns, colours, explanations, and what to suggest. */
+/** The CLI's pure parts: durations, columns, colours, help and error messages. */
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { showMs } from '../../../lib/base/durations.js';
@@ -49,7 +49,7 @@ test.each([
   expect(showMs(ms)).toBe(text);
 });
 
-test('columns are in line, and colours take no room', () => {
+test('columns align, and styling does not affect their widths', () => {
   const rows = [
     ['a', 'bb', 'c'],
     ['aaa', 'b', ''],
@@ -58,18 +58,18 @@ test('columns are in line, and colours take no room', () => {
   expect(inColumns(rows, (cell) => `<${cell}>`)[0]).toBe('<a  >  <bb>  <c>');
 });
 
-test('colours are for terminals, and not where they are unwanted', () => {
+test('colours are used only on terminals, and can be disabled', () => {
   const painted = (env: Record<string, string>, isTerminal = true, color = true) =>
     styleOf(env, isTerminal, color).red('x') !== 'x';
   expect(painted({})).toBe(true);
   expect(painted({ NO_COLOR: '1' })).toBe(false);
-  expect(painted({ NO_COLOR: '' })).toBe(true); // as no-color.org has it
+  expect(painted({ NO_COLOR: '' })).toBe(true); // as no-color.org specifies
   expect(painted({ TERM: 'dumb' })).toBe(false);
   expect(painted({}, false)).toBe(false);
   expect(painted({}, true, false)).toBe(false);
 });
 
-test('each command has a help, with examples and the options that all share', () => {
+test('the help of each command has examples and the global options', () => {
   const all = (command: Command): Command[] => [command, ...command.commands.flatMap(all)];
   const shown = all(makeProgram({ exitCode: 0 })).filter((command) => command.name() !== 'complete');
   const names = shown.map((command) => command.name());
@@ -104,7 +104,7 @@ test('each command has a help, with examples and the options that all share', ()
   }
 });
 
-describe('an office in words', () => {
+describe('a leader status', () => {
   const record: LeaseRecord = {
     term: 4,
     beat: 2,
@@ -120,14 +120,14 @@ describe('an office in words', () => {
     officeOf('billing', { ...record, ...changes }, wall);
   const vacant = { holder: undefined, previous: 'ada', vacatedAt: 6_000 };
 
-  test('its state, and what is left', () => {
+  test('has a state and a remaining lease', () => {
     expect(stateOf(officeOf('billing', undefined, 0))).toBe('new');
     expect(stateOf(office())).toBe('led');
     expect(leaseLeftMs(office())).toBe(8_000);
     expect(stateOf(office({}, 15_000))).toBe('silent');
     expect(stateOf(office(vacant))).toBe('vacant');
     expect(leaseLeftMs(office(vacant))).toBeUndefined();
-    expect(leaseLeftMs(office({ leaseMs: 10 ** 9 }, 5_000))).toBe(900_000); // an absurd record counts for no more
+    expect(leaseLeftMs(office({ leaseMs: 10 ** 9 }, 5_000))).toBe(900_000); // capped at the maximum lease
   });
 
   test.each([
@@ -138,11 +138,11 @@ describe('an office in words', () => {
     [{ reason: 'something else' }, 'may be alive'],
     [{ reason: 'resigned', successor: 'ben' }, 'reserved for ben for 6000 ms'],
     [{ reason: 'revoked', successor: 'ben' }, 'may be alive'],
-  ])('when a vacancy after %j is free', (changes, text) => {
+  ])('tells when the lease is available after %j', (changes, text) => {
     expect(whenFree(office({ ...vacant, ...changes }))).toContain(text);
   });
 
-  test('a change in a line', () => {
+  test('is described in one line', () => {
     expect(changeLine(office())).toBe('ada leads term 4 (first leader)');
     expect(changeLine(office({ previous: 'ben', reason: 'revoked', dead: true, value: 1 }))).toBe(
       'ada leads term 4 (after ben: revoked, dead), proclaims 1',
@@ -152,13 +152,13 @@ describe('an office in words', () => {
     );
   });
 
-  test('the attempt of a challenge is not shown', () => {
+  test('omits the owner token of a challenger', () => {
     const challenger = { id: 'ben', attempt: 'secret', rank: 1, why: '', stands: true };
     expect(JSON.stringify(officeJson(office({ challenger })))).not.toContain('secret');
   });
 });
 
-describe('errors explained', () => {
+describe('error messages', () => {
   const where = { tableName: 'elections', place: 'in eu-west-1' };
   const named = (name: string, message = 'because', more: object = {}) =>
     Object.assign(new Error(message), { name, ...more });
@@ -180,7 +180,7 @@ describe('errors explained', () => {
     }
   });
 
-  test('a mistake of the user ends with 2, and a foreseen end as it says', () => {
+  test('a usage error exits with 2, and a Failure with its own code', () => {
     expect(explainError(new TenureError('BadOption', 'no'), where)).toMatchObject({ message: 'no', exitCode: 2 });
     expect(explainError(new TenureError('MalformedRecord', 'bad'), where)).toMatchObject({
       message: 'bad',

@@ -1,6 +1,6 @@
 /**
- * The servers as processes, ended by SIGTERM at awkward moments: each refuses what is new, answers what is under way, gives
- * its offices back, and ends.
+ * Graceful shutdown of the agent and the console: each rejects new work, answers requests in flight, releases its
+ * leases and exits.
  */
 import { randomBytes } from 'node:crypto';
 import { Agent, request } from 'node:http';
@@ -11,12 +11,12 @@ import { OUTSIDE, type Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { type Cli, type Tenure, test } from './cli.js';
 
-/** Longer than a busy machine stands still. */
+/** Longer than any pause of a busy machine. */
 const LEASE = { leaseMs: 30_000, renewMs: 2_000 };
 
 interface Reply {
   readonly status: number;
-  // biome-ignore lint/suspicious/noExplicitAny: tests read any field of any answer
+  // biome-ignore lint/suspicious/noExplicitAny: tests read any field of any response
   readonly body: any;
 }
 
@@ -42,13 +42,13 @@ async function serve(cli: Cli, args: readonly string[]): Promise<Served> {
   };
 }
 
-/** An agent that leads for a program. */
+/** An agent that leads for a client. */
 async function leading(cli: Cli, scene: Scene, contactMs: number) {
   const served = await serve(cli, ['agent', '--no-token']);
   const program = randomBytes(12).toString('hex');
   const path = `/elections/${scene.name}`;
-  await until('the office', async () => {
-    // Again where a busy machine kept the program from asking in time.
+  await until('leadership', async () => {
+    // Campaigns again in case a busy machine made the client time out.
     await served.ask(`${path}/campaign`, { program, id: 'p', contactMs, ...LEASE });
     return (await served.ask(`${path}/leadership?program=${program}&waitMs=1000`)).body.held;
   });
@@ -69,7 +69,7 @@ async function openStream(url: string): Promise<{ readonly ended: Promise<string
   return { ended };
 }
 
-/** Sends one request on a connection of its own, and keeps that for a next one. */
+/** Sends one request, and keeps its connection alive. */
 function keepConnection(scene: Scene, url: string): Promise<void> {
   const agent = new Agent({ keepAlive: true });
   scene.afterwards(() => agent.destroy());
@@ -80,7 +80,7 @@ function keepConnection(scene: Scene, url: string): Promise<void> {
 }
 
 describe.concurrent('agent', () => {
-  test('while a program waits for the office: it is answered, and the agent ends', async ({ cli, scene }) => {
+  test('answers pending long polls, and exits', async ({ cli, scene }) => {
     const ada = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
     const { server, ask } = await serve(cli, ['agent', '--no-token']);
     const program = randomBytes(12).toString('hex');
@@ -88,7 +88,7 @@ describe.concurrent('agent', () => {
     await ask(`${path}/campaign`, { program, contactMs: 60_000, ...LEASE });
     const waiting = ask(`${path}/leadership?program=${program}&waitMs=25000`);
     const acquiring = ask(`${path}/acquire`, { id: 'q', attempt: randomBytes(12).toString('hex'), waitMs: 25_000 });
-    await until('the requests under way', async () => (await ask(`${path}/leader`)).body.holder === 'ada');
+    await until('the requests to be in flight', async () => (await ask(`${path}/leader`)).body.holder === 'ada');
     server.kill('SIGTERM');
     expect((await waiting).body).toMatchObject({ held: false, ended: 'the agent was closed' });
     expect(await acquiring).toMatchObject({ status: 503, body: { code: 'Closed' } });
@@ -97,13 +97,16 @@ describe.concurrent('agent', () => {
     await ada.resign();
   });
 
-  test('while its program works: nothing new is taken, and the office is free when the work has ended', async ({
+  test('rejects new work while its client works, and releases the lease when the client resigns', async ({
     cli,
     scene,
   }) => {
     const { server, ask, program, path } = await leading(cli, scene, 25_000);
     server.kill('SIGTERM');
-    await until('its program to see it', async () => !(await ask(`${path}/leadership?program=${program}`)).body.held);
+    await until(
+      'the client to lose its grant',
+      async () => !(await ask(`${path}/leadership?program=${program}`)).body.held,
+    );
     const closed = { status: 503, body: { code: 'Closed' } };
     const other = `/elections/${scene.name}-2`;
     expect(await ask(`${other}/campaign`, { program, ...LEASE })).toMatchObject(closed);
@@ -116,17 +119,14 @@ describe.concurrent('agent', () => {
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
   });
 
-  test('while its program is silent: it ends when its promise is over, and the office is free', async ({
-    cli,
-    scene,
-  }) => {
+  test('releases the lease of an unresponsive client when the grant expires', async ({ cli, scene }) => {
     const { server } = await leading(cli, scene, 3_000);
     server.kill('SIGTERM');
     expect(await server.ended).toMatchObject({ code: 0 });
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
   });
 
-  test('with an open stream, and a connection that is kept for the next request', async ({ cli, scene }) => {
+  test('exits despite an open stream and a kept-alive connection', async ({ cli, scene }) => {
     const { server, url } = await serve(cli, ['agent', '--no-token']);
     const stream = await openStream(`${url}/elections/${scene.name}/observe`);
     await keepConnection(scene, `${url}/openapi.json`);
@@ -135,10 +135,10 @@ describe.concurrent('agent', () => {
     expect(await server.ended).toMatchObject({ code: 0 });
   });
 
-  test('a second SIGTERM ends it at once: the lease runs out by itself', async ({ cli, scene }) => {
+  test('exits immediately on a second SIGTERM, leaving the lease to expire', async ({ cli, scene }) => {
     const { server, ask, program, path } = await leading(cli, scene, 25_000);
     server.kill('SIGTERM');
-    await until('the first one', async () => !(await ask(`${path}/leadership?program=${program}`)).body.held);
+    await until('the first SIGTERM', async () => !(await ask(`${path}/leadership?program=${program}`)).body.held);
     server.kill('SIGTERM');
     expect(await server.ended).toMatchObject({ signal: 'SIGTERM' });
     expect((await scene.item())?.holder).toEqual({ S: 'p' });
@@ -146,7 +146,7 @@ describe.concurrent('agent', () => {
 });
 
 describe.concurrent('console', () => {
-  test('with an open stream, and a connection that is kept: the page is sent the end', async ({ cli, scene }) => {
+  test('sends an end event and exits, despite a kept-alive connection', async ({ cli, scene }) => {
     const { server, url } = await serve(cli, ['console', scene.name]);
     const stream = await openStream(new URL('/events', url).href);
     await keepConnection(scene, url);
@@ -155,7 +155,7 @@ describe.concurrent('console', () => {
     expect(await server.ended).toMatchObject({ code: 0 });
   });
 
-  test('while its table does not answer', async ({ cli, scene }) => {
+  test('exits while the table is unresponsive', async ({ cli, scene }) => {
     const engine = await startEngine({ engine: 'dynoxide' });
     scene.afterwards(() => engine.stop());
     const client = engineClient(engine.endpoint);

@@ -1,10 +1,10 @@
-/** The construct of the lease API: a function behind a URL that IAM guards, what it may do, and what is refused. */
+/** The `LeaseApi` construct: its IAM-protected function URL, its permissions and its validation. */
 import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { Key } from 'aws-cdk-lib/aws-kms';
 import { expect, test } from 'vitest';
 import { LeaseApi, type LeaseApiProps } from '../../../lib/cloud/election/lease-api.js';
 import { LeaseTable } from '../../../lib/cloud/index.js';
-import { makeStack, Synthesised, withNag } from '../cloud/template.js';
+import { makeStack, Synthesised, withNag } from './template.js';
 
 function made(props: Partial<LeaseApiProps> = {}) {
   const stack = makeStack({ region: 'eu-west-1' });
@@ -16,7 +16,7 @@ function made(props: Partial<LeaseApiProps> = {}) {
 const only = (election: string) => `if {"ForAllValues:StringEquals":{"dynamodb:LeadingKeys":["election#${election}"]}}`;
 const LOGS = 'logs:CreateLogStream, logs:PutLogEvents on Api/LeaseApi/Logs.Arn';
 
-test('it may read and update the elections it serves, write its log, and nothing else', () => {
+test('the function may only read and update its elections, and write its log', () => {
   const { stack, api } = made();
   const worker = new Role(stack, 'Worker', { assumedBy: new ServicePrincipal('ec2.amazonaws.com') });
   api.grantInvoke(worker);
@@ -34,13 +34,13 @@ test('it may read and update the elections it serves, write its log, and nothing
   });
 });
 
-test('the URL is guarded by IAM, and nobody is let in by a policy of the function', () => {
+test('the URL requires IAM, and the function has no resource policy', () => {
   const template = new Synthesised(made().stack);
   expect(template.only('AWS::Lambda::Url')).toMatchObject({ AuthType: 'AWS_IAM', InvokeMode: 'BUFFERED' });
   expect(template.of('AWS::Lambda::Permission')).toEqual({});
 });
 
-test('the function gets its table, its drift and its elections, and outlives the longest wait', () => {
+test('the function gets its table, drift and elections, and a timeout above the longest wait', () => {
   const template = new Synthesised(made({ drift: 0.02, reservedConcurrentExecutions: 20 }).stack);
   expect(template.environment('Api/LeaseApi/Function')).toEqual({
     TENURE_TABLE: 'Leases/Table',
@@ -55,7 +55,7 @@ test('the function gets its table, its drift and its elections, and outlives the
   });
 });
 
-test('cdk-nag finds nothing, with a key of its own or without', () => {
+test('cdk-nag finds nothing, with or without a customer managed key', () => {
   expect(() => new Synthesised(withNag(made().stack))).not.toThrow();
   const stack = makeStack({ region: 'eu-west-1' });
   const encryptionKey = new Key(stack, 'Key', { enableKeyRotation: true });
@@ -69,14 +69,14 @@ test.each<[string, Partial<LeaseApiProps>, RegExp]>([
   ['no elections', { elections: [] }, /`elections` must be the names of one or more elections, but is \[\]/],
   ['a wildcard', { elections: ['*'] }, /the name of an election must be 1 to 64 letters.*but is "\*"/],
   ['a comma', { elections: ['a,b'] }, /the name of an election must be .*but is "a,b"/],
-  ['one twice', { elections: ['a', 'a'] }, /`elections` must name each once, but has "a" twice/],
-  ['an absurd drift', { drift: 2 }, /`drift` must be a number from 0.0001 to 0.25.*but is 2/],
+  ['a duplicate election', { elections: ['a', 'a'] }, /`elections` must name each once, but has "a" twice/],
+  ['an excessive drift', { drift: 2 }, /`drift` must be a number from 0.0001 to 0.25.*but is 2/],
   [
-    'no room at all',
+    'zero concurrency',
     { reservedConcurrentExecutions: 0 },
     /`reservedConcurrentExecutions` must be a whole number from 1/,
   ],
-])('%s is refused at synthesis, with the place', (_, props, message) => {
+])('%s is refused at synthesis, with the construct path', (_, props, message) => {
   expect(() => made(props)).toThrow(message);
   expect(() => made(props)).toThrow(/Tenure, at Stack\/Api:/);
 });
