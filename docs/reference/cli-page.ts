@@ -34,21 +34,24 @@ function section(command: Command): string[] {
     .slice(1)
     .map((one) => one.name())
     .join(' ');
-  const intro = [`### ${path}`];
+  const heading = `### ${path}`;
   const description = markdown(command.description());
-  if (command.commands.length > 0) return [...intro, description, ...subcommands(command).flatMap(section)];
-  const usage = `tenure ${path} ${command.usage().replace('[options]', '').trim()}`.trim();
+  if (command.commands.length > 0) return [heading, description, ...subcommands(command).flatMap(section)];
+  const required = command.options.filter(({ mandatory }) => mandatory).map(({ flags }) => flags);
+  const usage = ['tenure', path, command.usage().replace('[options]', '').trim(), ...required]
+    .filter(Boolean)
+    .join(' ');
   const aliases = command.aliases().map((alias) => ` (alias \`${alias}\`)`);
-  return [...intro, `\`${usage}\`${aliases.join('')}`, description, parameters(command)];
+  return [heading, `\`${usage}\`${aliases.join('')}`, description, parameters(command)];
 }
 
-/** A list of the command's arguments and options, described as in `--help`. */
+/** Lists the options as in `--help`, and the arguments that the usage line does not explain. */
 function parameters(command: Command): string {
   const help = command.createHelp();
   const argument = (one: Argument) => `- \`${one.name()}\`: ${markdown(help.argumentDescription(one))}`;
   const option = (one: Option) => `- \`${one.flags}\`: ${markdown(help.optionDescription(one))}`;
   return [
-    ...command.registeredArguments.filter(({ description }) => description !== '').map(argument),
+    ...command.registeredArguments.filter(({ required, argChoices }) => !required || argChoices).map(argument),
     ...command.options.filter(({ hidden }) => !hidden).map(option),
   ].join('\n');
 }

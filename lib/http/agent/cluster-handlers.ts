@@ -100,7 +100,7 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         return c.json({ key, cancelled: await inPool(c, (pool) => pool.cancel(key)) });
       },
       claim: async (c) => {
-        const { program, waitMs = 0 }: Asked<'Claim'> = await bodyOf(c, ROUTES.claim.body);
+        const { program, waitMs = 0 }: Asked<'ClaimRequest'> = await bodyOf(c, ROUTES.claim.body);
         const claims = await members.of(clusterOf(c), program).claims(poolOf(c));
         return c.json(await claims.claim(waitMs, c.req.raw.signal, closing));
       },

@@ -133,7 +133,7 @@ export const CLUSTER_ROUTES = {
     description:
       'The client must have joined. It holds one task at a time, and each request keeps its membership alive. If ' +
       'the client dies, the try fails and the task is retried.',
-    body: schemas.Claim,
+    body: schemas.ClaimRequest,
     answer: schemas.Claimed,
     agent: true,
     begins: true,

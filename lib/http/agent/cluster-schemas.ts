@@ -94,7 +94,7 @@ export const Cancel = z.strictObject({});
 
 const claim = textOf(64, 'The `claim` that was returned with the task');
 const ofClaim = { program, claim };
-export const Claim = z.strictObject({
+export const ClaimRequest = z.strictObject({
   program,
   waitMs: waitMs.optional().describe('How long to wait for a task. Default 0'),
 });

@@ -42,7 +42,7 @@ export async function acquire(
   election: string,
   asked: Asked<'Acquire'>,
   gone: Once,
-): Promise<Answer<'InOffice'> | undefined> {
+): Promise<Answer<'Acquired'> | undefined> {
   return new Bid(table, election, asked).win(gone);
 }
 
@@ -65,7 +65,7 @@ class Bid {
     this.#context = contextOf(options, { chance });
   }
 
-  async win(gone: Once): Promise<Answer<'InOffice'> | undefined> {
+  async win(gone: Once): Promise<Answer<'Acquired'> | undefined> {
     const taken = await this.#take(gone);
     if (taken === undefined) return undefined;
     const entered = await this.#enter(taken);
@@ -166,7 +166,7 @@ class Bid {
   }
 
   /** Raises the fence before the client learns of its term ("no late write"). */
-  async #enter(record: LeaseRecord): Promise<Answer<'InOffice'>> {
+  async #enter(record: LeaseRecord): Promise<Answer<'Acquired'>> {
     const { id, attempt } = this.asked;
     const { term, beat, leaseMs, renewMs } = record;
     const { applied, record: fence } = await this.table.send((o) =>

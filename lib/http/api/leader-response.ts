@@ -10,7 +10,7 @@ export function officeAnswer(
   election: string,
   record: LeaseRecord | undefined,
   { wall, drift }: { readonly wall: number; readonly drift: number },
-): Answer<'OfficeState'> {
+): Answer<'LeaderState'> {
   const { challenger, ...office } = officeOf(election, record, wall);
   return {
     ...office,
@@ -21,7 +21,7 @@ export function officeAnswer(
   };
 }
 
-export function challengerAnswer(challenger: Challenger | undefined): Answer<'OfficeState'>['challenger'] {
+export function challengerAnswer(challenger: Challenger | undefined): Answer<'LeaderState'>['challenger'] {
   return challenger && { id: challenger.id, rank: challenger.rank, why: challenger.why, to: challenger.to };
 }
 

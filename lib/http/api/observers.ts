@@ -17,7 +17,7 @@ export class Observers {
   ) {}
 
   /** The current status. */
-  now(election: string): Promise<Answer<'OfficeState'>> {
+  now(election: string): Promise<Answer<'LeaderState'>> {
     return this.#share(election, (office) => office.now());
   }
 
@@ -80,7 +80,7 @@ export class Observers {
   }
 }
 
-type State = Answer<'OfficeState'>;
+type State = Answer<'LeaderState'>;
 
 /**
  * One election, shared by all clients that observe it. Table reads do not grow with clients: there is one poller, and

@@ -41,7 +41,7 @@ export const ROUTES = {
       'Retry with the same `attempt` until there is a response. 200 means that the term is won and the fence is ' +
       'raised, but grants **no lease yet**: send a heartbeat immediately.',
     body: schemas.Acquire,
-    answer: schemas.InOffice,
+    answer: schemas.Acquired,
     begins: true,
     problems: [409],
   },
@@ -90,7 +90,7 @@ export const ROUTES = {
     path: '/elections/{name}/leader',
     summary: 'Get the current leader',
     query: schemas.NoQuery,
-    answer: schemas.OfficeState,
+    answer: schemas.LeaderState,
     problems: [],
   },
   observe: {
@@ -101,7 +101,7 @@ export const ROUTES = {
       'Waits up to `waitMs` for `change` to differ from `after`, and returns the current status. With `Accept: ' +
       'text/event-stream`, the agent streams an `office` event per change, resumable with `Last-Event-ID`.',
     query: schemas.ObserveQuery,
-    answer: schemas.OfficeState,
+    answer: schemas.LeaderState,
     streams: true,
     begins: true,
     problems: [],

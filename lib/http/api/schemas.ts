@@ -130,7 +130,7 @@ const Challenger = z.strictObject({
 });
 
 /** The leader's status. */
-export const OfficeState = z
+export const LeaderState = z
   .strictObject({
     election: z.string(),
     term: z.int().describe('The current or last term; 0 before the first'),
@@ -159,7 +159,7 @@ export const OfficeState = z
   })
   .meta({ id: 'Office' });
 
-export const InOffice = z
+export const Acquired = z
   .strictObject({
     election: z.string(),
     id: z.string(),
@@ -228,7 +228,7 @@ const ProblemBody = z
     status: z.int(),
     detail: z.string().describe('An explanation for people, including how to fix the request'),
     code: z.enum(PROBLEM_CODES),
-    office: OfficeState.optional().describe("The leader's status at the time of the request"),
+    office: LeaderState.optional().describe("The leader's status at the time of the request"),
     retryAfterMs: milliseconds
       .optional()
       .describe('When the lease may become available to this candidate, if nothing changes'),
@@ -240,8 +240,8 @@ const ProblemBody = z
 
 /** The named schemas of the OpenAPI document. */
 export const NAMED = {
-  OfficeState,
-  InOffice,
+  LeaderState,
+  Acquired,
   Extended,
   Released,
   Passed,

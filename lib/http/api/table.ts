@@ -111,7 +111,7 @@ export class ApiTable {
   }
 
   /** The leader's status, as sent to clients. */
-  state(election: string, record: LeaseRecord | undefined): Answer<'OfficeState'> {
+  state(election: string, record: LeaseRecord | undefined): Answer<'LeaderState'> {
     return officeAnswer(election, record, { wall: this.at(), drift: this.drift });
   }
 

@@ -36,8 +36,9 @@ export function registerSimulate(program: Command, toAction: ToAction): void {
       'Runs the election code in virtual time, with crashes, pauses, partitions, lost or late requests and clock ' +
         'drift, and checks the guarantees after every event. It uses no table or network, and the same seed and ' +
         'options give the same output. One seed prints a timeline; --seeds prints failover statistics.\n\n' +
-        'By default the seed chooses the timings, candidates and faults. Any option from --lease on fixes the ' +
-        'timings instead, with the defaults shown, and injects crashes and pauses one at a time.',
+        'By default the seed chooses the timings, candidates and faults. The options --lease, --heartbeat, ' +
+        '--drift, --candidates, --delay and --pace fix the timings instead, and inject crashes and pauses one at ' +
+        'a time.',
     )
     .option('--seed <number>', 'the seed, or the first of several', parseCount(0, 999_999_999), 1)
     .option('--seeds <number>', 'the number of simulations, run on all cores', parseCount(1, 10_000_000))
