@@ -1,4 +1,4 @@
-/** The CDK app: `npx cdk deploy` makes an election that needs no server. Its settings are in cdk.json; see config.ts. */
+/** The CDK app: `npx cdk deploy` creates a serverless election. Its settings are in cdk.json; see config.ts. */
 import { App, Validations } from 'aws-cdk-lib';
 import { AwsSolutionsChecks } from 'cdk-nag';
 import { TenureRules } from '../lib/cloud/index.js';

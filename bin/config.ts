@@ -1,4 +1,4 @@
-/** The settings of the app: `tenure` in cdk.json, each replaced by `-c name=value`, all checked before anything is made. */
+/** The CDK app's settings: `tenure` in cdk.json, overridden by `-c name=value`, and validated before synthesis. */
 import * as z from 'zod';
 
 const region = z.string().regex(/^[a-z]{2}(-[a-z]+)+-\d$/, { error: 'must be a Region, e.g. "us-east-1"' });
@@ -9,9 +9,9 @@ const Shape = z.strictObject({
   stackName: z.string().default('Tenure-demo'),
   /** The name of the election. */
   election: z.string().default('demo'),
-  /** How many Lambda candidates stand, or the id of each: `["a","b"]`. */
+  /** The number of Lambda candidates, or their ids: `["a","b"]`. */
   candidates: z.union([z.int().min(0).max(26), z.array(z.string().min(1)).max(26)]).default(3),
-  /** `always`: somebody leads at all times. `duty`: once a minute somebody leads, works, and is done. */
+  /** `always`: there is a leader at all times. `scheduled`: once a minute, one candidate leads, works and resigns. */
   mode: z.preprocess(
     (mode) => (mode === 'duty' ? 'scheduled' : mode),
     z.enum(['always', 'scheduled']).default('always'),
@@ -21,7 +21,7 @@ const Shape = z.strictObject({
   stepDownMs: z.int().nonnegative().optional(),
   requestTimeoutMs: ms,
   drift: z.number().positive().optional(),
-  /** How long one invocation of a heartbeater may last. */
+  /** The timeout of one heartbeater invocation. */
   timeoutSeconds: z.int().positive().max(900).default(900),
   /** In MB, for each heartbeater. */
   memorySize: z.int().min(128).max(10_240).optional(),
@@ -42,7 +42,7 @@ const Shape = z.strictObject({
     .optional(),
   /** `false`: no dashboard and no alarms. */
   monitoring: z.boolean().default(true),
-  /** Where alarms are mailed to. The address is asked to confirm once. */
+  /** The email address for alarms. It receives a request to confirm the subscription. */
   alarmEmail: z.email().optional(),
   /** `destroy`: `cdk destroy` leaves nothing. `retain`: tables and logs stay, and the tables cannot be deleted. */
   removal: z.enum(['retain', 'destroy']).default('retain'),
@@ -50,26 +50,26 @@ const Shape = z.strictObject({
 
 const Settings = Shape.refine(({ monitoring, alarmEmail }) => monitoring || alarmEmail === undefined, {
   path: ['alarmEmail'],
-  error: 'there are no alarms to mail with `monitoring` switched off. Leave one of them out',
+  error: 'there are no alarms to email when `monitoring` is off. Remove one of the two',
 });
 
-/** The settings, complete and checked. */
+/** Validated settings, with defaults applied. */
 export type Config = z.output<typeof Settings>;
 
 const KNOWN = Object.keys(Shape.shape);
 
 /**
- * Reads the settings from the context of CDK.
- * @param context all of it, as `app.node.getAllContext()` gives it
+ * Reads the settings from the CDK context.
+ * @param context the result of `app.node.getAllContext()`
  * @param warn called for each setting that has no effect
- * @throws Error that names every setting that is unknown or not what it must be
+ * @throws Error that lists every unknown or invalid setting
  */
 export function readConfig(context: Record<string, unknown>, warn: (message: string) => void = () => {}): Config {
   const file = context.tenure ?? {};
   if (typeof file !== 'object' || file === null || Array.isArray(file)) {
     throw new Error(`The settings \`tenure\` in cdk.json must be an object, but are ${JSON.stringify(file)}.`);
   }
-  // CDK's own context has a colon or a slash in its names: a plain name that is not known is a slip of the pen.
+  // CDK's own context keys contain a colon or a slash, so an unknown plain name is a typo.
   const given = Object.entries(context).filter(([name]) => name !== 'tenure' && /^[A-Za-z]+$/.test(name));
   const overrides = Object.fromEntries(given.map(([name, value]) => [name, fromCommandLine(name, value)]));
   const result = Settings.safeParse({ ...withCurrentNames(file), ...withCurrentNames(overrides) });
@@ -79,11 +79,11 @@ export function readConfig(context: Record<string, unknown>, warn: (message: str
   }
   const problems = result.error.issues.map((issue) =>
     issue.code === 'unrecognized_keys'
-      ? `unknown: ${issue.keys.join(', ')}. Known are: ${KNOWN.join(', ')}`
+      ? `unknown: ${issue.keys.join(', ')}. Valid settings: ${KNOWN.join(', ')}`
       : `${issue.path.join('.')}: ${issue.message}`,
   );
   throw new Error(
-    `Settings of Tenure (\`tenure\` in cdk.json, or -c name=value) that will not do:\n${problems.map((line) => `- ${line}`).join('\n')}`,
+    `Invalid settings (\`tenure\` in cdk.json, or -c name=value):\n${problems.map((line) => `- ${line}`).join('\n')}`,
   );
 }
 
@@ -146,7 +146,7 @@ function ignoredSettings(context: Record<string, unknown>, config: Config): stri
   return messages;
 }
 
-/** Of `-c name=value` CDK knows the text alone: numbers, booleans and objects are read from it, names stay text. */
+/** CDK passes `-c` values as strings. Parses them as JSON, except for settings that are strings. */
 function fromCommandLine(name: string, value: unknown): unknown {
   if (typeof value !== 'string' || TEXTS.has(name)) return value;
   try {

@@ -1,6 +1,6 @@
 /**
- * Brings the dependencies that are missing, so that `npm start` and `npm test` need no step before them. Plain
- * JavaScript without a dependency: it runs when there is nothing but Node yet.
+ * Installs missing dependencies, so that `npm start` and `npm test` work in a fresh clone. It is plain JavaScript
+ * without dependencies, because it runs before anything is installed.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -10,9 +10,9 @@ const TAIL_LINES = 15;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 
 /**
- * Says in one sentence what is wrong with this Node, or nothing.
+ * An error message if this Node is too old; otherwise undefined.
  * @param {string} root the package's folder
- * @param {string} [version] the version to judge: default: this process's own
+ * @param {string} [version] defaults to this process's version
  * @returns {string | undefined}
  */
 export function nodeComplaint(root, version = process.versions.node) {
@@ -23,8 +23,8 @@ export function nodeComplaint(root, version = process.versions.node) {
 }
 
 /**
- * Why the dependencies have to be installed, or nothing if all that the lock file asks for is there. What is optional
- * may be missing, for most of it belongs to other platforms.
+ * Why the dependencies must be installed; undefined if they match the lock file. Optional packages may be missing,
+ * since most are for other platforms.
  * @param {string} root the package's folder
  * @returns {string | undefined}
  */
@@ -32,7 +32,7 @@ export function whatIsMissing(root) {
   const wanted = readJson(join(root, 'package-lock.json'))?.packages;
   if (wanted === undefined)
     throw new Error(`There is no readable package-lock.json in ${root}: is the clone complete?`);
-  // npm writes this at the end of an install, so that an interrupted one has none.
+  // npm writes this file last, so an interrupted installation has none.
   const installed = readJson(join(root, 'node_modules', '.package-lock.json'))?.packages;
   if (installed === undefined) return 'nothing is installed yet';
   for (const [place, { version, optional, link }] of Object.entries(wanted)) {
@@ -46,11 +46,10 @@ export function whatIsMissing(root) {
 }
 
 /**
- * Installs what the lock file asks for, if anything of it is missing. One line says so; of npm's own words only the
- * last are shown, and only where it fails.
+ * Installs the locked dependencies if any are missing. Prints one line, and the end of npm's output only on failure.
  * @param {string} root the package's folder
- * @param {{ say?: (line: string) => void }} [options] where the line goes, by default standard error
- * @returns {Promise<boolean>} whether something had to be installed
+ * @param {{ say?: (line: string) => void }} [options] prints the line; defaults to standard error
+ * @returns {Promise<boolean>} whether anything was installed
  */
 export async function ensureInstalled(root, { say = console.error } = {}) {
   const complaint = nodeComplaint(root);
@@ -62,11 +61,11 @@ export async function ensureInstalled(root, { say = console.error } = {}) {
   if (ended === undefined && missing === undefined) return true;
   throw new Error(
     `Installing the dependencies failed: ${missing ?? ended}. It needs the network once, or a registry named in .npmrc ` +
-      `that can be reached. To see it by itself: npm ci --ignore-scripts\n${tail(output)}`,
+      `that is reachable. To retry by hand: npm ci --ignore-scripts\n${tail(output)}`,
   );
 }
 
-/** Development dependencies are what the programs run on: they come along even where NODE_ENV is "production". */
+/** Includes development dependencies even if NODE_ENV is "production", because the scripts need them. */
 async function installLocked(root) {
   const script = process.env.npm_execpath ?? '';
   const [file, ...before] = script.endsWith('npm-cli.js') ? [process.execPath, script] : ['npm'];
@@ -95,15 +94,15 @@ async function installLocked(root) {
     child.once('close', (code, signal) => resolve(code === 0 ? undefined : `npm ci ended with ${signal ?? code}`));
   });
   for (const signal of SIGNALS) process.off(signal, pass);
-  // Now that npm is gone, the signal does to this process what it was meant to.
+  // npm has exited, so re-raise the signal in this process.
   if (interrupted !== undefined) process.kill(process.pid, interrupted);
   return { ended, output };
 }
 
-/** npm's last lines, without its advice on the user's own settings. */
+/** npm's last lines, without its warnings. */
 function tail(output) {
   const lines = output.split('\n').filter((line) => line.trim() !== '' && !/^npm warn/i.test(line));
-  return lines.length === 0 ? 'npm said nothing.' : `npm's last lines:\n${lines.slice(-TAIL_LINES).join('\n')}`;
+  return lines.length === 0 ? 'npm printed nothing.' : `npm's last lines:\n${lines.slice(-TAIL_LINES).join('\n')}`;
 }
 
 function readJson(file) {
@@ -114,7 +113,7 @@ function readJson(file) {
   }
 }
 
-/** Whether version `a` is lower than `b`; what is not given counts as 0. */
+/** Whether version `a` is lower than `b`. Missing parts count as 0. */
 function isBelow(a, b) {
   const [left, right] = [a, b].map((text) => text.split('.').map((part) => Number.parseInt(part, 10)));
   for (let place = 0; place < 3; place += 1) {

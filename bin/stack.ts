@@ -1,4 +1,4 @@
-/** The stack of the app: one election, whose work can be watched in a table of its own. */
+/** The app's stack: one election, and a table that shows its leader's work. */
 import { fileURLToPath } from 'node:url';
 import { CfnOutput, Duration, RemovalPolicy, Stack, type StackProps } from 'aws-cdk-lib';
 import { AttributeType, Billing, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
@@ -11,7 +11,7 @@ import type { Config } from './config.js';
 
 export class TenureStack extends Stack {
   readonly election: ServerlessElection;
-  /** Where the demonstration counts: one item by election, stamped with the fence. */
+  /** The demo's counter: one item per election, written with `fence.stamp()`. */
   readonly workTable: TableV2;
 
   constructor(scope: Construct, id: string, config: Config, props: StackProps = {}) {
@@ -49,15 +49,15 @@ export class TenureStack extends Stack {
     return topic;
   }
 
-  /** What an operator, and the end-to-end run, wants to find. */
+  /** Outputs for operators and the end-to-end tests. */
   #addOutputs(): void {
     const { table, bus, watchdog, deadLetterQueue, leadershipEvents, crashRelease, reElection, heartbeaters } =
       this.election;
-    this.#output('TableName', table.tableName, 'The table of the elections');
-    this.#output('WorkTableName', this.workTable.tableName, 'Where the demonstration counts');
-    this.#output('BusName', bus.eventBusName, 'The event bus on which changes of office are published');
-    this.#output('NoticeQueueUrl', watchdog?.queue.queueUrl, 'The queue of post-dated death notices');
-    this.#output('DeadLetterQueueUrl', deadLetterQueue.queueUrl, 'Where what cannot be handled ends');
+    this.#output('TableName', table.tableName, 'The lease table');
+    this.#output('WorkTableName', this.workTable.tableName, "The table with the demo's counter");
+    this.#output('BusName', bus.eventBusName, 'The event bus for leadership changes');
+    this.#output('NoticeQueueUrl', watchdog?.queue.queueUrl, 'The queue of expiry timers');
+    this.#output('DeadLetterQueueUrl', deadLetterQueue.queueUrl, 'The queue of messages that could not be handled');
     for (const [
       index,
       {
@@ -68,17 +68,17 @@ export class TenureStack extends Stack {
       const letter = String.fromCharCode('A'.charCodeAt(0) + index);
       this.#output(`Heartbeater${letter}`, functionName, `The function that is candidate ${candidate}`);
     }
-    this.#output('Watchdog', watchdog?.function.functionName, 'The function that hears death notices');
-    this.#output('Publisher', leadershipEvents.function.functionName, 'The function that publishes changes of office');
+    this.#output('Watchdog', watchdog?.function.functionName, 'The function that handles expiry timers');
+    this.#output('Publisher', leadershipEvents.function.functionName, 'The function that publishes leadership changes');
     this.#output(
       'Undertaker',
       crashRelease?.function.functionName,
       'The function that revokes leaders whose task stopped',
     );
     this.#output('TaskStoppedRule', crashRelease?.rule.ruleName, 'The rule that invokes it for stopped tasks');
-    this.#output('Dashboard', this.election.monitoring?.dashboard?.dashboardName, 'Shows who leads, and why');
+    this.#output('Dashboard', this.election.monitoring?.dashboard?.dashboardName, "The election's dashboard");
     for (const [index, rule] of reElection.vacancyRules.entries()) {
-      this.#output(`VacancyRule${index + 1}`, rule.ruleName, 'Wakes the heartbeaters when the office becomes vacant');
+      this.#output(`VacancyRule${index + 1}`, rule.ruleName, 'Wakes the heartbeaters when there is no leader');
     }
     if (heartbeaters.length > 0) {
       const { scheduleGroupName } = reElection.tick.group;

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * `npm start`: from a fresh clone, with Node alone. Installs what is missing, then runs `lib/demo/start.ts` in this very process, so that
- * signals, exit code and terminal are its own.
+ * `npm start`, which needs only Node in a fresh clone. Installs missing dependencies, then runs `lib/demo/start.ts` in
+ * this process, so that it keeps the signals, the exit code and the terminal.
  */
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -18,7 +18,9 @@ const { runnable } = await loadRunnable(join(root, 'lib/local/process/runnable.t
 const { main } = await import(pathToFileURL(runnable(join(root, 'lib/demo/start.ts'))).href);
 process.exitCode = await main(process.argv.slice(2));
 
-/** What makes programs of TypeScript is TypeScript itself. It is small, and needs no file: it is imported from its text. */
+/**
+ * Bootstraps the TypeScript launcher, which is itself TypeScript: compiles it in memory and imports it as a data URL.
+ */
 async function loadRunnable(file) {
   const { buildSync } = await import('esbuild');
   const { outputFiles } = buildSync({

@@ -1,6 +1,6 @@
 /**
- * The entry `tenure`: leader election. Lambda handlers, the HTTP API and the CDK constructs have entries of their own. The
- * Lambda handlers are also exported here, as deprecated aliases.
+ * The `tenure` entry point: leader election. Lambda handlers, the HTTP API and the CDK constructs have their own entry
+ * points. The Lambda handlers are also exported here, as deprecated aliases.
  * @module
  */
 

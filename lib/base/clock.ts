@@ -1,30 +1,30 @@
 /**
- * Time, as the protocol needs it (section 4). The only file that reads a clock or sets a timer: everything else is
- * given a `Clock`, so that the whole candidate runs unchanged on a simulated one.
+ * Clocks and timers. Protocol code is given a `Clock` and never reads the time itself, so it runs unchanged in the
+ * simulator.
  */
 import { isSet, type Once, onceSet } from './latch.js';
 
-/** One moment on both local clocks, in milliseconds. */
+/** A reading of both local clocks, in milliseconds. */
 export interface Instant {
-  /** Monotonic: never steps, but may stand still while a virtual machine is suspended. */
+  /** Monotonic time. It never jumps, but may pause while a virtual machine is suspended. */
   readonly mono: number;
-  /** Wall clock, epoch milliseconds: may step, but goes on across a suspension. */
+  /** Wall-clock time since the epoch. It may jump, but keeps running during a suspension. */
   readonly wall: number;
 }
 
 /** The local clocks and timers. */
 export interface Clock {
   now(): Instant;
-  /** Calls `run` once, no sooner than `ms` from now. Returns the way to call it off. */
+  /** Calls `run` once, no sooner than `ms` from now. Returns a function that cancels the timer. */
   after(ms: number, run: () => void): () => void;
 }
 
-/** The clocks of this machine. */
+/** The system clock. */
 export const realClock: Clock = {
   now: () => ({ mono: performance.now(), wall: Date.now() }),
   after(ms, run) {
     const due = performance.now() + ms;
-    // Node's timers count whole milliseconds, and may be up to one early; and they take no longer time than this.
+    // Node's timers may fire up to 1 ms early and have a maximum delay, so re-arm until the deadline has passed.
     const wait = () => setTimeout(fire, Math.min(LONGEST_TIMER_MS, Math.max(0, Math.ceil(due - performance.now()))));
     const fire = () => {
       if (performance.now() < due) timer = wait();
@@ -37,7 +37,7 @@ export const realClock: Clock = {
 
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
-/** Calls `run` again and again, each time `ms` after the last. Returns a function that ends this. */
+/** Calls `run` every `ms`. Returns a function that stops the calls. */
 export function every(clock: Clock, ms: number, run: () => void): () => void {
   const again = () => {
     cancel = clock.after(ms, again);
@@ -47,7 +47,9 @@ export function every(clock: Clock, ms: number, run: () => void): () => void {
   return () => cancel();
 }
 
-/** Resolves after `ms`, or as soon as one of `until` is set or aborts. Never rejects, leaves no timer and no listener behind. */
+/**
+ * Resolves after `ms`, or as soon as one of `until` is set or aborted. Never rejects, and leaks no timer or listener.
+ */
 export function sleep(clock: Clock, ms: number, ...until: readonly (Once | AbortSignal)[]): Promise<void> {
   if (until.some(isSet)) return Promise.resolve();
   return new Promise((resolve) => {

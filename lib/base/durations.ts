@@ -1,6 +1,6 @@
-/** Durations and times, as all texts for people write them. Pure. */
+/** Formatting of durations and timestamps. */
 
-/** To the millisecond, for what was measured: `3,412 ms`. */
+/** Formats a measurement to the millisecond: `3,412 ms`. */
 export function exactMs(ms: number): string {
   return `${Math.round(ms).toLocaleString('en-US')} ms`;
 }
@@ -10,7 +10,7 @@ export function showSeconds(ms: number, decimals = 1): string {
   return `${(ms / 1000).toFixed(decimals)} s`;
 }
 
-/** In the unit that says enough: `850 ms`, `7.2 s`, `42 s`, `3 min 5 s`, `2 h 10 min`, `4 d 3 h`. */
+/** Formats a duration in a suitable unit: `850 ms`, `7.2 s`, `42 s`, `3 min 5 s`, `2 h 10 min`, `4 d 3 h`. */
 export function showMs(ms: number): string {
   if (ms < 0) return `-${showMs(-ms)}`;
   if (ms < 995) return `${Math.round(ms)} ms`;
@@ -27,10 +27,10 @@ function inTwoUnits(whole: number, per: number, large: string, small: string): s
   return `${Math.floor(whole / per)} ${large}${rest === 0 ? '' : ` ${rest} ${small}`}`;
 }
 
-/** The end of the year 9999. A record may hold any number, and later ones are no date to people, nor to JavaScript. */
+/** The end of the year 9999. A record may hold a later timestamp, which cannot be shown as a date. */
 const LATEST_AT = Date.UTC(9999, 11, 31);
 
-/** `2026-11-21 10:24:06Z`: in UTC, so that people in different places can compare. */
+/** Formats a timestamp in UTC: `2026-11-21 10:24:06Z`. */
 export function showTime(at: number): string {
   if (!(Math.abs(at) <= LATEST_AT)) return 'at no date';
   return new Date(at)

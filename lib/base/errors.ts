@@ -1,78 +1,82 @@
 /**
- * The one error class of Tenure. An error is part of the interface: a `code` to branch on, a message that says
- * what was expected, what was found and what to do next, and the item that was seen where there is one.
+ * Tenure's error class. Errors are part of the interface: each has a `code` to branch on, and a message with what was
+ * expected, what was found and what to do.
  */
 import { plainText } from './plain-text.js';
 import { hideSecret, withoutSecrets } from './redaction.js';
 
-/** What went wrong. The [table of errors](../../docs/api.md#reasons-and-errors) says what to do about each code. */
+/**
+ * The kind of error. [Errors and limits](../../docs/reference/errors-and-limits.md) explains how to handle each code.
+ */
 export type TenureErrorCode =
-  /** An option or argument that cannot be used. */
+  /** An option or argument is invalid. */
   | 'BadOption'
-  /** An item that is not of the protocol's shape: shown, never overwritten. */
+  /** An item does not match its schema. It is reported and never overwritten. */
   | 'MalformedRecord'
-  /** An item of a format this version does not know: shown, never written. */
+  /** An item has a newer format than this version supports. It is reported and never overwritten. */
   | 'NewerFormat'
-  /** What is to be written would pass the size that one write unit pays for. */
+  /** A value or record would exceed its size limit. */
   | 'RecordTooLarge'
-  /** The record is gone under a running election. */
+  /** The record of a running election was deleted. */
   | 'RecordVanished'
-  /** The table was rewound: fencing tokens may repeat. */
+  /** The table was rolled back, so fencing tokens may repeat. */
   | 'TermFell'
-  /** There is no such table. Permanent. */
+  /** The table does not exist. Permanent. */
   | 'TableMissing'
-  /** The table has another key than `pk` and `sk`. Permanent. */
+  /** The table's key is not `pk` and `sk`. Permanent. */
   | 'WrongKey'
-  /** AWS refuses the request: the role lacks a permission, or the credentials are not valid. Permanent. */
+  /** The role lacks a permission, or the credentials are invalid. Permanent. */
   | 'AccessDenied'
   /** No Region is configured. Permanent. */
   | 'NoRegion'
   /** No credentials were found. Permanent. */
   | 'NoCredentials'
-  /** DynamoDB finds the request itself invalid: nothing was written, and sent again it is refused again. */
+  /** DynamoDB rejected the request as invalid. Nothing was written, and a retry would fail too. */
   | 'RequestInvalid'
-  /** A write was refused although the record is as the write expects it: something else in the record stands against it. */
+  /**
+   * A conditional write failed although the record has the expected version: another attribute violates the condition.
+   */
   | 'RefusedUnchanged'
-  /** No answer, or one that does not say whether the write was applied: its outcome is unknown. */
+  /** The request timed out or failed transiently. The outcome of a write is unknown. */
   | 'RequestFailed'
-  /** The leadership is over; `details.reason` says why. */
+  /** Leadership has ended; `details.reason` has the reason. */
   | 'LeadershipLost'
-  /** This process is no member of the cluster any more. */
+  /** This process is no longer a member of the cluster. */
   | 'MembershipLost'
-  /** Another process has joined the cluster under the same id. */
+  /** Another process has joined the cluster with the same id. */
   | 'IdTaken'
-  /** The cluster has as many members as one partition of the table can bear. */
+  /** The cluster has reached the number of members that one table partition can support. */
   | 'ClusterFull'
   /** The fence could not be raised to this term. */
   | 'FenceBlocked'
-  /** The table has no transactions. */
+  /** The table does not support transactions. */
   | 'FenceUnsupported'
-  /** A run or campaign is under way already. */
+  /** A run or campaign is already in progress. */
   | 'Busy'
   /** The election was closed. */
   | 'Closed'
   /** The leader's work threw. */
   | 'WorkFailed'
-  /** The leader's work goes on after its lease has ended. */
+  /** The leader's work is still running after its lease has ended. */
   | 'WorkOverran'
-  /** A death notice could not be mailed; the lease is not touched by that. */
+  /** An expiry timer could not be sent. The lease is unaffected. */
   | 'NoticeFailed'
-  /** There can be no guardian here; the lease is not touched by that. */
+  /** The guardian is unavailable. The lease is unaffected. */
   | 'GuardianFailed'
-  /** No wake datagrams can be heard: this candidate polls. */
+  /** The candidate cannot receive wake-up datagrams, and falls back to polling. */
   | 'WakeFailed'
-  /** A member hears no datagrams of its peers: it is a member without them. */
+  /** A member receives no datagrams from its peers. Its membership is unaffected. */
   | 'PeersFailed'
-  /** The health check returned `false`, threw, or took too long. */
+  /** The health check returned `false`, threw, or timed out. */
   | 'HealthCheckFailed'
-  /** A listener threw: it stopped nothing. */
+  /** An event listener threw. Nothing else is affected. */
   | 'ListenerFailed'
-  /** Two gateways of a cell have made different states of one log. */
+  /** Two gateways of a cell computed different states from the same log. */
   | 'StateDiverged'
-  /** A snapshot of a cell has been replaced while it was read, or a part of it is missing. */
+  /** A cell's snapshot was replaced while it was being read, or one of its chunks is missing. */
   | 'SnapshotGone';
 
-/** What does not pass by itself: somebody has to change the table, the role or the configuration. */
+/** Failures that persist until the table, the role or the configuration is fixed. */
 const PERMANENT: ReadonlySet<TenureErrorCode> = new Set([
   'TableMissing',
   'WrongKey',
@@ -82,7 +86,8 @@ const PERMANENT: ReadonlySet<TenureErrorCode> = new Set([
 ]);
 
 /**
- * Everything that Tenure throws or emits as `error`. Its message says what was expected, what came, and what to do.
+ * The error that Tenure throws or emits as `error`. Its message states what was expected, what was found, and what to
+ * do.
  *
  * @example
  * election.on('error', (error) => console.error(error.code, error.message, error.details));
@@ -90,13 +95,15 @@ const PERMANENT: ReadonlySet<TenureErrorCode> = new Set([
 export class TenureError extends Error {
   /** Always `TenureError`. */
   override readonly name = 'TenureError';
-  /** What went wrong, for programs. */
+  /** The machine-readable kind of error. */
   readonly code: TenureErrorCode;
-  /** What was seen: the item (without its secrets, such as the attempt), the reason, the numbers. Depends on the code. */
+  /**
+   * Context that depends on the code, such as the item, a reason or a limit. Secrets such as owner tokens are redacted.
+   */
   readonly details: Readonly<Record<string, unknown>>;
   /**
-   * True for a failure that does not pass by itself: a missing table, a wrong key, a missing permission, Region or
-   * credentials. Trying again is of no use until the cause is repaired.
+   * Whether retrying is pointless until the cause is fixed: a missing table, permission, Region or credentials, or a
+   * wrong key.
    */
   get permanent(): boolean {
     return PERMANENT.has(this.code);
@@ -114,35 +121,35 @@ const BRAND = Symbol.for('tenure.TenureError');
 Object.defineProperty(TenureError.prototype, BRAND, { value: true });
 Object.defineProperty(TenureError, Symbol.hasInstance, { value: hasInstance });
 
-/** Subclasses inherit this method, and keep the ordinary test. */
+/** Subclasses inherit this method and keep the standard `instanceof` behaviour. */
 function hasInstance(this: unknown, value: unknown): boolean {
   if (this !== TenureError) return Function.prototype[Symbol.hasInstance].call(this, value);
   return typeof value === 'object' && value !== null && BRAND in value;
 }
 
 /**
- * True for a `TenureError`; with a code, only for one with that code.
+ * Tests whether `error` is a `TenureError`, optionally with a given code.
  *
- * @param code the code to look for. Default: any
+ * @param code the code to match. Default: any
  * @example
- * if (isTenureError(error, 'LeadershipLost')) return; // the successor goes on
+ * if (isTenureError(error, 'LeadershipLost')) return; // the next leader takes over
  */
 export function isTenureError(error: unknown, code?: TenureErrorCode): error is TenureError {
   return error instanceof TenureError && (code === undefined || error.code === code);
 }
 
-/** Whether it is an item that this version cannot read: all else goes on, until somebody has repaired it, or has updated this version. */
+/** Whether the error is about an item that this version cannot parse. Other items are unaffected by it. */
 export const isUnreadable = (error: unknown): error is TenureError =>
   isTenureError(error, 'MalformedRecord') || isTenureError(error, 'NewerFormat');
 
-/** Shows any value in one short line, for messages: safe on a terminal and in a log. The secrets of records are hidden. */
+/** Formats any value as one short line that is safe for terminals and logs, with secrets redacted. */
 export function show(value: unknown): string {
   let text: string | undefined;
   try {
     text =
       typeof value === 'string'
         ? JSON.stringify(value)
-        : typeof value === 'object' && value !== null && !(value instanceof Error) // as JSON, an error is `{}`
+        : typeof value === 'object' && value !== null && !(value instanceof Error) // an Error would serialise as `{}`
           ? JSON.stringify(value, (name, part) => (typeof part === 'bigint' ? `${part}n` : hideSecret(name, part)))
           : String(value);
   } catch {

@@ -1,10 +1,11 @@
-/** Values of users as text of JSON, for items in which no condition looks at them. */
+/** JSON encoding of users' values, for attributes that no condition inspects. */
 import { show, TenureError } from './errors.js';
 
 /**
- * @param what for messages: `The payload`
- * @returns undefined for undefined
- * @throws TenureError `BadOption` for what JSON cannot hold, `RecordTooLarge` over `mostBytes`
+ * Serialises a value, subject to a size limit.
+ * @param what the value's name in messages: `The payload`
+ * @returns undefined if the value is undefined
+ * @throws TenureError `BadOption` if it is not serialisable, `RecordTooLarge` if it exceeds `maxBytes`
  */
 export function jsonText(what: string, value: unknown, mostBytes: number): string | undefined {
   const text = stringified(what, value);
@@ -12,7 +13,7 @@ export function jsonText(what: string, value: unknown, mostBytes: number): strin
   if (bytes <= mostBytes) return text;
   throw new TenureError(
     'RecordTooLarge',
-    `${what} takes ${bytes} bytes as JSON, and may take ${mostBytes}. Keep it elsewhere, in S3 say, and put its key here.`,
+    `${what} takes ${bytes} bytes as JSON, but the limit is ${mostBytes}. Store it elsewhere, such as in S3, and pass its key.`,
     { details: { bytes, most: mostBytes } },
   );
 }
@@ -21,11 +22,11 @@ function stringified(what: string, value: unknown): string | undefined {
   try {
     return JSON.stringify(value);
   } catch (cause) {
-    throw new TenureError('BadOption', `${what} must be what JSON can hold, but is ${show(value)}.`, { cause });
+    throw new TenureError('BadOption', `${what} must be serialisable as JSON, but is ${show(value)}.`, { cause });
   }
 }
 
-/** The value of a text that somebody may have edited; undefined if it is no JSON. */
+/** Parses JSON that may have been edited by hand. Returns undefined if it is invalid. */
 export function fromJsonText(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -1,13 +1,13 @@
 /**
- * What happens once: a stop, an end, a wake-up. An `AbortSignal` says the same to users and to the SDK; between our own
- * parts a latch does, for three reasons. Listening to it can be called off by hand, and combining two of them leaves
- * nothing behind on the one that lives longer (on Node 20 `AbortSignal.any` does). And it costs a tenth.
+ * One-shot events, such as a stop or a wake-up. Users and the SDK get an `AbortSignal`; internally a latch is used
+ * instead. Its listeners are easy to remove, it costs a tenth as much, and combining latches leaks nothing on the
+ * longer-lived one (`AbortSignal.any` does on Node 20).
  */
 
-/** Something that has happened, or may. */
+/** The read-only side of a {@link Latch}. */
 export interface Once {
   readonly isSet: boolean;
-  /** Calls `run` once when it happens: at once, if it has. Returns the way to call that off. */
+  /** Calls `run` when the latch is set, or immediately if it already is. Returns a function that unsubscribes. */
   onceSet(run: () => void): () => void;
 }
 
@@ -15,14 +15,14 @@ const NOTHING = () => {};
 
 export class Latch implements Once {
   #isSet = false;
-  /** An array: as a rule one waits, or two. */
+  /** An array, because there are rarely more than two listeners. */
   #waiting: (() => void)[] = [];
 
   get isSet(): boolean {
     return this.#isSet;
   }
 
-  /** A second time changes nothing. */
+  /** Sets the latch and calls its listeners. Idempotent. */
   set(): void {
     if (this.#isSet) return;
     this.#isSet = true;
@@ -37,14 +37,14 @@ export class Latch implements Once {
     this.#waiting.push(run);
     return () => {
       const place = this.#waiting.lastIndexOf(run);
-      // As a rule the last that came goes first, and its place is kept for the next.
+      // The newest listener usually leaves first, and `pop` keeps the array's capacity.
       if (place >= 0 && place === this.#waiting.length - 1) this.#waiting.pop();
       else if (place >= 0) this.#waiting.splice(place, 1);
     };
   }
 }
 
-/** The first of several, with the way to let go of them all: of signals, too, that may live for long. */
+/** A latch that is set with the first of `all`. Call `release` to unsubscribe from long-lived inputs. */
 export function firstOf(...all: readonly (Once | AbortSignal | undefined)[]): Once & { release(): void } {
   const first = new Latch();
   const release = all.map((one) => one && onceSet(one, () => first.set()));
@@ -56,8 +56,8 @@ export function firstOf(...all: readonly (Once | AbortSignal | undefined)[]): On
 }
 
 /**
- * The same as a signal of its own, for what takes nothing else. `AbortSignal.any` will not do: on Node 20 it is collected with
- * its time-outs while something still waits on it, and leaves something behind on a signal that lives longer.
+ * Like {@link firstOf}, for APIs that require an `AbortSignal`. On Node 20, `AbortSignal.any` can be garbage-collected
+ * with its timeouts while still awaited, and leaks on long-lived inputs.
  */
 export function anySignal(...all: readonly (Once | AbortSignal | undefined)[]): {
   signal: AbortSignal;
@@ -75,7 +75,7 @@ export function anySignal(...all: readonly (Once | AbortSignal | undefined)[]): 
   };
 }
 
-/** Resolves as soon as one of them is set, or has aborted. Leaves nothing behind on any of them. */
+/** Resolves when any input is set or aborted, and unsubscribes from all of them. */
 export function anySet(...all: readonly (Once | AbortSignal)[]): Promise<void> {
   return new Promise((resolve) => {
     const letGo: (() => void)[] = [];
@@ -90,10 +90,10 @@ export function anySet(...all: readonly (Once | AbortSignal)[]): Promise<void> {
   });
 }
 
-/** Of a latch or a signal: whether it is set, or has aborted. */
+/** Whether a latch is set, or a signal aborted. */
 export const isSet = (one: Once | AbortSignal): boolean => (one as Once).isSet ?? (one as AbortSignal).aborted;
 
-/** Calls `run` once when it is set or aborts: at once, if it has. Returns the way to call that off. */
+/** {@link ReadonlyLatch.onceSet} for a latch or a signal. */
 export function onceSet(one: Once | AbortSignal, run: () => void): () => void {
   if (!(one instanceof AbortSignal)) return one.onceSet(run);
   if (one.aborted) {

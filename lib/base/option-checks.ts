@@ -1,11 +1,11 @@
-/** Checks that all options share, and the error where one fails. */
+/** Validation of options. */
 import { show, TenureError } from './errors.js';
 import { plainText } from './plain-text.js';
 import { warnOnce } from './warnings.js';
 
 /**
- * Refuses options that are none of these.
- * @throws TenureError `BadOption` that names the unknown and the known ones
+ * Rejects unknown options.
+ * @throws TenureError `BadOption` that lists the unknown and the valid options
  */
 export function checkKeys(what: string, given: unknown, known: readonly string[]): void {
   const unknown = unknownKeys(what, given, known);
@@ -29,21 +29,21 @@ function unknownKeys(what: string, given: unknown, known: readonly string[]): st
 }
 
 const unknownMessage = (what: string, unknown: readonly string[], known: readonly string[]): string =>
-  `Unknown option ${unknown.map((key) => `\`${plainText(key)}\``).join(', ')}. ${what} knows: ${known.join(', ')}.`;
+  `Unknown option ${unknown.map((key) => `\`${plainText(key)}\``).join(', ')}. ${what} accepts: ${known.join(', ')}.`;
 
-/** The options that were given to `fromEnvironment()`: undefined overrides nothing. */
+/** Drops undefined values from the overrides of `fromEnvironment()`, so that they override nothing. */
 export function givenOf(overrides: object): object {
   if (typeof overrides !== 'object' || overrides === null) throw bad('`overrides`', 'an object', overrides);
   return Object.fromEntries(Object.entries(overrides).filter(([, value]) => value !== undefined));
 }
 
-/** An option that is true or false; false if it is left out. */
+/** Checks a boolean option, which defaults to false. */
 export function checkFlag(option: string, flag: unknown): boolean {
   if (flag === undefined || typeof flag === 'boolean') return flag ?? false;
   throw bad(`\`${option}\``, 'true or false', flag);
 }
 
-/** The error for an option that is not what it must be. */
+/** The error for an invalid option. */
 export function bad(what: string, expected: string, found: unknown): TenureError {
   return new TenureError('BadOption', `${what} must be ${expected}, but is ${show(found)}.`, {
     details: { expected, found },

@@ -1,4 +1,4 @@
-/** Finds the folder of this package, from the sources as from a build. */
+/** Paths within this package, whether it runs from source or from a build. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,30 +1,26 @@
 /**
- * Text of others, made safe to show. Whatever a record, a roster, a queue, a request, the environment or a file holds may
- * have been written to deceive: escape sequences that a terminal obeys, line feeds that forge a line of a log, marks that
- * turn the order of letters around, characters without width. Everything that is shown or logged passes through here.
+ * Escaping of untrusted text. Records, queues, requests, files and the environment may contain terminal escape
+ * sequences, line feeds that forge log lines, bidirectional overrides or zero-width characters. All text that is shown
+ * or logged passes through here.
  */
 
 /**
- * What a reader cannot see, or a terminal obeys: control characters (C0, DEL, C1), marks of direction and other format
- * characters, separators of lines, halves of surrogate pairs, what Unicode has not assigned, and all that it lets a font
- * leave out.
+ * Invisible characters: controls (C0, DEL, C1), bidirectional and other format characters, line separators, lone
+ * surrogates, and unassigned or default-ignorable code points.
  */
 const UNSEEN = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
 const EACH_UNSEEN = new RegExp(UNSEEN, 'gu');
 
-/** No name, id or reason is longer; a value that a leader proclaims may be. */
+/** Enough for any name, id or reason. A proclaimed value may be longer. */
 const MOST_CHARS = 300;
 
-/** What {@link isPlain} asks of a text, for messages. */
-export const PLAINLY = 'without control characters, and without characters that cannot be seen or turn the text around';
+/** The rule of {@link isPlain}, for error messages. */
+export const PLAINLY = 'without control characters, and without invisible or bidirectional formatting characters';
 
-/** True for text that shows all that it holds: what names, ids and reasons must be made of. */
+/** Whether the text has no invisible characters, as required of names, ids and reasons. */
 export const isPlain = (text: string): boolean => !UNSEEN.test(text);
 
-/**
- * The text with each character that cannot be seen written as JSON writes it, `\u001b`. So JSON that passes through here is
- * the same JSON, and says the same.
- */
+/** Escapes invisible characters as JSON does (`\u001b`), so JSON input remains equivalent JSON. */
 export function visible(text: string): string {
   return text.replace(EACH_UNSEEN, (character) =>
     Array.from(
@@ -34,14 +30,14 @@ export function visible(text: string): string {
   );
 }
 
-/** The beginning of a text, never with half of a character at its end. */
+/** Truncates text without splitting a surrogate pair. */
 export const beginning = (text: string, most: number): string => text.slice(0, most).replace(/[\ud800-\udbff]$/, '');
 
 /**
- * One line that is safe to show: {@link visible}, and cut where it is too long.
- * @param most how many characters are kept, with the three dots that say so
+ * Escapes text with {@link escapeInvisible} and truncates it to one short line.
+ * @param max the maximum length, including the ellipsis
  */
 export function plainText(text: string, most = MOST_CHARS): string {
-  const shown = visible(text.slice(0, most + 1)); // what is not shown need not be read
+  const shown = visible(text.slice(0, most + 1)); // no need to escape the part that is cut off
   return shown.length > most ? `${beginning(shown, most - 3)}...` : shown;
 }

@@ -1,21 +1,21 @@
-/** Randomness, passed in like the clock, so that a simulation repeats from its seed. */
+/** Randomness. It is injected like the clock, so that a simulation is reproducible from its seed. */
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
 
-/** The source of everything random in an election. */
+/** A source of jitter and unique tokens. */
 export interface Chance {
-  /** A number in [0, 1): for jitter. */
+  /** A number in [0, 1), for jitter. */
   unit(): number;
-  /** A fresh id of an acquisition, a challenge or a write: 96 bits, so two are never equal. */
+  /** A new 96-bit token that identifies an acquisition, a challenge or a write. */
   attempt(): string;
 }
 
 const KERNEL = '/dev/urandom';
 
 /**
- * Bytes from the kernel, drawn now. Node's own `randomBytes` takes them from a generator in the memory of the process:
- * two processes that were restored from one snapshot would draw the same. The kernel mixes in what tells machines apart.
- * Where there is no such device (Windows) or it may not be opened (the permission model), Node's generator must do.
+ * Reads random bytes from the kernel. Node's `randomBytes` keeps its state in process memory, so two processes restored
+ * from one snapshot would draw the same bytes. Falls back to it where the device is missing (Windows) or may not be
+ * opened (Node's permission model).
  */
 export function kernelBytes(count: number): Buffer {
   const bytes = Buffer.alloc(count);
@@ -24,14 +24,14 @@ export function kernelBytes(count: number): Buffer {
     file = openSync(KERNEL, 'r');
     if (readSync(file, bytes, 0, count, null) === count) return bytes;
   } catch {
-    // See above.
+    // Fall back to Node's generator.
   } finally {
     if (file !== undefined) closeSync(file);
   }
   return randomBytes(count);
 }
 
-/** The randomness of this machine. */
+/** The system's randomness. */
 export const realChance: Chance = {
   unit: () => kernelBytes(4).readUInt32BE() / 2 ** 32,
   attempt: () => kernelBytes(12).toString('base64url'),

@@ -1,6 +1,6 @@
 /**
- * What a record holds for its writer alone. A term's attempt is the key to it: over HTTP, a request that has it acts in
- * that term's name. Errors carry the items that they are about, and are logged: so they carry no secrets.
+ * Attributes that must not appear in errors or logs. For example, over HTTP anyone who knows a term's owner token
+ * (`attempt`) can act as its leader.
  */
 const SECRETS: ReadonlySet<string> = new Set([
   'attempt',
@@ -15,11 +15,11 @@ const SECRETS: ReadonlySet<string> = new Set([
 
 const HIDDEN = '(hidden)';
 
-/** For `JSON.stringify`: shows a value, unless it stands under the name of a secret. */
+/** A `JSON.stringify` replacer that redacts secrets. */
 export const hideSecret = (name: string, value: unknown): unknown =>
   SECRETS.has(name) && value !== undefined ? HIDDEN : value;
 
-/** A copy without the secrets at any depth of plain objects and lists. What is neither is left as it is. */
+/** Deep-copies plain objects and arrays with their secrets redacted. Other values are returned unchanged. */
 export function withoutSecrets<T>(value: T): T {
   if (value === null || typeof value !== 'object') return value;
   if (Array.isArray(value)) return value.map(withoutSecrets) as T;

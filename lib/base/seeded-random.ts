@@ -1,4 +1,4 @@
-/** A seeded source of chance (mulberry32). */
+/** A seeded pseudo-random generator (mulberry32), for simulations and tests. */
 export class SeededRandom {
   #state: number;
   constructor(seed: number) {
@@ -11,7 +11,10 @@ export class SeededRandom {
     t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
     return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
   }
-  /** Another source, for a setting that came later: what this one gives stays as it was. */
+  /**
+   * Derives a second generator without advancing this one, so that a new feature does not change what existing seeds
+   * draw.
+   */
   aside(): SeededRandom {
     return new SeededRandom(this.#state ^ 0x5bd1e995);
   }

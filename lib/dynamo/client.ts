@@ -1,7 +1,7 @@
 /**
- * How the lease reaches DynamoDB: by connections of its own, one attempt for each try, and settings that neither the
- * environment nor the application can change. What the SDK's client would hide (retries and their quota, a rate limiter, a
- * pool of connections shared with everything else) decides about no lease: see docs/sdk-client.md.
+ * DynamoDB clients for leases: dedicated connections, no SDK retries, and settings that the environment cannot
+ * override. Otherwise the SDK's retry quota, its rate limiter or a connection pool shared with the application could
+ * delay a heartbeat and lose a lease. See docs/guides/election.md.
  */
 
 import { Agent as HttpAgent } from 'node:http';
@@ -16,25 +16,30 @@ import { wholeMs } from '../base/option-checks.js';
 /** As long as the longest lease. */
 const MAX_REQUEST_TIMEOUT_MS = 900_000;
 
-/** A client of the user's: the plain one, or the document client. */
+/** The application's client: a plain client or a document client. */
 export type AnyDynamoDBClient = DynamoDBClient | DynamoDBDocumentClient;
 
-/** What the stores need of a client. */
+/** The part of a client that the stores use. */
 export type Sender = Pick<DynamoDBClient, 'send'>;
 
-/** How many requests to one table go at a time, and how many of them may be looks and bids. */
+/**
+ * Limits on in-flight requests to one table: in total, and for standbys' reads and acquisitions. Without them, a
+ * thousand candidates that start together queue inside a slow server until all time out, and then all retry. Requests
+ * wait in the limiter before their timeout starts. Each table has its own limiter, so that an unresponsive table blocks
+ * no other.
+ */
 const AT_A_TIME = { most: 128, others: 32 };
-/** How many connections are kept while nothing is sent. */
+/** The maximum number of idle connections. */
 const KEPT_IDLE = 16;
 
-/** How long one try of a request may take, in ms: half of what a whole call may, so that a second one has room. */
+/** The timeout of one attempt: half of the call's timeout, which leaves time for a retry. */
 export const tryLimitMs = (requestTimeoutMs: number): number => Math.max(1, Math.floor(requestTimeoutMs / 2));
 
 /**
- * The settings that a lease wants of its client: one attempt, because the election tries again by itself, and time-outs
- * that end the request instead of only logging. Nothing in the environment changes them.
+ * Client settings suited to a lease: one attempt, because the election does its own retries, and timeouts that abort
+ * the request instead of only logging. Environment variables do not override them.
  *
- * @param requestTimeoutMs the limit of one call with its tries, in milliseconds: 1 to 900 000
+ * @param requestTimeoutMs the timeout of one call including retries, in milliseconds: 1 to 900 000
  * @throws TenureError `BadOption`
  * @example new DynamoDBClient({ ...leaseClientConfig(1500), region: 'eu-west-1' })
  */
@@ -42,37 +47,36 @@ export function leaseClientConfig(requestTimeoutMs: number): DynamoDBClientConfi
   const tryMs = tryLimitMs(wholeMs('requestTimeoutMs', requestTimeoutMs, 1, MAX_REQUEST_TIMEOUT_MS));
   return {
     maxAttempts: 1,
-    // `AWS_RETRY_MODE=adaptive` would put a rate limiter before each request, which after some throttling lets nothing pass.
+    // `AWS_RETRY_MODE=adaptive` would add a rate limiter that blocks all requests after some throttling.
     retryMode: 'standard',
     requestHandler: { connectionTimeout: Math.min(500, tryMs), requestTimeout: tryMs, throwOnRequestTimeout: true },
   };
 }
 
-/** A client, what its elections share besides, and the way to say that it is not needed any more. */
+/** A reference to a shared client. Call `release` when done. */
 export interface Lent {
   readonly client: Sender;
-  /** The SDK's client behind it; undefined where a stand-in was given. */
+  /** The underlying SDK client; undefined if the application passed a substitute. */
   readonly sdk: DynamoDBClient | undefined;
-  /** The turns of all elections that use this client for this table. */
+  /** Shared by all elections that use this client and table. */
   readonly gate: Limiter;
-  /** Says why the client is not fit for a lease, where that can be seen; only of one that is used as it was given. */
+  /** An error if a client that is used unchanged has settings that endanger leases. */
   readonly unfit: Promise<TenureError | undefined>;
-  /** Closes what is idle: the next request opens a new connection. */
+  /** Closes idle connections, so that the next request opens a new one. */
   dropIdle(): void;
   release(): void;
 }
 
-/** What a lease asks for. */
 export interface Wanted {
   readonly tableName: string;
   readonly requestTimeoutMs: number;
-  /** The user's client. Default: a client of the library, by the SDK's own configuration. */
+  /** The application's client. Default: a new client with the SDK's default configuration. */
   readonly client?: AnyDynamoDBClient | undefined;
-  /** Use the user's client as it is, connections, retries and all. */
+  /** Use the application's client unchanged, including its connections and retries. */
   readonly asGiven?: boolean | undefined;
 }
 
-/** A client that elections share, until the last of them is closed. */
+/** A reference-counted client. */
 interface Shared {
   readonly client: Sender;
   readonly sdk: DynamoDBClient | undefined;
@@ -83,10 +87,10 @@ interface Shared {
 }
 
 const OURS = {};
-/** By the user's client (or {@link OURS}), then by what makes a client differ. */
+/** Keyed by the application's client (or {@link DEFAULT_CLIENT}), then by settings. */
 const shared = new WeakMap<object, Map<string, Shared>>();
 
-/** The client for a lease: shared by all elections that want the same, and closed with the last of them. */
+/** Returns a client for leases. Callers with the same settings share one, which is closed when the last releases it. */
 export function lendClient({ tableName, requestTimeoutMs, client, asGiven = false }: Wanted): Lent {
   const byKind = shared.get(client ?? OURS) ?? new Map<string, Shared>();
   shared.set(client ?? OURS, byKind);
@@ -140,7 +144,10 @@ function make(client: AnyDynamoDBClient | undefined, requestTimeoutMs: number, a
   };
 }
 
-/** Anything that is not plainly the SDK's own client (a stand-in for tests, another runtime) is used as it is. */
+/**
+ * Whether this is the SDK's client over HTTP/1.1. Anything else, such as a test double or another runtime's, is used
+ * unchanged.
+ */
 function canDerive(client: AnyDynamoDBClient): boolean {
   const { config, middlewareStack } = client as Partial<DynamoDBClient>;
   const handler = config?.requestHandler as { metadata?: { handlerProtocol?: string } } | undefined;
@@ -148,19 +155,19 @@ function canDerive(client: AnyDynamoDBClient): boolean {
 }
 
 /**
- * The user's client with connections of the lease's own and without the SDK's retries: endpoint, Region, credentials, TLS
- * and middleware stay the user's.
+ * Derives a client with dedicated connections and no SDK retries. It keeps the application's endpoint, Region,
+ * credentials, TLS options and middleware.
  */
 function derived(client: DynamoDBClient, options: object, connections: Connections): DynamoDBClient {
   const { requestHandler: theirs } = client.config;
   const own = async () => {
-    // Their time-outs and pool are the application's; their TLS options and proxy say how to reach the table.
+    // Adopt the application's TLS options and proxy, but not its timeouts or its pool.
     const { httpAgent, httpsAgent } = await agentsOf(theirs);
     connections.adopt(httpAgent, httpsAgent);
     return {
       ...options,
       ...connections.agents,
-      // Agents of other makes (for a proxy) know a way that ours do not: they are used as they are.
+      // Third-party agents, such as a proxy's, cannot be copied, so they are used unchanged.
       ...(isForeign(httpAgent, HttpAgent) && { httpAgent }),
       ...(isForeign(httpsAgent, HttpsAgent) && { httpsAgent }),
     };
@@ -168,7 +175,8 @@ function derived(client: DynamoDBClient, options: object, connections: Connectio
   const Handler = theirs.constructor as new (options: () => Promise<object>) => typeof theirs;
   const requestHandler = isOfTheSdk(theirs) ? new Handler(own) : theirs;
   const middlewareStack = client.middlewareStack.clone();
-  // Replaced, not removed, because others are placed beside it: each request goes on as it comes, once.
+  // Replace the retry middleware with a pass-through. Removing it would break middleware that is positioned relative to
+  // it.
   middlewareStack.add((next) => (args) => next(args), {
     name: 'retryMiddleware',
     step: 'finalizeRequest',
@@ -182,11 +190,14 @@ function derived(client: DynamoDBClient, options: object, connections: Connectio
   }) as DynamoDBClient;
 }
 
-/** The SDK's own handler, which can be made again. What wraps or extends it is made in ways that are not known here. */
+/**
+ * Whether this is the SDK's own handler. A wrapper or subclass cannot be instantiated here, since its constructor is
+ * unknown.
+ */
 const isOfTheSdk = (handler: object): boolean =>
   'configProvider' in handler && Object.getPrototypeOf(handler.constructor.prototype) === Object.prototype;
 
-/** The agents that the user's client connects by, as far as they can be seen. */
+/** The HTTP agents of a request handler, if it exposes them. */
 export async function agentsOf(handler: object): Promise<{ httpAgent?: unknown; httpsAgent?: unknown }> {
   const { configProvider } = handler as { configProvider?: Promise<unknown> };
   const config = ((await configProvider) ?? {}) as {
@@ -200,7 +211,7 @@ export async function agentsOf(handler: object): Promise<{ httpAgent?: unknown; 
 export const isForeign = (agent: unknown, usual: unknown): boolean =>
   typeof agent === 'object' && agent !== null && agent.constructor !== usual && agent.constructor !== Object;
 
-/** After a request that was not answered, what else is idle may be as dead as its connection was. */
+/** Drops idle connections after a timeout, since they may be as dead as the one that timed out. */
 function watched(client: DynamoDBClient, connections: Connections): Sender {
   const send = async (command: never, options?: { abortSignal?: AbortSignal }) => {
     try {
@@ -214,16 +225,16 @@ function watched(client: DynamoDBClient, connections: Connections): Sender {
   return { send } as Sender;
 }
 
-/** What is the lease's own in an agent. */
+/** Agent options that override the application's. */
 const OWN = { keepAlive: true, maxFreeSockets: KEPT_IDLE };
 
-/** How an agent connects, without how many connections it keeps and for how long. */
+/** An agent's options, without its pool limits and timeout. */
 function wayOf(agent: HttpAgent): AgentOptions {
   const { maxSockets, maxTotalSockets, timeout, ...way } = (agent as unknown as { options: AgentOptions }).options;
   return way;
 }
 
-/** The lease's own connections. There is no limit to them: the gate has one. */
+/** The dedicated connection pool. It is unbounded, because the limiter bounds the requests. */
 class Connections {
   #http = new HttpAgent(OWN);
   #https = new HttpsAgent(OWN);
@@ -232,7 +243,7 @@ class Connections {
     return { httpAgent: this.#http, httpsAgent: this.#https };
   }
 
-  /** Connects as these agents do: with their certificates, and their way of looking up names. */
+  /** Copies the connection options of these agents, such as certificates and DNS lookup. */
   adopt(http: unknown, https: unknown): void {
     if (http instanceof HttpAgent) this.#http = new HttpAgent({ ...wayOf(http), ...OWN });
     if (https instanceof HttpsAgent) this.#https = new HttpsAgent({ ...wayOf(https), ...OWN });
@@ -250,17 +261,17 @@ class Connections {
   }
 }
 
-/** What can be seen of a client that is used as it was given, and would cost a lease. */
+/** Detects settings of an unchanged client that could lose a lease. */
 async function whyUnfit(client: Sender): Promise<TenureError | undefined> {
   try {
     const { retryMode } = ((client as Partial<DynamoDBClient>).config ?? {}) as { retryMode?: unknown };
     if ((typeof retryMode === 'function' ? await retryMode() : retryMode) !== 'adaptive') return undefined;
     return new TenureError(
       'BadOption',
-      '`client` retries in mode `adaptive`: after some seconds of throttling its rate limiter sends nothing for minutes, and ' +
-        "the lease is lost meanwhile. Give it `retryMode: 'standard'`, or leave out `sharedConnections`.",
+      '`client` uses retry mode `adaptive`: after a few seconds of throttling, its rate limiter blocks requests for minutes, and ' +
+        "the lease is lost. Set `retryMode: 'standard'`, or omit `sharedConnections`.",
     );
   } catch {
-    return undefined; // what the client cannot say of itself is not known
+    return undefined; // the client does not expose its retry mode
   }
 }

@@ -1,6 +1,6 @@
 /**
- * One conditional `UpdateItem`, as every store sends it: it returns the new item where it was applied, and the present one
- * where it was refused. So one round trip both tries and learns.
+ * A conditional `UpdateItem` that returns the new item on success and the current item on failure, so a failed write
+ * needs no extra read.
  */
 
 import { UpdateItemCommand } from '#dynamodb';
@@ -9,15 +9,15 @@ import type { Sender } from './client.js';
 import { rendered, type Update } from './expression.js';
 import { type Item, toItem } from './item.js';
 
-/** The answer: the item after the write, or the one that refused it (undefined if there was none). */
+/** The item after the write, or the item that failed the condition (undefined if there was none). */
 export interface Updated {
   readonly applied: boolean;
   readonly item: Item | undefined;
 }
 
 /**
- * Sends it, once. Rejects with what the client threw, unless that is a refusal.
- * @param options.returns `NONE`: the writer knows the whole item, and an applied write answers without it
+ * Sends the update once. Rejects with the client's error, unless that is a failed condition.
+ * @param options.returns `NONE` omits the item from a successful response, for writers that already know it
  */
 export async function sendUpdate(
   client: Sender,
@@ -39,7 +39,7 @@ export async function sendUpdate(
   }
 }
 
-/** What an `UpdateItem` and an update within a transaction have in common. */
+/** The parameters shared by an `UpdateItem` and an update in a transaction. */
 export function updateInput(tableName: string, key: Item, update: Update) {
   const { condition, update: expression, names, values } = rendered(update);
   return {

@@ -1,21 +1,21 @@
 /**
- * The words of condition expressions, and the placeholders behind them. A placeholder is named after its attribute, so that
- * a write reads like the protocol: `#term = :term AND #beat = :beat`. Which conditions there are is said in `writes.ts`.
+ * A builder of condition and update expressions. Placeholders are named after their attributes, so that requests are
+ * readable: `#term = :term AND #beat = :beat`.
  */
 import type { Attributes, Bounds } from './schema.js';
 
 /** One conditional update. */
 export interface Update {
-  /** What must hold: the comparison that decides comes first, the shape of the item last. */
+  /** Conditions that must all hold. By convention the deciding comparison comes first, and the schema checks last. */
   readonly when: readonly Comparison[];
-  /** What is set; undefined sets nothing. */
+  /** Attributes to set. Undefined values are skipped. */
   readonly set: Readonly<Record<string, unknown>>;
   readonly remove: readonly string[];
-  /** Adds this text to a set, which is made with it if it is not there. */
+  /** Strings to add to sets. A missing set is created. */
   readonly add?: Readonly<Record<string, string>>;
 }
 
-/** One comparison of a condition. A path is an attribute, or attribute and member. */
+/** One clause of a condition. A path is `attribute` or `attribute.member`. */
 export type Comparison = (names: Names) => string;
 
 export const is =
@@ -47,7 +47,7 @@ export const all =
   (n) =>
     `(${comparisons.map((comparison) => comparison(n)).join(' AND ')})`;
 
-/** The attribute is one of these; undefined stands for an absent one. */
+/** The attribute has one of these values; undefined matches an absent attribute. */
 export function oneOf(path: string, values: readonly (string | undefined)[]): Comparison {
   const there = values.filter((value) => value !== undefined);
   const isThere: Comparison = (n) => `${n.name(path)} IN (${there.map((value) => n.value(path, value)).join(', ')})`;
@@ -55,7 +55,7 @@ export function oneOf(path: string, values: readonly (string | undefined)[]): Co
   return there.length === 0 ? absent(path) : either(absent(path), isThere);
 }
 
-/** That an item, or a map within it, is of this shape: the same table by which it is parsed. */
+/** Conditions that an item, or a nested map, matches the schema that it is parsed with. */
 export function shapeOf(attributes: Attributes, path = ''): Comparison[] {
   return Object.entries(attributes).flatMap(([name, { bounds, optional }]) => {
     const fits = fitting(path + name, bounds);
@@ -83,10 +83,10 @@ function fitting(path: string, bounds: Bounds): Comparison | undefined {
   }
 }
 
-/** Stands for "one more than the table has": the only value that is computed there. */
+/** As a value in `set`, increments the attribute atomically. */
 export const RAISED = Symbol('raised');
 
-/** Placeholders, so that no attribute's name can meet a reserved word. */
+/** Allocates placeholders, which keep attribute names from clashing with reserved words. */
 class Names {
   readonly names: Record<string, string> = {};
   readonly values: Record<string, unknown> = {};
@@ -97,7 +97,7 @@ class Names {
     return parts.map((part) => `#${part}`).join('.');
   }
 
-  /** `:term`; where another value has that name already, `:term2`. */
+  /** Returns `:term`, or `:term2` if that placeholder already has another value. */
   value(path: string, value: unknown): string {
     const stem = `:${path.replace('.', '_')}`;
     for (let n = 1; ; n += 1) {
@@ -108,7 +108,7 @@ class Names {
     }
   }
 
-  /** A bound: named by itself. */
+  /** A numeric constant, named after its value. */
   number(value: number): string {
     return this.value(`n${value < 0 ? 'minus' : ''}${Math.abs(value)}`, value);
   }
@@ -118,7 +118,7 @@ class Names {
   }
 }
 
-/** The parameters of an `UpdateItem`. */
+/** Renders an update as expressions and their placeholders. */
 export function rendered({ when, set, remove, add = {} }: Update) {
   const names = new Names();
   const condition = when.map((comparison) => comparison(names)).join(' AND ');

@@ -1,7 +1,7 @@
-/** What an error of the SDK means, as a `TenureError`: permanent or passing, and what to do about it. */
+/** Classification of SDK errors as permanent or transient `TenureError`s, each with a remedy. */
 import { isTenureError, show, TenureError, type TenureErrorCode } from '../base/errors.js';
 
-/** Each kind: how it is recognised, and what to do. The first that fits is taken. */
+/** The first match wins. */
 const KINDS: readonly {
   readonly code: TenureErrorCode;
   readonly fits: (name: string, message: string) => boolean;
@@ -11,42 +11,42 @@ const KINDS: readonly {
     code: 'TableMissing',
     fits: (name) => name === 'ResourceNotFoundException',
     remedy:
-      'There is no such table where the client looks. Check `tableName`, the Region and the endpoint; for development, ' +
-      'createTable({ client, tableName }) makes it.',
+      'The table does not exist. Check `tableName`, the Region and the endpoint; for development, ' +
+      'createTable({ client, tableName }) creates it.',
   },
   {
     code: 'WrongKey',
-    // A user's index may have a key of its own, which a value does not fit: that is no fault of the table.
+    // A value that violates the key of one of the application's indexes does not mean that the table's key is wrong.
     fits: (name, message) =>
       name === 'ValidationException' && /\bkeys?\b/i.test(message) && !/attribute name|index/i.test(message),
-    remedy: 'The table has another key: expected pk (HASH, S) and sk (RANGE, S). Choose another `tableName`.',
+    remedy: 'The table has a different key: expected pk (HASH, S) and sk (RANGE, S). Choose another `tableName`.',
   },
   {
     code: 'AccessDenied',
     fits: (name) =>
       /^(AccessDenied(Exception)?|UnrecognizedClientException|MissingAuthenticationTokenException)$/.test(name),
-    remedy: 'Grant the role what docs/operating/iam.md lists, or check which credentials the process uses.',
+    remedy: 'Grant the role the actions in docs/operating/iam.md, or check which credentials the process uses.',
   },
   {
     code: 'NoRegion',
     fits: (_name, message) => /^Region is missing/.test(message),
-    remedy: 'Set AWS_REGION, or give a `client` that has a Region.',
+    remedy: 'Set AWS_REGION, or pass a `client` that has a Region.',
   },
   {
     code: 'NoCredentials',
     fits: (name, message) => name === 'CredentialsProviderError' && /from any providers/.test(message),
-    remedy: 'Give the process a role, set the AWS_ variables or a profile, or give a `client` that has credentials.',
+    remedy: 'Give the process a role, set the AWS_ variables or a profile, or pass a `client` that has credentials.',
   },
   {
     code: 'RequestInvalid',
     fits: (name) => name === 'ValidationException' || name === 'SerializationException',
-    remedy: 'DynamoDB finds the request itself invalid: nothing was written.',
+    remedy: 'DynamoDB rejected the request as invalid: nothing was written.',
   },
 ];
 
 /**
- * Sends a request of a store, and throws what {@link failureOf} makes of its failure.
- * @param what the request, for the message: asked for only when it fails
+ * Sends a request, and converts its failure with {@link classifyError}.
+ * @param what describes the request for the message; called only on failure
  */
 export async function explained<T>(what: () => string, send: () => Promise<T>): Promise<T> {
   try {
@@ -56,11 +56,11 @@ export async function explained<T>(what: () => string, send: () => Promise<T>): 
   }
 }
 
-const PASSING = 'Its outcome is unknown; it is tried again.';
+const PASSING = 'Its outcome is unknown; it will be retried.';
 
 /**
- * @param what the request, for the message: "The request to table "x" for election "y""
- * @param cause what the SDK threw
+ * Converts an SDK error to a `TenureError`.
+ * @param what the request, for the message: `The request to table "x" for election "y"`
  */
 export function failureOf(what: string, cause: unknown): TenureError {
   if (isTenureError(cause)) return cause;

@@ -1,10 +1,10 @@
-/** DynamoDB items: as plain values, from plain values, and their size as DynamoDB counts it. */
+/** Conversion between DynamoDB items and plain values, and item sizes as DynamoDB counts them. */
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { marshall, NumberValueImpl, unmarshall } from '@aws-sdk/util-dynamodb';
 
 /**
- * An exact number is an instance of a class, and a process has that class once for each copy of the SDK's package: the one here,
- * and that of the application's document client. `marshall` knows the instances of its own copy only; to it, all are alike.
+ * The application's document client may use another copy of the SDK, with its own class for exact numbers. `marshall`
+ * recognises only its own copy's class, so make `instanceof` accept both.
  */
 Object.defineProperty(NumberValueImpl, Symbol.hasInstance, {
   configurable: true,
@@ -14,7 +14,7 @@ Object.defineProperty(NumberValueImpl, Symbol.hasInstance, {
 /** A raw DynamoDB item. */
 export type Item = Record<string, AttributeValue>;
 
-/** The item as plain values, for people; numbers beyond JavaScript's become text instead of an exception. */
+/** Unmarshals an item for display. Unsafe integers become strings instead of throwing. */
 export function plain(item: Item): Record<string, unknown> {
   return unmarshall(item, {
     wrapNumbers: (text) => {
@@ -24,18 +24,18 @@ export function plain(item: Item): Record<string, unknown> {
   });
 }
 
-/** A value as an attribute holds it: the same again when it is written, however large its numbers. */
+/** Unmarshals a value without losing numeric precision, so that it can be written back unchanged. */
 export function exactValue(value: AttributeValue): unknown {
   const wrapNumbers = (text: string) => (String(Number(text)) === text ? Number(text) : NumberValueImpl.from(text));
   return (unmarshall({ value }, { wrapNumbers }) as { value: unknown }).value;
 }
 
-/** Plain values as an item; what is undefined is left out. */
+/** Marshals plain values, omitting undefined ones. */
 export function toItem(values: Record<string, unknown>): Item {
   return marshall(values, { removeUndefinedValues: true });
 }
 
-/** The size of an item in bytes, as DynamoDB counts it (numbers: an upper bound). */
+/** The size of an item in bytes, as DynamoDB counts it. An upper bound for numbers. */
 export function itemBytes(item: Item): number {
   return Object.entries(item).reduce((sum, [name, value]) => sum + Buffer.byteLength(name) + valueBytes(value), 0);
 }

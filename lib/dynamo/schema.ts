@@ -7,16 +7,16 @@ import { beginning } from '../base/plain-text.js';
 import { hideSecret } from '../base/redaction.js';
 import { exactValue, type Item, plain, valueBytes } from './item.js';
 
-/** What one attribute may hold. Sizes of text are bytes of UTF-8. */
+/** The type and range of an attribute. String sizes are in UTF-8 bytes. */
 export type Bounds =
   | { readonly type: 'N'; readonly least: number; readonly most: number }
   | { readonly type: 'S'; readonly least: number; readonly most: number }
   | { readonly type: 'B'; readonly least: number; readonly most: number }
   | { readonly type: 'BOOL' }
-  /** A set of texts, which has one member at least. */
+  /** A non-empty set of strings. */
   | { readonly type: 'SS' }
   | { readonly type: 'M'; readonly of: Attributes }
-  /** Any type: what users proclaim. No condition can compare its size. */
+  /** Any type, for users' values. A condition cannot check its size. */
   | { readonly type: 'any'; readonly most: number };
 
 export interface Attribute {
@@ -24,7 +24,7 @@ export interface Attribute {
   readonly optional: boolean;
 }
 
-/** The attributes of an item, or of a map within one, by name. */
+/** The schema of an item or a nested map. */
 export type Attributes = Readonly<Record<string, Attribute>>;
 
 export const must = (bounds: Bounds): Attribute => ({ bounds, optional: false });
@@ -32,12 +32,12 @@ export const may = (bounds: Bounds): Attribute => ({ bounds, optional: true });
 export const whole = (least: number, most = Number.MAX_SAFE_INTEGER): Bounds => ({ type: 'N', least, most });
 export const text = (least: number, most: number): Bounds => ({ type: 'S', least, most });
 export const flag: Bounds = { type: 'BOOL' };
-/** Until the last moment of a Date. */
+/** Epoch milliseconds, up to the maximum of a `Date`. */
 export const time = whole(0, 8.64e15);
 
 /**
- * Reads the attributes that the table names; others are left alone.
- * @param what the item, for messages: `record of election "billing"`
+ * Parses the attributes that the schema names, and ignores the others.
+ * @param what the item's name in messages: `record of election "billing"`
  * @throws TenureError `NewerFormat` or `MalformedRecord`, with the item in `details.item`
  */
 export function parse(what: string, attributes: Attributes, item: Item): Record<string, unknown> {
@@ -68,7 +68,7 @@ function parseValue(bounds: Bounds, value: Item[string] | undefined, refuse: Ref
     case 'S': {
       const bytes = value?.S === undefined ? -1 : Buffer.byteLength(value.S);
       if (bytes >= bounds.least && bytes <= bounds.most) return value!.S;
-      throw refuse(path, `a text of ${bounds.least} to ${bounds.most} bytes (S)`);
+      throw refuse(path, `a string of ${bounds.least} to ${bounds.most} bytes (S)`);
     }
     case 'B': {
       const bytes = value?.B?.byteLength ?? -1;
@@ -80,7 +80,7 @@ function parseValue(bounds: Bounds, value: Item[string] | undefined, refuse: Ref
       throw refuse(path, 'true or false (BOOL)');
     case 'SS':
       if (value?.SS !== undefined) return value.SS;
-      throw refuse(path, 'a set of texts (SS)');
+      throw refuse(path, 'a set of strings (SS)');
     case 'M':
       if (value?.M !== undefined) return parseMap(bounds.of, value.M, refuse, `${path}.`);
       throw refuse(path, `a map {${Object.keys(bounds.of).join(', ')}}`);
@@ -95,9 +95,12 @@ function rangeOf({ least, most }: { readonly least: number; readonly most: numbe
   return least === Number.MIN_SAFE_INTEGER ? '' : ` of at least ${least}`;
 }
 
-/** Numbers are read as text: read as a number first, 1.00000000000000000001 would be 1, which no condition compares equal. */
+/**
+ * Checks the digits before converting: as a float, 1.00000000000000000001 would become 1, which no condition would
+ * match.
+ */
 function wholeNumberOf(text = ''): number | undefined {
-  if (/^\d{1,15}$/.test(text)) return Number(text); // as nearly all of them
+  if (/^\d{1,15}$/.test(text)) return Number(text); // fast path
   const [, before, after = '', exponent = '0'] = /^(-?\d+)(?:\.(\d+?)0*)?(?:e([+-]?\d{1,3}))?$/i.exec(text) ?? [];
   const places = after.length - Number(exponent);
   if (places > 0 && /[1-9]/.test((before + after).slice(-places))) return undefined;
@@ -105,23 +108,23 @@ function wholeNumberOf(text = ''): number | undefined {
   return Number.isSafeInteger(number) ? number + 0 : undefined;
 }
 
-/** A newer format is not malformed: it is left to the version that knows it. */
+/** An item in a newer format is not malformed, and is left to the version that supports it. */
 function refuseNewerFormat(what: string, attributes: Attributes, item: Item): void {
   const format = wholeNumberOf(item.format?.N);
   const known = attributes.format?.bounds;
   if (format === undefined || known?.type !== 'N' || format <= known.most) return;
   throw new TenureError(
     'NewerFormat',
-    `The ${what} has format ${format}, but this version knows format ${known.most}. ` +
+    `The ${what} has format ${format}, but this version supports format ${known.most}. ` +
       'It is left untouched. Run the version that wrote it, or a newer one.',
     { details: { item: shownItem(attributes, item) } },
   );
 }
 
-/** A longer value is cut where an error shows the item. */
+/** Errors truncate longer attribute values. */
 const LONGEST_SHOWN = 200;
 
-/** What errors show of an item: the attributes that the table names, and nothing endless. */
+/** The item for an error's details: its key and the schema's attributes, truncated. */
 function shownItem(attributes: Attributes, item: Item): Record<string, unknown> {
   const shown: Record<string, unknown> = {};
   for (const name of ['pk', 'sk', ...Object.keys(attributes)]) {
@@ -136,7 +139,7 @@ function shownItem(attributes: Attributes, item: Item): Record<string, unknown> 
   return shown;
 }
 
-/** The error for an item whose attribute is not what it must be. */
+/** The error for an item with an invalid attribute. */
 export function malformed(
   what: string,
   attributes: Attributes,
@@ -152,7 +155,7 @@ export function malformed(
   return new TenureError(
     'MalformedRecord',
     `The ${what} is malformed: \`${attribute}\` must be ${expected}, but is ${text}. ` +
-      'It is left untouched. Repair the item by hand, and all goes on. ' +
+      'It is left untouched. Repair the item by hand; no restart is needed. ' +
       `The item: ${show(shown)}`,
     { details: { attribute, expected, item: shown } },
   );

@@ -1,6 +1,6 @@
 /**
- * A request that another process can send: addressed and signed by this process's client, and kept back. The receiver can do
- * what it says and nothing else, and AWS takes it for five minutes: no credentials need to be passed on.
+ * Pre-signed requests, which another process can send without holding credentials. A signature authorises that one
+ * request, and AWS accepts it for five minutes.
  */
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
@@ -8,7 +8,7 @@ import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { TenureError } from '../base/errors.js';
 import { agentsOf, isForeign, type Sender } from './client.js';
 
-/** An HTTP request, and the way to its server. All of it can be written as JSON. */
+/** An HTTP request with its connection settings. Serialisable as JSON. */
 export interface SignedRequest {
   readonly protocol: string;
   readonly hostname: string;
@@ -16,28 +16,28 @@ export interface SignedRequest {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
-  /** The TLS settings of the client's agent: certificates, as text. */
+  /** The TLS options of the client's agent, with certificates as strings. */
   readonly tls: Readonly<Record<string, unknown>>;
   /** The URL of the client's proxy. */
   readonly proxy: string | undefined;
 }
 
-/** What is passed on of an agent's options, where it is given. */
+/** The agent options that are passed on. */
 const TLS_OPTIONS = ['ca', 'cert', 'key', 'passphrase', 'rejectUnauthorized', 'servername', 'minVersion', 'family'];
 
 /**
- * The request that `send` would send, once the client has signed it. It is not sent.
- * @param send given a client, sends one command
- * @throws TenureError `BadOption` if the client goes by an agent whose way to the table cannot be passed on; what the client
- *   throws, e.g. where it finds no credentials
- * @example await signedRequest(client, (by) => by.send(new UpdateItemCommand(input)))
+ * Builds and signs the request that `send` would send, without sending it.
+ * @param send sends one command with the given client
+ * @throws TenureError `BadOption` if the client's agent cannot be reproduced in another process. Errors of the client,
+ * such as missing credentials, pass through
+ * @example await signedRequest(client, (sender) => sender.send(new UpdateItemCommand(input)))
  */
 export async function signedRequest(
   client: DynamoDBClient,
   send: (by: Sender) => Promise<unknown>,
 ): Promise<SignedRequest> {
   let signed: Omit<SignedRequest, 'tls' | 'proxy'>;
-  // The last step before the connection. It belongs to this command alone, and answers in the server's place.
+  // The last middleware of this one command: it captures the signed request and returns an empty response.
   const keepBack = () => async (args: { request: unknown }) => {
     const request = args.request as Omit<typeof signed, 'body'> & { body: string | Uint8Array };
     const { protocol, hostname, port, path, headers } = request;
@@ -63,16 +63,16 @@ async function routeOf(client: DynamoDBClient, secure: boolean): Promise<Pick<Si
     TLS_OPTIONS.filter((name) => options[name] !== undefined).map((name) => [name, asText(options[name])]),
   );
   if (!isForeign(agent, secure ? HttpsAgent : HttpAgent)) return { tls, proxy: undefined };
-  // The agents for proxies that are in use (https-proxy-agent, hpagent) say where theirs is.
+  // The common proxy agents (https-proxy-agent, hpagent) expose the proxy's URL.
   const proxy = String(agent!.proxy);
   if (URL.canParse(proxy)) return { tls, proxy };
   throw new TenureError(
     'BadOption',
-    '`client` reaches the table by an agent of its own make, without a `proxy` that is a URL: no other process can go its way.',
+    '`client` uses a custom agent without a `proxy` URL, so another process cannot connect the same way.',
   );
 }
 
-/** Certificates may be buffers, or lists of them. */
+/** Certificates may be buffers or arrays of buffers. */
 function asText(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(asText);
   return Buffer.isBuffer(value) ? value.toString() : value;

@@ -1,8 +1,8 @@
-/** The names of tables. */
+/** Table names and ARNs. */
 
-/** True for what DynamoDB takes for the name of a table, or for its ARN. */
+/** Whether the text is a valid table name or table ARN. */
 export const isTableName = (text: string): boolean =>
   /^(arn:[\w-]+:dynamodb:[\w-]+:\d+:table\/)?[\w.-]{3,255}$/.test(text);
 
-/** The name without the account and the Region of an ARN. */
+/** Strips the ARN prefix, if any. */
 export const plainTableName = (tableName: string): string => tableName.slice(tableName.lastIndexOf('/') + 1);

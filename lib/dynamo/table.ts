@@ -1,4 +1,7 @@
-/** The lease table for development and tests. The CDK app makes the real one, with backups and protection. */
+/**
+ * Creates the lease table for development and tests. In production the CDK constructs create it, with backups and
+ * protection.
+ */
 import {
   CreateTableCommand,
   DescribeTableCommand,
@@ -14,16 +17,16 @@ import { isTableName } from './table-name.js';
 const KEY = 'pk HASH S, sk RANGE S';
 
 /**
- * Creates the table of the elections (`pk` and `sk`, both text, on demand), and resolves when it can be used.
- * A table that exists is left as it is, after its key and its stream were checked. For development and tests.
+ * Creates an on-demand lease table with the string keys `pk` and `sk`, and resolves when it is active. If the table
+ * exists, only its key and stream are checked. For development and tests.
  *
- * @param options.client its endpoint and Region are used
+ * @param options.client determines the endpoint and Region
  * @param options.tableName the table's name
- * @param options.stream whether the table has the stream that tells of changes (`tenure watch`, `status`, `history`, the
- * console). Default: true. Many tests on one DynamoDB Local run faster without: each change that its streams keep makes
- * every later write slower, to a third after 7,000 changes
- * @throws TenureError `BadOption` for an option that cannot be used, or a table of that name with another key or a stream of
- * another kind; what the SDK throws
+ * @param options.stream whether to enable the change stream, which `tenure watch`, `status`, `history` and the console
+ * read. Default: true. Large test suites on DynamoDB Local run faster without it: writes slow down as streams grow, to
+ * a third of their speed after 7,000 changes
+ * @throws TenureError `BadOption` for an invalid option, or an existing table with a different key or stream type. SDK
+ * errors pass through
  * @example
  * await createTable({ client: new DynamoDBClient({ endpoint: 'http://127.0.0.1:8000' }), tableName: 'tenure' });
  */
@@ -58,7 +61,7 @@ export async function createTable(options: {
   if (key !== KEY) {
     throw new TenureError(
       'BadOption',
-      `Table ${show(tableName)} exists with another key: expected pk (HASH, S) and sk (RANGE, S), found ${key}. ` +
+      `Table ${show(tableName)} exists with a different key: expected pk (HASH, S) and sk (RANGE, S), found ${key}. ` +
         'Choose another `tableName`; this one was left untouched.',
     );
   }
@@ -66,14 +69,14 @@ export async function createTable(options: {
   if (stream && StreamEnabled && StreamViewType !== 'NEW_AND_OLD_IMAGES') {
     throw new TenureError(
       'BadOption',
-      `Table ${show(tableName)} exists with a stream of ${StreamViewType}: changes of office are read from one of ` +
-        'NEW_AND_OLD_IMAGES. Switch that stream off if nobody reads it, and on again with new and old images; or pass ' +
-        '`stream: false`, and do without the changes. The table was left untouched.',
+      `Table ${show(tableName)} exists with a stream of ${StreamViewType}, but leadership changes require ` +
+        'NEW_AND_OLD_IMAGES. If nothing reads that stream, re-enable it with new and old images; or pass ' +
+        '`stream: false` to do without change events. The table was left untouched.',
     );
   }
 }
 
-/** What the key of the table is, where it is not that of a table of elections. */
+/** Describes the table's key if it is not that of a lease table; otherwise returns undefined. */
 export async function otherKey(client: DynamoDBClient, tableName: string): Promise<string | undefined> {
   const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
   const key = keyOf(Table);
@@ -96,7 +99,7 @@ function checked(options: { client: AnyDynamoDBClient; tableName: string; stream
   const { client, tableName, stream = true, ...others } = options;
   if (Object.keys(others).length > 0) {
     warnOnce(
-      `createTable() ignores the unknown options ${show(Object.keys(others))}. It knows: client, tableName, stream.`,
+      `createTable() ignores the unknown options ${show(Object.keys(others))}. It accepts: client, tableName, stream.`,
     );
   }
   if (typeof (client as { send?: unknown } | null)?.send !== 'function') refuse('`client`', 'a DynamoDBClient', client);

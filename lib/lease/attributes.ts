@@ -1,8 +1,4 @@
-/**
- * The attributes of the items (section 2): name, type and bounds, said once. The parser below reads by this table, and
- * the condition of every write is made from it (`expression.ts`): what the one refuses, the other refuses, but for
- * fractions, which no condition can see.
- */
+/** The schemas of the lease record and the fence, used both to parse them and in the conditions of their writes. */
 
 import type { Item } from '../dynamo/item.js';
 import { type Attributes, type Bounds, flag, may, must, parse, text, time, whole } from '../dynamo/schema.js';
@@ -20,9 +16,9 @@ import {
 export const any: Bounds = { type: 'any', most: MAX_READ_VALUE_BYTES };
 const rank = whole(Number.MIN_SAFE_INTEGER);
 const id = text(1, MAX_ID_BYTES);
-/** An attempt or a mark: a client of the lease API draws up to 64 letters. */
+/** An owner token or a write nonce. Clients of the lease API choose up to 64 characters. */
 const drawn = text(1, 128);
-/** How an office changed. Later versions may have other words. */
+/** A reason or transition. Later versions may add new ones. */
 const word = text(1, 32);
 
 const CHALLENGER: Attributes = {
@@ -41,7 +37,7 @@ export const RECORD: Attributes = {
   holder: may(id),
   attempt: must(drawn),
   mark: may(drawn),
-  // No upper bound: an absurd lease counts for MAX_LEASE_MS, and stops no election.
+  // No upper bound: readers cap a lease at MAX_LEASE_MS, so an absurd value cannot stall the election.
   leaseMs: must(whole(1)),
   renewMs: must(whole(1)),
   priority: must(rank),
@@ -59,11 +55,11 @@ export const RECORD: Attributes = {
 
 export const FENCE: Attributes = { term: must(whole(1)), attempt: must(drawn), mark: may(drawn) };
 
-/** What messages call a lease. */
+/** The name of a lease in messages. */
 export type Titled = Pick<Place, 'title'>;
 
 /**
- * Reads a record from its item.
+ * Parses a lease record.
  * @throws TenureError `NewerFormat` or `MalformedRecord`, with the item in `details.item`
  */
 export function parseRecord(place: Titled, item: Item): LeaseRecord {
@@ -74,7 +70,7 @@ export function parseRecord(place: Titled, item: Item): LeaseRecord {
 }
 
 /**
- * Reads the fence from its item.
+ * Parses a fence.
  * @throws TenureError `MalformedRecord`, with the item in `details.item`
  */
 export function parseFence(place: Titled, item: Item): FenceRecord {

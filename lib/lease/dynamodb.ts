@@ -1,7 +1,6 @@
 /**
- * The `LeaseStore` on DynamoDB. Every write is one conditional `UpdateItem` that returns the new item when it was applied
- * and the present one when it was refused: one round trip both tries and learns. What each compares and sets is in
- * `writes.ts`. No transaction, no delete, no condition on any clock.
+ * The `LeaseStore` on DynamoDB. Each write is one conditional `UpdateItem`, defined in `writes.ts`. There are no
+ * transactions, no deletes, and no conditions on time.
  */
 
 import { GetItemCommand } from '#dynamodb';
@@ -19,7 +18,7 @@ import type * as write from './store.js';
 import type { LeaseStore, Reply } from './store.js';
 import * as writes from './writes.js';
 
-/** The record and the fence of one lease in one table. */
+/** The record and the fence of one lease. */
 export class DynamoLeaseStore implements LeaseStore {
   constructor(
     private readonly client: Sender,
@@ -69,7 +68,7 @@ export class DynamoLeaseStore implements LeaseStore {
 
   async raise(write: write.RaiseWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
     const { fenceSk } = this.place;
-    if (fenceSk === undefined) return { applied: true, record: write }; // nothing stands in its way
+    if (fenceSk === undefined) return { applied: true, record: write }; // this lease has no fence
     const key = keyOf(this.place, fenceSk);
     try {
       const { applied, item } = await sendUpdate(this.client, this.tableName, key, writes.raise(write), options);

@@ -1,20 +1,20 @@
-/** Where a lease is kept (section 2). An office and a member of a cluster are leases alike: only their place differs. */
+/** The keys of leases. Leaders and cluster members hold the same kind of lease, under different keys. */
 import { show } from '../base/errors.js';
 
-/** The items of one lease. */
+/** The keys of one lease's items. */
 export interface Place {
-  /** What messages call it: `election "billing"`. */
+  /** The lease's name in messages: `election "billing"`. */
   readonly title: string;
   readonly pk: string;
   readonly sk: string;
-  /** The sort key of its fence. Without one, the lease has no fence: nothing that it protects carries a term. */
+  /** The sort key of the fence. Undefined for a lease that fences no writes. */
   readonly fenceSk?: string | undefined;
 }
 
 /** The partition key of an election's items. */
 export const partitionKey = (election: string): string => `election#${election}`;
 
-/** The record of an election, and the fence beside it. */
+/** The keys of an election's record and fence. */
 export const electionPlace = (election: string): Place => ({
   title: `election ${show(election)}`,
   pk: partitionKey(election),
@@ -25,10 +25,10 @@ export const electionPlace = (election: string): Place => ({
 /** The partition key of a cluster's items. */
 export const clusterKey = (cluster: string): string => `cluster#${cluster}`;
 
-/** What the sort keys of all members begin with. */
+/** The sort key prefix of member records. */
 export const MEMBER_PREFIX = 'member#';
 
-/** The record of one registration. An incarnation is never used again, so no term of it is ever followed by another. */
+/** The key of one registration. Incarnations are never reused, so the record only ever has one term. */
 export const memberPlace = (cluster: string, id: string, incarnation: string): Place => ({
   title: `member ${show(id)} of cluster ${show(cluster)}`,
   pk: clusterKey(cluster),

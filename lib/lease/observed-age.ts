@@ -1,19 +1,19 @@
-/** Since when a reader has seen something, by its own clock: so it finds out what has died, without comparing clocks. */
+/** Expiry detection by the reader's own clock, so that clocks of different machines are never compared. */
 import type { Instant } from '../base/clock.js';
 import { judgeWatch } from './timing.js';
 
-/** Whether something has been seen for a whole lease, by the reader's own clock. */
+/** Reports that `key` is present in this read, and returns whether it has been present for a full lease. */
 export type Waited = (what: string, leaseMs: number) => boolean;
 
-/** Since when something has been seen without a break. It counts from one's own first look, and so needs no word of another. */
+/** Tracks how long each key has been observed without interruption, from this reader's first observation of it. */
 export class Waits {
   #since: ReadonlyMap<string, Instant> = new Map();
 
   constructor(private readonly drift: number) {}
 
   /**
-   * Begins a look: what is not asked for in it has ended.
-   * @param now a moment after the read had returned
+   * Starts processing a read. Keys that are not passed to the returned function are forgotten.
+   * @param now a time after the read returned
    */
   look(now: Instant): Waited {
     const before = this.#since;

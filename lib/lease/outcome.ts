@@ -1,20 +1,25 @@
 /**
- * What an answer says about one's own write (section 5). A write whose reply is lost was applied, or was not, or will be
- * later; and a request that the network repeats comes back refused although it was applied. Pure.
+ * Interprets the response to a holder's own write. A write whose response is lost may have been applied, or may still
+ * be. A request that the network duplicates fails its condition although it was applied.
  */
 import { isTenureError, TenureError } from '../base/errors.js';
 import type { LeaseRecord } from './record.js';
 import type { Marks, Reply, Tenancy } from './store.js';
 
 /**
- * Why a leadership ended, as its holder sees it. `superseded`: a later term was seen. `expired`: the lease ran out by the
- * holder's own clock, or another candidate expired it. `revoked`: by an operator, or by proof of death. `resigned`: given
- * back. `yielded`: handed over to a challenger. `closed`: the election was closed, or the signal of `run` aborted. `cloned`:
- * another process runs with a copy of this one's memory, and has renewed first; or `resumed()` was called.
+ * Why leadership ended, from the leader's point of view.
+ *
+ * - `superseded`: a later term was observed.
+ * - `expired`: the lease ran out by the leader's own clock, or another candidate expired it.
+ * - `revoked`: an operator revoked it, or it was released after a crash.
+ * - `resigned`: the leader released it.
+ * - `yielded`: the leader handed it over to a challenger.
+ * - `closed`: the election was closed, or the signal passed to `run` was aborted.
+ * - `cloned`: a copy of this process renewed the lease first, or `resumed()` was called.
  */
 export type LostReason = 'superseded' | 'expired' | 'revoked' | 'resigned' | 'yielded' | 'closed' | 'cloned';
 
-/** What the holder may conclude: its write landed; its term is over, and why; or nothing at all. */
+/** The outcome of a holder's write: it was applied, the term has ended, or the outcome is unknown. */
 export type Fate =
   | { is: 'landed'; record: LeaseRecord }
   | { is: 'over'; reason: LostReason }
@@ -23,8 +28,8 @@ export type Fate =
 const over = (reason: LostReason): Fate => ({ is: 'over', reason });
 
 /**
- * The fate of a renewal or proclamation.
- * @param isMine whether this process has written that mark
+ * The outcome of a renewal or a proclamation.
+ * @param isMine whether this process generated a given write nonce
  */
 export function fateOfRenewal(
   office: Tenancy,
@@ -32,15 +37,15 @@ export function fateOfRenewal(
   { applied, record }: Reply,
   isMine: (mark: string | undefined) => boolean,
 ): Fate {
-  if (record === undefined) return applied ? { is: 'unclear' } : over('superseded'); // refused, and gone: nobody holds it
+  if (record === undefined) return applied ? { is: 'unclear' } : over('superseded'); // the record was deleted
   if (applied) return { is: 'landed', record };
   const ended = endOf(office, record, isMine);
   if (ended !== undefined) return over(ended);
-  // Refused, but mine to the letter: another delivery of this very request has landed.
+  // If the record has this write's nonce, a duplicate of the request was applied.
   return record.mark === marks.next ? { is: 'landed', record } : { is: 'unclear', record };
 }
 
-/** The fate of a resignation or a hand-over: landed once the record shows that this term holds the office no more. */
+/** The outcome of a resignation or a hand-over. It counts as applied once the record shows that this term has ended. */
 export function fateOfRelease(
   office: Tenancy,
   { applied, record }: Reply,
@@ -52,17 +57,17 @@ export function fateOfRelease(
   return applied || ended !== undefined ? { is: 'landed', record } : { is: 'unclear', record };
 }
 
-/** What the reason of a vacancy means to the process that held it. */
+/** Maps the record's `reason` to the reason that the former holder reports. */
 const ENDS: Readonly<Record<string, LostReason>> = {
   revoked: 'revoked',
   expired: 'expired',
   resigned: 'resigned',
-  crashed: 'revoked', // said of another process with this one's memory, or by mistake
+  crashed: 'revoked', // written by the guardian of a clone of this process, or by mistake
 };
 
 /**
- * How this term ended, if the record shows that it did. A record with my term, attempt and name is never a loss, unless
- * its last write was made by a copy of this process.
+ * Why this term ended, or undefined if the record shows that it has not. A record with our term, owner token and id is
+ * still ours, unless a clone of this process wrote it last.
  */
 export function endOf(
   office: Tenancy,
@@ -72,28 +77,28 @@ export function endOf(
   if (record.term !== office.term || record.attempt !== office.attempt) return 'superseded';
   if (record.holder === office.holder) return isMine(record.mark) ? undefined : 'cloned';
   if (record.holder !== undefined) return 'superseded';
-  // My attempt without a holder: the term is over, whatever number its end may have taken.
+  // Our owner token without a holder: the term has ended, whatever the heartbeat counter is.
   return (record.reason && ENDS[record.reason]) || 'superseded';
 }
 
-/** True if the record shows that this acquisition, or this challenge, put `id` in office. */
+/** Whether the record shows that the acquisition or challenge with this owner token made `id` the leader. */
 export function showsMine(record: LeaseRecord | undefined, id: string, attempt: string): boolean {
   return record?.attempt === attempt && record.holder === id;
 }
 
 /**
- * The error for a write that was refused by a record in which all that it compared is as it should be: something else in
- * the record stands against it. Tried again at once, it would be refused again.
+ * The error for a write that failed although the record has the expected version. Another attribute violates the
+ * condition, so an immediate retry would fail too.
  */
 export function refusedUnchanged(doing: string, record: LeaseRecord): TenureError {
   return new TenureError(
     'RefusedUnchanged',
-    `${doing} was refused, although the record is at the version that was compared: something in it is not as this version ` +
-      'of tenure expects it, or the table changed its mind between two answers. It is tried again, less and less often.',
+    `${doing} was rejected although the record has the expected version: another attribute is not as this version ` +
+      "of Tenure expects, or the table's responses are inconsistent. It will be retried with backoff.",
     { details: { record } },
   );
 }
 
-/** True for a failure after which the write was certainly not applied, and will not be. */
+/** Whether a failed write was certainly not applied, and never will be. */
 export const wasNotApplied = (error: unknown): boolean =>
   isTenureError(error) && (error.permanent || error.code === 'RequestInvalid');

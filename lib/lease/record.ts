@@ -1,43 +1,49 @@
-/** The shapes of an election's record and fence (section 2), and how versions compare. */
+/** The lease record, the fence, and the ordering of versions. */
 
 /** The format of the record that this version reads and writes. */
 export const FORMAT = 1;
-/** A heartbeat costs one write unit as long as the item is under this many bytes. */
+/** A heartbeat costs one write unit as long as the item is smaller than this. */
 export const MAX_RECORD_BYTES = 1024;
-/** A proclaimed value is read up to so many bytes: it has 400 at most, but numbers may come back written out in full. */
+/**
+ * The limit when reading a proclaimed value. Writes allow 400 bytes, but numbers may come back with their exponents
+ * expanded.
+ */
 export const MAX_READ_VALUE_BYTES = 16 * MAX_RECORD_BYTES;
-/** How long a candidate's id may be, in bytes of UTF-8. */
+/** The maximum length of a candidate's id, in UTF-8 bytes. */
 export const MAX_ID_BYTES = 128;
-/** How long the reason of a challenge may be, in bytes of UTF-8. */
+/** The maximum length of a challenge's reason, in UTF-8 bytes. */
 export const MAX_WHY_BYTES = 64;
 
-/** The pair that every write of the office raises; no state ever returns to an earlier one. */
+/** The term and the heartbeat counter. Every write that renews, acquires or releases the lease increases this pair. */
 export interface Version {
   readonly term: number;
   readonly beat: number;
 }
 
-/** A request that the leader hand over (section 6, challenge). */
+/** A pending request that the leader hand over. */
 export interface Challenger {
-  /** The id of the candidate that asks. */
+  /** The id of the requesting candidate. */
   readonly id: string;
-  /** Random id of the challenge; the attempt of the term that is handed over to it. */
+  /** The challenge's random id. It becomes the owner token of the term that is handed over. */
   readonly attempt: string;
-  /** A stronger challenge replaces a weaker one. Operators are above all candidates. */
+  /** A challenge of higher rank replaces a lower one. Operators outrank all candidates. */
   readonly rank: number;
-  /** For people. */
+  /** A human-readable reason. */
   readonly why: string;
-  /** It stands, and can be handed the office; otherwise the leader only vacates. */
+  /** Whether the challenger is campaigning and can be handed the lease. Otherwise the leader only releases it. */
   readonly stands: boolean;
-  /** The candidate that the vacancy is to be kept for, where the challenger does not stand. */
+  /** The candidate to reserve the released lease for, if the challenger is not campaigning. */
   readonly to?: string;
 }
 
-/** One election's record, as section 2 lays it down. Times end in `At` (epoch ms of the writer), durations in `Ms`. */
+/**
+ * The stored state of a lease. Fields ending in `At` are the writer's wall clock in epoch milliseconds. `attempt` is
+ * the owner token: a random id of the acquisition that began the term.
+ */
 export interface LeaseRecord extends Version {
   readonly holder?: string;
   readonly attempt: string;
-  /** Drawn afresh for each write of the holder: a process with a copy of its memory cannot go on in its name. */
+  /** The write nonce. It changes with each write of the holder, so a clone of the process cannot keep renewing too. */
   readonly mark?: string;
   readonly leaseMs: number;
   readonly renewMs: number;
@@ -47,32 +53,38 @@ export interface LeaseRecord extends Version {
   readonly vacatedAt?: number;
   readonly value?: unknown;
   readonly previous?: string;
-  /** How the last term ended: `resigned`, `yielded`, `expired`, `revoked`. Any other text never makes a vacancy free at once. */
+  /**
+   * How the last term ended: `resigned`, `yielded`, `expired`, `crashed`, `revoked`. Unknown reasons never skip the
+   * wait.
+   */
   readonly reason?: string;
   readonly dead?: boolean;
   readonly successor?: string;
   readonly challenger?: Challenger;
-  /** What changed the office (`elected`, `resigned`, `expired`, `revoked`), present only on the write that did. */
+  /** The leadership change (`elected`, `resigned`, `expired`, `revoked`). Present only in the version that made it. */
   readonly transition?: string;
 }
 
-/** The fence of an election: the newest term whose work has begun, its attempt, and the mark of the write that raised it. */
+/**
+ * An election's fence: the newest term whose work has started, its owner token, and the nonce of the write that raised
+ * it.
+ */
 export interface FenceRecord {
   readonly term: number;
   readonly attempt: string;
   readonly mark?: string;
 }
 
-/** Below zero if `a` is the older version, above zero if the newer one. */
+/** Negative if `a` is older than `b`, positive if it is newer. */
 export function compareVersions(a: Version, b: Version): number {
   return a.term - b.term || a.beat - b.beat;
 }
 
-/** Text that is equal for equal versions only. The attempt is part of it: a rewound table may repeat the numbers. */
+/** A string that identifies a version. It includes the owner token, because a restored table may repeat the numbers. */
 export function versionKey(record: LeaseRecord | undefined): string {
   return record === undefined ? 'none' : `${record.term}.${record.beat}.${record.attempt}`;
 }
 
-/** True for the same version of the same record: what a takeover compares. */
+/** Whether two records have the same version and owner token. This is the condition of a takeover. */
 export const sameVersion = (a: LeaseRecord | undefined, b: LeaseRecord | undefined): boolean =>
   a?.term === b?.term && a?.beat === b?.beat && a?.attempt === b?.attempt;

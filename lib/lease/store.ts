@@ -1,57 +1,59 @@
 /**
- * The writes of the protocol (section 3) as an interface. `dynamodb.ts` is the one that ships; a simulation brings
- * its own. An implementation sends a request, once, and returns what came back. What a refusal or a lost answer **means**
- * is decided above it (`outcome.ts`, section 5).
+ * The lease protocol's reads and writes, implemented by `dynamodb.ts` and by the simulator. A store sends each request
+ * once and returns the response; `outcome.ts` interprets failed conditions and lost responses.
  */
 import type { CallOptions } from '../base/call-options.js';
 import type { Challenger, FenceRecord, LeaseRecord } from './record.js';
 
-/** What came back from a conditional write: the item after it, or the one that refused it (undefined if there was none). */
+/**
+ * The result of a conditional write: the new record, or the one that failed the condition (undefined if there was
+ * none).
+ */
 export interface Reply<R = LeaseRecord> {
   readonly applied: boolean;
   readonly record: R | undefined;
 }
 
-/** What a candidate declares about itself for its term. */
+/** The settings that a candidate publishes for its term. */
 export interface Declaration {
   readonly leaseMs: number;
   readonly renewMs: number;
   readonly priority: number;
-  /** What it proclaims from the first write on; nothing if undefined. */
+  /** The initial proclaimed value, if any. */
   readonly value?: unknown;
 }
 
-/** One candidate's hold on one term: compared by the holder's own writes. */
+/** A holder's ownership of one term, which each of its writes compares. Writes carry it in the field `office`. */
 export interface Tenancy {
   readonly term: number;
   readonly attempt: string;
   readonly holder: string;
 }
 
-/** The marks of a holder's write: it goes through only on one that is known, and leaves the next one. */
+/** The nonces of a holder's write. The write requires one of `known` in the record, and stores `next`. */
 export interface Marks {
-  /** The last one seen, and those of own writes still under way; undefined stands for a record without a mark. */
+  /** The last nonce observed and those of writes in flight. Undefined matches a record without a nonce. */
   readonly known: readonly (string | undefined)[];
   readonly next: string;
 }
 
-/** `at` is the writer's wall clock, epoch ms, for people and hints only (section 2). */
+/** `at` is the writer's wall clock in epoch milliseconds. It is informational: safety never depends on it. */
 interface At {
   readonly at: number;
 }
 
 export interface CreateWrite extends At {
   readonly office: Tenancy;
-  /** The first mark of the term. Default: the attempt, which is no notice's seal. */
+  /** The term's first write nonce. Default: the owner token, which matches no expiry timer. */
   readonly mark?: string | undefined;
   readonly declare: Declaration;
 }
 export interface AcquireWrite extends At {
-  /** The version that the office is taken from. */
+  /** The version to take over. */
   readonly seen: LeaseRecord;
   /**
-   * For a vacancy that was not read: it has to have come about for one of these reasons, and to be reserved for no other
-   * candidate.
+   * For an acquisition without a prior read: the lease must have been released for one of these reasons, and must not
+   * be reserved for another candidate.
    */
   readonly freeAfter?: readonly string[] | undefined;
   readonly office: Tenancy;
@@ -63,11 +65,14 @@ export interface RenewWrite extends At {
   readonly office: Tenancy;
   readonly marks: Marks;
   readonly beat: number;
-  /** For an office that was handed over, and not read: no mark of it is known, and nobody may have renewed it. */
+  /**
+   * For a lease that was handed over and not read since. Its nonce is unknown, so the write requires that nobody has
+   * renewed it.
+   */
   readonly unread?: boolean | undefined;
-  /** On the first renewal of a term that was handed over: replaces what the old leader had declared, value and all. */
+  /** On the first renewal after a hand-over, replaces the previous leader's settings and value. */
   readonly declare?: Declaration | undefined;
-  /** A proclamation; `{ value: undefined }` takes the last one back. */
+  /** Proclaims a value; `{ value: undefined }` clears it. */
   readonly proclaim?: { readonly value: unknown } | undefined;
 }
 export interface ResignWrite extends At {
@@ -75,9 +80,9 @@ export interface ResignWrite extends At {
   readonly marks: Marks;
   readonly beat: number;
   readonly successor?: string | undefined;
-  /** It is given back because no heartbeat has landed in time: so the record says `expired`, not `resigned`. */
+  /** Records the reason `expired` instead of `resigned`, because no heartbeat succeeded in time. */
   readonly expired?: boolean | undefined;
-  /** The attempt of the challenge that it answers: it is refused where another one stands by now. */
+  /** The id of the challenge that prompted the release. The write fails if another challenge has replaced it. */
   readonly answers?: string | undefined;
 }
 export interface HandOverWrite extends At {
@@ -89,25 +94,27 @@ export interface ExpireWrite extends At {
   readonly seen: LeaseRecord;
 }
 export interface RevokeWrite extends At {
-  /** The record that the caller read: its term and holder are compared; a vacancy by its whole version. */
+  /**
+   * The record that the caller read. The write compares its term and holder, or its whole version if it has no holder.
+   */
   readonly seen: LeaseRecord;
   readonly dead: boolean;
 }
 export interface BuryWrite extends At {
-  /** The term of the process that has died. */
+  /** The term of the crashed process. */
   readonly office: Tenancy;
-  /** All that it may have left in the record. */
+  /** Every nonce that the crashed process may have written. */
   readonly marks: Pick<Marks, 'known'>;
 }
 export interface ChallengeWrite {
   readonly term: number;
   readonly holder: string;
   readonly challenger: Challenger;
-  /** Replaces a challenge of equal rank as well: an operator's, which corrects an earlier one. */
+  /** Also replaces a challenge of equal rank, so that an operator can correct an earlier request. */
   readonly overEqual?: boolean | undefined;
 }
 export interface WithdrawWrite {
-  /** Of the challenge that is taken back. */
+  /** The id of the challenge to withdraw. */
   readonly attempt: string;
 }
 export interface RaiseWrite {
@@ -117,14 +124,14 @@ export interface RaiseWrite {
 }
 
 /**
- * One lease's record and fence, and every write the protocol knows.
+ * The record and the fence of one lease.
  *
- * Each method resolves with what the store answered, and rejects with a `TenureError`: `MalformedRecord` or
- * `NewerFormat` for an item that cannot be read, a permanent failure such as `TableMissing`, `RequestInvalid` for a request
- * that was not applied and never will be, and `RequestFailed` for anything that leaves the outcome of a write unknown.
+ * Each method resolves with the store's response, or rejects with a `TenureError`: `MalformedRecord` or `NewerFormat`
+ * for an unreadable item, a permanent error such as `TableMissing`, `RequestInvalid` for a request that was not applied
+ * and never will be, or `RequestFailed` if the outcome of a write is unknown.
  */
 export interface LeaseStore {
-  /** Reads the record: strongly consistent, unless `eventual` is asked for. */
+  /** Reads the record. The read is strongly consistent unless `eventual` is set. */
   read(options?: CallOptions & { readonly eventual?: boolean }): Promise<LeaseRecord | undefined>;
   create(write: CreateWrite, options?: CallOptions): Promise<Reply>;
   acquire(write: AcquireWrite, options?: CallOptions): Promise<Reply>;
@@ -132,12 +139,12 @@ export interface LeaseStore {
   resign(write: ResignWrite, options?: CallOptions): Promise<Reply>;
   handOver(write: HandOverWrite, options?: CallOptions): Promise<Reply>;
   expire(write: ExpireWrite, options?: CallOptions): Promise<Reply>;
-  /** Removes the holder of `seen`; on a vacancy that was revoked already, adds the proof of death. */
+  /** Removes the holder of `seen`. If the lease is already revoked, records that its holder is dead. */
   revoke(write: RevokeWrite, options?: CallOptions): Promise<Reply>;
-  /** Vacates the office of a process that has died. Sent by its guardian alone. */
+  /** Releases the lease of a crashed process. Only its guardian sends this. */
   bury(write: BuryWrite, options?: CallOptions): Promise<Reply>;
   challenge(write: ChallengeWrite, options?: CallOptions): Promise<Reply>;
-  /** Takes a challenge back, if it still stands. */
+  /** Withdraws a challenge if it is still pending. */
   withdraw(write: WithdrawWrite, options?: CallOptions): Promise<Reply>;
   readFence(options?: CallOptions): Promise<FenceRecord | undefined>;
   raise(write: RaiseWrite, options?: CallOptions): Promise<Reply<FenceRecord>>;

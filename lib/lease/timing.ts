@@ -1,18 +1,17 @@
-/** The arithmetic of time (section 4): whether a holder may still lead, whether another may take over, which timings are safe. Pure. */
+/** Lease arithmetic: how long a holder may lead, when a standby may take over, and which timings are safe. */
 
 import type { Instant } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
 import { wholeMs } from '../base/option-checks.js';
 
 /**
- * No lease is longer, in ms, for holders and readers alike: a constant of the protocol, so that no two
- * deployments differ.
+ * The longest lease, in milliseconds. It is a protocol constant, so that holders and readers always apply the same cap.
  */
 export const MAX_LEASE_MS = 900_000;
-/** Below this, the timers of an operating system and a round trip leave nothing of a lease. */
+/** A shorter lease would be consumed by timer jitter and one round trip. */
 const MIN_LEASE_MS = 100;
 
-/** The timings of an election, complete and checked. */
+/** An election's validated timings, with defaults applied. */
 export interface Timings {
   readonly leaseMs: number;
   readonly renewMs: number;
@@ -22,12 +21,12 @@ export interface Timings {
 }
 
 /**
- * Fills in the defaults, which keep their proportion to `leaseMs`, and refuses what can overlap or cannot survive one
- * lost heartbeat.
- * @throws TenureError `BadOption`, with the sum in its message
+ * Applies defaults in proportion to `leaseMs`, and rejects timings that are unsafe or cannot survive one lost
+ * heartbeat.
+ * @throws TenureError `BadOption`, with the calculation in its message
  */
 export function resolveTimings(options: Partial<Timings>): Timings {
-  // Defaults are for what was left out: anything else that is no number, `null` too, is a mistake.
+  // Defaults apply to undefined only; `null` is an error.
   const { leaseMs = 10_000, drift = 0.01 } = options;
   wholeMs('leaseMs', leaseMs, MIN_LEASE_MS, MAX_LEASE_MS);
   const { renewMs = Math.floor(leaseMs * 0.3), stepDownMs = Math.floor(leaseMs * 0.1) } = options;
@@ -38,7 +37,7 @@ export function resolveTimings(options: Partial<Timings>): Timings {
   if (typeof drift !== 'number' || !(drift >= 0.0001 && drift <= 0.25)) {
     throw new TenureError(
       'BadOption',
-      `\`drift\` must be a number from 0.0001 to 0.25 (the part of a lease by which a clock may err), but is ${show(drift)}. ` +
+      `\`drift\` must be a number from 0.0001 to 0.25 (the maximum clock error, as a fraction of the lease), but is ${show(drift)}. ` +
         'Leave it out for 0.01; it must be the same for all candidates of an election.',
     );
   }
@@ -56,7 +55,7 @@ export function resolveTimings(options: Partial<Timings>): Timings {
   return { leaseMs, renewMs, stepDownMs, requestTimeoutMs, drift };
 }
 
-/** All of the others are named, because what is left out grows with `leaseMs`. */
+/** Suggests all timings explicitly, because omitted ones would grow with `leaseMs`. */
 function remedy(needed: number, drift: number, others: object): string {
   let leaseMs = Math.ceil(needed / (1 - drift));
   if (holdMs(leaseMs, drift) < needed) leaseMs += 1; // a rounding error
@@ -67,32 +66,35 @@ function remedy(needed: number, drift: number, others: object): string {
 
 const round = (ms: number): number => Math.round(ms * 1000) / 1000;
 
-/** How long a holder may lead from its stamp on. */
+/** How long a holder may lead after sending a successful write. */
 export function holdMs(leaseMs: number, drift: number): number {
   return Math.min(leaseMs, MAX_LEASE_MS) * (1 - drift);
 }
 
-/** How long a reader must have seen a version unchanged, before it may take the office over. */
+/** How long a standby must observe an unchanged version before it may take over. */
 export function waitMs(leaseMs: number, drift: number): number {
   return Math.min(leaseMs, MAX_LEASE_MS) * (1 + drift);
 }
 
-/** What a holder counts as elapsed: the larger of both clocks, because the monotonic one stops while a machine is suspended. */
+/**
+ * Elapsed time for a holder: the larger of both clocks' readings, because the monotonic clock pauses during a
+ * suspension.
+ */
 export function elapsedForHolder(from: Instant, to: Instant): number {
   return Math.max(to.mono - from.mono, to.wall - from.wall);
 }
 
-/** What is left of a lease that counts from `stamp`; zero or less once it has ended. */
+/** The time left of a lease whose last successful write was sent at `sentAt`. Zero or less once it has expired. */
 export function leftOfLease(stamp: Instant, now: Instant, timings: Pick<Timings, 'leaseMs' | 'drift'>): number {
   return holdMs(timings.leaseMs, timings.drift) - elapsedForHolder(stamp, now);
 }
 
-/** What a reader's watch of one version says. */
+/** The result of timing an unchanged version. */
 export type WatchVerdict = 'watching' | 'expired' | 'restart';
 
 /**
- * Judges a version that was first seen at `since` and has not changed: by the monotonic clock alone, unless that one
- * ran ahead of the wall clock by more than a lease's drift. Then it cannot be trusted, and the watch starts again.
+ * Decides by the monotonic clock whether a version first observed at `since` has expired. If that clock has run ahead
+ * of the wall clock by more than the allowed drift, it cannot be trusted and the wait restarts.
  */
 export function judgeWatch(since: Instant, now: Instant, leaseMs: number, drift: number): WatchVerdict {
   const mono = now.mono - since.mono;

@@ -1,18 +1,18 @@
-/** What a leader proclaims: checked as DynamoDB checks it, before anything is sent, and copied. */
+/** Validation of proclaimed values against DynamoDB's rules, before anything is sent. */
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../base/errors.js';
 import { exactValue, itemBytes, toItem, valueBytes } from '../dynamo/item.js';
 import type { Place } from './key.js';
 import { FORMAT, type LeaseRecord, MAX_RECORD_BYTES } from './record.js';
 
-/** How much a leader may proclaim, in bytes as DynamoDB counts them. */
+/** The maximum size of a proclaimed value, in bytes as DynamoDB counts them. */
 const MAX_VALUE_BYTES = 400;
-/** How deep DynamoDB nests lists and maps within an attribute. */
+/** DynamoDB's limit on nested lists and maps within an attribute. */
 const MAX_LEVELS = 31;
 
 /**
- * Checks a value, and copies it: what is done to the object afterwards changes nothing.
- * @throws TenureError `BadOption` for what DynamoDB cannot hold, `RecordTooLarge` over {@link MAX_VALUE_BYTES}
+ * Validates and deep-copies a value, so that later mutations have no effect.
+ * @throws TenureError `BadOption` if DynamoDB cannot store it, `RecordTooLarge` if it exceeds {@link MAX_VALUE_BYTES}
  */
 export function copyValue(value: unknown): unknown {
   if (value === undefined) return undefined;
@@ -27,7 +27,7 @@ export function copyValue(value: unknown): unknown {
   );
 }
 
-/** The SDK copies all but bytes. */
+/** Copies binary values, which the SDK's marshalling does not. */
 function copyOf(value: AttributeValue): AttributeValue {
   const { B, BS, L, M } = value;
   if (B !== undefined) return { B: Uint8Array.from(B) };
@@ -42,21 +42,21 @@ function attributeOf(value: unknown): AttributeValue {
     if (hasReservedKey(value))
       throw new TypeError('it has a key `__proto__` or `constructor`, which the SDK cannot send');
     const attribute = toItem({ value }).value;
-    if (attribute === undefined) throw new TypeError('nothing is left of it');
+    if (attribute === undefined) throw new TypeError('it is undefined after marshalling');
     const obstacle = obstacleIn(attribute, MAX_LEVELS);
     if (obstacle !== undefined) throw new TypeError(obstacle);
     return attribute;
   } catch (cause) {
     throw new TenureError(
       'BadOption',
-      `\`value\` must be what DynamoDB can hold (text, number, boolean, null, array, plain object), but is ${show(value)}: ` +
+      `\`value\` must be storable in DynamoDB (string, number, boolean, null, array, plain object), but is ${show(value)}: ` +
         `${cause instanceof Error ? cause.message : show(cause)}.`,
       { cause },
     );
   }
 }
 
-/** Looked for before the SDK translates the value: it loses `__proto__`, and tells types by `constructor`. */
+/** Checked before marshalling, because the SDK drops `__proto__` and detects types by `constructor`. */
 export function hasReservedKey(value: unknown, levelsLeft = MAX_LEVELS + 1): boolean {
   if (typeof value !== 'object' || value === null || levelsLeft === 0) return false;
   const parts = value instanceof Map ? [...value.values()] : ArrayBuffer.isView(value) ? [] : Object.values(value);
@@ -64,7 +64,7 @@ export function hasReservedKey(value: unknown, levelsLeft = MAX_LEVELS + 1): boo
   return has('__proto__') || has('constructor') || parts.some((part) => hasReservedKey(part, levelsLeft - 1));
 }
 
-/** What the SDK would send and DynamoDB would refuse, again and again. */
+/** Describes a part of the value that the SDK would send but DynamoDB would always reject. */
 function obstacleIn(value: AttributeValue, levelsLeft: number): string | undefined {
   const { S, N, B, SS, NS, BS, L, M } = value;
   const texts = [...(S === undefined ? [] : [S]), ...(SS ?? []), ...Object.keys(M ?? {})];
@@ -75,8 +75,8 @@ function obstacleIn(value: AttributeValue, levelsLeft: number): string | undefin
   if (members !== undefined && new Set(members).size < members.length) return 'it has a set with equal members';
   if (members?.includes('')) return 'it has a set with an empty member';
   if (members?.length === 0) return 'it has an empty set';
-  if (B !== undefined && !(B instanceof Uint8Array)) return 'it has bytes of an unknown kind';
-  if (M !== undefined && Object.hasOwn(M, '')) return 'it has a key without a name';
+  if (B !== undefined && !(B instanceof Uint8Array)) return 'it has binary data of an unsupported type';
+  if (M !== undefined && Object.hasOwn(M, '')) return 'it has an empty key';
   const parts = L ?? (M && Object.values(M));
   if (parts === undefined) return undefined;
   if (levelsLeft === 0) return `it is nested over ${MAX_LEVELS} levels deep`;
@@ -87,7 +87,7 @@ function obstacleIn(value: AttributeValue, levelsLeft: number): string | undefin
   return undefined;
 }
 
-/** Half of a surrogate pair cannot be sent, or comes back as another character. */
+/** A lone surrogate cannot be sent, or comes back as a different character. */
 const isUnicode = (text: string): boolean => Buffer.from(text).toString() === text;
 
 const NUMBER = /^-?(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
@@ -104,7 +104,7 @@ const digitsOf = (text: string): string =>
     .replace(/\D/g, '')
     .replace(/^0+|0+$/g, '');
 
-/** The same text for the same number: `1`, `1.0` and `10e-1` are one member of a set. */
+/** Normalises a number: `1`, `1.0` and `10e-1` are the same member of a set. */
 function canonicalNumber(text: string): string {
   const [, before = '', after = '', exponent = '0'] = NUMBER.exec(text) ?? [];
   const digits = digitsOf(text);
@@ -115,8 +115,8 @@ function canonicalNumber(text: string): string {
 }
 
 /**
- * Checks that a record still fits into one write unit, before it is written.
- * @throws TenureError `RecordTooLarge`, with the bytes it would take
+ * Checks that a record fits in one write unit.
+ * @throws TenureError `RecordTooLarge`, with the record's size
  */
 export function checkFits({ title, pk, sk }: Place, record: LeaseRecord): void {
   const bytes = itemBytes(toItem({ pk, sk, format: FORMAT, ...record }));

@@ -1,11 +1,10 @@
 /**
- * Every write of the protocol (section 3): what it compares, what it sets, what it removes. This is the only file that
- * names the conditions of these writes; `dynamodb.ts` sends them.
+ * The condition and the update of every write in the lease protocol. `dynamodb.ts` sends them.
  *
  *   term 1             term 2                                   term 3
- *   create ── renew ── acquire ── renew ── renew ── resign ──── acquire ──   the record:  (term, beat) only rises
+ *   create ── renew ── acquire ── renew ── renew ── resign ──── acquire ──   the record:  (term, beat) only increases
  *   compares:     term+beat+attempt  term+attempt+holder, beat<n   term+beat+attempt
- *        └─ raise           └─ raise                                 └─ raise   the fence: term < mine
+ *        └─ raise           └─ raise                                 └─ raise   the fence: term < new term
  */
 
 import {
@@ -40,10 +39,10 @@ import type {
   WithdrawWrite,
 } from './store.js';
 
-/** A record that cannot be read is never overwritten, not even by a write that was on its way when it was spoiled. */
+/** Part of every condition, so that no write overwrites a malformed record, not even one that was already in flight. */
 const READABLE = shapeOf(RECORD);
 
-/** The attempt too: where a record was deleted or restored, the numbers come again, and a write that lands late meets them. */
+/** Includes the owner token: after a delete or a restore the numbers repeat, and a delayed write could match them. */
 const theVersion = (seen: LeaseRecord) => [is('term', seen.term), is('beat', seen.beat), is('attempt', seen.attempt)];
 const held = (by: { term: number; holder: string }) => [is('term', by.term), is('holder', by.holder)];
 const ofTerm = (office: Tenancy) => [...held(office), is('attempt', office.attempt)];
@@ -55,7 +54,7 @@ export const create = ({ office, mark, declare, at }: CreateWrite): Update => ({
   remove: [],
 });
 
-/** What a reader would have seen of a vacancy. */
+/** The checks that a standby would have made after reading a released lease. */
 const freeTo = (id: string, after: readonly string[]) => [
   absent('holder'),
   oneOf('reason', after),
@@ -135,22 +134,22 @@ export const expire = ({ seen, at }: ExpireWrite): Update => ({
 export const revoke = ({ seen, dead, at }: RevokeWrite): Update =>
   seen.holder === undefined
     ? {
-        // The office is vacant by a revoke already: the proof comes later, under the vacancy's own version.
+        // Already revoked: record that the holder is dead, conditional on the current version.
         when: [...theVersion(seen), absent('holder'), is('reason', 'revoked'), ...READABLE],
         set: { beat: seen.beat + 1, ...(dead && { dead }) },
         remove: ['transition'],
       }
     : {
-        // Term and holder are compared, not the version: the holder may renew between the read and this write, and the
-        // beat may only rise. So it is raised where it stands, by the table itself.
+        // Compare the term and holder, not the version, because the holder may renew after our read. The heartbeat
+        // counter must still increase, so DynamoDB increments it.
         when: [...held({ term: seen.term, holder: seen.holder }), ...READABLE],
         set: { ...vacated(seen, 'revoked', at), beat: RAISED, ...(dead && { dead }) },
         remove: ['holder', 'challenger', 'value', 'successor', ...(dead ? [] : ['dead'])],
       };
 
-/** By the guardian of a holder whose process has died, in words that the holder left (section 8). */
+/** Releases the lease of a crashed holder. The holder signs this write in advance, and its guardian sends it. */
 export const bury = ({ office, marks, at }: BuryWrite): Update => ({
-  // The marks too: a process with a copy of this one's memory may lead on in its name.
+  // Compare the nonces too: a clone of the crashed process may still be leading.
   when: [...mine(office, marks), ...READABLE],
   set: {
     beat: RAISED,

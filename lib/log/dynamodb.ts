@@ -1,4 +1,4 @@
-/** The log on DynamoDB: one item for each place of the ring. This is the only file that names the condition of a slot. */
+/** The log on DynamoDB, with one item for each position of the ring. */
 
 import { promisify } from 'node:util';
 import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib';
@@ -18,13 +18,16 @@ import { type Appended, type Following, type LogStore, SLOT_BYTES, type Slot } f
 const deflate = promisify(deflateRaw);
 const inflate = promisify(inflateRaw);
 
-/** The format of a slot that this version reads and writes. A newer one is neither skipped nor overwritten. */
+/** The slot format that this version reads and writes. A slot in a newer format is neither skipped nor overwritten. */
 const FORMAT = 1;
-/** An item holds 400 KB; a slot of that size would cost as many write units. */
+/** The limit of a compressed body, safely below DynamoDB's item limit of 400 KB. */
 const MAX_BODY_BYTES = 300_000;
-/** A body is not unpacked beyond this. */
+/** The limit of a decompressed body. */
 const MAX_JSON_BYTES = 16_000_000;
-/** What is smaller is packed at once, in a quarter of a millisecond at most: to have another thread do it takes twice the processor time. */
+/**
+ * Smaller bodies are compressed synchronously. That takes at most 0.25 ms, and half the CPU time of using the thread
+ * pool.
+ */
 const SMALL_BYTES = 32_768;
 
 const SLOT: Attributes = {
@@ -35,8 +38,8 @@ const SLOT: Attributes = {
 };
 
 /**
- * Reads a slot from its item.
- * @param title what messages call the place of the log
+ * Parses a slot.
+ * @param title the log's owner, for messages
  * @throws TenureError `NewerFormat` or `MalformedRecord`, with the item in `details.item`
  */
 export async function slotOf(title: string, item: Item): Promise<Slot> {
@@ -55,8 +58,8 @@ export class DynamoLogStore implements LogStore {
   readonly slotBytes = SLOT_BYTES;
 
   /**
-   * @param place the title and the partition; the slots' sort keys begin with `slot#`
-   * @param ring how many slots there are. It must never change for a log that exists
+   * @param location the log's title and partition; its sort keys begin with `slot#`
+   * @param ring the number of slots, which must never change for an existing log
    */
   constructor(
     private readonly client: Sender,
@@ -79,7 +82,7 @@ export class DynamoLogStore implements LogStore {
         { ...options, returns: 'NONE' },
       ),
     );
-    // The same as every reader will find.
+    // Return the body as readers will parse it.
     if (applied) return { applied, found: { slot, by, body: JSON.parse(json) } };
     return { applied, found: item && (await slotOf(this.place.title, item)) };
   }
@@ -115,7 +118,7 @@ export class DynamoLogStore implements LogStore {
       if (is !== 'there') return { slots, lapped: is === 'lapped', isEnd: is === 'not yet' };
       slots.push(found);
     }
-    // A read ends with the ring; the log goes on at its beginning.
+    // A query stops at the end of the ring, but the log wraps around.
     const isRingsEnd = placeIn(this.ring, slot + slots.length) === 0;
     return { slots, lapped: false, isEnd: LastEvaluatedKey === undefined && !isRingsEnd };
   }

@@ -1,10 +1,10 @@
-/** A log in memory, for tests and simulations. All who read a slot get the same one: it is frozen. */
+/** An in-memory log for tests and simulations. Slots are frozen, because all readers share them. */
 import { setImmediate } from 'node:timers/promises';
 import { judgeFound, placeIn, slotBefore } from './ring.js';
 import { type Appended, type Following, type LogStore, SLOT_BYTES, type Slot } from './store.js';
 
 export class MemoryLogStore implements LogStore {
-  /** By their places. */
+  /** Keyed by ring position. */
   readonly #slots = new Map<number, Slot>();
   #dropped = 0;
 
@@ -14,7 +14,7 @@ export class MemoryLogStore implements LogStore {
   ) {}
 
   async put(slot: Slot): Promise<Appended> {
-    // As a request over the network does. Otherwise a client that writes without a pause would keep the process from all other work.
+    // Yield like a network request, or a client that writes continuously would starve the event loop.
     await setImmediate();
     return this.append(slot);
   }
@@ -27,11 +27,11 @@ export class MemoryLogStore implements LogStore {
     return this.following(slot, most);
   }
 
-  /** The same at once, for a simulation that decides itself when a request lands. */
+  /** A synchronous `put`, for simulations that schedule requests themselves. */
   append(slot: Slot): Appended {
     const isNext = this.at(slot.slot)?.slot === slotBefore(this.ring, slot.slot);
     const applied = isNext && slot.slot > this.#dropped;
-    // Through JSON, as on its way to a table.
+    // Round-trip through JSON, as the table does.
     if (applied) this.#slots.set(placeIn(this.ring, slot.slot), frozen(JSON.parse(JSON.stringify(slot))));
     return { applied, found: this.at(slot.slot) };
   }
@@ -48,18 +48,18 @@ export class MemoryLogStore implements LogStore {
     return { slots, lapped: false, isEnd: false };
   }
 
-  /** Of a log whose ring is never full: forgets what nobody reads any more. Readers find it overwritten. */
+  /** Discards slots up to this one, for a log whose ring never fills. Readers see them as overwritten. */
   dropUntil(slot: number): void {
     for (; this.#dropped < slot; this.#dropped += 1) this.#slots.delete(placeIn(this.ring, this.#dropped + 1));
   }
 
-  /** What stands in the place of this slot. */
+  /** The slot currently at this slot's ring position. */
   at(slot: number): Slot | undefined {
     return this.#slots.get(placeIn(this.ring, slot));
   }
 }
 
-/** A reader that changes it gets an error, instead of changing what the others read. */
+/** Deep-freezes a value, so that one reader cannot change what the others see. */
 function frozen<T>(json: T): T {
   if (typeof json === 'object' && json !== null) for (const part of Object.values(json)) frozen(part);
   return Object.freeze(json);

@@ -1,15 +1,15 @@
 /**
- * The arithmetic of a log that is a ring of items. Slot n is written over slot n - K, and nothing is ever deleted: an
- * item's number only rises, so a write that lands arbitrarily late can never win a slot that has passed. Pure.
+ * Ring arithmetic. In a ring of K items, slot n overwrites slot n - K and nothing is deleted. An item's slot number
+ * only increases, so a delayed write can never win a slot that has already passed.
  */
 
-/** The place of a slot in the ring, from 0 on. Slots count from 1. */
+/** A slot's zero-based position in the ring. Slot numbers start at 1. */
 export const placeIn = (ring: number, slot: number): number => (slot - 1) % ring;
 
-/** The slot that this one is written over; undefined in the first lap, where its place is empty. */
+/** The slot that this one overwrites; undefined in the first lap. */
 export const slotBefore = (ring: number, slot: number): number | undefined => (slot > ring ? slot - ring : undefined);
 
-/** What a reader that waits for a slot finds in its place. `lapped`: a later lap has overwritten it. */
+/** The state of an awaited slot. `lapped` means that a later lap has overwritten it. */
 export type Found = 'there' | 'not yet' | 'lapped';
 
 export function judgeFound(awaited: number, found: number | undefined): Found {
@@ -18,10 +18,10 @@ export function judgeFound(awaited: number, found: number | undefined): Found {
 }
 
 /**
- * Finds the newest slot by halving: from the first place on, all up to the newest belong to the present lap, and all after it to
- * the one before. Slots may be added meanwhile; what is returned was the newest at some moment of the search.
+ * Finds the newest slot by binary search: positions up to the newest belong to the current lap, and the rest to the
+ * previous one. With concurrent appends, the result was the newest slot at some time during the search.
  *
- * @param slotAt the number of the slot in that place, by a strongly consistent read
+ * @param slotAt reads the slot number at a position, strongly consistent
  * @returns 0 for an empty log
  */
 export async function findNewest(

@@ -1,50 +1,53 @@
-/** A log of write-once slots, as an interface: `dynamodb.ts` is the one that ships, `memory.ts` is for tests. */
+/** A log of write-once slots, implemented by `dynamodb.ts` and `memory.ts`. */
 import type { CallOptions } from '../base/call-options.js';
 
 /** One entry of a log. */
 export interface Slot {
-  /** Its number: from 1 on, without a gap. */
+  /** The slot number. Numbers start at 1 and have no gaps. */
   readonly slot: number;
-  /** Drawn for this one write, by which its writer knows it again when the answer was lost. */
+  /** A random id of this write, by which the writer recognises it after a lost response. */
   readonly by: string;
-  /** Anything that JSON can hold. */
+  /** Any JSON value. */
   readonly body: unknown;
 }
 
-/** How much text a slot takes in an item of DynamoDB, and so in any log that is to behave like one there. */
+/** The body size that fits in a DynamoDB item. The in-memory log uses the same limit. */
 export const SLOT_BYTES = 250_000;
 
-/** What came back from a write: the slot that stands in this place now, or the one that refused it. */
+/** The result of a write: the slot now at that position, which is another writer's if the write was not applied. */
 export interface Appended {
   readonly applied: boolean;
   readonly found: Slot | undefined;
 }
 
 /**
- * The slots of one log. What cannot be reached or read rejects with a `TenureError`, as of a `LeaseStore`: `RequestFailed`
- * leaves the outcome of a write unknown.
+ * The slots of one log. Methods reject with a `TenureError` as those of a `LeaseStore` do: after `RequestFailed`, the
+ * outcome of a write is unknown.
  */
 export interface LogStore {
-  /** How many slots there are: the log remembers so many. */
+  /** The number of slots that the log retains. */
   readonly ring: number;
-  /** How much text the body of a slot may be, in bytes of UTF-8: it is stored whatever compression makes of it. */
+  /** The body size, in UTF-8 bytes, that is guaranteed to fit however badly it compresses. */
   readonly slotBytes: number;
   /**
-   * Writes a slot over the one that stood a lap before. It is refused where that place holds anything else; then what is
-   * there **is** this slot, unless the writer was more than a lap behind or ahead of the log.
+   * Writes a slot if its position holds the previous lap's slot. Otherwise another writer has won this slot, unless the
+   * caller is more than a lap behind or ahead of the log.
    */
   put(slot: Slot, options?: CallOptions): Promise<Appended>;
-  /** What stands in the place of this slot: it may be of another lap. Strongly consistent, unless `eventual`. */
+  /**
+   * Reads the slot at this slot's position, which may belong to another lap. Strongly consistent unless `eventual` is
+   * set.
+   */
   read(slot: number, options?: CallOptions & { readonly eventual?: boolean }): Promise<Slot | undefined>;
-  /** The slots from this one on that are there, in order: at most so many, in one request. There may be more of them. */
+  /** Reads up to `max` consecutive slots from `slot` on, in one request. */
   readOn(slot: number, most: number, options?: CallOptions & { readonly eventual?: boolean }): Promise<Following>;
 }
 
-/** What follows in a log. */
+/** Consecutive slots of a log. */
 export interface Following {
   readonly slots: readonly Slot[];
-  /** The slot that was asked for has been overwritten by a later lap. */
+  /** The requested slot has been overwritten by a later lap. */
   readonly lapped: boolean;
-  /** Nothing stood after them at the moment of the read. False: there may be more. */
+  /** The log ended here at the time of the read. If false, there may be more slots. */
   readonly isEnd: boolean;
 }

@@ -1,18 +1,18 @@
-/** The metrics of cells: what each gateway emits once a minute, what the dashboard draws, what the alarms watch. */
+/** The metrics that each gateway emits once a minute, shared with the cell's dashboard and alarms. */
 import type { Metric } from './metrics.js';
 
-/** In the namespace `Tenure`, with the dimension `Cell`. Their statistic makes one value of those of all gateways. */
+/** In the namespace `Tenure`, with the dimension `Cell`. The statistic aggregates across gateways. */
 export const CELL_METRICS = {
-  Gateways: { unit: 'Count', statistic: 'Sum', label: 'Gateways that may answer clients' },
-  Clients: { unit: 'Count', statistic: 'Sum', label: 'Clients that are connected' },
-  Answers: { unit: 'Count', statistic: 'Sum', label: 'Requests that were answered within the minute' },
+  Gateways: { unit: 'Count', statistic: 'Sum', label: 'Gateways that can serve clients' },
+  Clients: { unit: 'Count', statistic: 'Sum', label: 'Connected clients' },
+  Answers: { unit: 'Count', statistic: 'Sum', label: 'Requests answered per minute' },
   MeanLatency: {
     unit: 'Milliseconds',
     statistic: 'Maximum',
-    label: 'How long the answers of a minute took, as a mean',
+    label: 'Mean response time per minute',
   },
-  Outstanding: { unit: 'Count', statistic: 'Sum', label: 'Requests that wait for their answers' },
-  Nodes: { unit: 'Count', statistic: 'Maximum', label: 'Nodes of the tree' },
+  Outstanding: { unit: 'Count', statistic: 'Sum', label: 'Requests in flight' },
+  Nodes: { unit: 'Count', statistic: 'Maximum', label: 'Nodes in the tree' },
   StateSize: { unit: 'None', statistic: 'Maximum', label: 'Bytes of all paths and data in the tree' },
 } as const satisfies Record<string, Pick<Metric, 'unit' | 'statistic' | 'label'>>;
 

@@ -1,4 +1,4 @@
-/** The events of clusters on the event bus: their names, for what publishes them, and for rules and docs. */
+/** The EventBridge `detail-type` of each cluster event. */
 export const CLUSTER_EVENTS = {
   joined: 'Member Joined',
   left: 'Member Left',

@@ -1,21 +1,24 @@
-/** The metrics of clusters: what the registrar's function emits once a minute, what the dashboard draws, what the alarms watch. */
+/** The metrics that the registrar function emits once a minute, shared with the cluster's dashboard and alarms. */
 import type { Metric } from './metrics.js';
 
 type Counted = Pick<Metric, 'unit' | 'label'>;
 
-/** In the namespace `Tenure`, with the dimension `Cluster`. Their statistic is the maximum: there is one value a minute. */
+/**
+ * In the namespace `Tenure`, with the dimension `Cluster`. There is one value a minute, so the statistic is the
+ * maximum.
+ */
 export const CLUSTER_METRICS = {
   Members: { unit: 'Count', label: 'Members that hold their lease' },
   Suspects: { unit: 'Count', label: 'Members whose last heartbeat is older than two periods' },
-  BrakeOn: { unit: 'Count', label: 'So many members are silent that they are not taken for dead (1), or not (0)' },
+  BrakeOn: { unit: 'Count', label: 'Expiry is paused because too many members are unresponsive (1), or not (0)' },
 } as const satisfies Record<string, Counted>;
 
-/** The same of each pool, with the dimensions `Cluster` and `Pool`. */
+/** The metrics of each pool, with the dimensions `Cluster` and `Pool`. */
 export const POOL_METRICS = {
-  LanesUnowned: { unit: 'Count', label: 'Lanes that no member has: nothing is begun there' },
-  OpenTasks: { unit: 'Count', label: 'Tasks that have not ended: of each lane, about 100 are counted' },
-  OldestTask: { unit: 'Milliseconds', label: 'For how long the oldest open task is due' },
-  DeadTasks: { unit: 'Count', label: 'Tasks given up in the last hour, because too many workers died at them' },
+  LanesUnowned: { unit: 'Count', label: 'Lanes without an owner, where no task starts' },
+  OpenTasks: { unit: 'Count', label: 'Unfinished tasks, counted up to about 100 per lane' },
+  OldestTask: { unit: 'Milliseconds', label: 'How long the oldest unfinished task has been due' },
+  DeadTasks: { unit: 'Count', label: 'Tasks abandoned in the last hour because too many workers died running them' },
 } as const satisfies Record<string, Counted>;
 
 export type ClusterMetricName = keyof typeof CLUSTER_METRICS;

@@ -1,15 +1,15 @@
 /**
- * The environment variables that name a process's election, or its cluster. The constructs set them (`connect()`),
- * `Election.fromEnvironment()`, `Cluster.fromEnvironment()` and the functions read them. Names only: imported by both sides.
+ * The environment variables that configure an election or a cluster. The constructs set them in `connect()`;
+ * `Election.fromEnvironment()`, `Cluster.fromEnvironment()` and the Lambda functions read them.
  */
 export const ENVIRONMENT = {
   /** The election's name. */
   election: 'TENURE_ELECTION',
   /** The lease table's name. */
   table: 'TENURE_TABLE',
-  /** The candidate's id. On Fargate it may be left out: then the id names the task, which is what proof of death needs. */
+  /** The candidate's id. On Fargate it defaults to an id that names the task, which release on crash requires. */
   candidate: 'TENURE_CANDIDATE',
-  /** The URL of the queue of post-dated notices; without it none are mailed. */
+  /** The URL of the queue for expiry timers. If unset, none are sent. */
   noticeQueue: 'TENURE_NOTICE_QUEUE_URL',
   leaseMs: 'TENURE_LEASE_MS',
   renewMs: 'TENURE_RENEW_MS',
@@ -17,29 +17,29 @@ export const ENVIRONMENT = {
   requestTimeoutMs: 'TENURE_REQUEST_TIMEOUT_MS',
   drift: 'TENURE_DRIFT',
   priority: 'TENURE_PRIORITY',
-  /** `priority`, `seniority` or `ring`: candidates are listed, and a vacancy passes on in that order. */
+  /** `priority`, `seniority` or `ring`: enables the roster, and sets the order of succession. */
   succession: 'TENURE_SUCCESSION',
   rosterMs: 'TENURE_ROSTER_MS',
-  /** The UDP port on which the candidate hears of a vacancy; without it none is heard. */
+  /** The UDP port for wake-up datagrams. If unset, the candidate does not listen. */
   wakePort: 'TENURE_WAKE_PORT',
   /** `true` on a multi-Region strongly consistent table. */
   multiRegion: 'TENURE_MULTI_REGION',
-  /** The name of the cluster whose members a process may join. Its table is `TENURE_TABLE`. */
+  /** The name of the cluster to join. Its table is `TENURE_TABLE`. */
   cluster: 'TENURE_CLUSTER',
-  /** Of the members; a candidate in the same process has other timings. */
+  /** The timings of members, separate from those of a candidate in the same process. */
   clusterLeaseMs: 'TENURE_CLUSTER_LEASE_MS',
   clusterRenewMs: 'TENURE_CLUSTER_RENEW_MS',
-  /** The table of the tasks that the members of the cluster do. */
+  /** The name of the cluster's task table. */
   workTable: 'TENURE_WORK_TABLE',
-  /** Functions only: the pool whose tasks they do, and how many at a time. */
+  /** Functions only: the pool to work for, and how many tasks to run concurrently. */
   pool: 'TENURE_POOL',
   concurrency: 'TENURE_CONCURRENCY',
-  /** The lease API only: the elections that it serves, with commas between them; unset or empty: all of the table. */
+  /** Lease API only: a comma-separated list of the elections to serve. If unset or empty, all in the table. */
   elections: 'TENURE_ELECTIONS',
-  /** Functions only: `always` or `duty`. */
+  /** Functions only: the heartbeater's mode. */
   mode: 'TENURE_MODE',
-  /** Functions only: the URL of the queue to which what is malformed is sent, whole, with its reason. */
+  /** Functions only: the URL of the queue that receives malformed messages, in full and with the reason. */
   deadLetterQueue: 'TENURE_DEAD_LETTER_QUEUE_URL',
-  /** Functions only: the name of the event bus that changes are put on. */
+  /** Functions only: the name of the event bus to publish changes to. */
   bus: 'TENURE_BUS',
 } as const;

@@ -1,9 +1,9 @@
-/** The events that tell a change of office on the event bus (section 8): their names, for publisher, rules and docs. */
+/** The names of leadership events on EventBridge, shared by the publisher and the rules. */
 
-/** The `source` of every event of Tenure's. */
+/** The `source` of all of Tenure's events. */
 export const EVENT_SOURCE = 'tenure';
 
-/** The `detail-type` by the transition that it tells. */
+/** The `detail-type` of each transition. */
 export const OFFICE_EVENTS = {
   elected: 'Leader Elected',
   resigned: 'Leader Resigned',
@@ -14,11 +14,11 @@ export const OFFICE_EVENTS = {
 export type Transition = keyof typeof OFFICE_EVENTS;
 export type OfficeEventType = (typeof OFFICE_EVENTS)[Transition];
 
-/** The events after which the office is vacant: what wakes the heartbeaters. */
+/** The events after which there is no leader. They wake the heartbeaters. */
 export const VACANCY_EVENTS: readonly OfficeEventType[] = ['Leader Resigned', 'Leader Expired', 'Leader Revoked'];
 
 /**
- * What wakes those on duty: a leader that was lost. Each duty ends with a resignation, and heartbeaters that were woken by that would
- * begin the next one at once, and so on for ever.
+ * The events that wake scheduled heartbeaters. Resignations are excluded: every scheduled run ends with one, which
+ * would start the next run immediately, in an endless loop.
  */
 export const LOSS_EVENTS: readonly OfficeEventType[] = ['Leader Expired', 'Leader Revoked'];

@@ -1,16 +1,18 @@
-/** Numbers that functions and constructs share, so that what is refused at synthesis is what would fail at run time. */
+/** Limits shared by the functions and the constructs, so that synthesis rejects what would fail at run time. */
 
-/** A message may be delayed by this many seconds: leases that take longer to run out have no notices (section 8). */
+/** The maximum delay of an SQS message. Leases that take longer to expire have no expiry timers. */
 export const MAX_NOTICE_DELAY_S = 900;
-/** From this lease on, no notices: little would be left for the watchdog. */
+/**
+ * Leases this long or longer have no expiry timers, because too little of the maximum delay would be left as a margin.
+ */
 export const MAX_NOTICED_LEASE_MS = 890_000;
-/** How long before its time-out a heartbeater gives the office back, if no relay came; at most a quarter of its time. */
+/** How long before its timeout an unrelieved heartbeater releases the lease. Capped at a quarter of its run time. */
 export const END_MARGIN_MS = 10_000;
-/** A heartbeater that leads for longer than its time-out less this is relieved by the next tick (section 8). */
+/** The next tick relieves a heartbeater that is this close to its timeout. */
 export const RELAY_WINDOW_MS = 200_000;
-/** What the watchdog waits out by itself of a notice that came too early; what lacks more is discarded. */
+/** How long the watchdog waits for an expiry timer that arrived early. Timers that are earlier still are discarded. */
 export const MAX_WATCHDOG_WAIT_MS = 2_000;
-/** A duty vacancy is kept for its successor for so long: two ticks and a half. */
+/** How long a scheduled leader's released lease is reserved for its successor: two and a half ticks. */
 export const DUTY_RESERVED_MS = 150_000;
-/** How long one request of the lease API may wait (`waitMs`): under the 29 s and 30 s at which gateways and proxies give up. */
+/** The maximum `waitMs` of a lease API request, below the 29 s and 30 s timeouts of API gateways and proxies. */
 export const MAX_REQUEST_WAIT_MS = 25_000;

@@ -1,18 +1,18 @@
 /**
- * The one table of metrics: what the functions emit, what the dashboard draws, what the alarms watch. All are in the
- * namespace `Tenure`, with the dimension `Election` alone: a holder's name as a dimension would be a paid metric each.
+ * The election metrics, shared by the functions, the dashboard and the alarms. `Election` is their only dimension,
+ * because a dimension for the holder would create a billed metric for each candidate.
  */
 export const METRIC_NAMESPACE = 'Tenure';
 export const METRIC_DIMENSION = 'Election';
 
-/** One metric: what it says, in which unit, and how its values of a period become one. */
+/** The definition of a metric. */
 export interface Metric {
   readonly unit: 'Milliseconds' | 'Count' | 'None';
-  /** The CloudWatch statistic that makes sense of it. */
+  /** The CloudWatch statistic to aggregate it with. */
   readonly statistic: 'Maximum' | 'Minimum' | 'Sum' | 'p99';
-  /** What it says, for the dashboard and the docs. */
+  /** A description for the dashboard and the docs. */
   readonly label: string;
-  /** What emits it. */
+  /** The component that emits it. `roll call` is the standby counter. */
   readonly emitter: 'candidate' | 'publisher' | 'candidate or publisher' | 'watchdog' | 'roll call' | 'any function';
 }
 
@@ -27,49 +27,49 @@ export const METRICS = {
   Candidates: {
     unit: 'Count',
     statistic: 'Sum',
-    label: 'Candidates that gave a sign of life within the minute',
+    label: 'Candidates that were active within the minute',
     emitter: 'candidate',
   },
   Standbys: {
     unit: 'Count',
-    // One count a minute. Where it comes twice, the roll was called again by hand.
+    // One count a minute. A second one means that the counter was invoked by hand.
     statistic: 'Maximum',
-    label: 'Candidates on the roster that are alive and do not lead',
+    label: 'Live candidates on the roster that are not leading',
     emitter: 'roll call',
   },
   Ticks: { unit: 'Count', statistic: 'Sum', label: 'Minute ticks that woke a heartbeater', emitter: 'candidate' },
   HeartbeatLatency: {
     unit: 'Milliseconds',
     statistic: 'p99',
-    label: 'How long a heartbeat took, from its sending to its answer',
+    label: 'Round-trip time of a heartbeat',
     emitter: 'candidate',
   },
   LeaseLeft: {
     unit: 'Milliseconds',
     statistic: 'Minimum',
-    label: 'What was left of the lease when a heartbeat was sent',
+    label: 'Time left of the lease when a heartbeat was sent',
     emitter: 'candidate',
   },
   UnknownOutcomes: {
     unit: 'Count',
     statistic: 'Sum',
-    label: 'Writes whose answer was lost or said nothing',
+    label: 'Writes whose outcome is unknown',
     emitter: 'candidate',
   },
   RefusedFencedWrites: {
     unit: 'Count',
     statistic: 'Sum',
-    label: 'Writes of a deposed leader that the fence refused',
+    label: 'Writes of a deposed leader that the fence rejected',
     emitter: 'candidate',
   },
   TermFell: {
     unit: 'Count',
     statistic: 'Maximum',
-    label: 'The term went back: the table was restored, replaced or edited',
+    label: 'The term decreased: the table was restored, replaced or edited',
     emitter: 'candidate or publisher',
   },
-  Term: { unit: 'None', statistic: 'Maximum', label: 'The term, and fencing token', emitter: 'publisher' },
-  Elections: { unit: 'Count', statistic: 'Sum', label: 'Leaders elected, relays left out', emitter: 'publisher' },
+  Term: { unit: 'None', statistic: 'Maximum', label: 'The term, which is the fencing token', emitter: 'publisher' },
+  Elections: { unit: 'Count', statistic: 'Sum', label: 'Leaders elected, excluding relays', emitter: 'publisher' },
   Relays: {
     unit: 'Count',
     statistic: 'Sum',
@@ -79,25 +79,25 @@ export const METRICS = {
   Expirations: {
     unit: 'Count',
     statistic: 'Sum',
-    label: 'Leaders whose lease ran out, or that were proved dead',
+    label: 'Leaders whose lease expired, or that crashed',
     emitter: 'publisher',
   },
   TimeWithoutLeader: {
     unit: 'Milliseconds',
     statistic: 'Maximum',
-    label: 'How long nobody led, from the vacancy to the next leader',
+    label: 'Time from the release or expiry of the lease to the next leader',
     emitter: 'publisher',
   },
   FailoverTime: {
     unit: 'Milliseconds',
     statistic: 'Maximum',
-    label: 'From the last heartbeat of a lost leader to the next leader',
+    label: 'Time from the last heartbeat of a lost leader to the next leader',
     emitter: 'publisher',
   },
   EarlyNotices: {
     unit: 'Count',
     statistic: 'Sum',
-    label: 'Death notices that came too early and were discarded',
+    label: 'Expiry timers that arrived too early and were discarded',
     emitter: 'watchdog',
   },
   Malformed: {

@@ -1,3 +1,3 @@
 export const ORDERS = ['priority', 'seniority', 'ring'] as const;
-/** In which order a vacancy passes on to those that stand. */
+/** The order in which standbys succeed the leader. */
 export type Order = (typeof ORDERS)[number];

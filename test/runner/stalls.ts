@@ -1,6 +1,6 @@
 /**
- * `npm run stalls -- [--ms 750] [--seed N] [--project NAME] [FILE ...]`: runs tests while their engines, or their own processes, are stopped
- * every few seconds. What fails here would fail now and then on a busy machine. By default it runs the integration tier.
+ * `npm run stalls -- [--ms 750] [--seed N] [--project NAME] [FILE ...]`: runs tests while pausing their engines or
+ * workers every few seconds, to expose tests that would be flaky on a busy machine. Defaults to the integration tier.
  */
 import { SeededRandom } from '../../lib/base/seeded-random.js';
 import '../support/no-aws.js';
@@ -13,7 +13,7 @@ import { wholeNumber } from '../../lib/local/process/arguments.js';
 const ENGINES = /dynamodb-local\.xml|^\S*\/dynoxide /;
 const WORKERS = /vitest\/dist\/workers/;
 
-/** The processes below `root` with such a command line. One that a test has stopped is left alone. */
+/** The descendants of `root` whose command line matches, except those that a test has stopped. */
 function descendants(root: number, command: RegExp): number[] {
   const table = execFileSync('ps', ['-Awwo', 'pid=,ppid=,state=,args='], { encoding: 'utf8' });
   const all = [...table.matchAll(/^ *(\d+) +(\d+) +(\S+) +(.*)$/gm)];
@@ -29,7 +29,7 @@ function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
     try {
       process.kill(pid, signal);
-    } catch {} // it has ended
+    } catch {} // it has exited
   }
 }
 
@@ -44,7 +44,7 @@ const { values, positionals: files } = parseArgs({
 const stallMs = wholeNumber('--ms', values.ms, 1, 60_000);
 const random = new SeededRandom(wholeNumber('--seed', values.seed, 0, 1e9));
 const tests = spawn('vitest', ['run', '--project', values.project, ...files], { stdio: 'inherit' });
-// The tests end first, so that nothing stays stopped.
+// Forward signals instead of exiting, so that no process stays paused.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => tests.kill(signal));
 
 let stalls = 0;
@@ -57,6 +57,6 @@ while (tests.exitCode === null && tests.signalCode === null) {
   if (pids.length > 0) stalls += 1;
 }
 console.log(
-  `${stalls} stalls. The same again: npm run stalls -- --ms ${stallMs} --seed ${values.seed} --project '${values.project}' ${files.join(' ')}`,
+  `${stalls} stalls. To repeat: npm run stalls -- --ms ${stallMs} --seed ${values.seed} --project '${values.project}' ${files.join(' ')}`,
 );
 process.exitCode = tests.exitCode ?? 1;

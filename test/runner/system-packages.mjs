@@ -1,15 +1,18 @@
-/** What CI needs beside Node, Java and Python. Without it, the tests of pages, shells and wrong clocks would be skipped. */
+/**
+ * System packages that CI needs besides Node, Java and Python. Without them, the browser, shell and clock-skew tests
+ * are skipped.
+ */
 import { spawnSync } from 'node:child_process';
 import { run } from './steps.mjs';
 
-/** Each is a program, and a package of Debian by the same name. */
+/** Each is both a program and a Debian package. */
 const PROGRAMS = ['chromium-headless-shell', 'zsh', 'fish', 'spin', 'gcc', 'faketime'];
-/** What those only recommend, and cannot do without here. */
+/** Recommended dependencies of those packages that the tests require. */
 const BESIDES = ['libc6-dev', 'fonts-dejavu-core'];
 
 const isInstalled = (program) => spawnSync('sh', ['-c', `command -v ${program}`]).status === 0;
 
-/** Installs what is missing where this process may, and says how to elsewhere. */
+/** Installs the missing packages when running as root; otherwise prints the command. */
 export async function installSystemPackages(tally) {
   const missing = PROGRAMS.filter((program) => !isInstalled(program));
   if (missing.length === 0) return;

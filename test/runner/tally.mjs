@@ -1,9 +1,9 @@
 import { stripVTControlCharacters } from 'node:util';
 
-/** Of each error: its message, and where it happened. */
+/** Enough for an error's message and location. */
 const MAX_LINES = 30;
 
-/** What has passed and failed so far, and how long each step took: for the end of a run. */
+/** The results and durations of a run's steps, for its summary. */
 export class Tally {
   passed = 0;
   failed = 0;
@@ -24,7 +24,7 @@ export class Tally {
     console.log(`   ${seconds.toFixed(0)} s: ${title}`);
   }
 
-  /** The closing table, and the line that counts. */
+  /** Prints the summary, and returns the exit code. */
   close() {
     const width = Math.max(...this.#times.map(([title]) => title.length));
     console.log('\ntook');

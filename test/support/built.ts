@@ -1,6 +1,6 @@
 /**
- * The package as it ships, built once for all tests, with the programs of the tests and the examples beside it: node starts
- * what is built in a third of the time that tsx takes.
+ * The package as it ships, built once for all tests together with the test programs and the examples. Node starts built
+ * code in a third of the time that tsx takes.
  */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const PACKAGE = inject('builtPackage');
 const UNFINISHED = `${PACKAGE}-unfinished`;
 
-/** The built twin of a source file. @param source from the root, such as `examples/leader.ts` */
+/** The built counterpart of a source file. @param source a path from the root, such as `examples/leader.ts` */
 export const built = (source: string): string => join(PACKAGE, 'dist', source.replace(/\.ts$/, '.js'));
 
 async function buildInto(folder: string): Promise<void> {
@@ -35,7 +35,7 @@ async function buildInto(folder: string): Promise<void> {
     logLevel: 'error',
   });
   await Promise.all([writeEsModules(plain, dist), writeCharts(dist)]);
-  cpSync(plain, dist, { recursive: true, force: false }); // what the package does without
+  cpSync(plain, dist, { recursive: true, force: false }); // files that the package omits
   rmSync(plain, { recursive: true });
 }
 

@@ -1,10 +1,13 @@
-/** Programs of this folder as users deploy theirs: in one file, minified, without a package beside it. Node starts that in half the time. */
+/**
+ * Bundles this folder's programs as users deploy theirs: one minified file without `node_modules`. This also halves
+ * their start-up time.
+ */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
-/** Bundles a program into the test file's own temporary folder (`quiet.ts`), which is removed with it. @param program such as `candidate` */
+/** Bundles a program into the test file's temporary folder (see `quiet.ts`). @param program such as `candidate` */
 export async function bundled(program: string): Promise<string> {
   const outfile = join(tmpdir(), `${program}.mjs`);
   await build({

@@ -1,25 +1,25 @@
 /**
- * A candidate as a process of its own, as a user would write one: it runs an election by the public API, claims its
- * leadership on the monotonic clock (one clock for all processes of a host), and writes a fenced journal while it leads.
+ * A candidate process that uses only the public API. While it leads, it writes a fenced journal and reports the
+ * intervals of its leadership on the host's monotonic clock, which all processes share.
  *
- * What it has seen goes to its parent by IPC. SIGTERM closes it; then it ends by itself.
+ * It reports to its parent over IPC. On SIGTERM it closes the election and exits.
  */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, PutCommand, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { Election, type ElectionOptions, type Leadership, leaseClientConfig } from '../../lib/index.js';
 
-/** What the parent asks for, as the program's one argument. */
+/** The program's only argument, as JSON. */
 export interface CandidateTask extends Pick<ElectionOptions, 'name' | 'tableName' | 'id' | 'leaseMs' | 'renewMs'> {
   readonly stepDownMs: number;
   readonly requestTimeoutMs: number;
 }
 
-/** `at`, `from`, `to`: monotonic, in ms, of the host. */
+/** `at`, `from` and `to` are the host's monotonic time in milliseconds. */
 export type Report =
   | { readonly what: 'watching' }
   | { readonly what: 'elected'; readonly term: number; readonly at: number }
   | { readonly what: 'lost'; readonly term: number; readonly reason: string; readonly at: number }
-  /** `assertHeld()` passed when it was asked at both instants, and so did every one in between. */
+  /** `assertHeld()` passed at both instants, and on every call in between. */
   | { readonly what: 'held'; readonly term: number; readonly from: number; readonly to: number }
   /** A fenced write: of the journal by `check()`, or of the account by `stamp()`. */
   | { readonly what: 'wrote'; readonly by: 'check' | 'stamp'; readonly term: number; readonly refused: boolean }
@@ -41,15 +41,15 @@ election.on('lost', ({ term, reason }) => report({ what: 'lost', term, reason, a
 election.on('office', () => report({ what: 'watching' }));
 election.on('error', ({ code, message }) => report({ what: 'error', code, message }));
 
-/** The last leadership that was lost: its writes are tried again afterwards, to see them refused. */
+/** The latest leadership. Its writes are retried after it is lost, to check that they are rejected. */
 let last: Leadership | undefined;
 election.on('lost', () => {
   if (last !== undefined) void journal(last);
 });
 
 /**
- * Claims what it may claim. The time is taken before it asks: an answer that passes later was true at that time as well,
- * for a leadership that has ended never comes back. So a pause at any place lengthens no claim.
+ * Reports the intervals in which `assertHeld()` passes. The time is read before each check: leadership never resumes
+ * after it ends, so it also held at that earlier time, and a pause cannot lengthen an interval.
  */
 function claim(leadership: Leadership): void {
   const { term } = leadership;
@@ -77,7 +77,7 @@ const refusedBy = (error: unknown): boolean =>
   (error.name === 'ConditionalCheckFailedException' ||
     (error.name === 'TransactionCanceledException' && error.message.includes('ConditionalCheckFailed')));
 
-/** One write under the fence, and one that is stamped. */
+/** One write with `fence.check()`, and one with `fence.stamp()`. */
 async function journal({ term, fence }: Leadership): Promise<void> {
   const { tableName: TableName, name } = task;
   const entry = { pk: `journal#${name}`, sk: `${process.hrtime.bigint()}`.padStart(20, '0'), term };
@@ -126,7 +126,7 @@ process.once('SIGTERM', () => {
 });
 process.once('disconnect', () => process.exit());
 
-// The item that all stamp is there before anybody leads.
+// Create the item that leaders stamp before anyone leads.
 await documents
   .send(
     new PutCommand({

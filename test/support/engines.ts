@@ -1,6 +1,6 @@
 /**
- * Starts the engines once for the whole run: DynamoDB Local for everything that writes, wherever Java and Maven are
- * there, and dynoxide beside it for the contract of the store. Which ones run, and why, is said in a line each.
+ * Starts the engines once per test run: DynamoDB Local if Java and Maven are available, and dynoxide for the contract
+ * tests. Prints which engines run, and why.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,9 +11,9 @@ import { type Engine, startEngine } from '../../lib/local/engine/engine.js';
 
 declare module 'vitest' {
   interface ProvidedContext {
-    /** The engine of all tests, and the second one: the reason, where it is not there. */
+    /** The main engine and the second one, or the reason why the second is missing. */
     engines: { main: { name: string; endpoint: string }; dynoxide: { endpoint?: string; missing?: string } };
-    /** Where the built package is, once a test has needed it. */
+    /** The path of the built package, which is built on first use. */
     builtPackage: string;
   }
 }

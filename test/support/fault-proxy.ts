@@ -1,8 +1,8 @@
 /**
- * A network that misbehaves on command, between an SDK client and an engine. It speaks HTTP: every request is read
- * whole, then forwarded, held, lost, repeated or refused, as the rules that a test has set say.
+ * An HTTP proxy that injects faults between an SDK client and an engine. It reads each request in full, then forwards,
+ * holds, drops, duplicates or rejects it according to the test's rules.
  *
- * Requests go on byte for byte, their headers too; what it does to each is in {@link FaultProxy.log}.
+ * Requests and headers are forwarded unchanged. {@link FaultProxy.log} records the fault of each.
  */
 import { setMaxListeners } from 'node:events';
 import { Agent, createServer, type IncomingMessage, request, type Server, type ServerResponse } from 'node:http';
@@ -11,47 +11,52 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { carry, type Exchange, type Fault, type Partition, type Reply, refusal } from './faults.js';
 
 export interface SeenRequest {
-  /** 1 for the first request, and so on. */
+  /** The sequence number, from 1. */
   readonly n: number;
-  /** The operation, e.g. `UpdateItem`; for what is no DynamoDB request, method and path. */
+  /** The operation, such as `UpdateItem`; or the method and path if it is not a DynamoDB request. */
   readonly op: string;
   readonly body: Record<string, unknown>;
 }
 
 interface LoggedRequest extends SeenRequest {
   readonly fault: Fault | Partition | undefined;
-  /** When it came, as of `performance.now()`, in ms. */
+  /** The arrival time, by `performance.now()`. */
   readonly at: number;
-  /** Resolves when the proxy forwards it no more, with the status of each answer of the engine, in order. */
+  /** Resolves with the status of each of the engine's responses, once the proxy has finished with the request. */
   readonly landed: Promise<readonly number[]>;
-  /** What went wrong that no fault asked for, such as an engine that is gone. */
+  /** A failure that was not injected, such as an unreachable engine. */
   error?: unknown;
 }
 
 interface OneOff {
-  /** Resolves when the fault has struck as often as asked: a lost reply once the write is applied, a hold once held. */
+  /**
+   * Resolves when the fault has taken effect the requested number of times. A lost reply counts once its write is
+   * applied.
+   */
   readonly happened: Promise<void>;
-  /** Resolves when, besides, all that the faults let through, however late, has landed. */
+  /** Resolves when, in addition, all delayed and duplicated requests have reached the engine. */
   readonly landed: Promise<void>;
-  /** Takes the fault back, as far as it has not struck. */
+  /** Cancels the remaining injections. */
   cancel(): void;
 }
 
 type Rule = (request: SeenRequest) => Fault | undefined;
 
 export interface FaultProxy {
-  /** Where clients connect instead of to the engine. */
+  /** The endpoint that clients use instead of the engine's. */
   readonly endpoint: string;
-  /** How many requests came, by operation. */
+  /** Request counts by operation. */
   readonly requests: Readonly<Record<string, number>>;
   readonly log: readonly LoggedRequest[];
-  /** Asks `rule` about each request from now on; the oldest rule that names a fault wins. Returns its remover. */
+  /**
+   * Adds a rule for all later requests; the oldest rule that returns a fault wins. Returns a function that removes it.
+   */
   on(rule: Rule): () => void;
-  /** Strikes the next `times` (default 1) requests that match. Goes before all rules set by `on`. */
+  /** Injects a fault into the next `times` (default 1) matching requests. Takes precedence over rules. */
   next(matches: (request: SeenRequest) => boolean, fault: Fault, options?: { times?: number }): OneOff;
-  /** True: all connections are reset, and each request from then on, with no rule asked. What is held still lands. */
+  /** While on, all connections and new requests are reset, regardless of rules. Held requests are still delivered. */
   partition(on: boolean): void;
-  /** Ends every connection and timer; what is still held never lands. */
+  /** Closes all connections and timers. Held requests are never delivered. */
   stop(): Promise<void>;
 }
 
@@ -61,10 +66,10 @@ interface Strike {
   readonly entered?: (entry: LoggedRequest) => void;
 }
 
-/** The connection of one request, as far as a fault acts on it. */
+/** The connection of one request. */
 export type Wire = Pick<Exchange, 'forward' | 'answer' | 'reset'>;
 
-/** The rules and the log of a proxy, whatever carries its requests: sockets, or calls on the virtual clock. */
+/** A proxy's rules and log, independent of the transport: sockets, or calls on the virtual clock. */
 export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'wait'>, stopping: AbortSignal) {
   const rules: Rule[] = [];
   const oneOffs: ((request: SeenRequest) => Strike | undefined)[] = [];
@@ -85,7 +90,7 @@ export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'w
     return { fault: undefined };
   };
 
-  /** Carries one request through the fault that the rules choose. @throws what a rule throws */
+  /** Handles one request with the fault that the rules select. Rethrows a rule's error. */
   const serve = (op: string, body: SeenRequest['body'], wire: Wire): void => {
     const seen: SeenRequest = { n: log.length + 1, op, body };
     requests[op] = (requests[op] ?? 0) + 1;
@@ -140,7 +145,7 @@ export async function startProxy(options: { target: string }): Promise<FaultProx
   const sockets = new Set<Socket>();
   const agent = new Agent({ keepAlive: true });
   const stopping = new AbortController();
-  setMaxListeners(0, stopping.signal); // one for each request that waits
+  setMaxListeners(0, stopping.signal); // one listener per delayed request
   const resetAll = () => {
     for (const socket of sockets) socket.resetAndDestroy();
   };
@@ -158,13 +163,13 @@ export async function startProxy(options: { target: string }): Promise<FaultProx
 
   const server = createServer((incoming, outgoing) => {
     serve(incoming, outgoing).catch((error) => {
-      // A client that leaves in the middle of its request has sent none. Else a rule threw: its test is to see that,
-      // so the refusal is one that the SDK does not retry.
+      // Either the client disconnected mid-request, or a rule threw. The test must see a rule's error, so respond with
+      // one that the SDK does not retry.
       if (!incoming.complete) return incoming.socket.resetAndDestroy();
       send(outgoing, refusal(400, 'ValidationException', `a rule of the fault proxy threw: ${error}`));
     });
   });
-  // Node's own limits would cut connections that no test asked to have cut.
+  // Disable Node's timeouts, which would close connections unexpectedly.
   Object.assign(server, { keepAliveTimeout: 0, requestTimeout: 0, headersTimeout: 0 });
   server.on('connection', (socket) => {
     sockets.add(socket);
@@ -190,7 +195,7 @@ function forward(target: URL, agent: Agent, incoming: IncomingMessage, body: Buf
     const { method, url: path, headers } = incoming;
     request({ agent, hostname, port, method, path, headers }, (response) => {
       readAll(response).then((body) => {
-        // How long connections live and how bodies are cut is each hop's own affair; this one knows the whole body.
+        // Drop hop-by-hop headers; the body is sent in one piece.
         const { connection, 'keep-alive': _, 'transfer-encoding': __, ...kept } = response.headers;
         resolve({ status: response.statusCode ?? 0, headers: { ...kept, 'content-length': `${body.length}` }, body });
       }, reject);

@@ -1,26 +1,26 @@
-/** The faults that the fault proxy knows, and what each does to a request, step by step. */
+/** The faults that the fault proxy can inject. */
 
 export type Fault =
-  /** Lost on its way: never forwarded, and the client's connection is reset. */
+  /** Never forwarded; the client's connection is reset. */
   | { readonly kind: 'drop-request' }
-  /** Forwarded and applied, but the answer is lost: the connection is reset, or nothing ever comes. */
+  /** Applied, but the response is lost: the connection is reset or hangs. */
   | { readonly kind: 'lose-reply'; readonly by: 'reset' | 'hang' }
   /** Never forwarded, never answered. */
   | { readonly kind: 'hang' }
-  /** Slow on its way to the engine, or on its way back, or both. */
+  /** Delayed before reaching the engine, after it, or both. */
   | { readonly kind: 'delay'; readonly beforeMs?: number; readonly afterMs?: number }
-  /** Held, and forwarded on release even if the client has long gone: a write that lands late. */
+  /** Held, and forwarded on release even if the client has given up: a delayed write. */
   | { readonly kind: 'hold'; readonly release: Promise<void> }
-  /** Forwarded and answered, and then forwarded once more: a write that lands twice. */
+  /** Forwarded and answered, then forwarded again. */
   | { readonly kind: 'duplicate'; readonly delayMs?: number; readonly release?: Promise<void> }
-  /** A blip of the whole network: never forwarded, and every open connection is reset, other requests' too. */
+  /** Never forwarded, and all open connections are reset. */
   | { readonly kind: 'reset' }
-  /** Refused by the service: ProvisionedThroughputExceededException, with status 400. */
+  /** Throttled: ProvisionedThroughputExceededException with status 400. */
   | { readonly kind: 'throttle' }
-  /** InternalServerError with status 500, after the write was applied or without. */
+  /** InternalServerError with status 500, whether or not the write was applied. */
   | { readonly kind: 'error500'; readonly applied: boolean };
 
-/** What happens to requests while the proxy is partitioned; no rule asks for it. */
+/** The fault of every request while the proxy is partitioned. Rules cannot select it. */
 export interface Partition {
   readonly kind: 'partition';
 }
@@ -31,20 +31,20 @@ export interface Reply {
   readonly body: Buffer;
 }
 
-/** What a fault may do with its request. */
+/** The operations that a fault can perform on its request. */
 export interface Exchange {
-  /** Sends it to the engine, and brings the engine's answer. */
+  /** Sends the request to the engine and returns the response. */
   forward(): Promise<Reply>;
   answer(reply: Reply): void;
   reset(): void;
   resetAll(): void;
-  /** Waits; fails once the proxy has stopped. */
+  /** Sleeps. Rejects once the proxy has stopped. */
   wait(delayMs: number): Promise<void>;
-  /** The fault has struck. */
+  /** Reports that the fault has taken effect. */
   struck(): void;
 }
 
-/** Carries a request through its fault. */
+/** Handles a request according to its fault. */
 export async function carry(exchange: Exchange, fault: Fault | Partition | undefined): Promise<void> {
   switch (fault?.kind) {
     case undefined:
@@ -89,7 +89,7 @@ export async function carry(exchange: Exchange, fault: Fault | Partition | undef
   }
 }
 
-/** An error as DynamoDB words it. */
+/** An error response in DynamoDB's format. */
 export function refusal(status: number, type: string, message = 'refused by the fault proxy'): Reply {
   const body = Buffer.from(JSON.stringify({ __type: `com.amazonaws.dynamodb.v20120810#${type}`, message }));
   return {

@@ -1,6 +1,6 @@
 /**
- * A program whose candidate has a guardian, as a process of its own. It leads with a lease of a minute, so that whatever
- * vacates the office within seconds is no lease that ran out. What befalls it is its parent's choice: a message names it.
+ * A candidate process with a guardian. Its lease is one minute, so a release within seconds cannot be an expiry. The
+ * parent sends a message to choose a fault.
  */
 import childProcess, { type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
@@ -18,7 +18,7 @@ export type News = 'leads' | 'heartbeat' | 'done' | { readonly guardian: number 
 const tell = (what: News) => (parentPort ? parentPort.postMessage(what) : process.send?.(what));
 let guardian: ChildProcess | undefined;
 
-// What only a careless library could get hold of.
+// Intercept `spawn` to get the guardian's process, which the library does not expose.
 const spawn = childProcess.spawn;
 childProcess.spawn = ((command: string, args: string[], options: SpawnOptions) => {
   guardian = spawn(command, args, options);
@@ -34,9 +34,9 @@ const TROUBLES = {
       throw new Error('on purpose');
     }),
   exit: () => process.exit(),
-  /** The guardian's input ends, and this process lives. */
+  /** The guardian's input ends while this process is alive. */
   'close the pipe': () => guardian?.stdin?.destroy(),
-  /** Another process holds the pipe too: it does not end with this one. */
+  /** Another process inherits the pipe, so it stays open after this one exits. */
   'lend the pipe': () =>
     void spawn('sleep', ['30'], { stdio: ['ignore', 'ignore', 'ignore', guardian!.stdin!] }).unref(),
   hang: () => {
@@ -47,7 +47,7 @@ const TROUBLES = {
     await leadership?.resign();
     await election?.close();
   },
-  /** The candidate's thread ends while it leads; the process goes on. */
+  /** The candidate's thread ends while it leads, but the process continues. */
   'end the thread': () => worker?.terminate(),
 };
 

@@ -1,9 +1,9 @@
-/** Finds the guardians of processes, as anybody can who may read `/proc`. Where there is none, none is found. */
+/** Finds guardian processes through `/proc`. Finds none on systems without it. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GUARDIAN_PROGRAM } from '../../lib/election/guardian/guardian-program.js';
 
-/** The pids of all guardians that were started by one of these processes, whether or not that still lives. */
+/** The pids of guardians started by these processes, even if those have exited. */
 export function guardiansOf(pids: ReadonlySet<number>): number[] {
   const running = entriesOf('/proc').filter((name) => /^\d+$/.test(name));
   return running.map(Number).filter((pid) => {
@@ -12,7 +12,7 @@ export function guardiansOf(pids: ReadonlySet<number>): number[] {
   });
 }
 
-/** Those of them that are still there after `limitMs`: none, as soon as there is none. */
+/** Waits up to `limitMs` for those guardians to exit, and returns the ones that remain. */
 export async function guardiansLeft(pids: ReadonlySet<number>, limitMs: number): Promise<number[]> {
   const until = performance.now() + limitMs;
   for (;;) {
@@ -30,7 +30,7 @@ function entriesOf(folder: string): string[] {
   }
 }
 
-/** None for a process that has just ended. */
+/** Empty for a process that has just exited. */
 function argumentsOf(pid: number): string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');

@@ -1,10 +1,10 @@
-/** What somebody who may write one election's items could put there, for fast-check. */
+/** fast-check generators of hostile content for an election's items. */
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import fc from 'fast-check';
 import type { Item } from '../../lib/dynamo/item.js';
 import { RECORD } from '../../lib/lease/attributes.js';
 
-/** Nothing that a terminal obeys, turns around or leaves out, but the ends of our own lines. */
+/** Control, bidirectional and invisible characters, except the line feed. */
 export const UNSEEN = /[^\P{C}\n]|[\u2028\u2029\u3164\u115f\u1160\uffa0]/u;
 
 export const texts = fc.oneof(
@@ -41,7 +41,7 @@ const { value: values } = fc.letrec<{ value: AttributeValue }>((tie) => ({
   ),
 }));
 
-/** A good record of which some attributes are anything, or are missing. */
+/** A valid record with some attributes replaced by arbitrary values or removed. */
 export const spoilt = (good: () => Item): fc.Arbitrary<Item> =>
   fc
     .tuple(

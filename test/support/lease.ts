@@ -1,4 +1,4 @@
-/** The store of the lease on both engines, with words for what the tests write into it. */
+/** Fixtures for testing the lease store on both engines. */
 
 import { randomBytes } from 'node:crypto';
 import { type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
@@ -16,7 +16,7 @@ import type { TestTable } from './table.js';
 interface EngineCase {
   readonly name: string;
   readonly endpoint?: string | undefined;
-  /** Why it is not here. */
+  /** Why the engine is unavailable. */
   readonly missing?: string | undefined;
 }
 
@@ -26,7 +26,7 @@ function engineCases(): EngineCase[] {
   return dynoxide.endpoint === main.endpoint ? [main] : [main, { name: 'dynoxide', ...dynoxide }];
 }
 
-/** The same tests on each engine. One that is not on this machine is skipped, and the title says why. */
+/** Defines the same tests for each engine. A missing engine is skipped, with the reason in the title. */
 export function onEachEngine(what: string, tests: (endpoint: string) => void): void {
   for (const { name, endpoint, missing } of engineCases()) {
     if (endpoint === undefined) test.skip(`${what} on ${name}, which is missing: ${missing}`, () => {});
@@ -43,13 +43,13 @@ export const officeOf = (holder: string, term = 1, attempt = `${holder}-${term}`
   holder,
 });
 
-/** As a holder writes that keeps the mark of its acquisition. */
+/** The nonces of a holder that keeps the nonce of its acquisition. */
 export const marksOf = ({ attempt }: Tenancy): Marks => ({ known: [attempt], next: attempt });
 
-/** What a holder's own write says about itself. */
+/** The fields that identify a holder in its own writes. */
 export const by = (office: Tenancy) => ({ office, marks: marksOf(office) });
 
-/** What a record shows of its holder, from the acquisition on. */
+/** The holder's fields in the record after an acquisition. */
 export const shown = (office: Tenancy) => ({ ...office, mark: office.attempt });
 
 export const challengerOf = (id: string, rank = 10): Challenger => ({
@@ -62,7 +62,7 @@ export const challengerOf = (id: string, rank = 10): Challenger => ({
 
 export const freshName = (): string => `office-${randomBytes(6).toString('hex')}`;
 
-/** One election on one table, and what its record looks like at each stage of its life. */
+/** One election's store, with helpers that put its record into each state. */
 export class Stage {
   readonly name: string;
   readonly store: DynamoLeaseStore;
@@ -90,32 +90,32 @@ export class Stage {
     return (await this.store.create(write)).record!;
   }
 
-  /** ... and challenged. */
+  /** The first term, challenged. */
   async challenged(challenger = challengerOf('c')): Promise<LeaseRecord> {
     await this.held();
     return (await this.store.challenge({ term: 1, holder: 'a', challenger })).record!;
   }
 
-  /** ... and resigned. */
+  /** The first term, challenged and then resigned. */
   async resigned(successor?: string): Promise<LeaseRecord> {
     await this.challenged();
     return (await this.store.resign({ ...by(officeOf('a')), beat: 1, at: AT + 1, successor })).record!;
   }
 
-  /** ... and revoked. */
+  /** The first term, revoked. */
   async revoked(dead = false): Promise<LeaseRecord> {
     const seen = await this.held();
     return (await this.store.revoke({ seen, dead, at: AT + 1 })).record!;
   }
 }
 
-/** The same client as one that speaks plain values. */
+/** Wraps a client as a document client. */
 export const documentClient = (client: DynamoDBClient): DynamoDBDocumentClient => DynamoDBDocumentClient.from(client);
 
 /**
- * The client that the functions have in their bundles, for the same table. It finds that by the environment, which is set from
- * now on. A bundle has commands of its own as well; here they are the SDK's. A request takes half the time of the SDK's client:
- * where thousands are sent, and the contract (`test/contract/lease/contract.test.ts`) says that the answers are the same, it is the one to use.
+ * The lightweight client of the Lambda bundles, adapted to the SDK's commands. It reads its endpoint from the
+ * environment, which this stubs. It is twice as fast as the SDK's client and passes the same contract tests, so use it
+ * for tests that send thousands of requests.
  */
 export function functionClient({ endpoint }: Pick<TestTable, 'endpoint'>): DynamoDBClient {
   for (const [name, value] of Object.entries(engineEnv(endpoint))) vi.stubEnv(name, value);

@@ -1,4 +1,4 @@
-/** A clock that stands still until the test moves it: no lease and no request runs out, however slow the machine is. */
+/** A clock that only the test advances, so no lease or request times out on a slow machine. */
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../lib/base/clock.js';
 
@@ -14,7 +14,7 @@ export function manualClock() {
       return () => timers.delete(timer);
     },
   };
-  /** Moves the clock in one step, rings the timers that are due, and lets what waited for them run. */
+  /** Advances the clock in one step, fires the due timers, and lets their continuations run. */
   const pass = async (ms: number) => {
     now += ms;
     for (const timer of [...timers]) if (timer.due <= now && timers.delete(timer)) timer.run();

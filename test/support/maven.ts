@@ -1,4 +1,4 @@
-/** Programs in Java: the jars that a `pom.xml` names, fetched once into `.engines`. */
+/** Downloads the jars of a `pom.xml` once, into `.engines`. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -8,13 +8,13 @@ import { promisify } from 'node:util';
 import { packageRoot } from '../../lib/base/package-root.js';
 import { isOnPath } from '../../lib/local/engine/dynamodb-local.js';
 
-/** Another one for each content of the file. */
+/** The folder's name depends on the content of the POM. */
 function folderOf(name: string, pom: string): string {
   const content = createHash('sha256').update(readFileSync(pom)).digest('hex');
   return join(packageRoot(), '.engines', `${name}-${content.slice(0, 8)}`);
 }
 
-/** Why the jars cannot be had here. Undefined if they can. */
+/** Why the jars are unavailable; undefined if they are available. */
 export function missingJars(name: string, pom: string): string | undefined {
   return existsSync(folderOf(name, pom)) || isOnPath('mvn')
     ? undefined
@@ -22,18 +22,18 @@ export function missingJars(name: string, pom: string): string | undefined {
 }
 
 /**
- * The folder with the jars. It appears whole or not at all.
- * @param name of the folder
+ * Returns the folder with the jars, which is created atomically.
+ * @param name the prefix of the folder's name
  */
 export async function ensureJars(name: string, pom: string): Promise<string> {
   const folder = folderOf(name, pom);
   if (existsSync(folder)) return folder;
   await mkdir(dirname(folder), { recursive: true });
   const unfinished = await mkdtemp(`${folder}-unfinished-`);
-  // `-C`: a file that does not fit the checksum beside it is an error.
+  // `-C` makes a checksum mismatch an error.
   const copy = ['-C', 'dependency:copy-dependencies', `-DoutputDirectory=${unfinished}`, '-DincludeScope=runtime'];
   await promisify(execFile)('mvn', ['-q', '-B', '-f', pom, ...copy]);
-  // Another process may have been quicker.
+  // Another process may have finished first.
   await rename(unfinished, folder).catch(() => rm(unfinished, { recursive: true }));
   return folder;
 }

@@ -1,4 +1,4 @@
-/** Imported first by the test configuration and by every script that is meant to stay on this machine. */
+/** Keeps the process from reaching AWS. The test configuration and all local scripts import this first. */
 import { isolateFromAws } from '../../lib/local/engine/isolate-from-aws.js';
 
 isolateFromAws();

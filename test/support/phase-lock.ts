@@ -1,6 +1,6 @@
 /**
- * A leader that beats and the real RecordWatcher that looks, on a virtual clock: how many reads a heartbeat costs, and how long
- * after its landing it is seen. Nothing waits: each read moves the clock by its delays.
+ * Runs the real `RecordWatcher` against a modelled leader on a virtual clock, to measure reads per heartbeat and the
+ * lag until a heartbeat is observed. Each read advances the clock by its latency.
  */
 
 import type { Clock, Instant } from '../../lib/base/clock.js';
@@ -16,28 +16,30 @@ import { resolveTimings } from '../../lib/lease/timing.js';
 
 export interface Setting {
   readonly seed: number;
-  /** Heartbeats that are counted, and those before them that are not. */
+  /** The number of measured heartbeats, and of warm-up heartbeats before them. */
   readonly beats?: number;
   readonly lockingBeats?: number;
   readonly renewMs?: number;
-  /** One way, in ms: uniform from 0 to this. */
+  /** One-way latency, uniform from 0 to this. */
   readonly delayMs?: number;
-  /** By how much the leader's wall clock is ahead of the standby's. */
+  /** The offset of the leader's wall clock from the standby's. */
   readonly leaderAheadMs?: number;
-  /** How fast the standby's clocks run. */
+  /** The rate of the standby's clocks. */
   readonly ownRate?: number;
-  /** The part of the heartbeats that never land. */
+  /** The fraction of heartbeats that are lost. */
   readonly lost?: number;
-  /** The leader's wall clock steps by this much, every so many heartbeats. */
+  /** The leader's wall clock jumps by `ms` every `everyBeats` heartbeats. */
   readonly steps?: { readonly ms: number; readonly everyBeats: number };
-  /** The leader proclaims something so long after every so many heartbeats; their places stay where they are. */
+  /**
+   * The leader proclaims a value `afterMs` after every `everyBeats` heartbeats. The heartbeat schedule is unaffected.
+   */
   readonly proclaims?: { readonly everyBeats: number; readonly afterMs: number };
 }
 
 export interface Figures {
   /** Reads per heartbeat sent. */
   readonly reads: number;
-  /** From a heartbeat's landing until the standby has seen it, or a later one, in ms. */
+  /** For each heartbeat, the milliseconds from its write until the standby observes it or a later one. */
   readonly lags: readonly number[];
 }
 
@@ -48,7 +50,7 @@ interface Landing {
   readonly record: LeaseRecord;
 }
 
-/** The heartbeats in the order in which they land; the sendings keep to the grid of section 5. */
+/** The heartbeats in the order in which they are applied. They are sent on a fixed schedule. */
 function heartbeats(setting: Setting, random: SeededRandom, total: number): Landing[] {
   const { renewMs = 3000, delayMs = 50, leaderAheadMs = 0, lost = 0, steps, proclaims } = setting;
   const landings: Landing[] = [];
@@ -71,18 +73,18 @@ function heartbeats(setting: Setting, random: SeededRandom, total: number): Land
     if (beat === 0 || random.unit() >= lost) landings.push({ at: sent + delayMs * random.unit(), record });
     const isProclaimed = proclaims !== undefined && beat % proclaims.everyBeats === 0;
     if (!isProclaimed) place += renewMs;
-    sent = place + (isProclaimed ? proclaims.afterMs : 0) + 2 * random.unit(); // a timer is never early, and often a little late
+    sent = place + (isProclaimed ? proclaims.afterMs : 0) + 2 * random.unit(); // timers are never early, but often slightly late
   }
   return landings;
 }
 
-/** Lets the watcher watch all heartbeats of the setting. */
+/** Runs the watcher over all heartbeats of the setting. */
 export async function watch(setting: Setting): Promise<Figures> {
   const { beats = 300, lockingBeats = 20, delayMs = 50, ownRate = 1, renewMs = 3000 } = setting;
   const random = new SeededRandom(setting.seed);
   const total = lockingBeats + beats;
   const landings = heartbeats(setting, random, total);
-  let now = landings[0]!.at + 5 * renewMs * random.unit(); // the standby comes at any time
+  let now = landings[0]!.at + 5 * renewMs * random.unit(); // the standby starts at a random phase
   let reads = 0;
   const clock: Clock = {
     now: (): Instant => ({ mono: now * ownRate, wall: EPOCH + now * ownRate }),
@@ -128,7 +130,7 @@ export async function watch(setting: Setting): Promise<Figures> {
   return { reads: (reads - readsBefore) / beats, lags };
 }
 
-/** The figures of many seeds together; the reads are those of the worst seed. */
+/** Aggregates the results of many seeds. */
 export async function watchMany(setting: Omit<Setting, 'seed'>, seeds: number) {
   const all = await Promise.all(Array.from({ length: seeds }, (_, seed) => watch({ ...setting, seed: seed + 1 })));
   const lags = all.flatMap((one) => one.lags).sort((a, b) => a - b);

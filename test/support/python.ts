@@ -1,4 +1,4 @@
-/** Programs in Python: an environment of their own within the clone, made once, with every version pinned. */
+/** Python virtual environments inside the checkout, created once with pinned versions. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,28 +9,28 @@ import { packageRoot } from '../../lib/base/package-root.js';
 const run = promisify(execFile);
 const LEAST = [3, 10] as const;
 const INSTALL_LIMIT_MS = 10 * 60_000;
-/** Newest first after the plain name: some systems' `python3` is older than what they have besides. */
+/** Versioned names are tried too, newest first, because `python3` may be an older installation. */
 const NAMES = ['python3', 'python', 'python3.14', 'python3.13', 'python3.12', 'python3.11', 'python3.10'];
 
-/** A run cannot be made here, and that is nobody's mistake: what is missing, in one sentence. */
+/** The run must be skipped because this machine lacks something. The message says what. */
 export class LeftOut extends Error {}
 
-/** What is installed. */
+/** The packages of one environment. */
 export interface PythonPackages {
-  /** What messages call it: `the AWS emulator`. */
+  /** The name in messages: `the AWS emulator`. */
   readonly title: string;
   /** The folder of the environment, below `.engines`. */
   readonly folder: string;
   /** The file that pins every version. */
   readonly requirements: string;
-  /** Modules that can be imported once all is there. */
+  /** Modules that must be importable after installation. */
   readonly modules: readonly string[];
 }
 
 /**
- * Makes the environment, if it is not there yet.
- * @returns its Python
- * @throws LeftOut if there is no fitting Python, or its registry does not answer
+ * Creates the environment if it does not exist.
+ * @returns the path of its interpreter
+ * @throws UnavailableError if there is no suitable Python, or the package index is unreachable
  */
 export async function ensurePython(packages: PythonPackages, say: (line: string) => void): Promise<string> {
   const { title, requirements, modules } = packages;
@@ -43,9 +43,9 @@ export async function ensurePython(packages: PythonPackages, say: (line: string)
   const python = await findPython(title);
   say(`installing ${title} into .engines/${packages.folder} (once, up to two minutes) ...`);
   rmSync(folder, { recursive: true, force: true });
-  await attempt(title, 'its environment could not be made', python, ['-m', 'venv', folder]);
+  await attempt(title, 'its virtual environment could not be created', python, ['-m', 'venv', folder]);
   const pip = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--no-input', '-r', requirements];
-  await attempt(title, "Python's package registry did not give it", own, pip);
+  await attempt(title, 'pip could not download it', own, pip);
   if (!(await works(own, modules))) throw new LeftOut(`${title} was installed, but cannot be loaded`);
   writeFileSync(mark, wanted);
   return own;
@@ -75,7 +75,7 @@ async function versionOf(name: string): Promise<string | undefined> {
   }
 }
 
-/** The clone may have been moved, or the system's Python replaced, since the environment was made. */
+/** Checks that the modules still load: the checkout may have moved, or the system's Python may have changed. */
 async function works(python: string, modules: readonly string[]): Promise<boolean> {
   try {
     await run(python, ['-c', `import ${modules.join(', ')}`], { timeout: 60_000 });
@@ -95,7 +95,7 @@ async function attempt(title: string, what: string, file: string, args: string[]
   }
 }
 
-/** This process's environment without anything that could lead to a real AWS account. */
+/** This process's environment without the variables that could reach a real AWS account. */
 export function withoutAws(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(AWS|CDK)_/.test(name)));
 }

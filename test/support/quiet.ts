@@ -4,13 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
 
-// Node's own limit. The runner's is 100, and tests make many thousands of errors on purpose.
+// Node's default. Vitest raises it to 100, and the tests create thousands of errors on purpose.
 Error.stackTraceLimit = 10;
 
-// With extra certificates, Node 20 parses all of its own at each start, which triples its time. Tests reach this machine alone.
+// With extra certificates, Node 20 parses its whole trust store at start-up, which triples that time. Tests only use
+// loopback.
 delete process.env.NODE_EXTRA_CA_CERTS;
 
-// Some libraries clear away nothing: each synthesis of the CDK leaves a folder.
+// Some libraries do not clean up: each CDK synthesis leaves a folder.
 const { TMPDIR } = process.env;
 const folder = mkdtempSync(join(realpathSync(tmpdir()), 'tenure-test-'));
 process.env.TMPDIR = folder;

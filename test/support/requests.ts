@@ -1,4 +1,4 @@
-/** Which write of the protocol a request is: what the rules of the fault proxy ask. */
+/** Predicates that identify the protocol's writes, for the fault proxy's rules. */
 import type { SeenRequest } from './fault-proxy.js';
 
 interface Body {
@@ -7,7 +7,7 @@ interface Body {
   readonly ConditionExpression?: string;
 }
 
-/** On the record: on the fence there are only `raise` and a read. */
+/** Matches an update of the lease record, not of the fence. */
 const update = ({ op, body }: SeenRequest, expression: RegExp, condition = /./): boolean => {
   const { Key, UpdateExpression = '', ConditionExpression = '' } = body as Body;
   const onRecord = op === 'UpdateItem' && Key?.sk?.S === 'leader';

@@ -1,6 +1,6 @@
 /**
- * A test with a stage of its own: an election's name on the file's table, fault proxies in front of the engine, and
- * candidates whose events are written down. Whatever it opened is closed when the test ends.
+ * A test fixture with its own election on a shared table, fault proxies in front of the engine, and candidates whose
+ * events are recorded. Everything it opens is closed when the test ends.
  *
  * This `test` uses real time and a real engine. A test that only waits for leases uses the one in `virtual-scene.ts`.
  */
@@ -26,7 +26,7 @@ import { type FaultProxy, startProxy } from './fault-proxy.js';
 import { freshTable, type TestTable } from './table.js';
 import { until } from './until.js';
 
-/** Timings that are so many times as long as {@link TIMINGS}: for what takes a busy machine a while. */
+/** {@link TIMINGS} multiplied by `times`, for steps that are slow on a busy machine. */
 export const longer = (times: number) => ({
   leaseMs: 4_000 * times,
   renewMs: 1_000 * times,
@@ -35,8 +35,8 @@ export const longer = (times: number) => ({
 });
 
 /**
- * Short enough for a test, and patient with a noisy machine. A holder leads for {@link HOLD_MS} after a heartbeat, a standby
- * waits for {@link WAIT_MS}.
+ * Short enough for tests, and long enough for a noisy machine. A holder leads for {@link HOLD_MS} after a heartbeat,
+ * and a standby waits for {@link WAIT_MS}.
  */
 export const TIMINGS = longer(1);
 export const HOLD_MS = TIMINGS.leaseMs * 0.99;
@@ -51,10 +51,10 @@ interface Noted<N extends EventName = EventName> {
   readonly at: number;
 }
 
-/** Patient with a single request: for operators and observers, and for a test that waits for no heartbeat and no lease. */
+/** Long timeouts, for operators, observers, and tests that wait for no heartbeat or expiry. */
 export const OUTSIDE = { leaseMs: 30_000, renewMs: 8_000, stepDownMs: 200, requestTimeoutMs: 8_000 };
 
-/** An election, and all that it emitted. */
+/** An election and its recorded events. */
 export interface Candidate {
   readonly election: Election;
   readonly log: Noted[];
@@ -63,24 +63,24 @@ export interface Candidate {
   times(name: EventName): number[];
   /** Its requests, by operation and outcome. */
   readonly requests: ElectionEvents['request'][];
-  /** The errors that it emitted, less those of a slow or faulty network: a noisy machine has them too. */
+  /** The codes of its errors, except `RequestFailed`, which a noisy machine also causes. */
   troubles(): TenureErrorCode[];
-  /** `leader()`, asked again where a noisy machine was too slow to answer. */
+  /** `leader()`, retried after timeouts. */
   office(): Promise<LeaderStatus>;
-  /** Campaigns, and resigns at the end of the test at the latest. */
+  /** Campaigns. The leadership is resigned at the end of the test. */
   lead(options?: CampaignOptions): Promise<Leadership>;
-  /** Stands until it is stopped, with work that lasts as long as each term; `began` is called when one begins. */
+  /** Runs until stopped, with work that lasts for each whole term. `began` is called when a term starts. */
   run(began?: (terms: readonly number[]) => void): Run;
 }
 
 export interface Run {
-  /** Those that it has led. */
+  /** The terms that it has led. */
   readonly terms: readonly number[];
   stop(): Promise<void>;
 }
 
 export type CandidateOptions = Partial<ElectionOptions> & {
-  /** Through this proxy instead of straight to the engine. */
+  /** Connect through this proxy. */
   via?: FaultProxy;
   effects?: Partial<Effects>;
 };
@@ -97,7 +97,7 @@ export class Scene {
     private readonly openProxy = () => startProxy({ target: table.endpoint }),
   ) {}
 
-  /** Has `undo` done at the end of the test, the latest first. */
+  /** Registers a cleanup. Cleanups run in reverse order at the end of the test. */
   afterwards(undo: () => unknown): void {
     this.#undo.push(undo);
   }
@@ -108,21 +108,21 @@ export class Scene {
     return proxy;
   }
 
-  /** A client with the lease's own settings, so that the SDK's retries happen. */
+  /** A client with the lease's settings. */
   client(via?: FaultProxy, requestTimeoutMs = TIMINGS.requestTimeoutMs): DynamoDBClient {
     const client = this.table.clientAt(via?.endpoint ?? this.table.endpoint, leaseClientConfig(requestTimeoutMs));
     this.afterwards(() => client.destroy());
     return client;
   }
 
-  /** For fenced writes to items of the user's own. */
+  /** A client for fenced writes to the application's items. */
   documents(via?: FaultProxy): DynamoDBDocumentClient {
     const client = this.table.clientAt(via?.endpoint ?? this.table.endpoint);
     this.afterwards(() => client.destroy());
     return DynamoDBDocumentClient.from(client);
   }
 
-  /** One candidate: `a`, `b`, ... unless it is given an id. */
+  /** Creates a candidate. Ids default to `a`, `b`, and so on. */
   candidate({ via, effects, ...options }: CandidateOptions = {}): Candidate {
     const timings = { ...TIMINGS, ...options };
     const id = String.fromCharCode(97 + this.#ids++);
@@ -157,12 +157,12 @@ export class Scene {
     };
   }
 
-  /** The record (or the fence) as it stands in the table. */
+  /** The stored record or fence. */
   item(sk?: 'leader' | 'fence', name = this.name): Promise<Item | undefined> {
     return this.table.item(name, sk);
   }
 
-  /** The record of a leader that died just now. */
+  /** Writes the record of a leader that has just crashed. */
   async dead(attributes: Item = {}): Promise<void> {
     const now = { N: `${Date.now()}` };
     await this.table.put(this.name, {
@@ -181,17 +181,17 @@ export class Scene {
   }
 
   async end(): Promise<void> {
-    // Leaderships by hand are resigned first, for nobody else does it; proxies end after the elections that use them.
+    // Resign manual campaigns first, since nothing else ends them. Stop the proxies after the elections that use them.
     await Promise.all(this.#leaderships.map((leadership) => leadership.resign()));
     await Promise.all(this.#elections.map((election) => election.close()));
     for (const undo of this.#undo.splice(0).reverse()) await undo();
   }
 }
 
-/** One with a stream, and one without: all files of a process share them. */
+/** Tables with and without a stream, shared by all test files of a process. */
 const tables = new Map<boolean, Promise<TestTable>>();
 
-/** A table on which every kind of request was answered once: an engine that has just been started is slow at first. */
+/** Creates a table and sends each kind of request, because a freshly started engine is slow. */
 async function warmTable(stream: boolean): Promise<TestTable> {
   const fresh = await freshTable(undefined, { stream });
   const { tableName, client } = fresh;
@@ -205,7 +205,7 @@ async function warmTable(stream: boolean): Promise<TestTable> {
   return fresh;
 }
 
-/** `test` with a `scene`; where changes are read, with `stream: true`. */
+/** `test` with a `scene` fixture. Set `stream: true` to read the change stream. */
 export const test = base.extend<{ stream: boolean; scene: Scene }>({
   stream: false,
   scene: async ({ stream }, use) => {
@@ -235,7 +235,7 @@ function runOf(election: Election, began: (terms: readonly number[]) => void = (
   };
 }
 
-/** Something that is held until it is opened. */
+/** A promise that stays pending until `open` is called. */
 export function gate(): { readonly release: Promise<void>; open(): void } {
   let open = () => {};
   const release = new Promise<void>((resolve) => {
@@ -244,7 +244,7 @@ export function gate(): { readonly release: Promise<void>; open(): void } {
   return { release, open: () => open() };
 }
 
-/** Work that goes on until its signal is aborted. */
+/** Work that runs until its signal is aborted. */
 export function untilAborted({ signal }: { signal: AbortSignal }): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) resolve();

@@ -1,7 +1,4 @@
-/**
- * A program that makes two elections without a client of its own, leads both, closes them one after the other, and then
- * has nothing more to do: it must end by itself.
- */
+/** A program that leads two elections on the default client and closes them in turn. It must then exit by itself. */
 import { Election } from '../../lib/index.js';
 
 const [tableName = '', name = ''] = process.argv.slice(2);
@@ -13,11 +10,11 @@ const [elected] = await Promise.all([new Promise<number>((resolve) => one.on('el
 const leadership = await two.campaign();
 console.log('leading', elected, leadership.term);
 void (async () => {
-  for await (const _ of two.observe()); // ends with the close
+  for await (const _ of two.observe()); // ends when the election closes
 })();
 await one.close();
 await running;
-await leadership.proclaim('still here'); // the client that both share is still open
+await leadership.proclaim('still here'); // the shared client is still open
 console.log('after the first close:', (await two.leader()).term, 'goes on');
 const closing = two.close();
 await leadership.resign();

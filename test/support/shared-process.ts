@@ -1,4 +1,4 @@
-/** Runs before each test file. Files share a process, so each leaves nothing behind that another one could stumble over. */
+/** Runs before each test file. Files share a process, so this restores global state after each. */
 import { afterAll, vi } from 'vitest';
 
 const before = { ...process.env };

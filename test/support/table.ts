@@ -1,4 +1,4 @@
-/** A table of its own for a test file, on the engine that runs. */
+/** A separate table for a test file. */
 
 import { randomBytes } from 'node:crypto';
 import type { DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
@@ -22,19 +22,19 @@ export interface TestTable {
   readonly tableName: string;
   /** Another client, e.g. through a fault proxy (`endpoint`) or with other settings. */
   clientAt(endpoint: string, overrides?: DynamoDBClientConfig): DynamoDBClient;
-  /** The raw item as it stands, strongly consistent. */
+  /** Reads the raw item, strongly consistent. */
   item(election: string, sk?: string): Promise<Item | undefined>;
   /** The raw items of the election's roster. */
   roster(election: string): Promise<readonly Item[]>;
-  /** Puts an item by hand, as a careless operator would. */
+  /** Puts an item directly, bypassing the protocol. */
   put(election: string, item: Item, sk?: string): Promise<void>;
-  /** Sets one attribute by hand, past all conditions. */
+  /** Sets one attribute unconditionally. */
   set(election: string, attribute: string, value: Item[string], sk?: string): Promise<void>;
 }
 
 /**
- * @param endpoint the main engine's by default
- * @param stream whether changes are streamed: each that is kept makes DynamoDB Local slower, for all tests that follow
+ * @param endpoint defaults to the main engine's
+ * @param stream whether to enable the stream. Each streamed change slows DynamoDB Local for all later tests
  */
 export async function freshTable(
   endpoint: string = inject('engines').main.endpoint,
@@ -84,7 +84,7 @@ export async function tableAt(endpoint: string, clientAt: TestTable['clientAt'],
   };
 }
 
-/** A table for what a leader writes, with `id` as its key. @returns its name */
+/** Creates a table for a leader's own writes, with the key `id`. @returns its name */
 export async function workTableOf({ client, tableName }: TestTable): Promise<string> {
   const TableName = `${tableName}-work`;
   await client.send(

@@ -1,4 +1,4 @@
-/** Waits for a condition instead of for a time: tests are quick when all is well, and patient when the machine is slow. */
+/** Waits for conditions instead of fixed times, so that tests are fast normally and still pass on a slow machine. */
 import { inspect } from 'node:util';
 
 /** Uses the global timer, which the virtual clock replaces; `node:timers/promises` always waits in real time. */
@@ -7,13 +7,13 @@ export const sleep = (ms: number): Promise<void> => new Promise((resolve) => set
 export interface UntilOptions {
   /** How long to wait before giving up. Default: 120,000. */
   readonly limitMs?: number;
-  /** How long to wait between two probes. Default: 20, and in a long wait up to 100: many a probe is a request to an engine. */
+  /** The interval between probes. Default: 20, growing to 100, because many probes are requests to an engine. */
   readonly everyMs?: number;
 }
 
 /**
- * Probes until the answer is truthy, and returns it. An answer that never comes fails with an error that names `what`
- * and the last thing seen; a probe that throws is asked again, its error being the last thing seen.
+ * Polls until the probe returns a truthy value, and returns it. A probe that throws is retried. On timeout, the error
+ * names `what` and the last result or error.
  *
  * @example
  * const leader = await until('a leader', () => election.leader());

@@ -1,4 +1,4 @@
-/** What stands in the table of a cell: a log that is a ring, snapshots, and what befalls both. On both engines. */
+/** A cell's log and snapshots on both engines, including damaged and missing items. */
 import { randomBytes } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
 import { PutItemCommand, paginateScan, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
@@ -19,7 +19,7 @@ const TIMINGS = { leaseMs: 20_000, pollMs: 20 };
 const listener = { events: () => {}, sessionLost: () => {}, hangUp: () => {} };
 
 describe.concurrent('the table of a cell', () =>
-  onEachEngine('what stands there', (endpoint) => {
+  onEachEngine('its items', (endpoint) => {
     let table: TestTable;
     beforeAll(async () => {
       table = await freshTable(endpoint);
@@ -48,7 +48,7 @@ describe.concurrent('the table of a cell', () =>
       };
       return new DynamoSnapshots(place(name), ring, fresh);
     };
-    /** The keys of all items of this cell, the log's aside. */
+    /** The keys of this cell's items, except the log's. */
     const kept = async (name: string) => {
       const scan = { TableName: table.tableName, ConsistentRead: true, ProjectionExpression: 'pk, sk' };
       const keys: string[] = [];
@@ -58,7 +58,7 @@ describe.concurrent('the table of a cell', () =>
       return keys.filter((key) => key.includes(`#${name}`) && !key.startsWith('log#')).sort();
     };
 
-    test('the log goes round many times: snapshots make room, and a gateway that starts late has the same state', async () => {
+    test('the log wraps many times: snapshots make room, and a gateway that starts late has the same state', async () => {
       const name = freshName();
       await headOf(place(name), head);
       const one = await open(name);
@@ -75,7 +75,7 @@ describe.concurrent('the table of a cell', () =>
       await Promise.all([one.close(), late.close()]);
     });
 
-    test('a snapshot of many parts comes back as it was saved, and only a newer one replaces it', async () => {
+    test('a snapshot of many chunks loads as it was saved, and only a newer one replaces it', async () => {
       const snapshots = snapshotsOf(freshName());
       expect(await snapshots.pointer()).toBeUndefined();
       const large = Array.from({ length: 12 }, (_, n) => ({
@@ -114,7 +114,7 @@ describe.concurrent('the table of a cell', () =>
       expect(await loaded(snapshots)).toEqual(stored);
     });
 
-    test('nothing is left of snapshots that the log does not go back to, nor of those that came too late or broke off', async () => {
+    test('snapshots that are older than the log, superseded or incomplete are deleted', async () => {
       const name = freshName();
       const snapshots = snapshotsOf(name);
       async function* broken() {
@@ -123,7 +123,7 @@ describe.concurrent('the table of a cell', () =>
       }
       await expect(snapshots.save({ slot: 1, logBytes: 1 }, broken())).rejects.toThrow();
       await snapshots.save({ slot: 2, logBytes: 1 }, parts('first'));
-      await snapshots.save({ slot: 2 + RING, logBytes: 1 }, parts('second')); // the log may still go back to the first
+      await snapshots.save({ slot: 2 + RING, logBytes: 1 }, parts('second')); // the log may still reach back to the first
       await snapshots.save({ slot: 3, logBytes: 1 }, parts('too late'));
       const present = (id: string) => [`cell#${name} attempt#${id}`, `snap#${name}#${id}#0 chunk`];
       expect(await kept(name)).toEqual([...present('s2'), ...present('s3'), `cell#${name} snapshot`].sort());
@@ -131,7 +131,7 @@ describe.concurrent('the table of a cell', () =>
       expect(await kept(name)).toEqual([...present('s5'), `cell#${name} snapshot`].sort());
     });
 
-    test('a snapshot whose part is gone says so, and one that is spoilt is refused', async () => {
+    test('a snapshot with a missing chunk is reported as gone, and a corrupt one is rejected', async () => {
       const name = freshName();
       const snapshots = snapshotsOf(name);
       await snapshots.save({ slot: 1, logBytes: 1 }, parts('one'));
@@ -151,13 +151,13 @@ describe.concurrent('the table of a cell', () =>
       [{ pollMs: 0 }, 'BadOption'],
       [{ tableName: 'a b' }, 'BadOption'],
       [{ tableName: 'no-such-table' }, 'TableMissing'],
-    ])('opening with %o fails at once: %s', async (wrong, code) => {
+    ])('opening with %o fails immediately: %s', async (wrong, code) => {
       const options = { ...place(freshName()), ...TIMINGS, ...wrong };
       const opened = openCell(options, { machine: ledger, listener, report: () => {} });
       await expect(opened).rejects.toMatchObject({ code });
     });
 
-    test('a table that does not answer for a moment delays the opening, and does not end it', async () => {
+    test('a transient failure of the table delays opening, but does not fail it', async () => {
       const proxy = await startProxy({ target: endpoint });
       const { happened } = proxy.next(() => true, { kind: 'drop-request' }, { times: 2 });
       const reported: string[] = [];
@@ -170,7 +170,7 @@ describe.concurrent('the table of a cell', () =>
       await proxy.stop();
     });
 
-    test('a cell is opened by no other machine', async () => {
+    test('a cell cannot be opened with a different state machine', async () => {
       const name = freshName();
       await headOf(place(name), { ...head, machine: 'another-1' });
       await expect(open(name)).rejects.toMatchObject({
@@ -179,7 +179,7 @@ describe.concurrent('the table of a cell', () =>
       });
     });
 
-    test('a cell of a newer format is left to the version that made it', async () => {
+    test('a cell in a newer format is left to the version that created it', async () => {
       const name = freshName();
       const Item = { pk: { S: `cell#${name}` }, sk: { S: 'head' }, format: { N: '2' } };
       await table.client.send(new PutItemCommand({ TableName: table.tableName, Item }));
@@ -191,13 +191,13 @@ describe.concurrent('the table of a cell', () =>
 
     test.each([
       [
-        'a slot that was changed by hand is not skipped: opening fails, and says what to do',
+        'a slot that was edited by hand is not skipped: opening fails with a remedy',
         '0',
         'MalformedRecord',
         /slot#00000.* log of cell .*Repair the item by hand/,
       ],
       [
-        'a slot that a newer version wrote is not skipped: opening fails, and says what to do',
+        'a slot written by a newer version is not skipped: opening fails with a remedy',
         '2',
         'NewerFormat',
         /slot#00000.* log of cell .*Run the version that wrote it, or a newer/,
@@ -218,16 +218,19 @@ describe.concurrent('the table of a cell', () =>
       await (await open(name)).close(); // it was repaired
     });
 
-    // Caught: what such a gateway had written stopped all others for ever.
-    test('a gateway whose state is not what the log says finds out, reloads it, and stops nobody', async () => {
+    // Regression: a slot written by such a gateway stopped all the others permanently.
+    test('a gateway whose state diverges from the log detects it and reloads, without stopping the others', async () => {
       const name = freshName();
       const reported: string[] = [];
       const one = await open(name, reported);
-      one.cell.state.pages.set('a', ['no command has written this']); // as a mistake of the machine would
+      one.cell.state.pages.set('a', ['no command has written this']); // simulates a bug in the state machine
       await new Promise((resolve) => one.cell.write(0, { do: 'write', page: 'a', line: '1' }, resolve));
       const two = await open(name);
       expect(two.cell.state.pages.get('a')).toEqual(['1']);
-      await until('the first is right again', () => one.cell.isServing && one.cell.state.pages.get('a')?.length === 1);
+      await until(
+        'the first gateway to recover',
+        () => one.cell.isServing && one.cell.state.pages.get('a')?.length === 1,
+      );
       expect(reported).toContain('StateDiverged');
       await Promise.all([one.close(), two.close()]);
     });

@@ -1,4 +1,6 @@
-/** The contract of the cluster's store, on both engines and in the simulated world: what is listed, noted, removed and overridden. */
+/**
+ * The cluster store's contract, on both engines and in the simulator: listing, log annotations, removal and overrides.
+ */
 import { randomBytes } from 'node:crypto';
 import { GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, describe, expect, test } from 'vitest';
@@ -50,7 +52,7 @@ const entryOf = async ({ store }: Stores, id: string): Promise<Entry | undefined
   (await store.list()).entries.find((entry) => entry.id === id);
 
 function contract(fresh: () => Stores): void {
-  test('lists the members, as they say and as operators have set', async () => {
+  test("lists the members with their own details and operators' overrides", async () => {
     const stores = fresh();
     const { store } = stores;
     expect(await store.list()).toEqual({ entries: [], overrides: new Map(), malformed: [] });
@@ -73,20 +75,20 @@ function contract(fresh: () => Stores): void {
     expect((await store.list('b#1')).entries.map(({ id }) => id)).toEqual(['b#1']);
     await store.override('b#1', { status: 'draining', setAt: 8 });
     expect((await entryOf(stores, 'b#1'))?.member?.status).toBe('draining');
-    expect((await overrides())[0]).toEqual({ id: 'b#1', status: 'draining', setAt: 8 }); // the old reason has gone
+    expect((await overrides())[0]).toEqual({ id: 'b#1', status: 'draining', setAt: 8 }); // the old reason is cleared
     await store.override('b#1', undefined);
     await store.override('b#1', undefined);
     expect((await entryOf(stores, 'b#1'))?.member?.status).toBe('up');
   });
 
-  test('the secret of the peers is that of the first to ask, and no member', async () => {
+  test("the first caller sets the peers' secret, which is not listed as a member", async () => {
     const { store } = fresh();
     expect(await store.secret('the first one drawn')).toBe('the first one drawn');
     expect(await store.secret('a later one that is not used')).toBe('the first one drawn');
     expect((await store.list()).entries).toEqual([]);
   });
 
-  test('notes what the log says: an older note never replaces a newer one, and none makes an item', async () => {
+  test('annotates members with their log state: an older annotation never replaces a newer one, and none creates an item', async () => {
     const stores = fresh();
     const { store } = stores;
     await joined(stores, 'a');
@@ -101,7 +103,7 @@ function contract(fresh: () => Stores): void {
     expect((await store.list()).entries).toHaveLength(1);
   });
 
-  test('a heartbeat keeps the note, and a note disturbs no heartbeat', async () => {
+  test('heartbeats and annotations do not interfere', async () => {
     const stores = fresh();
     await joined(stores, 'a');
     const before = await entryOf(stores, 'a');
@@ -111,16 +113,16 @@ function contract(fresh: () => Stores): void {
     expect((await entryOf(stores, 'a'))?.logged?.slot).toBe(1);
   });
 
-  test('removes a member that has left once the log says so, or if the log never had it; and nothing that has changed since', async () => {
+  test('removes a departed member once the log records its departure or never had it, unless it has changed since', async () => {
     const stores = fresh();
     const { store } = stores;
     await joined(stores, 'a', 'b');
-    await store.remove((await entryOf(stores, 'a'))!); // it is there
+    await store.remove((await entryOf(stores, 'a'))!); // it is still live
     await leaseOf(stores, 'a').resign();
     await leaseOf(stores, 'b').resign();
     const seen = (await entryOf(stores, 'a'))!;
     await store.note(1, { what: 'joined', member: memberOf('a') });
-    await store.remove(seen); // it was noted since
+    await store.remove(seen); // it was annotated since
     await store.remove((await entryOf(stores, 'a'))!); // the log has it as joined
     expect((await store.list()).entries).toHaveLength(2);
     await store.note(2, { what: 'left', member: memberOf('a') });
@@ -130,7 +132,7 @@ function contract(fresh: () => Stores): void {
   });
 }
 
-describe('in the simulated world', () => {
+describe('in the simulator', () => {
   contract(() => new ClusterWorld(1).stores());
 });
 
@@ -175,11 +177,11 @@ onEachEngine('the store of a cluster', (endpoint) => {
     ['logged.slot', { N: '0' }],
     ['logged.details.status', { N: '7' }],
   ])(
-    'a member whose `%s` is spoilt (%o) is reported and left as it is, and the others are listed',
+    'a member whose `%s` is corrupt (%o) is reported and left unchanged, and the others are listed',
     async (path, value) => {
       const { store } = fresh();
       await joined(stores, 'a', 'b');
-      const hasLeft = !path.startsWith('value'); // then it may be removed, but for what is spoilt
+      const hasLeft = !path.startsWith('value'); // removable, except for the corruption
       if (hasLeft) await leaseOf(stores, 'a').resign();
       await store.note(1, { what: 'left', member: memberOf('a') });
       const seen = (await entryOf(stores, 'a'))!;
@@ -191,12 +193,12 @@ onEachEngine('the store of a cluster', (endpoint) => {
         expect.objectContaining({ message: expect.stringContaining('member "a" of cluster') }),
       ]);
       await store.remove(seen);
-      if (hasLeft) await store.note(9, { what: 'left', member: memberOf('a') }); // no condition can see what a value holds
+      if (hasLeft) await store.note(9, { what: 'left', member: memberOf('a') }); // a condition cannot inspect a value's content
       expect(await itemAt(seen.place.sk)).toEqual(item);
     },
   );
 
-  test('a spoilt secret of the peers is reported, and not shown', async () => {
+  test('a corrupt secret is reported without being revealed', async () => {
     const { store } = fresh();
     await store.secret('a secret of the peers');
     await spoil('peers', 'secret', { S: 'too short' });
@@ -205,7 +207,7 @@ onEachEngine('the store of a cluster', (endpoint) => {
     expect(JSON.stringify([error, String(error)])).not.toContain('too short');
   });
 
-  test('an override that is spoilt is reported, and hides no member', async () => {
+  test('a corrupt override is reported, and hides no member', async () => {
     const { store } = fresh();
     await joined(stores, 'a');
     await store.override('a', { status: 'down' });

@@ -1,4 +1,4 @@
-/** The contract of the store (protocol, section 3) on both engines: what each write compares, sets and takes away. */
+/** The lease store's contract on both engines: the condition and the effect of each write. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { electionPlace, memberPlace, type Place } from '../../../lib/lease/key.js';
@@ -42,7 +42,7 @@ const contract =
     const hasFence = placeOf('any').fenceSk !== undefined;
 
     describe('create', () => {
-      test('writes the first record, and shows it', async () => {
+      test('writes and returns the first record', async () => {
         const store = fresh();
         expect(await store.read()).toBeUndefined();
         const declare = { ...DECLARED, value: { at: 'http://a', parts: [1, null, true] } };
@@ -54,7 +54,7 @@ const contract =
         expect((await stage.item())?.format).toEqual({ N: '1' });
       });
 
-      test('is refused by any record, held or vacant, and shows that', async () => {
+      test('is rejected by any existing record, held or released, and returns it', async () => {
         const store = fresh();
         const create = () => store.create({ office: officeOf('b', 9), declare: DECLARED, at: AT });
         const vacancy = await stage.resigned();
@@ -75,7 +75,7 @@ const contract =
     };
 
     describe('acquire', () => {
-      test('from a free vacancy: takes what was reserved, and keeps how the last term ended', async () => {
+      test('of a released lease: clears the reservation, and keeps the reason that the last term ended', async () => {
         fresh();
         const vacancy = await stage.resigned('b');
         const { applied, record } = await takeOver('b', vacancy);
@@ -95,7 +95,7 @@ const contract =
         });
       });
 
-      test('of an expired version: says so, and drops challenger and value', async () => {
+      test('of an expired version: records the expiry, and drops challenger and value', async () => {
         fresh();
         const held = await stage.held({ value: 'mine' });
         await stage.store.challenge({ term: 1, holder: 'a', challenger: challengerOf('c') });
@@ -115,7 +115,7 @@ const contract =
         });
       });
 
-      test('of a revoked term: drops the proof of death', async () => {
+      test('of a revoked term: drops the dead flag', async () => {
         fresh();
         const vacancy = await stage.revoked(true);
         expect(vacancy.dead).toBe(true);
@@ -133,14 +133,14 @@ const contract =
         expect((await takeOver('b', record)).applied).toBe(true);
       });
 
-      test('never makes a record: without one, nothing is shown', async () => {
+      test('never creates a record', async () => {
         const seen: LeaseRecord = { ...a, beat: 0, ...DECLARED, acquiredAt: AT, renewedAt: AT };
         const store = fresh();
         expect(await takeOver('b', seen)).toEqual({ applied: false, record: undefined });
         expect(await store.read()).toBeUndefined();
       });
 
-      test('may leap over terms, to pass a fence that survived', async () => {
+      test('may skip terms, to get past a surviving fence', async () => {
         const store = fresh();
         const seen = await stage.resigned();
         const { record } = await store.acquire({ seen, office: officeOf('b', 40), declare: DECLARED, at: AT });
@@ -149,7 +149,7 @@ const contract =
     });
 
     describe('renew and proclaim', () => {
-      test('raise the beat to what the holder says, and end the transition', async () => {
+      test("set the beat to the holder's value, and clear the transition", async () => {
         const store = fresh();
         const held = await stage.held({ value: 'v' });
         const { transition: _, ...rest } = held;
@@ -161,11 +161,11 @@ const contract =
       test.each([
         ['a lower beat', { office: a, beat: 4 }],
         ['the same beat', { office: a, beat: 5 }],
-        ['another attempt', { office: { ...a, attempt: 'other' }, beat: 6 }],
+        ['another owner token', { office: { ...a, attempt: 'other' }, beat: 6 }],
         ['another holder', { office: { ...a, holder: 'b' }, beat: 6 }],
         ['an earlier term', { office: { ...a, term: 0 }, beat: 6 }],
         ['a later term', { office: { ...a, term: 2 }, beat: 6 }],
-      ])('are refused with %s', async (_, write) => {
+      ])('are rejected with %s', async (_, write) => {
         const store = fresh();
         await stage.held();
         const { record } = await store.renew({ ...by(a), beat: 5, at: AT });
@@ -177,7 +177,7 @@ const contract =
         expect(await store.read()).toEqual(record);
       });
 
-      test('proclaim a value, another, and none', async () => {
+      test('set, replace and clear a value', async () => {
         const store = fresh();
         await stage.held({ value: 'first' });
         const say = async (beat: number, value: unknown) =>
@@ -187,7 +187,7 @@ const contract =
         expect(await say(3, undefined)).not.toHaveProperty('value');
       });
 
-      test('declare again after a hand-over, and keep the challenger', async () => {
+      test('replace the settings after a hand-over, and keep the challenger', async () => {
         const store = fresh();
         await stage.challenged();
         await store.handOver({ ...by(a), challenger: challengerOf('c'), at: AT });
@@ -198,7 +198,7 @@ const contract =
         expect(record).toMatchObject({ ...office, beat: 1, ...declare, challenger: challengerOf('d', 20) });
       });
 
-      test('need no mark of an office that was handed over, until it has been renewed', async () => {
+      test('need no nonce for a lease that was handed over, until it has been renewed', async () => {
         const store = fresh();
         await stage.challenged();
         const office = officeOf('c', 2, 'challenge-c');
@@ -225,7 +225,7 @@ const contract =
         });
       });
 
-      test('says that the term has expired, where no heartbeat had landed', async () => {
+      test('records an expiry if no heartbeat had succeeded', async () => {
         const store = fresh();
         await stage.held();
         const { record } = await store.resign({ ...by(a), beat: 3, at: AT + 1, expired: true });
@@ -235,10 +235,10 @@ const contract =
 
       test.each([
         ['an old beat', { office: a, beat: 1 }],
-        ['another attempt', { office: { ...a, attempt: 'other' }, beat: 2 }],
+        ['another owner token', { office: { ...a, attempt: 'other' }, beat: 2 }],
         ['another term', { office: { ...a, term: 2 }, beat: 2 }],
-        ['the name of another', { office: { ...a, holder: 'b' }, beat: 2 }],
-      ])('is refused with %s', async (_, write) => {
+        ["another candidate's id", { office: { ...a, holder: 'b' }, beat: 2 }],
+      ])('is rejected with %s', async (_, write) => {
         const store = fresh();
         await stage.held();
         const { record } = await store.renew({ ...by(a), beat: 1, at: AT });
@@ -247,7 +247,7 @@ const contract =
     });
 
     describe('hand over', () => {
-      test('puts the challenger in office in one write: its attempt, the next term, no value', async () => {
+      test('makes the challenger the leader in one write: its owner token, the next term, no value', async () => {
         const store = fresh();
         await stage.held({ value: 'v' });
         const { record: challenged } = await store.challenge({ term: 1, holder: 'a', challenger: challengerOf('c') });
@@ -268,7 +268,7 @@ const contract =
         });
       });
 
-      test('is refused without that challenger, with another, and under another attempt', async () => {
+      test('is rejected without a challenger, with another challenger, and with another owner token', async () => {
         const store = fresh();
         const held = await stage.held();
         const write = { ...by(a), challenger: challengerOf('c'), at: AT };
@@ -281,7 +281,7 @@ const contract =
     });
 
     describe('expire', () => {
-      test('vacates the version that was seen, once', async () => {
+      test('releases the observed version, once', async () => {
         const store = fresh();
         const seen = await stage.challenged();
         const { holder: _, challenger: __, ...rest } = seen;
@@ -292,7 +292,7 @@ const contract =
         expect(await store.expire({ seen: record, at: AT + 4 })).toEqual({ applied: false, record });
       });
 
-      test('is refused once the holder has renewed', async () => {
+      test('is rejected once the holder has renewed', async () => {
         const store = fresh();
         const seen = await stage.held();
         const { record } = await store.renew({ ...by(a), beat: 1, at: AT });
@@ -312,7 +312,7 @@ const contract =
         });
       });
 
-      test('takes effect while the holder keeps renewing, and the beat only rises', async () => {
+      test('takes effect while the holder keeps renewing, and the beat only increases', async () => {
         const store = fresh();
         const seen = await stage.held();
         await store.renew({ ...by(a), beat: 41, at: AT });
@@ -322,7 +322,7 @@ const contract =
         expect(await store.renew({ ...by(a), beat: 43, at: AT })).toEqual({ applied: false, record });
       });
 
-      test('is refused for another term, and for another holder', async () => {
+      test('is rejected for another term or holder', async () => {
         const store = fresh();
         const seen = await stage.held();
         for (const other of [{ term: 2 }, { holder: 'b' }]) {
@@ -331,7 +331,7 @@ const contract =
         }
       });
 
-      test('takes a proof that comes later, under the version of the vacancy', async () => {
+      test('can mark the holder as dead later, conditional on the revoked version', async () => {
         const store = fresh();
         const seen = await stage.revoked();
         expect(seen).not.toHaveProperty('dead');
@@ -341,7 +341,7 @@ const contract =
         expect(await store.revoke({ seen, dead: true, at: AT })).toEqual({ applied: false, record });
       });
 
-      test('never proves a death without a proof, and frees no vacancy of another kind', async () => {
+      test('sets the dead flag only on request, and only on a revoked lease', async () => {
         const store = fresh();
         const revoked = await stage.revoked();
         expect((await store.revoke({ seen: revoked, dead: false, at: AT })).record).not.toHaveProperty('dead');
@@ -353,7 +353,7 @@ const contract =
     });
 
     describe('bury', () => {
-      test('vacates at once, whatever the beat', async () => {
+      test('releases immediately, whatever the beat', async () => {
         const store = fresh();
         const { holder: _, challenger: __, ...rest } = await stage.challenged();
         const vacancy = { beat: 1, vacatedAt: AT, reason: 'crashed', dead: true, previous: 'a', transition: 'revoked' };
@@ -364,9 +364,9 @@ const contract =
       test.each([
         ['another term', { ...by(a), office: { ...a, term: 2 } }],
         ['another holder', { ...by(a), office: { ...a, holder: 'b' } }],
-        ['another attempt', { ...by(a), office: { ...a, attempt: 'b-1' } }],
-        ['a mark that is not its own', { ...by(a), marks: { known: ['of a copy'], next: 'x' } }],
-      ])('is refused for %s', async (_, write) => {
+        ['another owner token', { ...by(a), office: { ...a, attempt: 'b-1' } }],
+        ['a foreign nonce', { ...by(a), marks: { known: ['of a copy'], next: 'x' } }],
+      ])('is rejected for %s', async (_, write) => {
         const store = fresh();
         const seen = await stage.held();
         expect(await store.bury({ ...write, at: AT })).toEqual({ applied: false, record: seen });
@@ -374,7 +374,7 @@ const contract =
     });
 
     describe('challenge', () => {
-      test('is set beside the version, by rank', async () => {
+      test('is stored by rank, without changing the version', async () => {
         const store = fresh();
         const held = await stage.held();
         const challenge = (id: string, rank: number) =>
@@ -389,7 +389,7 @@ const contract =
         });
       });
 
-      test('is refused for another term or holder, and at a vacancy', async () => {
+      test('is rejected for another term or holder, and when there is no leader', async () => {
         const store = fresh();
         const held = await stage.held();
         const challenger = challengerOf('c');
@@ -401,7 +401,7 @@ const contract =
     });
 
     if (hasFence) {
-      test('the fence rises, and never falls or changes hands within a term', async () => {
+      test("the fence's term never decreases, and its owner never changes within a term", async () => {
         const store = fresh();
         expect(await store.readFence()).toBeUndefined();
         const at = (term: number, attempt: string, mark = `${attempt}-mark`) => ({ term, attempt, mark });
@@ -410,10 +410,10 @@ const contract =
         expect(await store.raise(at(8, 'y'))).toEqual({ applied: false, record: at(9, 'x') });
         expect(await store.raise(at(10, 'y'))).toEqual({ applied: true, record: at(10, 'y') });
         expect(await store.readFence()).toEqual(at(10, 'y'));
-        expect(await store.read()).toBeUndefined(); // it is an item of its own
+        expect(await store.read()).toBeUndefined(); // the fence is a separate item
       });
     } else {
-      test('a lease without a fence has nothing to raise: no item is written', async () => {
+      test('raising the fence of a lease that has none writes no item', async () => {
         const store = fresh();
         for (const term of [9, 8]) {
           const raised = { term, attempt: 'x', mark: 'm' };
@@ -424,7 +424,7 @@ const contract =
       });
     }
 
-    test('a document client does as well as the plain one', async () => {
+    test('a document client behaves like a plain one', async () => {
       const store = fresh(documentClient(table.client) as unknown as DynamoDBClient);
       const held = await stage.held({ value: { list: [1, 'x'] } });
       expect(held.value).toEqual({ list: [1, 'x'] });
@@ -440,10 +440,10 @@ onEachEngine(
   'the contract',
   contract(({ client }) => client),
 );
-onEachEngine('the contract, by the client of the functions', contract(functionClient));
+onEachEngine("the contract, with the Lambda functions' client", contract(functionClient));
 onEachEngine(
-  "the contract in a member's place",
+  "the contract, under a member's key",
   contract(functionClient, (name) => memberPlace('shop', name, '0123456789abcdefghijkl')),
 );
-// Unit tests rely on it to answer as the engines do.
+// Unit tests rely on it to behave like the real engines.
 describe('the contract on the virtual engine', () => contract(({ client }) => client)(new VirtualEngine()));

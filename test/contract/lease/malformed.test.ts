@@ -1,4 +1,7 @@
-/** Items that no version of Tenure wrote: every write meets every one of them, is refused with an error that shows it, and leaves it as it was. */
+/**
+ * Each write is tried on each malformed item. It must fail with an error that shows the item, and leave the item
+ * unchanged.
+ */
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { beforeAll, expect, test } from 'vitest';
@@ -22,7 +25,7 @@ const challenger = (change: Spoil): Spoil => ({
 const only = (parts: Spoil): Item =>
   Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined)) as Item;
 
-/** What was done to a record by hand, and the word by which the error names it. */
+/** Each corruption of a record, and the attribute that the error names. */
 const SPOILED: [string, Spoil, named?: string][] = [
   ['a newer format', { format: N(2) }, 'format 2'],
   ['no format', { format: undefined }],
@@ -39,37 +42,37 @@ const SPOILED: [string, Spoil, named?: string][] = [
   ['a lease of 0', { leaseMs: N(0) }],
   ['a negative lease', { leaseMs: N(-5) }],
   ['no lease', { leaseMs: undefined }],
-  ['a heartbeat period of 0', { renewMs: N(0) }],
-  ['a heartbeat period as list', { renewMs: { L: [N(1)] } }],
+  ['a heartbeat interval of 0', { renewMs: N(0) }],
+  ['a heartbeat interval as a list', { renewMs: { L: [N(1)] } }],
   ['no priority', { priority: undefined }],
   ['a priority as text', { priority: S('high') }],
   ['a holder as number', { holder: N(1) }],
   ['an empty holder', { holder: S('') }],
   ['a holder of 129 bytes', { holder: S('h'.repeat(129)) }],
-  ['no attempt', { attempt: undefined }],
-  ['an empty attempt', { attempt: S('') }],
-  ['an attempt as number', { attempt: N(7) }],
-  ['an empty mark', { mark: S('') }],
-  ['a mark as number', { mark: N(7) }],
-  ['an attempt of 2,000 bytes', { attempt: S('a'.repeat(2_000)) }],
+  ['no owner token', { attempt: undefined }],
+  ['an empty owner token', { attempt: S('') }],
+  ['an owner token as number', { attempt: N(7) }],
+  ['an empty write nonce', { mark: S('') }],
+  ['a write nonce as number', { mark: N(7) }],
+  ['an owner token of 2,000 bytes', { attempt: S('a'.repeat(2_000)) }],
   ['a time as text', { renewedAt: S('today') }],
   ['no time', { acquiredAt: undefined }],
-  ['a vacancy as text', { vacatedAt: S('today') }],
+  ['a release time as text', { vacatedAt: S('today') }],
   ['a reason as number', { reason: N(1) }],
   ['an empty previous', { previous: S('') }],
-  ['a death as text', { dead: S('true') }],
+  ['a dead flag as text', { dead: S('true') }],
   ['a successor as map', { successor: { M: {} } }],
   ['a successor too long', { successor: S('s'.repeat(129)) }],
-  ['a transition as flag', { transition: { BOOL: true } }],
+  ['a transition as boolean', { transition: { BOOL: true } }],
   ['a challenger as text', { challenger: S('c') }],
   ['an empty challenger', { challenger: { M: {} } }],
-  ['a challenger without name', challenger({ id: undefined }), 'challenger.id'],
-  ['a challenger whose name is too long', challenger({ id: S('c'.repeat(129)) }), 'challenger.id'],
-  ['a challenger without attempt', challenger({ attempt: undefined }), 'challenger.attempt'],
-  ['a challenger of no rank', challenger({ rank: S('1') }), 'challenger.rank'],
-  ['a challenger that stands as text', challenger({ stands: S('yes') }), 'challenger.stands'],
-  ['a challenger in favour of nobody', challenger({ to: S('') }), 'challenger.to'],
-  ['a challenger in favour of a number', challenger({ to: N(1) }), 'challenger.to'],
+  ['a challenger without an id', challenger({ id: undefined }), 'challenger.id'],
+  ['a challenger whose id is too long', challenger({ id: S('c'.repeat(129)) }), 'challenger.id'],
+  ['a challenger without an owner token', challenger({ attempt: undefined }), 'challenger.attempt'],
+  ['a challenger with an invalid rank', challenger({ rank: S('1') }), 'challenger.rank'],
+  ['a challenger whose `stands` is text', challenger({ stands: S('yes') }), 'challenger.stands'],
+  ['a challenger whose `to` is empty', challenger({ to: S('') }), 'challenger.to'],
+  ['a challenger whose `to` is a number', challenger({ to: N(1) }), 'challenger.to'],
   ['a challenger with a number for its reason', challenger({ why: N(1) }), 'challenger.why'],
 ];
 
@@ -93,16 +96,16 @@ const seenHeld = parseRecord(electionPlace('x'), HELD);
 const seenVacant = parseRecord(electionPlace('x'), VACANT);
 const office = officeOf('a');
 
-/** Every write, as sent by a process that saw the record before it was spoiled. */
+/** Every write, as sent by a process that read the record before it was corrupted. */
 const WRITES: [string, Item, (store: LeaseStore) => Promise<unknown>][] = [
   ['create', HELD, (store) => store.create({ office, declare: DECLARED, at: AT })],
   [
-    'acquire of a held one',
+    'acquire of a held lease',
     HELD,
     (store) => store.acquire({ seen: seenHeld, office: officeOf('b', 2), declare: DECLARED, at: AT }),
   ],
   [
-    'acquire of a vacancy',
+    'acquire of a released lease',
     VACANT,
     (store) => store.acquire({ seen: seenVacant, office: officeOf('b', 2), declare: DECLARED, at: AT }),
   ],
@@ -118,7 +121,7 @@ const WRITES: [string, Item, (store: LeaseStore) => Promise<unknown>][] = [
   ['expire', HELD, (store) => store.expire({ seen: seenHeld, at: AT })],
   ['revoke', HELD, (store) => store.revoke({ seen: seenHeld, dead: true, at: AT })],
   ['bury', HELD, (store) => store.bury({ ...by(office), at: AT })],
-  ['the proof of death', VACANT, (store) => store.revoke({ seen: seenVacant, dead: true, at: AT })],
+  ['revoke of a dead holder', VACANT, (store) => store.revoke({ seen: seenVacant, dead: true, at: AT })],
   ['withdraw', { ...HELD, ...only(challenger({})) }, (store) => store.withdraw({ attempt: 'challenge-c' })],
   ['challenge', HELD, (store) => store.challenge({ term: 1, holder: 'a', challenger: challengerOf('d', 50) })],
 ];
@@ -131,13 +134,13 @@ onEachEngine('malformed items', (endpoint) => {
     client = functionClient(table);
   });
 
-  test.each(WRITES)('%s: applied to what is well formed', async (name, item, write) => {
+  test.each(WRITES)('%s: applied to a well-formed record', async (name, item, write) => {
     const stage = new Stage(table, client);
     await table.put(stage.name, item);
     expect(await write(stage.store)).toMatchObject({ applied: name !== 'create' });
   });
 
-  test.each(SPOILED)('%s is shown, and no write touches it', async (_, spoil, named = Object.keys(spoil)[0]!) => {
+  test.each(SPOILED)('%s is reported, and no write changes it', async (_, spoil, named = Object.keys(spoil)[0]!) => {
     const code = named === 'format 2' ? 'NewerFormat' : 'MalformedRecord';
     const sounds = new Set(WRITES.map(([, sound]) => sound));
     await Promise.all(
@@ -157,13 +160,13 @@ onEachEngine('malformed items', (endpoint) => {
     );
   });
 
-  // What no condition can check: fractions, however small, and (by the engine) bytes from letters.
+  // Conditions cannot detect fractions, and some engines count characters instead of bytes.
   test.each<Spoil>([
     { leaseMs: N('1500.5') },
     { term: N('1.5') },
     { term: N('1.00000000000000000000000000001') },
     { reason: S('é'.repeat(600)) },
-  ])('is refused when it is read: %o', async (spoil) => {
+  ])('is rejected when read: %o', async (spoil) => {
     const stage = new Stage(table, client);
     await table.put(stage.name, only({ ...HELD, ...spoil }));
     await expect(stage.store.read()).rejects.toMatchObject({ code: 'MalformedRecord' });
@@ -173,16 +176,16 @@ onEachEngine('malformed items', (endpoint) => {
     ['a reason of another version', { reason: S('abdicated') }],
     ['an attribute of another version', { mood: S('fine') }],
     ['a lease of a year', { leaseMs: N(31_536_000_000) }],
-    ['a priority below zero', { priority: N(-3) }],
+    ['a negative priority', { priority: N(-3) }],
     ['a challenge without reason', challenger({ why: undefined })],
-  ])('%s is no reason to stop', async (_, change) => {
+  ])('%s is accepted', async (_, change) => {
     const stage = new Stage(table, client);
     await table.put(stage.name, only({ ...HELD, ...change }));
     expect((await stage.store.renew({ ...by(office), beat: 1, at: AT })).applied).toBe(true);
     expect(await stage.item()).toMatchObject(only(change));
   });
 
-  test('the election goes on once it is mended', async () => {
+  test('the election continues once the record is repaired', async () => {
     const stage = new Stage(table, client);
     const seen = await stage.held();
     await table.set(stage.name, 'leaseMs', S('long'));
@@ -197,9 +200,9 @@ onEachEngine('malformed items', (endpoint) => {
   test.each<[string, Item, string]>([
     ['a term as text', { term: S('3'), attempt: S('x') }, 'term'],
     ['a negative term', { term: N(-3), attempt: S('x') }, 'term'],
-    ['an attempt as number', { term: N(3), attempt: N(4) }, 'attempt'],
-    ['no attempt', { term: N(3) }, 'attempt'],
-  ])('a fence with %s is shown, and not overwritten', async (_, item, named) => {
+    ['an owner token as number', { term: N(3), attempt: N(4) }, 'attempt'],
+    ['no owner token', { term: N(3) }, 'attempt'],
+  ])('a fence with %s is reported, and not overwritten', async (_, item, named) => {
     const stage = new Stage(table, client);
     await table.put(stage.name, item, 'fence');
     const raised = await stage.store.raise({ term: 9, attempt: 'mine', mark: 'm' }).catch((error) => error);

@@ -1,4 +1,7 @@
-/** Random histories of one record, written by several actors whose knowledge is old: the invariants S3, S4 and S7 hold in each. */
+/**
+ * Random histories of one record, written by actors with stale state. In each, terms increase, the record persists, and
+ * it is linearizable.
+ */
 import fc from 'fast-check';
 import { expect, inject, test } from 'vitest';
 import { compareVersions, type LeaseRecord, versionKey } from '../../../lib/lease/record.js';
@@ -10,7 +13,7 @@ const RUNS = 200;
 /** Another seed: `LEASE_SEED=123 npx vitest run test/contract/lease/properties.test.ts`. */
 const seed = Number(process.env.LEASE_SEED ?? 20_261_101);
 
-/** An actor remembers what it saw last, and the office and beat that it believes to have: any of it may be wrong. */
+/** An actor remembers its last read, and the term and beat that it believes it holds. Any of these may be stale. */
 class Actor {
   seen: LeaseRecord | undefined;
   office: Tenancy | undefined;
@@ -32,7 +35,7 @@ const KINDS = [
 const step = fc.record({ actor: fc.nat(2), kind: fc.constantFrom(...KINDS), number: fc.nat(3) });
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
-/** Does a step on what the actor believes; undefined if it has seen nothing yet. */
+/** Performs a step based on the actor's state; undefined if it has read nothing yet. */
 async function act(store: LeaseStore, actor: Actor, { kind, number }: Step): Promise<Reply | undefined> {
   const { id, seen, office } = actor;
   const at = AT;
@@ -54,7 +57,7 @@ async function act(store: LeaseStore, actor: Actor, { kind, number }: Step): Pro
       return reply;
     }
     case 'renew':
-    case 'repeat': // a duplicate of an earlier heartbeat that lands late
+    case 'repeat': // a delayed duplicate of an earlier heartbeat
       if (office === undefined) return undefined;
       if (kind === 'renew') actor.beat += 1 + number;
       return store.renew({ ...by(office), beat: Math.max(0, actor.beat - (kind === 'repeat' ? number : 0)), at });
@@ -80,24 +83,24 @@ async function act(store: LeaseStore, actor: Actor, { kind, number }: Step): Pro
   }
 }
 
-/** What may follow what, by any writer. */
+/** Checks that a transition of the record is legal. */
 function check(before: LeaseRecord | undefined, kind: Step['kind'], reply: Reply, attempts: Map<number, string>): void {
   const { applied, record } = reply;
   if (!applied) {
-    expect(record, 'a refusal shows the record as it stands, and changes nothing (S7)').toEqual(before);
+    expect(record, 'a rejected write returns the current record, and changes nothing (S7)').toEqual(before);
     return;
   }
   expect(record, 'the record never disappears (S4)').toBeDefined();
   if (kind === 'challenge' || kind === 'withdraw') {
-    expect(versionKey(record), 'a challenge, or its end, leaves the version alone').toBe(versionKey(before));
+    expect(versionKey(record), 'a challenge or its withdrawal does not change the version').toBe(versionKey(before));
     return;
   }
-  if (before !== undefined) expect(compareVersions(record!, before), 'versions rise (S4, S7)').toBeGreaterThan(0);
+  if (before !== undefined) expect(compareVersions(record!, before), 'versions increase (S4, S7)').toBeGreaterThan(0);
   if (before?.attempt !== record!.attempt && before !== undefined) {
-    expect(record!.term, 'a new attempt means a later term (S3)').toBeGreaterThan(before.term);
+    expect(record!.term, 'a new owner token means a later term (S3)').toBeGreaterThan(before.term);
   }
   const known = attempts.get(record!.term) ?? record!.attempt;
-  expect(record!.attempt, 'one attempt for one term, for ever (S3)').toBe(known);
+  expect(record!.attempt, 'a term has exactly one owner token (S3)').toBe(known);
   attempts.set(record!.term, known);
 }
 
@@ -112,21 +115,21 @@ test(`${RUNS} random histories`, async () => {
       const actors = [0, 1, 2].map((n) => new Actor(`actor-${n}`));
       const attempts = new Map<number, string>();
       let record: LeaseRecord | undefined;
-      // Somebody leads at first, and everybody has seen it: else most of a history would be refused for want of a record.
+      // Start with a leader that all actors have seen, or most writes would fail for lack of a record.
       for (const one of [{ actor: 0, kind: 'create', number: 0 }, ...steps] as Step[]) {
         const actor = actors[one.actor]!;
         const reply = await act(stage.store, actor, one);
         if (reply === undefined) continue;
         check(record, one.kind, reply, attempts);
         record = reply.record;
-        actor.seen = record; // every reply is a sighting
+        actor.seen = record; // every response is an observation
         if (reply.applied) done.set(one.kind, (done.get(one.kind) ?? 0) + 1);
       }
       expect(await stage.store.read()).toEqual(record);
     }),
     { numRuns: RUNS, seed, verbose: 1 }, // a failure prints seed, path and the shortest history
   );
-  // A history in which a kind of write is never applied would prove nothing of it.
+  // A kind of write that is never applied would be untested.
   expect([...done.keys()].sort()).toEqual(
     [...new Set(KINDS)].filter((kind) => kind !== 'look' && kind !== 'repeat').sort(),
   );

@@ -1,4 +1,7 @@
-/** What is sent, and what it costs: single conditional updates only, under 1 KB, within DynamoDB's own limits; and what failures become. */
+/**
+ * The store's requests are single conditional updates, under 1 KB and within DynamoDB's limits; and how their failures
+ * are reported.
+ */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { type Item, itemBytes } from '../../../lib/dynamo/item.js';
 import { MAX_RECORD_BYTES } from '../../../lib/lease/record.js';
@@ -11,7 +14,7 @@ interface Sent {
   readonly input: Record<string, unknown>;
 }
 
-/** A whole life of a record, each write of it once. */
+/** A record's life cycle, with each kind of write. */
 const LIFE: [string, (store: LeaseStore) => Promise<unknown>][] = [
   ['create', (store) => store.create({ office: officeOf('a'), declare: { ...DECLARED, value: 1 }, at: AT })],
   ['raise', (store) => store.raise({ term: 1, attempt: 'a-1', mark: 'm' })],
@@ -41,10 +44,10 @@ const LIFE: [string, (store: LeaseStore) => Promise<unknown>][] = [
       store.acquire({ seen: (await store.read())!, office: officeOf('b', 5), declare: DECLARED, at: AT }),
   ],
   ['resign', (store) => store.resign({ ...by(officeOf('b', 5)), beat: 1, at: AT })],
-  ['a look at both', async (store) => [await store.read(), await store.readFence()]],
+  ['read record and fence', async (store) => [await store.read(), await store.readFence()]],
 ];
 
-test('only reads and conditional updates of one item leave the store, each telling all it can', async () => {
+test('the store sends only reads and conditional updates of one item, and updates always return the item', async () => {
   const table = await freshTable();
   const client = table.clientAt(table.endpoint);
   const sent: Sent[] = [];
@@ -73,9 +76,9 @@ test('only reads and conditional updates of one item leave the store, each telli
     });
     const { ConditionExpression: condition, UpdateExpression: update } = input as Record<string, string>;
     expect(condition).not.toBe('');
-    expect(condition).not.toMatch(/acquiredAt [<>=]|renewedAt [<>=]|vacatedAt [<>=]/); // no decision reads a wall clock
-    expect(condition!.length, 'DynamoDB takes 4 KB').toBeLessThan(3_500);
-    expect(condition!.match(/AND|OR|BETWEEN|size|attribute_\w+|[<>=]/g)!.length, 'DynamoDB takes 300').toBeLessThan(
+    expect(condition).not.toMatch(/acquiredAt [<>=]|renewedAt [<>=]|vacatedAt [<>=]/); // no condition depends on a wall clock
+    expect(condition!.length, 'DynamoDB allows 4 KB').toBeLessThan(3_500);
+    expect(condition!.match(/AND|OR|BETWEEN|size|attribute_\w+|[<>=]/g)!.length, 'DynamoDB allows 300').toBeLessThan(
       200,
     );
     expect(update).not.toMatch(/DELETE/);
@@ -95,7 +98,7 @@ onEachEngine('the size of the record', (endpoint) => {
     const [a, b] = ['a', 'b'].map((letter) => 'é'.repeat(63) + letter.repeat(2)) as [string, string];
     const attempt = (letter: string) => letter.repeat(16);
     const declare = { leaseMs: 900_000, renewMs: 299_999, priority: 999_999, value: 'v'.repeat(400) };
-    const at = 8_640_000_000_000_000; // the last moment of a Date
+    const at = 8_640_000_000_000_000; // the maximum of a Date
     const term = 4_503_599_627_370_497;
     const sizes: Record<string, number> = {};
     const weigh = async (write: string, reply: Promise<{ applied: boolean }>) => {
@@ -109,7 +112,7 @@ onEachEngine('the size of the record', (endpoint) => {
     await weigh('renew', store.renew({ ...by(office(a, 0)), beat: beat - 1, at }));
     await store.challenge({ term, holder: a, challenger });
     await weigh('hand over', store.handOver({ ...by(office(a, 0)), challenger, at }));
-    const newcomer = { office: office(b, 1), marks: by(office(a, 0)).marks }; // it knows the mark that it was handed
+    const newcomer = { office: office(b, 1), marks: by(office(a, 0)).marks }; // it knows the nonce of the hand-over
     await weigh('declare', store.renew({ ...newcomer, beat: 1, at, declare }));
     await weigh('proclaim', store.renew({ ...newcomer, beat, at, proclaim: { value: 'w'.repeat(400) } }));
     await weigh('take over', store.acquire({ seen: (await store.read())!, office: office(a, 2), declare, at }));
@@ -122,12 +125,12 @@ onEachEngine('the size of the record', (endpoint) => {
     );
     await weigh('revoke', store.revoke({ seen: (await store.read())!, dead: true, at }));
     expect(Math.max(...Object.values(sizes)), JSON.stringify(sizes)).toBeLessThan(MAX_RECORD_BYTES);
-    expect(Math.max(...Object.values(sizes)), JSON.stringify(sizes)).toBeGreaterThan(850); // they were large indeed
+    expect(Math.max(...Object.values(sizes)), JSON.stringify(sizes)).toBeGreaterThan(850); // the records were close to the limit
   });
 });
 
 describe('failures', () => {
-  test('a table that is not there is reported as such, by reads and writes', async () => {
+  test('a missing table is reported by reads and writes', async () => {
     const stage = new Stage({ ...(await freshTable()), tableName: 'nowhere' });
     for (const attempt of [() => stage.store.read(), () => stage.held(), () => stage.store.readFence()]) {
       await expect(attempt()).rejects.toMatchObject({
@@ -137,7 +140,7 @@ describe('failures', () => {
     }
   });
 
-  test('an answer that does not come leaves the outcome unknown', async () => {
+  test('a lost response leaves the outcome unknown', async () => {
     const table = await freshTable();
     const nobody = table.clientAt('http://127.0.0.1:1', { maxAttempts: 1 });
     const stage = new Stage(table, nobody);
@@ -149,7 +152,7 @@ describe('failures', () => {
     nobody.destroy();
   });
 
-  test('a call that is given up is given up at once', async () => {
+  test('an aborted call rejects immediately', async () => {
     const stage = new Stage(await freshTable());
     const signal = AbortSignal.abort();
     await expect(stage.store.read({ signal })).rejects.toMatchObject({ code: 'RequestFailed' });
@@ -161,7 +164,7 @@ describe('failures', () => {
   });
 
   test.each([
-    ['a text', '"a text"'],
+    ['a string', '"a text"'],
     [new Error('boom'), 'boom'],
   ])('a client that throws %s is quoted', async (thrown, quoted) => {
     const client = { send: () => Promise.reject(thrown) } as never;

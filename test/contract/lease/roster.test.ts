@@ -1,4 +1,7 @@
-/** The roster's items on both engines: numbers are drawn once, signs of life rise, and only what is gone is removed. */
+/**
+ * The roster on both engines: sequence numbers are unique, heartbeats increase, and only departed candidates are
+ * removed.
+ */
 import { randomBytes } from 'node:crypto';
 import { type DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, expect, test } from 'vitest';
@@ -23,42 +26,42 @@ const roster = (clientOf: (table: TestTable) => DynamoDBClient) => (endpoint: st
     store: new DynamoRosterStore(client, table.tableName, name),
   });
 
-  test('numbers are drawn in order, each once', async () => {
+  test('sequence numbers are unique and increasing', async () => {
     const { store } = fresh();
     expect(await store.draw()).toBe(1);
     const drawn = await Promise.all(Array.from({ length: 10 }, () => store.draw()));
     expect(drawn.sort((x, y) => x - y)).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
   });
 
-  test('what is kept is listed, as it was, and for its own election alone', async () => {
+  test('stored entries are listed unchanged, and only for their own election', async () => {
     const { store } = fresh();
     const other = fresh();
     const values = [undefined, 'text', { address: ['10.0.0.7', 8080, null, true] }];
     const members = values.map((value, n) => member(`m${n}`, { seq: n, priority: 2 - n, ...(value && { value }) }));
     for (const one of members) await store.keep(one);
     await other.store.keep(member('stranger'));
-    await store.draw(); // its item is not a member's
+    await store.draw(); // the counter's item is not a member
     expect(await store.list()).toEqual({ members, malformed: [] });
   });
 
-  test('a later sign of life replaces the one before, and takes a value back', async () => {
+  test('a later heartbeat replaces the previous one, and can clear the value', async () => {
     const { store } = fresh();
     await store.keep(member('a', { value: 'x' }));
     await store.keep(member('a', { beat: 2, aliveAt: 9 }));
     expect((await store.list()).members).toEqual([member('a', { beat: 2, aliveAt: 9 })]);
   });
 
-  test('more than fit into one answer of a query are listed all', async () => {
+  test('a roster of more than one page is listed in full', async () => {
     const { store } = fresh();
     const value = 'x'.repeat(390);
-    // Ten pages would take minutes to write; two are enough to see the second.
+    // Two pages are enough to test paging; ten would take minutes to write.
     const large = Array.from({ length: 75 }, (_, n) => member(`${n}`.padStart(3, '0'), { value: value.repeat(40) }));
     await Promise.all(large.map((one) => store.keep(one)));
     expect((await store.list()).members.map(({ id }) => id)).toEqual(large.map(({ id }) => id));
   });
 
-  // Caught: a leader that strikes off a silent candidate just when it speaks again.
-  test('a candidate that has given another sign of life is not struck off', async () => {
+  // Regression: the leader removed an unresponsive candidate just as it recovered.
+  test('a candidate that has sent another heartbeat is not removed', async () => {
     const { store } = fresh();
     await store.keep(member('a', { beat: 2 }));
     await store.remove(member('a', { beat: 1 }));
@@ -68,8 +71,8 @@ const roster = (clientOf: (table: TestTable) => DynamoDBClient) => (endpoint: st
     expect((await store.list()).members).toEqual([]);
   });
 
-  // Caught: a process that ends takes its successor under the same id off the roster.
-  test('a candidate that leaves does not remove another that came under the same id', async () => {
+  // Regression: an exiting process removed its replacement, which had the same id.
+  test('a candidate that leaves does not remove a newer one with the same id', async () => {
     const { store } = fresh();
     await store.keep(member('a', { seq: 8, beat: 4 }));
     await store.remove(member('a', { seq: 7, beat: 4 }), { left: true });
@@ -78,7 +81,7 @@ const roster = (clientOf: (table: TestTable) => DynamoDBClient) => (endpoint: st
     expect((await store.list()).members).toEqual([]);
   });
 
-  test('an item that is not a member is reported, and the others are listed', async () => {
+  test('a malformed entry is reported, and the others are listed', async () => {
     const { name, store } = fresh();
     await store.keep(member('b'));
     const key = { pk: { S: rosterKey(name) }, sk: { S: 'candidate#a' } };
@@ -90,14 +93,14 @@ const roster = (clientOf: (table: TestTable) => DynamoDBClient) => (endpoint: st
     expect(malformed[0]?.message).toContain('"priority", "seniority", "ring"');
   });
 
-  test("a document client's values are not translated twice", async () => {
+  test("a document client's values are not marshalled twice", async () => {
     const { name } = fresh();
     const store = new DynamoRosterStore(documentClient(table.client) as never, table.tableName, name);
     await store.keep(member('a', { value: { n: 1 } }));
     expect((await store.list()).members).toEqual([member('a', { value: { n: 1 } })]);
   });
 
-  test('a table that is not there, or an engine that does not answer, is a Tenure error', async () => {
+  test('a missing table or an unreachable engine is a TenureError', async () => {
     const { name } = fresh();
     const lost = new DynamoRosterStore(table.client, 'no-such-table', name);
     for (const call of [
@@ -118,4 +121,4 @@ onEachEngine(
   'the roster',
   roster(({ client }) => client),
 );
-onEachEngine('the roster, by the client of the functions', roster(functionClient));
+onEachEngine("the roster, with the Lambda functions' client", roster(functionClient));

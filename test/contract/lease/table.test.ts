@@ -1,4 +1,4 @@
-/** The table for development and tests: made once, left alone afterwards, and refused if its key is another. */
+/** `createTable` is idempotent, and rejects an existing table with a different key. */
 import { randomBytes } from 'node:crypto';
 import {
   CreateTableCommand,
@@ -19,7 +19,7 @@ afterAll(() => client.destroy());
 
 const fresh = () => `table-${randomBytes(6).toString('hex')}`;
 
-test('has the key of the protocol, and a stream of both images', async () => {
+test("has the protocol's key, and a stream of new and old images", async () => {
   const tableName = fresh();
   await createTable({ client, tableName });
   const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
@@ -34,7 +34,7 @@ test('has the key of the protocol, and a stream of both images', async () => {
   });
 });
 
-test('is left as it is when it is there already; a document client does as well', async () => {
+test('is unchanged if it already exists, also with a document client', async () => {
   const tableName = fresh();
   await createTable({ client, tableName });
   await client.send(
@@ -46,13 +46,13 @@ test('is left as it is when it is there already; a document client does as well'
   expect(Item).toMatchObject({ kept: 1 });
 });
 
-test('made by several at a time is one table', async () => {
+test('can be created concurrently', async () => {
   const tableName = fresh();
   await Promise.all(Array.from({ length: 5 }, () => createTable({ client, tableName })));
 });
 
 test.each([
-  ['one part', [['pk', 'S']], 'pk HASH S'],
+  ['one attribute', [['pk', 'S']], 'pk HASH S'],
   [
     'a number',
     [
@@ -69,7 +69,7 @@ test.each([
     ],
     'PK HASH S, SK RANGE S',
   ],
-] as const)('with a key of %s is refused', async (_, key, found) => {
+] as const)('with a key of %s is rejected', async (_, key, found) => {
   const tableName = fresh();
   await client.send(
     new CreateTableCommand({
@@ -85,7 +85,7 @@ test.each([
   });
 });
 
-test('with a stream that shows only keys it is refused, unless no stream is wanted', async () => {
+test('with a keys-only stream is rejected, unless no stream is requested', async () => {
   const tableName = fresh();
   await client.send(
     new CreateTableCommand({
@@ -103,7 +103,7 @@ test('with a stream that shows only keys it is refused, unless no stream is want
   await createTable({ client, tableName, stream: false });
 });
 
-test('any other failure is passed on', async () => {
+test('any other failure is propagated', async () => {
   const refused = Object.assign(new Error('not for you'), { name: 'AccessDeniedException' });
   const closed = { send: () => Promise.reject(refused), config: {} } as unknown as DynamoDBClient;
   await expect(createTable({ client: closed, tableName: 'odd' })).rejects.toBe(refused);
@@ -130,11 +130,11 @@ test.each<[string, unknown, RegExp]>([
     /`tableName` of createTable\(\) must be the name of a table: 3 to 255 letters, .*, but is ""/,
   ],
   [
-    'a value that is not a flag',
+    'a value that is not a boolean',
     { client: standIn, tableName: 'odd', stream: 'yes' },
     /`stream` of createTable\(\) must be true or false/,
   ],
-])('%s: refused before anything is sent', async (_, options, message) => {
+])('%s: rejected before anything is sent', async (_, options, message) => {
   await expect(createTable(options as Parameters<typeof createTable>[0])).rejects.toMatchObject({
     code: 'BadOption',
     message: expect.stringMatching(message),

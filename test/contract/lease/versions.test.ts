@@ -1,4 +1,4 @@
-/** A takeover compares the version of this very record: where one was deleted or restored, its numbers come again. */
+/** A takeover compares the owner token too, because a deleted or restored record repeats its version numbers. */
 import { beforeAll, expect, test } from 'vitest';
 import { AT, DECLARED, officeOf, onEachEngine, Stage } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
@@ -9,8 +9,8 @@ onEachEngine('versions', (endpoint) => {
     table = await freshTable(endpoint);
   });
 
-  // Caught (seed 910318 of the simulator): an acquisition that lands late takes a new record from its healthy leader.
-  test('an acquisition, or an expiry, of an earlier record with the same term and beat is refused', async () => {
+  // Regression: a delayed acquisition took a recreated record from its healthy leader.
+  test('an acquisition or expiry of an earlier record with the same term and beat is rejected', async () => {
     const stage = new Stage(table);
     const seen = { ...(await stage.held()), attempt: 'of a record that was deleted' };
     const record = await stage.store.read();

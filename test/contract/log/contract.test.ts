@@ -1,4 +1,6 @@
-/** The contract of the log, on both engines and in memory: slots are written once, in order, over those of a lap before. */
+/**
+ * The log's contract, on both engines and in memory: slots are written once, in order, over those of the previous lap.
+ */
 import { randomBytes } from 'node:crypto';
 import { PutItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, describe, expect, test } from 'vitest';
@@ -18,7 +20,7 @@ function contract(fresh: () => LogStore): void {
     return log;
   };
 
-  test('is empty, then shows what was written, for a lap', async () => {
+  test('starts empty, and retains each slot for one lap', async () => {
     expect(await fresh().read(1)).toBeUndefined();
     const log = await filled(6);
     for (const n of [3, 4, 5, 6]) expect(await log.read(n)).toEqual(slot(n));
@@ -27,24 +29,24 @@ function contract(fresh: () => LogStore): void {
     expect(await log.read(7)).toEqual(slot(3)); // not yet
   });
 
-  test.each([2, 6])('slot %s is written once: a second writer is refused, and shown what is there', async (n) => {
+  test.each([2, 6])('slot %s is written once: a second writer is rejected and gets the existing slot', async (n) => {
     const log = await filled(n);
     expect(await log.put(slot(n, 'late'))).toEqual({ applied: false, found: slot(n) });
     expect(await log.read(n)).toEqual(slot(n));
   });
 
-  test('a write that lands a lap late, or more, wins nothing', async () => {
+  test('a write that arrives a lap or more late is rejected', async () => {
     const log = await filled(11);
     for (const n of [3, 7]) expect(await log.put(slot(n, 'late'))).toEqual({ applied: false, found: slot(11) });
   });
 
-  test('a slot of the next lap cannot be written before the one of this lap', async () => {
+  test('a slot of the next lap cannot be written before that of the current lap', async () => {
     const log = await filled(2);
     expect(await log.put(slot(7))).toEqual({ applied: false, found: undefined });
     expect(await log.put(slot(10))).toEqual({ applied: false, found: slot(2) });
   });
 
-  test('what follows a slot comes in order, up to the end, and round the ring', async () => {
+  test('a range read returns slots in order, up to the end of the log and across the end of the ring', async () => {
     const log = await filled(6);
     const after = async (from: number, most: number) => {
       const { slots, lapped, isEnd } = await log.readOn(from, most);
@@ -56,12 +58,12 @@ function contract(fresh: () => LogStore): void {
     expect(await after(7, 9)).toEqual({ slots: 0, lapped: false, isEnd: true });
     expect(await after(2, 9)).toEqual({ slots: 0, lapped: true, isEnd: false });
     const round = await after(3, 9);
-    // One read may end with the ring: then there is more.
+    // A read may stop at the end of the ring, and then reports that there is more.
     expect(round).toEqual({ slots: round.isEnd ? 4 : 2, lapped: false, isEnd: round.isEnd });
     expect(await fresh().readOn(1, 9)).toMatchObject({ slots: [], lapped: false });
   });
 
-  test('writers that race make one log without a hole: each slot has one writer, and all see the same', async () => {
+  test('concurrent writers produce one gapless log: each slot has one writer, and all readers agree', async () => {
     const log = fresh();
     const race = async (name: string) => {
       const won: string[] = [];
@@ -111,19 +113,19 @@ onEachEngine('the log', (endpoint) => {
     ['body', { B: Buffer.from('not deflated') }],
     ['format', { N: '2' }, 'NewerFormat'],
   ])(
-    'a slot whose `%s` is %o is refused, and not overwritten in the next lap',
+    'a slot whose `%s` is %o is rejected, and not overwritten in the next lap',
     async (attribute, value, code = 'MalformedRecord') => {
       const log = fresh();
       for (let n = 1; n <= RING; n += 1) await log.put(slot(n));
       await spoil(attribute, value);
       const refusal = expect.objectContaining({ code, message: expect.stringContaining('a test') });
       await expect(log.read(1)).rejects.toEqual(refusal);
-      const isSeenByCondition = !('B' in value); // no condition can unpack a body
+      const isSeenByCondition = !('B' in value); // a condition cannot inspect a compressed body
       if (isSeenByCondition) await expect(log.put(slot(RING + 1))).rejects.toEqual(refusal);
     },
   );
 
-  test('a foreign item in the place of a first slot is left alone', async () => {
+  test("a foreign item at a first slot's position is not overwritten", async () => {
     const log = fresh();
     const Item = { pk: { S: pk }, sk: { S: 'slot#00000' }, mine: { BOOL: true } };
     await table.client.send(new PutItemCommand({ TableName: table.tableName, Item }));
@@ -131,7 +133,7 @@ onEachEngine('the log', (endpoint) => {
     await expect(log.read(1)).rejects.toMatchObject({ details: { item: { pk } } });
   });
 
-  test('refuses a body that is too large for a slot', async () => {
+  test('rejects a body that is too large for a slot', async () => {
     const body = randomBytes(300_000).toString('base64');
     await expect(fresh().put({ slot: 1, by: 'w', body })).rejects.toMatchObject({ code: 'RecordTooLarge' });
   });

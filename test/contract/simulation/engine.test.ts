@@ -1,4 +1,6 @@
-/** The simulated table against real engines: what the simulation finds is worth as much as this finds no difference. */
+/**
+ * A differential test of the simulated table against real engines. The simulator's results depend on their agreeing.
+ */
 import { expect, test } from 'vitest';
 import { functionClient, onEachEngine } from '../../support/lease.js';
 import { differences } from '../../support/simulation/election/engine.js';

@@ -1,6 +1,6 @@
 /**
- * The contract of tasks and plans, on both engines and on the table of the simulated worlds: what is written lands once, and nothing
- * that lands late undoes it.
+ * The contract of the task and plan stores, on both engines and on the simulated table: each write takes effect once,
+ * and no delayed write undoes it.
  */
 import { randomBytes } from 'node:crypto';
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
@@ -57,7 +57,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     tasks = new DynamoTaskStore(given().client, scope());
   });
 
-  test('a task with more claims than expected is not claimed, and the refusal shows them', async () => {
+  test('a task with more claims than expected is not claimed, and the response has their count', async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 1);
     const write = { due: submission('a').due, token: 2, attempt: 'next', worker: 'w.2' };
@@ -65,7 +65,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect(await tasks.claim('a', { ...write, maxClaims: 1 })).toMatchObject({ applied: true, task: { claims: 2 } });
   });
 
-  test('a key is submitted once, and its writer knows its own task again', async () => {
+  test('a key is submitted once, and a retry recognises its own task', async () => {
     const first = await tasks.submit('a', submission('a'));
     expect(first).toMatchObject({ applied: true, task: { key: 'a', state: 'open', token: 0, claims: 0, tries: 0 } });
     const again = await tasks.submit('a', { ...submission('a'), by: 'another', payload: '2' });
@@ -85,7 +85,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       return next === 'again' ? first() : next && readDue(next.due).key;
     }
 
-    test('shows its first open task alone, leaves the index when it is empty, and comes back', async () => {
+    test('indexes only its first open task, leaves the index when empty, and returns with the next task', async () => {
       for (const key of ['z', 'g', 'a']) expect(await append(key)).toBe(true);
       expect([await append('z'), await append('z', 'another')]).toEqual([true, false]);
       await tasks.cancel('g', EXPIRES);
@@ -101,7 +101,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       await until('b alone', async () => (await shown()) === 'g b');
     });
 
-    test('has each task of submitters that race, once', async () => {
+    test('contains each task of concurrent submitters exactly once', async () => {
       const keys = [...'abcde'];
       await Promise.all([...keys, ...keys].map((key) => append(key)));
       const found: string[] = [];
@@ -112,13 +112,13 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       expect(found.sort()).toEqual(keys);
     });
 
-    test('passes a task that is gone', async () => {
+    test('skips a deleted task', async () => {
       for (const key of 'ab') await append(key);
       await spoil({ ...taskKey(scope(), 'g'), sk: 'entry#1' }, 'key', 'gone');
       expect(await first()).toBe('b');
     });
 
-    test('that is spoilt is refused, and no task is left half submitted', async () => {
+    test('that is corrupt is rejected, and no task is left partly submitted', async () => {
       await append('a');
       await spoil({ ...taskKey(scope(), 'g'), sk: 'entry#1' }, 'format', 'one');
       await expect(first()).rejects.toMatchObject({ code: 'MalformedRecord' });
@@ -128,7 +128,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     });
   });
 
-  test('many are submitted at once, each once: what is there stays as it is', async () => {
+  test('a batch submits each task once, and leaves existing tasks unchanged', async () => {
     await tasks.submit('b', submission('b'));
     const all = new Map(['a', 'b', 'c'].map((key) => [key, { ...submission(key), by: 'another' }]));
     await tasks.submitAll(all);
@@ -140,10 +140,10 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     await tasks.submit('d', { ...submission('d'), by: 'another' });
     const { key, due, ...alone } = (await tasks.read('d'))!;
     expect(found.get('a')).toEqual({ ...alone, key: 'a', due: submission('a').due });
-    await until('the index to know them', async () => (await tasks.due(0, NOW, 9)).length === 4);
+    await until('the index to include them', async () => (await tasks.due(0, NOW, 9)).length === 4);
   });
 
-  test('one that cannot be read keeps no other from being read', async () => {
+  test('an unreadable task does not hide the others', async () => {
     for (const key of ['a', 'b']) await tasks.submit(key, submission(key));
     await spoil(taskKey(scope(), 'a'), 'tries', 'none');
     const found = await tasks.readAll(['a', 'b']);
@@ -151,7 +151,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect(found.get('b')).toMatchObject({ key: 'b', state: 'open' });
   });
 
-  test('a claim takes it from all that had the lane before, and from nobody after', async () => {
+  test("a claim supersedes the lane's earlier owners, but not later ones", async () => {
     await tasks.submit('a', submission('a'));
     expect(await claimOf('a', 5)).toMatchObject({ applied: true, task: { token: 5, claims: 1, worker: 'w.1' } });
     expect((await claimOf('a', 5, 'again')).applied).toBe(false);
@@ -160,7 +160,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect(await claimOf('none', 7)).toEqual({ applied: false, task: undefined });
   });
 
-  test('it ends once, by the claim that stands, and its end never changes', async () => {
+  test('a task ends once, by the current claim, and its result never changes', async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
     await claimOf('a', 7);
@@ -182,7 +182,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     }
   });
 
-  test('the dead leave their lane, and are found by the time of their death: the last first', async () => {
+  test('dead tasks leave their lane, and are listed newest first', async () => {
     for (const [at, key] of ['a', 'b', 'c'].entries()) {
       await tasks.submit(key, submission(key));
       await claimOf(key, 5);
@@ -190,25 +190,25 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       const { task } = await tasks.end(key, `${key}-5`, { state: 'dead', error: 'gone', due, ...EXPIRES });
       expect(task).toMatchObject({ state: 'dead', due });
     }
-    await until('the index to know them', async () => (await tasks.dead(0, 9)).length === 3);
+    await until('the index to include them', async () => (await tasks.dead(0, 9)).length === 3);
     expect(await tasks.due(0, NOW + 9, 9)).toEqual([]);
     expect((await tasks.dead(NOW + 1, 9)).map((due) => readDue(due).key)).toEqual(['c', 'b']);
     expect(await tasks.dead(0, 1)).toHaveLength(1);
   });
 
-  test('what failed is due later, and the same worker may claim it again: but not by a claim from before', async () => {
+  test('a failed task is due later, and the same worker may claim it again, but not with a stale claim', async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
     const due = dueOf(2, NOW + 1_000, 'a');
     const put = await tasks.retry('a', 'a-5', { claims: 0, tries: 1, error: 'no paper', due });
     expect(put).toMatchObject({ applied: true, task: { state: 'open', claims: 0, tries: 1, token: 5, due } });
-    expect((await claimOf('a', 5)).applied).toBe(false); // delivered twice by the network
+    expect((await claimOf('a', 5)).applied).toBe(false); // duplicated by the network
     expect(await claimOf('a', 5, 'second', due)).toMatchObject({ applied: true, task: { claims: 1, tries: 1 } });
     const ended = await tasks.end('a', 'second', { state: 'done', result: '1', ...EXPIRES });
     expect(ended.task).not.toHaveProperty('error');
   });
 
-  test('what is given back is as if it had not been claimed, but for its token', async () => {
+  test('releasing a task undoes its claim, except for the token', async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
     expect(await tasks.release('a', 'a-5', { claims: 0 })).toMatchObject({
@@ -219,7 +219,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect(await claimOf('a', 5, 'second')).toMatchObject({ applied: true, task: { claims: 1 } });
   });
 
-  test('what is cancelled refuses the worker that has it', async () => {
+  test("a cancelled task rejects its worker's writes", async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
     expect(await tasks.cancel('a', EXPIRES)).toMatchObject({ applied: true, task: { state: 'cancelled' } });
@@ -229,7 +229,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     });
   });
 
-  test('the index shows what is due in a lane: by priority, then by time; what has ended leaves it', async () => {
+  test("the index lists a lane's due tasks by priority, then by time, and omits ended ones", async () => {
     await Promise.all([
       tasks.submit('late', submission('late', { at: NOW + 1 })),
       tasks.submit('low', submission('low', { priority: 3, at: NOW - 9 })),
@@ -254,7 +254,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect(await tasks.due(0, NOW, 2)).toEqual([{ due: dueOf(3, NOW, 'now') }]);
   });
 
-  test('what failed under a clock that is an hour ahead waits no longer than any other; what was put off does', async () => {
+  test('a retry scheduled by a clock an hour ahead is not delayed further, but a postponed task is', async () => {
     for (const [key, waits] of [
       ['failed', 0],
       ['failed-often', 20],
@@ -267,12 +267,12 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     }
     const keys = async (now: number) => (await tasks.due(0, now, 9)).map(({ due }) => readDue(due).key).join(' ');
     await until('the index', async () => (await keys(NOW)) === 'failed failed-often');
-    // Minutes may be meant: so it waits.
+    // A delay of minutes may be intended, so the task waits.
     expect(await keys(NOW + 3_600_000 - 300_000)).toBe('failed');
     expect(await keys(NOW + 3_600_000 - 1_000)).toBe('');
   });
 
-  test('a malformed task is shown, and neither read as one nor overwritten', async () => {
+  test('a malformed task is reported, and neither parsed nor overwritten', async () => {
     await tasks.submit('a', submission('a'));
     await spoil(taskKey(scope(), 'a'), 'state', 'opne');
     const refused = expect.objectContaining({ code: 'MalformedRecord', message: expect.stringContaining('"opne"') });
@@ -285,7 +285,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
 
   const plansOf = () => new DynamoPlanStore(given().client, { ...scope(), tableName: given().tableName });
 
-  test('a plan is made once, and replaced by who has seen it last and is not of an earlier term', async () => {
+  test('a plan is created once, and replaced only by a writer with the latest revision and a current term', async () => {
     const plans = plansOf();
     expect(await plans.read()).toBeUndefined();
     const made = await plans.create({ leaseMs: 10_000, lanes: 3, table: 'tasks' });
@@ -297,8 +297,8 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     await plans.replace(made, { term: 3, lanes, expiring: true });
     const next = { ...fixed, rev: 2, term: 3, lanes, expiring: true };
     expect(await plans.read()).toEqual(next);
-    await plans.replace(made, { term: 4, lanes: [], expiring: false }); // it has seen another
-    await plans.replace(next, { term: 2, lanes: [], expiring: false }); // it leads no more
+    await plans.replace(made, { term: 4, lanes: [], expiring: false }); // stale revision
+    await plans.replace(next, { term: 2, lanes: [], expiring: false }); // stale term
     expect(await plans.read()).toEqual(next);
   });
 
@@ -312,7 +312,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     });
   });
 
-  test('the leader sees the plan with its workers, and of each the last word', async () => {
+  test("the leader reads the plan with each worker's latest acknowledgement", async () => {
     const plans = plansOf();
     const plan = await plans.create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
     const [ready, stopped] = [
@@ -332,7 +332,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect((await seen()).acks).toEqual({ 'w.2': stopped });
   });
 
-  test('a malformed word of a worker hides no other, and a malformed plan is not overwritten', async () => {
+  test('a malformed acknowledgement hides no other, and a malformed plan is not overwritten', async () => {
     const plans = plansOf();
     const itemOf = (what: string) => ({ pk: 'cluster#shop', sk: `pool#${pool}#${what}` });
     const plan = await plans.create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
@@ -364,7 +364,7 @@ onEachEngine('tasks', (endpoint) => {
 
   contract(() => ({ client, tableName }));
 
-  test('its table can be asked for again, and one without the index is refused', async () => {
+  test('creating its table is idempotent, and a table without the index is rejected', async () => {
     await createWorkTable({ client, tableName });
     await expect(createWorkTable({ client, tableName: 'x' })).rejects.toThrow('must be the name of a table');
   });

@@ -34,7 +34,7 @@ describe('options', () => {
     [{ leaseMs: 1_000, renewMs: 900 }, 'cannot survive one lost heartbeat'],
     [{ pollMs: 5 }, '`pollMs` must be'],
     [{ leaseMs: 10_000, pollMs: 3_000 }, '`pollMs` must be a whole number of milliseconds from 10 to 2000'],
-    [{ lease: 10 }, 'Unknown option `lease`. A Cluster knows: name, tableName'],
+    [{ lease: 10 }, 'Unknown option `lease`. A Cluster accepts: name, tableName'],
   ])('of a cluster: %o is rejected', (options, message) => {
     expect(() => fresh(options)).toThrow(
       expect.objectContaining({ code: 'BadOption', message: expect.stringContaining(message) }),

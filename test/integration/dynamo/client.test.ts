@@ -1,6 +1,6 @@
 /**
- * The client of the lease: shared by the elections that want the same, and closed with the last of them. What the SDK's
- * client keeps to itself (docs/sdk-client.md) is shown here, one by one: what it can do to a lease, and what it cannot.
+ * The lease's client: how elections share it, and that each piece of the SDK's hidden state (retry quota, rate limiter,
+ * connection pool, caches) cannot cost a lease.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
@@ -30,20 +30,20 @@ describe('is shared', () => {
     });
   });
 
-  test('by elections of one time-out, and closed with the last of them', () => {
+  test('by elections with the same timeout, and closed with the last of them', () => {
     const [first, second, other] = [lend(), lend(), lend(undefined, {}, 900)];
     expect(second.client).toBe(first.client);
     expect(other.client).not.toBe(first.client);
     other.release();
     expect(destroyed).toBe(1);
     first.release();
-    first.release(); // twice is once
+    first.release(); // idempotent
     expect(destroyed).toBe(1);
     second.release();
     expect(destroyed).toBe(2);
   });
 
-  test('by none after the last was closed: the next one is new', () => {
+  test('only while in use: after the last release, a new client is created', () => {
     const first = lend();
     first.release();
     const second = lend();
@@ -53,7 +53,7 @@ describe('is shared', () => {
     second.release();
   });
 
-  test("and the user's own is never closed", () => {
+  test("and the application's own is never closed", () => {
     const theirs = new DynamoDBClient({ region: 'eu-west-1' });
     for (const client of [theirs, DynamoDBDocumentClient.from(theirs)]) {
       lend(client).release();
@@ -62,14 +62,14 @@ describe('is shared', () => {
     expect(destroyed).toBe(0);
   });
 
-  test('but not its turns: each table has its own', () => {
+  test('but each table has its own limiter', () => {
     const [one, again, other] = [lend(), lend(), lend(undefined, { tableName: 'other' })];
     expect(again.gate).toBe(one.gate);
     expect(other.gate).not.toBe(one.gate);
     for (const lent of [one, again, other]) lent.release();
   });
 
-  test('as it was given, where it is no client of the SDK or the user wants that', () => {
+  test('unchanged, if it is not an SDK client or the application asks for that', () => {
     const standIn = { send: () => Promise.resolve({}) } as unknown as DynamoDBClient;
     expect(lend(standIn).client).toBe(standIn);
     const theirs = new DynamoDBClient({ region: 'eu-west-1' });
@@ -83,7 +83,7 @@ test.each([
   [400, 200, 200],
   [5, 2, 2],
   [1, 1, 1],
-])('two tries share a limit of %d ms: %d each, %d to connect', (limit, tryMs, connectMs) => {
+])('two attempts share a timeout of %d ms: %d each, %d to connect', (limit, tryMs, connectMs) => {
   expect(leaseClientConfig(limit)).toMatchObject({
     maxAttempts: 1,
     retryMode: 'standard',
@@ -142,7 +142,7 @@ describe('the hidden state of the SDK', () => {
     response.end(JSON.stringify({ __type: 'com.amazonaws.dynamodb#ThrottlingException', message: 'slow down' }));
   };
 
-  test('retries and their quota: one request a try, for ever, whatever the client was made with', async () => {
+  test("retry quota: each attempt is one request, whatever the client's configuration", async () => {
     const lent = borrowed(theirs({ maxAttempts: 10 }));
     answer = (request) => request.socket.destroy();
     for (let n = 0; n < 60; n += 1) expect(await sent(lent)).not.toBe('answered');
@@ -151,20 +151,17 @@ describe('the hidden state of the SDK', () => {
     expect(await sent(lent)).toBe('answered');
   });
 
-  test.each(['the environment', 'the client'])(
-    'the rate limiter: mode `adaptive` of %s holds nothing back',
-    async (of) => {
-      if (of === 'the environment') vi.stubEnv('AWS_RETRY_MODE', 'adaptive');
-      const lent = borrowed(theirs(of === 'the client' ? { retryMode: 'adaptive' } : {}));
-      answer = throttled;
-      for (let n = 0; n < 40; n += 1) expect(await sent(lent)).toBe('ThrottlingException');
-      answer = (_, response) => response.end('{}');
-      expect(await sent(lent)).toBe('answered');
-      expect(requests).toHaveLength(41);
-    },
-  );
+  test.each(['the environment', 'the client'])('rate limiter: mode `adaptive` set by %s delays nothing', async (of) => {
+    if (of === 'the environment') vi.stubEnv('AWS_RETRY_MODE', 'adaptive');
+    const lent = borrowed(theirs(of === 'the client' ? { retryMode: 'adaptive' } : {}));
+    answer = throttled;
+    for (let n = 0; n < 40; n += 1) expect(await sent(lent)).toBe('ThrottlingException');
+    answer = (_, response) => response.end('{}');
+    expect(await sent(lent)).toBe('answered');
+    expect(requests).toHaveLength(41);
+  });
 
-  test('a client that is used as it was given is looked at: mode `adaptive` is reported', async () => {
+  test('mode `adaptive` is reported for a client that is used unchanged', async () => {
     const lent = lend(theirs({ retryMode: 'adaptive' }), { asGiven: true });
     expect(await lent.unfit).toMatchObject({ code: 'BadOption', message: expect.stringContaining("'standard'") });
     expect(await lend(theirs(), { asGiven: true }).unfit).toBeUndefined();
@@ -178,12 +175,12 @@ describe('the hidden state of the SDK', () => {
     expect(await lend(plain as unknown as DynamoDBClient).unfit).toMatchObject({ code: 'BadOption' });
   });
 
-  test('the pool of connections: an application that keeps all of its sockets busy keeps nobody else waiting', async () => {
+  test('connection pool: an application that exhausts its sockets does not delay the lease', async () => {
     const client = theirs({ requestHandler: { httpAgent: { maxSockets: 2 } } });
     const held: ServerResponse[] = [];
     answer = (_, response) => void held.push(response);
     const busy = [1, 2, 3].map(() => client.send(get()));
-    await until('two are under way', () => held.length === 2);
+    await until('two requests in flight', () => held.length === 2);
     answer = (_, response) => response.end('{}');
     expect(await sent(borrowed(client))).toBe('answered');
     for (const response of held) response.end('{}');
@@ -191,7 +188,7 @@ describe('the hidden state of the SDK', () => {
     client.destroy();
   });
 
-  test('dead connections: after a try that was not answered, the next one opens a new connection', async () => {
+  test('dead connections: after a timeout, the next attempt opens a new connection', async () => {
     const lent = borrowed(theirs());
     const held: ServerResponse[] = [];
     answer = (_, response) => void held.push(response);
@@ -199,7 +196,7 @@ describe('the hidden state of the SDK', () => {
     await until('five connections are open', () => held.length === 5);
     for (const response of held) response.end('{}');
     await Promise.all(many);
-    // A middle box has forgotten them all: what they bring is not answered any more, and nobody says so.
+    // A middlebox has silently dropped them all: their requests get no response.
     const dead = new Set(sockets);
     answer = (request, response) => (dead.has(request.socket) ? undefined : response.end('{}'));
     const controller = new AbortController();
@@ -210,7 +207,7 @@ describe('the hidden state of the SDK', () => {
     expect([await sent(lent), opened]).toEqual(['answered', 6]);
   });
 
-  test('the clock offset: a refusal for the time of day corrects the next try, without a retry of the SDK', async () => {
+  test('clock offset: a clock skew error corrects the next attempt, without an SDK retry', async () => {
     const ahead = 3_600_000;
     const lent = borrowed(theirs());
     const timesOf = () =>
@@ -228,7 +225,7 @@ describe('the hidden state of the SDK', () => {
     expect(Math.abs(second! - first! - ahead)).toBeLessThan(120_000);
   });
 
-  test('the credential cache: a provider that fails fails one try, and is asked again by the next', async () => {
+  test('credential cache: a failing provider fails one attempt, and the next calls it again', async () => {
     let asked = 0;
     const provider = async () => {
       asked += 1;
@@ -245,7 +242,7 @@ describe('the hidden state of the SDK', () => {
     ]);
   });
 
-  test('the endpoint: it is settled when the client is made, and the environment changes nothing afterwards', async () => {
+  test('endpoint: it is fixed when the client is created, and later changes to the environment have no effect', async () => {
     vi.stubEnv('AWS_ENDPOINT_URL', endpoint);
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'x');
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'y');
@@ -256,7 +253,7 @@ describe('the hidden state of the SDK', () => {
     expect(await sent(lent)).toBe('answered');
   });
 
-  test('DNS: a name that cannot be resolved fails the try, and the next one looks it up again', async () => {
+  test('DNS: a failed lookup fails the attempt, and the next one resolves the name again', async () => {
     let asked = 0;
     const { Agent } = await import('node:http');
     const httpAgent = new Agent({
@@ -272,7 +269,7 @@ describe('the hidden state of the SDK', () => {
     expect([await sent(lent), asked]).toEqual(['answered', 2]);
   });
 
-  test("the user's middleware is used: a header that a proxy wants is sent with the lease's requests, too", async () => {
+  test("the application's middleware applies: a header for its proxy is also sent with the lease's requests", async () => {
     const client = theirs();
     client.middlewareStack.add(
       (next) => (args) => {

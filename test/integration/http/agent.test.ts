@@ -235,7 +235,7 @@ describe('request checks', () => {
 describe('invalid options', () => {
   const refused: [string, Record<string, unknown>, RegExp][] = [
     ['no table', { tableName: undefined }, /`tableName` must be the name or ARN of a DynamoDB table, but is undefined/],
-    ['an unknown option', { ports: 1 }, /Unknown option `ports`. An agent knows: tableName, client,/],
+    ['an unknown option', { ports: 1 }, /Unknown option `ports`. An agent accepts: tableName, client,/],
     ['a port', { port: 70_000 }, /`port` must be a whole number from 0 to 65535, but is 70000/],
     [
       'a non-loopback host',

@@ -1,4 +1,4 @@
-/** Clients of users that are made in ways which are not known here. */
+/** Clients with a custom request handler. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect, test as plain } from 'vitest';
 import { leaseClientConfig } from '../../../lib/index.js';
@@ -6,7 +6,7 @@ import { test } from '../../support/scene.js';
 
 type Handler = DynamoDBClient['config']['requestHandler'];
 
-/** As people trace requests: the handler in a handler of their own, which says that it speaks HTTP/1.1. */
+/** A tracing wrapper around the SDK's handler, which also declares HTTP/1.1. */
 class Tracing {
   readonly metadata = { handlerProtocol: 'http/1.1' };
   handled = 0;
@@ -21,8 +21,8 @@ class Tracing {
   }
 }
 
-// Caught: a handler that was made again, with one argument that it does not know: no request went through.
-test("a client with a handler of the user's own is used with that handler", async ({ scene }) => {
+// Regression: the wrapper was instantiated again with the wrong argument, so every request failed.
+test("a client's custom handler is used unchanged", async ({ scene }) => {
   const theirs = scene.client();
   const tracing = new Tracing(theirs.config.requestHandler);
   const client = scene.table.clientAt(scene.table.endpoint, { requestHandler: tracing as unknown as Handler });

@@ -1,4 +1,4 @@
-/** Known-bad variants of conditions, versions, clocks, readers and fenced writes. */
+/** Mutants of conditions, versions, clocks, readers and fenced writes. */
 import { at, type Mutant, seeds } from './mutant.js';
 
 const timing = at('lib/lease/timing.ts');
@@ -93,7 +93,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 11,
-    name: 'observation stamped when the read was sent',
+    name: 'observation timed from when the read was sent',
     breaks: 'took the reserved lease',
     patches: [watcher('return this.#seen(record, sent, clock.now());', 'return this.#seen(record, sent, sent);')],
     by: { scenario: 'a vacancy that a slow read shows' },
@@ -172,7 +172,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 27,
-    name: 'a notice of an old version expires the lease',
+    name: 'an expiry timer of an old version expires the lease',
     breaks: 'S2',
     patches: [watchdog(' || seen.mark !== sealOf(key, seen)', '')],
     by: { scenario: 'an old notice' },
@@ -201,7 +201,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 36,
-    name: 'acquire at once after a revoke without proof of death',
+    name: 'acquire immediately after a revoke whose holder is not known to be dead',
     breaks: 'S2',
     patches: [reasons("reason === 'revoked' && dead === true", "reason === 'revoked'")],
     by: seeds(100),
@@ -242,7 +242,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 48,
-    name: 'a watch counts from what renewedAt says is left of the lease',
+    name: "the expiry wait is shortened by the record's renewedAt",
     breaks: 'S2',
     patches: [
       watcher(
@@ -254,14 +254,14 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 52,
-    name: 'two proclaims at once make a rhythm for standbys',
+    name: "two proclamations in a row set the standbys' polling interval",
     breaks: 'S12',
     patches: [at('lib/election/poll-schedule.ts')('Math.min(record.renewMs, most) / 4)', '0)')],
     by: { scenario: 'proclaims in a row' },
   },
   {
     number: 53,
-    name: 'reads that fail are tried again at once',
+    name: 'failed reads are retried without backoff',
     breaks: 'S12',
     patches: [
       at('lib/base/retry.ts')(
@@ -273,21 +273,21 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 70,
-    name: "a holder's writes do not compare the mark",
+    name: "a holder's writes do not compare the write nonce",
     breaks: 'simulated',
     patches: [writes("[...ofTerm(office), oneOf('mark', marks.known)]", 'ofTerm(office)')],
     by: { engine: true },
   },
   {
     number: 71,
-    name: 'the condition demands what the parser takes for optional',
+    name: 'the condition requires attributes that the parser treats as optional',
     breaks: 'simulated',
     patches: [expression('return optional ? [either(absent(path + name), fits)] : [fits];', 'return [fits];')],
     by: { engine: true },
   },
   {
     number: 92,
-    name: 'takeover compares the numbers of the version, and not the attempt',
+    name: "takeover compares the version's numbers but not the owner token",
     breaks: 'that it never saw for a lease',
     patches: [
       table(
@@ -298,30 +298,30 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     by: { scenario: 'an acquisition that lands in a record which was deleted and begun anew' },
   },
   {
-    // Worlds with copies found it: a copy that is cut off from the table, and not from the queue, counts its beats on.
+    // A clone that can reach the queue but not the table keeps incrementing its heartbeat counter.
     number: 93,
-    name: 'the keys of notices come from memory, which copies share',
+    name: 'expiry timer keys come from memory that clones share',
     breaks: 'S2',
     patches: [notice('const key = this.chance.attempt();', 'const key = String(version.beat);')],
     by: { scenario: 'a notice of a copy that is cut off from the table' },
   },
   {
     number: 94,
-    name: 'a vacancy is written whatever challenge stands by then',
+    name: 'the leader releases even if another challenge has replaced the one it answers',
     breaks: 'the later of two operators was not heard',
     patches: [table('(r.challenger?.attempt ?? answers) === (answers ?? r.challenger?.attempt)', 'r !== undefined')],
     by: { scenario: 'an operator that corrects another just before the vacancy' },
   },
   {
     number: 116,
-    name: 'the mark that everybody can read proves a notice',
+    name: 'the publicly readable nonce authenticates an expiry timer',
     breaks: 'S2',
     patches: [watchdog('seen.mark !== sealOf(key, seen)', '![key, sealOf(key, seen)].includes(seen.mark!)')],
     by: { scenario: 'a notice that is made of what can be read' },
   },
   {
     number: 117,
-    name: 'a notice without a key is heeded',
+    name: 'an expiry timer without a key is accepted',
     breaks: 'S2',
     patches: [
       watchdog("  if (key === undefined) return 'void';\n", ''),
@@ -331,7 +331,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 118,
-    name: 'the seal does not name its version',
+    name: 'the seal does not cover the version',
     breaks: 'S11',
     // biome-ignore lint/suspicious/noTemplateCurlyInString: the text of the code itself
     patches: [notice('`${term}.${beat}.${key}`', 'term > 0 && beat >= 0 ? key : key')],

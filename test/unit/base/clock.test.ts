@@ -1,10 +1,10 @@
-/** The real clock and sleep: never early, ended by a signal, and nothing left behind. */
+/** The real clock and `sleep`: never early, interruptible, and free of leaks. */
 import { getEventListeners } from 'node:events';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { type Clock, every, realClock, sleep } from '../../../lib/base/clock.js';
 import { realChance } from '../../../lib/base/random.js';
 
-/** A clock whose timers the test rings, and that knows how many are set. */
+/** A clock whose timers the test fires and counts. */
 function manual() {
   const timers = new Set<() => void>();
   const clock: Clock = {
@@ -26,7 +26,7 @@ const settled = (promise: Promise<void>) =>
   Promise.race([promise.then(() => true), new Promise((r) => setImmediate(r, false))]);
 
 describe('sleep', () => {
-  test('ends when the timer rings, and leaves no listener', async () => {
+  test('ends when the timer fires, and leaves no listener', async () => {
     const { clock, timers, ring } = manual();
     const [one, two] = [new AbortController(), new AbortController()];
     const sleeping = sleep(clock, 100, one.signal, two.signal);
@@ -45,7 +45,7 @@ describe('sleep', () => {
     expect([timers.size, listeners(one.signal, two.signal)]).toEqual([0, 0]);
   });
 
-  test('does not begin if a signal has aborted', async () => {
+  test('resolves immediately if a signal has already aborted', async () => {
     const { clock, timers } = manual();
     const other = new AbortController();
     await sleep(clock, 100, other.signal, AbortSignal.abort());
@@ -70,7 +70,7 @@ describe('the real clock', () => {
     expect(early.filter(Boolean)).toHaveLength(0);
   });
 
-  test('looks again when a timer came early', async () => {
+  test('re-arms a timer that fired early', async () => {
     let mono = 0;
     vi.spyOn(performance, 'now').mockImplementation(() => mono);
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
@@ -85,7 +85,7 @@ describe('the real clock', () => {
     vi.restoreAllMocks();
   });
 
-  test('takes longer times than a timer of Node does', () => {
+  test("supports longer delays than Node's timers", () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     const run = vi.fn();
     realClock.after(40 * 86_400_000, run);
@@ -95,7 +95,7 @@ describe('the real clock', () => {
     expect(run).toHaveBeenCalledOnce();
   });
 
-  test('rings at once for a time that is past, and not at all once it is called off', () => {
+  test('fires promptly for a past deadline, and never once cancelled', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     const run = vi.fn();
     realClock.after(-5, run);
@@ -105,7 +105,7 @@ describe('the real clock', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  test('gives both times', () => {
+  test('reports monotonic and wall-clock time', () => {
     const before = [performance.now(), Date.now()] as const;
     const { mono, wall } = realClock.now();
     expect(mono).toBeGreaterThanOrEqual(before[0]);
@@ -113,7 +113,7 @@ describe('the real clock', () => {
   });
 });
 
-test('chance is within its range, and no attempt comes twice', () => {
+test('random numbers are in range, and tokens are unique', () => {
   const units = Array.from({ length: 1_000 }, () => realChance.unit());
   expect(Math.min(...units)).toBeGreaterThanOrEqual(0);
   expect(Math.max(...units)).toBeLessThan(1);
@@ -123,7 +123,7 @@ test('chance is within its range, and no attempt comes twice', () => {
   expect([...attempts].every((attempt) => /^[\w-]{16}$/.test(attempt))).toBe(true);
 });
 
-test('what runs again and again can be ended, also by itself', () => {
+test('a periodic callback can be stopped, also from within itself', () => {
   const { clock, timers, ring } = manual();
   let runs = 0;
   const end = every(clock, 100, () => {

@@ -1,4 +1,4 @@
-/** The one class of errors, and showing any value in one short line. */
+/** `TenureError`, and the formatting of values for messages. */
 import { expect, test, vi } from 'vitest';
 import { isTenureError, show, TenureError } from '../../../lib/base/errors.js';
 
@@ -28,7 +28,7 @@ test('errors are recognised across two copies of the package, and a subclass rec
   expect([lookalike, null, 'Busy'].filter((value) => value instanceof TenureError)).toEqual([]);
 });
 
-test('an error without a cause has none, and details of its own', () => {
+test('an error without a cause has no `cause` property, and has its own details', () => {
   const details = { a: 1 };
   const error = new TenureError('Busy', 'x', { details });
   details.a = 2;

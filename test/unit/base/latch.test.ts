@@ -1,4 +1,4 @@
-/** Latches: set once, listened to and let go of; combined with signals without leaving anything behind on them. */
+/** Latches, and their combination with signals without leaking listeners. */
 import { getEventListeners } from 'node:events';
 import { describe, expect, test, vi } from 'vitest';
 import { anySet, firstOf, isSet, Latch, onceSet } from '../../../lib/base/latch.js';
@@ -8,7 +8,7 @@ const settled = (promise: Promise<void>) =>
   Promise.race([promise.then(() => true), new Promise((r) => setImmediate(r, false))]);
 
 describe('a latch', () => {
-  test('calls what waits for it once, and at once where it is set', () => {
+  test('calls each listener once, and immediately if it is already set', () => {
     const latch = new Latch();
     const [before, after] = [vi.fn(), vi.fn()];
     latch.onceSet(before);
@@ -19,7 +19,7 @@ describe('a latch', () => {
     expect([latch.isSet, before.mock.calls.length, after.mock.calls.length]).toEqual([true, 1, 1]);
   });
 
-  test('does not call what has let go of it, not even while it is being set', () => {
+  test('does not call a listener that has unsubscribed, even while it is being set', () => {
     const latch = new Latch();
     const gone = vi.fn();
     let letGo = () => {};
@@ -30,8 +30,8 @@ describe('a latch', () => {
   });
 });
 
-describe('the first of several', () => {
-  test('is set by a latch or by a signal, and at once by one that is', () => {
+describe('firstOf', () => {
+  test('is set by a latch or a signal, and immediately by one that is already set', () => {
     for (const how of ['latch', 'signal', 'at once'] as const) {
       const [latch, controller] = [new Latch(), new AbortController()];
       if (how === 'at once') controller.abort();
@@ -43,15 +43,15 @@ describe('the first of several', () => {
     }
   });
 
-  test('leaves nothing on a signal once it is released, however often that is done', () => {
+  test('leaves no listener on a signal after release, which is idempotent', () => {
     const { signal } = new AbortController();
     for (let n = 0; n < 1_000; n += 1) firstOf(signal, new Latch()).release();
     expect(listeners(signal)).toBe(0);
   });
 });
 
-describe('waiting for any', () => {
-  test('ends with the first, and leaves no listener', async () => {
+describe('anySet', () => {
+  test('resolves with the first input, and leaves no listener', async () => {
     const [one, two, latch] = [new AbortController(), new AbortController(), new Latch()];
     const waiting = anySet(one.signal, latch, two.signal);
     expect([listeners(one.signal, two.signal), await settled(waiting)]).toEqual([2, false]);
@@ -64,7 +64,7 @@ describe('waiting for any', () => {
   });
 });
 
-test('a signal is heard once, or at once, or not at all once it is called off', () => {
+test("a signal's listener is called once, immediately if it has aborted, and never after unsubscribing", () => {
   const controller = new AbortController();
   const [kept, called] = [vi.fn(), vi.fn()];
   onceSet(controller.signal, called)();

@@ -1,4 +1,4 @@
-/** Turns among the requests of many elections: leaders first, a limit for all, room kept for leaders, none forgotten. */
+/** The limiter: priorities, reserved permits, weights, and the release of permits after failures. */
 import { expect, test } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
 import { Limiter } from '../../../lib/base/limiter.js';
@@ -6,7 +6,7 @@ import type { Context } from '../../../lib/election/context.js';
 import { Emitter } from '../../../lib/election/events.js';
 import { call } from '../../../lib/election/request.js';
 
-/** Requests that the test ends. */
+/** Requests that the test completes by hand. */
 function requests(gate: Limiter) {
   const sent: string[] = [];
   const end = new Map<string, () => void>();
@@ -19,7 +19,7 @@ function requests(gate: Limiter) {
   return { sent, send, settle };
 }
 
-test('looks and bids wait for a turn, in order', () => {
+test("standbys' requests queue in FIFO order", () => {
   const { sent, send, settle } = requests(new Limiter(3, 2));
   for (const name of ['a', 'b', 'c', 'd']) send(name, 'other');
   expect(sent).toEqual(['a', 'b']);
@@ -29,7 +29,7 @@ test('looks and bids wait for a turn, in order', () => {
   expect(sent).toEqual(['a', 'b', 'c', 'd']);
 });
 
-test('a leader has room that looks cannot take, and goes before those that wait', () => {
+test('a leader has reserved permits, and goes before waiting standbys', () => {
   const { sent, send, settle } = requests(new Limiter(3, 2));
   for (const name of ['a', 'b', 'c']) send(name, 'other');
   send('beat 1', 'leader');
@@ -42,25 +42,25 @@ test('a leader has room that looks cannot take, and goes before those that wait'
   expect(sent).toEqual(['a', 'b', 'beat 1', 'beat 2', 'c']);
 });
 
-test('without a limit nobody waits', () => {
+test('without a limit nothing waits', () => {
   const { sent, send } = requests(new Limiter());
   for (let n = 0; n < 200; n += 1) send(`${n}`, n % 2 === 0 ? 'leader' : 'other');
   expect(sent).toHaveLength(200);
 });
 
-test('looks go on beside any number of heartbeats that leave them a place', () => {
+test("standbys' reads proceed beside heartbeats while a permit is free", () => {
   const { sent, send, settle } = requests(new Limiter(4, 1));
   for (const name of ['beat 1', 'beat 2', 'beat 3']) send(name, 'leader');
   send('look 1', 'other');
   send('look 2', 'other');
   expect(sent).toEqual(['beat 1', 'beat 2', 'beat 3', 'look 1']);
-  settle('beat 1'); // the place that is free now is no look's
+  settle('beat 1'); // the freed permit is reserved for leaders
   expect(sent).toHaveLength(4);
   settle('look 1');
   expect(sent.at(-1)).toBe('look 2');
 });
 
-test('a request that fails, throws or is never answered frees its turn', async () => {
+test('a request that fails, throws or times out releases its permit', async () => {
   const world = { gate: new Limiter(1), clock: realClock, emitter: new Emitter(), timings: { requestTimeoutMs: 10 } };
   const context = world as unknown as Context;
   const lost = [
@@ -73,4 +73,20 @@ test('a request that fails, throws or is never answered frees its turn', async (
   for (const send of lost)
     await expect(call(context, 'acquire', send)).rejects.toMatchObject({ code: 'RequestFailed' });
   expect(await call(context, 'acquire', async () => 'answered')).toBe('answered');
+});
+
+test('an operation that takes all permits runs alone, and is not overtaken', async () => {
+  const limiter = new Limiter(2);
+  const started: string[] = [];
+  const releaseFirst = await limiter.acquire(1);
+  const exclusive = limiter.acquire(2).finally(() => started.push('exclusive'));
+  const later = limiter.run(async () => started.push('later'));
+  expect(limiter.hasWaiters).toBe(true);
+  releaseFirst();
+  const releaseExclusive = await exclusive;
+  expect(started).toEqual(['exclusive']);
+  releaseExclusive();
+  await later;
+  expect(started).toEqual(['exclusive', 'later']);
+  expect(limiter.hasWaiters).toBe(false);
 });

@@ -9,7 +9,7 @@ async function linesOf(chunks: readonly Uint8Array[]): Promise<string[]> {
   return lines;
 }
 
-test('JSON lines of any text come back whole, wherever the chunks are cut', async () => {
+test('JSON lines of any text survive any chunk boundaries', async () => {
   const roundTrip = fc.asyncProperty(fc.array(anyText), fc.array(fc.nat(8)), async (texts, sizes) => {
     let rest = Buffer.from(texts.map((text) => `${JSON.stringify(text)}\n`).join(''));
     const chunks = sizes.map((size) => {

@@ -1,4 +1,4 @@
-/** Text of others, made safe to show: nothing that a terminal obeys or a reader cannot see is left, and nothing is lost. */
+/** Escaping of untrusted text: no control or invisible character remains, and no information is lost. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { show } from '../../../lib/base/errors.js';
@@ -8,26 +8,26 @@ test.each([
   ['an escape sequence', 'a\u001b[2Jb', 'a\\u001b[2Jb'],
   ['an 8-bit escape sequence', '\u009b31m', '\\u009b31m'],
   ['a line feed that forges a line', 'ada\ntenure: all is well', 'ada\\u000atenure: all is well'],
-  ['a separator of lines', 'a\u2028b', 'a\\u2028b'],
-  ['an order of letters that is turned around', 'a\u202eb\u2066c', 'a\\u202eb\\u2066c'],
-  ['characters without width', 'a\u200bb\ufeff\u2060\u00ad', 'a\\u200bb\\ufeff\\u2060\\u00ad'],
-  ['letters that are blank', '\u3164\u115f', '\\u3164\\u115f'],
-  ['tags, which hide a text in a text', 'a\u{e0041}', 'a\\udb40\\udc41'],
-  ['half of a pair', '\ud800', '\\ud800'],
+  ['a line separator', 'a\u2028b', 'a\\u2028b'],
+  ['a bidirectional override', 'a\u202eb\u2066c', 'a\\u202eb\\u2066c'],
+  ['zero-width characters', 'a\u200bb\ufeff\u2060\u00ad', 'a\\u200bb\\ufeff\\u2060\\u00ad'],
+  ['blank letters', '\u3164\u115f', '\\u3164\\u115f'],
+  ['tag characters', 'a\u{e0041}', 'a\\udb40\\udc41'],
+  ['a lone surrogate', '\ud800', '\\ud800'],
 ])('%s is shown', (_, hostile, shown) => {
   expect(visible(hostile)).toBe(shown);
   expect(plainText(hostile)).toBe(shown);
   expect(isPlain(hostile)).toBe(false);
 });
 
-test('plain text of any language stays as it is', () => {
+test('plain text in any language is unchanged', () => {
   for (const text of ['worker-1', 'Übung № 5', 'עובד', '工人 7', 'a b "c" \\ $(d)', '🚀']) {
     expect(visible(text)).toBe(text);
     expect(isPlain(text)).toBe(true);
   }
 });
 
-test('a long text is cut, and a cut text is not cut again', () => {
+test('long text is truncated, and truncation is idempotent', () => {
   const cut = plainText('x'.repeat(380_000));
   expect(cut).toHaveLength(300);
   expect(cut.endsWith('x...')).toBe(true);
@@ -36,7 +36,7 @@ test('a long text is cut, and a cut text is not cut again', () => {
   expect(show({ value: 'x'.repeat(380_000) })).toHaveLength(300);
 });
 
-test('JSON stays the same JSON', () => {
+test('escaped JSON is equivalent', () => {
   fc.assert(
     fc.property(fc.jsonValue({ stringUnit: 'binary', maxDepth: 2 }), (value) => {
       const shown = visible(JSON.stringify(value));
@@ -47,6 +47,6 @@ test('JSON stays the same JSON', () => {
   );
 });
 
-test('a text that is cut ends with a whole character', () => {
+test('truncation does not split a character', () => {
   for (const most of [10, 11]) expect(plainText('\u{20000}'.repeat(20), most)).toMatch(/^(\u{20000})+\.\.\.$/u);
 });

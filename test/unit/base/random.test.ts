@@ -1,11 +1,11 @@
-/** Clones share all of their memory, Node's generator included: what tells them apart has to come from the kernel. */
+/** Clones of a process share the state of Node's generator, so their tokens must come from the kernel. */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { expect, test, vi } from 'vitest';
 import { realChance } from '../../../lib/base/random.js';
 import { ownId } from '../../../lib/election/candidate-id.js';
 
-test.skipIf(process.platform === 'win32')('ids and attempts are read from the kernel at the moment of use', () => {
+test.skipIf(process.platform === 'win32')('ids and tokens are read from the kernel when they are used', () => {
   let reads = 0;
   const read = vi.spyOn(fs, 'readSync').mockImplementation((_, bytes) => (bytes as Buffer).fill(++reads).length);
   syncBuiltinESMExports();

@@ -1,4 +1,4 @@
-/** What an error of the SDK means: what a caller does next depends on the code, and on whether it can pass. */
+/** Classification of SDK errors by code, and as permanent or transient. */
 import { expect, test } from 'vitest';
 import { TenureError } from '../../../lib/base/errors.js';
 import { failureOf } from '../../../lib/dynamo/failure.js';
@@ -9,7 +9,7 @@ test.each([
   ['ResourceNotFoundException', 'Requested resource not found', 'TableMissing', true],
   ['ValidationException', 'The provided key element does not match the schema', 'WrongKey', true],
   ['ValidationException', 'One of the required keys was not given a value', 'WrongKey', true],
-  // A value is to blame, not the table: the heartbeats go on without it.
+  // The value is at fault, not the table: heartbeats continue without it.
   [
     'ValidationException',
     'Type mismatch for Index Key by Expected: S Actual: N IndexName: by',
@@ -23,7 +23,7 @@ test.each([
   ['UnrecognizedClientException', 'The security token included in the request is invalid.', 'AccessDenied', true],
   ['Error', 'Region is missing', 'NoRegion', true],
   ['CredentialsProviderError', 'Could not load credentials from any providers', 'NoCredentials', true],
-  // A provider that fails now may answer later.
+  // A credential provider's failure may be transient.
   ['CredentialsProviderError', 'connect ETIMEDOUT 169.254.169.254:80', 'RequestFailed', false],
   ['ProvisionedThroughputExceededException', 'Slow down', 'RequestFailed', false],
   ['InternalServerError', 'Internal', 'RequestFailed', false],
@@ -32,18 +32,18 @@ test.each([
   expect(failed(name, message)).toMatchObject({ code, permanent, details: { name }, cause: { message } });
 });
 
-test('it says what failed, with which words, and what to do, in whole sentences', () => {
+test('the message has the request, the cause and the remedy, in complete sentences', () => {
   expect(failed('ResourceNotFoundException', 'Requested resource not found').message).toMatch(
-    /^The request failed with ResourceNotFoundException: Requested resource not found\. There is no such table/,
+    /^The request failed with ResourceNotFoundException: Requested resource not found\. The table does not exist/,
   );
   expect(failed('Error', 'It is over!').message).toBe(
-    'The request failed with Error: It is over! Its outcome is unknown; it is tried again.',
+    'The request failed with Error: It is over! Its outcome is unknown; it will be retried.',
   );
 });
 
-test('what is thrown without being an error is shown; what has been judged before is not judged again', () => {
+test('a thrown non-error is shown, and a TenureError is passed through', () => {
   expect(failureOf('The request', 'gone').message).toBe(
-    'The request failed with string: "gone". Its outcome is unknown; it is tried again.',
+    'The request failed with string: "gone". Its outcome is unknown; it will be retried.',
   );
   const known = new TenureError('RecordTooLarge', 'too large');
   expect(failureOf('The request', known)).toBe(known);

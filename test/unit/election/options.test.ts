@@ -88,7 +88,7 @@ describe('refused', () => {
     refuse(
       { leaseMS: 5_000 },
       'Unknown option `leaseMS`',
-      'An Election knows: name, tableName, client, sharedConnections, id, leaseMs',
+      'An Election accepts: name, tableName, client, sharedConnections, id, leaseMs',
     );
     refuse({ ttl: 1, nodeId: 'x' }, '`ttl`, `nodeId`');
     refuse({ toString: 1 }, '`toString`');

@@ -1,4 +1,6 @@
-/** What an answer says about the caller's own write (section 5): a lost reply, a request that came twice, a term that is over, a clone. */
+/**
+ * The outcome of a holder's write after a lost response, a duplicated request, the end of its term, or a clone's write.
+ */
 import { describe, expect, test } from 'vitest';
 import { endOf, fateOfRelease, fateOfRenewal, showsMine } from '../../../lib/lease/outcome.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
@@ -25,16 +27,16 @@ const vacant = (reason: string | undefined, beat = 7) => refused({ holder: undef
 describe('a renewal with beat 7', () => {
   const fate = (reply: Reply) => fateOfRenewal(me, marks, reply, isMine);
 
-  test('that was applied has landed', () => {
+  test('that was applied has succeeded', () => {
     expect(fate({ applied: true, record: record() })).toEqual({ is: 'landed', record: record() });
     expect(fate({ applied: true, record: undefined })).toEqual({ is: 'unclear' });
   });
 
-  test('that was delivered twice has landed: the record shows its mark', () => {
+  test('that was delivered twice has succeeded: the record has its nonce', () => {
     expect(fate(refused())).toEqual({ is: 'landed', record: record() });
   });
 
-  test('with my term, attempt, name and any mark of mine is never a loss, whatever the beat', () => {
+  test('that finds our term, owner token, id and one of our nonces is never a loss, whatever the beat', () => {
     for (const beat of [6, 7, 8, 900]) {
       for (const mark of ['mine-5', 'mine-9', undefined]) {
         expect(fate(refused({ beat, mark }))).toEqual({ is: 'unclear', record: record({ beat, mark }) });
@@ -42,79 +44,79 @@ describe('a renewal with beat 7', () => {
     }
   });
 
-  test('that meets my term, attempt and name under a mark of somebody else is over: a clone has renewed', () => {
+  test('that finds our term, owner token and id with a foreign nonce ends the term: a clone has renewed', () => {
     expect(fate(refused({ mark: 'theirs' }))).toEqual({ is: 'over', reason: 'cloned' });
   });
 
-  test('whose number a revoke took is over, not landed (known-bad variant 35)', () => {
+  test('whose beat was taken by a revoke ends the term (mutant 35)', () => {
     expect(fate(vacant('revoked'))).toEqual({ is: 'over', reason: 'revoked' });
   });
 
-  test.each(['expired', 'resigned', 'revoked'])('of a term that was %s is over', (reason) => {
+  test.each(['expired', 'resigned', 'revoked'])('of a term that was %s ends the term', (reason) => {
     expect(fate(vacant(reason, 8))).toEqual({ is: 'over', reason });
   });
 
   test.each([
     ['a later term', { term: 5, attempt: 'other', holder: 'other' }],
-    ['a later term of a namesake', { term: 5, attempt: 'other' }],
-    ['my term with the attempt of another', { attempt: 'other' }],
-    ['an earlier term: a rewound table', { term: 3, attempt: 'older' }],
-    ['my attempt under another term', { term: 5 }],
-    ['my attempt with another holder', { holder: 'other' }],
-    ['a vacancy whose reason is unknown', { holder: undefined, reason: 'abdicated' }],
-    ['a vacancy without a reason', { holder: undefined, reason: undefined }],
-  ])('that meets %s is superseded', (_, change) => {
+    ['a later term with the same id', { term: 5, attempt: 'other' }],
+    ['our term with another owner token', { attempt: 'other' }],
+    ['an earlier term, after a restore', { term: 3, attempt: 'older' }],
+    ['our owner token in another term', { term: 5 }],
+    ['our owner token with another holder', { holder: 'other' }],
+    ['a release with an unknown reason', { holder: undefined, reason: 'abdicated' }],
+    ['a release without a reason', { holder: undefined, reason: undefined }],
+  ])('that finds %s is superseded', (_, change) => {
     expect(fate(refused(change))).toEqual({ is: 'over', reason: 'superseded' });
   });
 
-  test('without any record is over', () => {
+  test('that finds no record ends the term', () => {
     expect(fate(gone)).toEqual({ is: 'over', reason: 'superseded' });
   });
 });
 
-describe('a resignation or a hand over', () => {
+describe('a resignation or a hand-over', () => {
   const fate = (reply: Reply) => fateOfRelease(me, reply, isMine);
 
-  test('that was applied has landed', () => {
+  test('that was applied has succeeded', () => {
     const vacancy = record({ holder: undefined, reason: 'resigned' });
     expect(fate({ applied: true, record: vacancy })).toEqual({ is: 'landed', record: vacancy });
   });
 
   test.each([
-    ['its own first try, a vacancy', { holder: undefined, reason: 'resigned' }],
-    ['its own first try, a hand over', { term: 5, attempt: 'challenge', holder: 'newcomer' }],
+    ['its own first attempt, a release', { holder: undefined, reason: 'resigned' }],
+    ['its own first attempt, a hand-over', { term: 5, attempt: 'challenge', holder: 'newcomer' }],
     ['any later term', { term: 9, attempt: 'other', holder: 'other' }],
-    ['a revoke that came before', { holder: undefined, reason: 'revoked' }],
-  ])('refused by %s has landed: for me it is over', (_, change) => {
+    ['an earlier revoke', { holder: undefined, reason: 'revoked' }],
+  ])('rejected by %s counts as applied: our term has ended', (_, change) => {
     expect(fate(refused(change))).toEqual({ is: 'landed', record: record(change) });
   });
 
-  test('refused with me still in office is unclear: an earlier write of mine was slower', () => {
+  test('rejected while we still hold the lease is unknown: an earlier write of ours was slower', () => {
     const challenger = { id: 'x', attempt: 'c', rank: 1, why: '', stands: true };
     for (const change of [{ beat: 12 }, { challenger }]) {
       expect(fate(refused(change))).toEqual({ is: 'unclear', record: record(change) });
     }
   });
 
-  test('refused with a clone of mine in office is over, and nothing was given back', () => {
+  test('rejected because a clone holds the lease ends the term without releasing it', () => {
     expect(fate(refused({ mark: 'theirs' }))).toEqual({ is: 'over', reason: 'cloned' });
   });
 
-  test('without any record is over', () => {
+  test('that finds no record ends the term', () => {
     expect(fate(gone)).toEqual({ is: 'over', reason: 'superseded' });
   });
 });
 
-test('a term that goes on has no end', () => {
+test('a current term has no end reason', () => {
   expect(endOf(me, record())).toBeUndefined();
 });
 
 test.each([
-  ['my attempt and my name', record(), 'mine', true],
-  ['the name alone: a restart proves nothing', record(), 'fresh', false],
-  ['the attempt alone: revoked meanwhile', record({ holder: undefined }), 'mine', false],
-  ['the attempt of mine with another holder', record({ holder: 'other' }), 'mine', false],
+  ['our owner token and id', record(), 'mine', true],
+  ['the id alone, as after a restart', record(), 'fresh', false],
+  ['the owner token alone, as after a revoke', record({ holder: undefined }), 'mine', false],
+  ['our owner token with another holder', record({ holder: 'other' }), 'mine', false],
   ['no record', undefined, 'mine', false],
-])('an acquisition shows as mine by attempt and holder: %s', (_, shown, attempt, mine) => {
+])('an acquisition is recognised by owner token and holder: %s', (_, shown, attempt, mine) => {
   expect(showsMine(shown, 'me', attempt)).toBe(mine);
 });

@@ -1,4 +1,4 @@
-/** The record's shape: versions, sizes as DynamoDB counts them, and what a leader may proclaim. */
+/** The lease record: versions, parsing, sizes as DynamoDB counts them, and proclaimed values. */
 
 import { createRequire } from 'node:module';
 import { NumberValueImpl as NumberValue } from '@aws-sdk/util-dynamodb';
@@ -31,7 +31,7 @@ describe('versions', () => {
     expect(Math.sign(compareVersions(a, b))).toBe(sign);
   });
 
-  test('are distinguished by term, beat and attempt, and by nothing else', () => {
+  test('are distinguished by term, beat and owner token only', () => {
     const keys = [{}, { term: 4 }, { beat: 5 }, { attempt: 'y' }].map((change) => versionKey({ ...record, ...change }));
     expect(new Set([...keys, versionKey(undefined)]).size).toBe(5);
     expect(versionKey({ ...record, holder: undefined, renewedAt: 9 })).toBe(versionKey(record));
@@ -40,7 +40,7 @@ describe('versions', () => {
 });
 
 describe('an item', () => {
-  test('is read as it was written, and what is absent stays absent', () => {
+  test('is read as it was written, and absent attributes stay absent', () => {
     const full: LeaseRecord = {
       ...record,
       vacatedAt: 3,
@@ -70,7 +70,7 @@ describe('an item', () => {
     );
     const { attempt: _, ...without } = toItem({ format: 1, ...record });
     expect(() => parseRecord(electionPlace('billing'), without)).toThrow(
-      '`attempt` must be a text of 1 to 128 bytes (S), but is nothing',
+      '`attempt` must be a string of 1 to 128 bytes (S), but is nothing',
     );
   });
 
@@ -80,7 +80,7 @@ describe('an item', () => {
     );
   });
 
-  test('may hold numbers that JavaScript cannot: they are shown as text', () => {
+  test('may hold numbers that JavaScript cannot represent: they are shown as strings', () => {
     expect(plain({ n: { N: '9007199254740993' }, f: { N: '0.5' }, l: { L: [{ N: '-2' }] } })).toEqual({
       n: '9007199254740993',
       f: 0.5,
@@ -90,16 +90,16 @@ describe('an item', () => {
 });
 
 describe('sizes', () => {
-  // From the developer guide: names and texts in UTF-8; a number half a byte a digit and one more; 3 bytes for a list or a
-  // map, and 1 for each element in it; 1 for a boolean or null. Numbers here are an upper bound, by one byte.
+  // From the DynamoDB developer guide: names and strings count as UTF-8; a number as half a byte per digit plus 1; a
+  // list or map as 3 bytes plus 1 per element; a boolean or null as 1. Our size of a number is up to one byte too high.
   test.each<[string, Item, number]>([
     ['nothing', {}, 0],
-    ['a text', { name: { S: 'abc' } }, 7],
-    ['a text beyond ASCII', { é: { S: '€' } }, 5],
-    ['an empty text', { a: { S: '' } }, 1],
+    ['a string', { name: { S: 'abc' } }, 7],
+    ['a non-ASCII string', { é: { S: '€' } }, 5],
+    ['an empty string', { a: { S: '' } }, 1],
     ['a number', { n: { N: '7' } }, 1 + 3],
     ['a time', { at: { N: '1800000000000' } }, 2 + 9],
-    ['a fraction below zero', { n: { N: '-12.5' } }, 1 + 4],
+    ['a negative fraction', { n: { N: '-12.5' } }, 1 + 4],
     ['a boolean and a null', { a: { BOOL: true }, b: { NULL: true } }, 4],
     ['bytes', { b: { B: new Uint8Array(5) } }, 6],
     ['an empty list and map', { l: { L: [] }, m: { M: {} } }, 8],
@@ -114,7 +114,7 @@ describe('sizes', () => {
     expect(itemBytes(item)).toBe(bytes);
   });
 
-  test('a record fits under 1 KB, or is refused with its bytes', () => {
+  test('a record of 1 KB or more is rejected with its size', () => {
     const longest = (bytes: number) => checkFits(electionPlace('e'), { ...record, previous: 'p'.repeat(bytes) });
     const rest = 1024 - itemBytes(toItem({ pk: 'election#e', sk: 'leader', format: 1, ...record, previous: '' }));
     expect(() => longest(rest - 1)).not.toThrow();
@@ -131,19 +131,19 @@ describe('a value', () => {
     ['nothing', undefined],
     ['null', null],
     ['text', 'http://10.0.0.1:80'],
-    ['an empty text', ''],
+    ['an empty string', ''],
     ['numbers', [0, -1.5, 1e-130, 2 ** 53 - 1, 10n ** 37n, 0.1]],
-    ['an object with an undefined part', { a: 1, b: undefined }],
+    ['an object with an undefined property', { a: 1, b: undefined }],
     ['31 levels', nested(31)],
     ['a set', new Set(['a', 'b'])],
     ['an emoji', '🗳'],
     ['400 bytes', 'x'.repeat(400)],
-    ['400 bytes beyond ASCII', 'é'.repeat(200)],
+    ['400 non-ASCII bytes', 'é'.repeat(200)],
   ])('may be %s', (_, value) => {
     expect(() => copyValue(value)).not.toThrow();
   });
 
-  test('may be an exact number of another copy of the SDK, such as the document client brings', () => {
+  test("may be an exact number from another copy of the SDK, such as the document client's", () => {
     const require = createRequire(import.meta.url);
     delete require.cache[require.resolve('@aws-sdk/util-dynamodb')];
     const another: typeof NumberValue = require('@aws-sdk/util-dynamodb').NumberValueImpl;
@@ -169,38 +169,38 @@ describe('a value', () => {
     ['a number of 39 digits', 10n ** 38n + 1n],
     ['32 levels', nested(32)],
     ['32 levels of maps', Array.from({ length: 32 }).reduce<unknown>((inner) => ({ a: inner }), 1)],
-    ['itself within itself', circle],
-    ['a key without a name', { a: { '': 1 } }],
-    ['half a character', '\ud83d'],
-    ['half a character in a key', { '\ud83d': 1 }],
-    ['half a character in a set', new Set(['\ud83d'])],
+    ['a circular object', circle],
+    ['an empty key', { a: { '': 1 } }],
+    ['a lone surrogate', '\ud83d'],
+    ['a lone surrogate in a key', { '\ud83d': 1 }],
+    ['a lone surrogate in a set', new Set(['\ud83d'])],
     ['an empty set', new Set()],
     ['a set with an empty member', new Set([''])],
     ['a set of one number, written twice', new Set([1, NumberValue.from('1.0')])],
     ['a set of one number, in another scale', new Set([NumberValue.from('10e-1'), 1])],
     ['a set with zero twice', new Set([0, NumberValue.from('0.00')])],
     ['a set of equal bytes', new Set([Uint8Array.of(1), Uint8Array.of(1)])],
-    ['bytes that are a buffer of their own', { a: new ArrayBuffer(1) }],
+    ['a bare ArrayBuffer', { a: new ArrayBuffer(1) }],
     ['text that is not a number', NumberValue.from('1e')],
-    ['a key that the SDK loses', JSON.parse('{"__proto__": 1}')],
-    ['such a key in a list of a map', new Map([['a', [JSON.parse('{"__proto__": 1}')]]])],
-    ['a key by which the SDK tells types', new Map([['constructor', 'x']])],
-    ['such a key of a map', new Map([['__proto__', 1]])],
-    ['a set of all sorts', new Set([1, 'a'])],
-  ])('is refused if it is %s: DynamoDB could not hold it', (_, value) => {
+    ['a key that the SDK drops', JSON.parse('{"__proto__": 1}')],
+    ['such a key, nested in a list', new Map([['a', [JSON.parse('{"__proto__": 1}')]]])],
+    ['a key by which the SDK detects types', new Map([['constructor', 'x']])],
+    ['such a key in a Map', new Map([['__proto__', 1]])],
+    ['a set of mixed types', new Set([1, 'a'])],
+  ])('is rejected if it is %s: DynamoDB could not store it', (_, value) => {
     expect(() => copyValue(value)).toThrow(
       expect.objectContaining({
         code: 'BadOption',
-        message: expect.stringMatching(/`value` must be what DynamoDB can hold/),
+        message: expect.stringMatching(/`value` must be storable in DynamoDB/),
       }),
     );
   });
 
   test.each<[string, unknown, number]>([
     ['text', 'x'.repeat(401), 401],
-    ['text beyond ASCII', 'é'.repeat(201), 402],
+    ['a non-ASCII string', 'é'.repeat(201), 402],
     ['an object', { url: 'x'.repeat(400) }, 407],
-  ])('over 400 bytes is refused with its bytes: %s', (_, value, bytes) => {
+  ])('over 400 bytes is rejected with its size: %s', (_, value, bytes) => {
     expect(() => copyValue(value)).toThrow(
       expect.objectContaining({ code: 'RecordTooLarge', details: { bytes, most: 400 } }),
     );

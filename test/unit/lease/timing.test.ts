@@ -1,4 +1,4 @@
-/** The arithmetic of time: safe whatever the clocks do within `drift` (section 4), and options that are refused with the sum. */
+/** Lease arithmetic is safe for any clocks within `drift`, and invalid timings are rejected with the calculation. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
@@ -36,7 +36,7 @@ describe('hold and wait', () => {
     );
   });
 
-  test('a lease over the limit of the protocol counts as the limit, for both', () => {
+  test("a lease above the protocol's maximum is capped for holder and standby alike", () => {
     expect(holdMs(31_536_000_000, 0.01)).toBe(891_000);
     expect(waitMs(31_536_000_000, 0.01)).toBe(909_000);
     expect([holdMs(10_000, 0.01), waitMs(10_000, 0.01)]).toEqual([9_900, 10_100]);
@@ -54,7 +54,7 @@ describe('hold and wait', () => {
     });
     fc.assert(
       fc.property(arb, ({ leaseMs, drift, holder, standby, delay, start }) => {
-        // Real time 0: the holder stamps. The write lands, the standby sees it, after `delay`.
+        // The holder sends its write at real time 0. The standby observes it after `delay`.
         const holderRate = 1 + drift * holder;
         const standbyRate = 1 + drift * standby;
         const on = (rate: number, real: number) => ({ mono: start + rate * real, wall: start + rate * real });
@@ -69,10 +69,10 @@ describe('hold and wait', () => {
   });
 });
 
-describe('what a holder counts', () => {
+describe("a holder's elapsed time", () => {
   test.each([
     ['both clocks agree', 4_000, 4_000, 4_000],
-    ['the monotonic clock stood still', 10, 60_000, 60_000],
+    ['the monotonic clock paused', 10, 60_000, 60_000],
     ['the wall clock was set back', 4_000, -86_400_000, 4_000],
     ['the wall clock was set ahead', 4_000, 30_000, 30_000],
   ])('%s', (_, mono, wall, elapsed) => {
@@ -80,7 +80,7 @@ describe('what a holder counts', () => {
     expect(elapsedForHolder(from, { mono: 500 + mono, wall: 1e12 + wall })).toBe(elapsed);
   });
 
-  test('is never less than either clock says', () => {
+  test("is never less than either clock's", () => {
     const instant = fc.record({
       mono: fc.double({ min: 0, max: 1e9, noNaN: true }),
       wall: fc.integer({ min: 0, max: 2e12 }),
@@ -94,22 +94,22 @@ describe('what a holder counts', () => {
     );
   });
 
-  test('the lease ends at its end', () => {
+  test('the time left reaches zero when the lease ends', () => {
     const timings = { leaseMs: 10_000, drift: 0.01 };
     const at = (ms: number) => leftOfLease({ mono: 0, wall: 0 }, { mono: ms, wall: ms }, timings);
     expect([at(0), at(9_899), at(9_900), at(9_901)]).toEqual([9_900, 1, 0, -1]);
   });
 });
 
-describe('what a reader concludes', () => {
+describe("a reader's verdict", () => {
   test.each([
     ['too early', 10_099, 10_099, 'watching'],
     ['a whole lease', 10_100, 10_100, 'expired'],
-    ['the monotonic clock alone counts: a wall clock set ahead makes nothing expire', 500, 900_000, 'watching'],
-    ['a wall clock a little behind is borne', 10_100, 10_000, 'expired'],
-    ['... by a lease times drift at most', 10_100, 9_999, 'restart'],
-    ['a wall clock set back starts the watch again', 3_000, -5_000, 'restart'],
-    ['a machine that slept counts what the monotonic clock saw', 200, 3_600_000, 'watching'],
+    ['only the monotonic clock counts: a wall clock set ahead expires nothing', 500, 900_000, 'watching'],
+    ['a wall clock slightly behind is tolerated', 10_100, 10_000, 'expired'],
+    ['... by at most lease times drift', 10_100, 9_999, 'restart'],
+    ['a wall clock set back restarts the wait', 3_000, -5_000, 'restart'],
+    ['a suspended machine counts monotonic time', 200, 3_600_000, 'watching'],
   ])('%s', (_, mono, wall, verdict) => {
     expect(judgeWatch({ mono: 7, wall: 9 }, { mono: 7 + mono, wall: 9 + wall }, 10_000, 0.01)).toBe(verdict);
   });
@@ -124,13 +124,13 @@ describe('what a reader concludes', () => {
     );
   });
 
-  test('a lease of a year ends with the longest that the protocol knows', () => {
+  test("a lease of a year expires after the protocol's maximum", () => {
     expect(judgeWatch({ mono: 0, wall: 0 }, { mono: 909_000, wall: 909_000 }, 3.2e10, 0.01)).toBe('expired');
   });
 });
 
 describe('timings', () => {
-  test('have the defaults of the protocol, in proportion to the lease', () => {
+  test('default in proportion to the lease', () => {
     expect(resolveTimings({})).toEqual({
       leaseMs: 10_000,
       renewMs: 3_000,
@@ -155,8 +155,9 @@ describe('timings', () => {
     fc.assert(fc.property(leases, (leaseMs) => void resolveTimings({ leaseMs })));
   });
 
-  test("client-go's 15/14/10 is refused, and the sum is shown", () => {
-    // LeaseDuration 15 s, RenewDeadline 14 s, RetryPeriod 10 s: passes there, and cannot survive one lost heartbeat.
+  test("client-go's 15/14/10 is rejected with the calculation", () => {
+    // LeaseDuration 15 s, RenewDeadline 14 s, RetryPeriod 10 s: client-go accepts it, but it cannot survive one lost
+    // heartbeat.
     const error = refusal({ leaseMs: 15_000, renewMs: 10_000, requestTimeoutMs: 10_000, stepDownMs: 1_000 });
     expect(error).toMatchObject({ code: 'BadOption', details: { needed: 31_000, held: 14_850 } });
     expect(error.message).toContain('2 * renewMs + requestTimeoutMs + stepDownMs');
@@ -172,7 +173,7 @@ describe('timings', () => {
 
   const suggested = (error: TenureError) => JSON.parse(/Set (\{.*?\})/.exec(error.message)?.[1] ?? 'null');
 
-  test('what the message suggests is accepted, also where other options were left to their defaults', () => {
+  test('the suggested timings are accepted, even if other options were omitted', () => {
     expect(suggested(refusal({ drift: 0.25 }))).toMatchObject({ leaseMs: 11_334, renewMs: 3_000 });
     const option = fc.record(
       {
@@ -214,7 +215,7 @@ describe('timings', () => {
     () => 5_000,
   ];
   test.each(['leaseMs', 'renewMs', 'stepDownMs', 'requestTimeoutMs'])(
-    '%s must be a whole number of its range',
+    '%s must be a whole number in its range',
     (name) => {
       for (const value of [...BAD_NUMBERS, 900_001]) {
         const error = refusal({ [name]: value });

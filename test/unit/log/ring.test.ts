@@ -1,9 +1,9 @@
-/** The arithmetic of the ring, and the search for the newest slot, against a ring that is written out. */
+/** Ring arithmetic and the search for the newest slot, checked against an explicit ring. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { findNewest, judgeFound, placeIn, slotBefore } from '../../../lib/log/ring.js';
 
-/** What stands in each place after so many slots. */
+/** The slot at each position after this many appends. */
 function ringAfter(ring: number, slots: number): (number | undefined)[] {
   const places: (number | undefined)[] = Array.from({ length: ring });
   for (let slot = 1; slot <= slots; slot += 1) {
@@ -13,7 +13,7 @@ function ringAfter(ring: number, slots: number): (number | undefined)[] {
   return places;
 }
 
-test('each slot is written over the one a lap before, and the newest is found from any state', async () => {
+test("each slot overwrites the previous lap's, and the newest is found from any state", async () => {
   await fc.assert(
     fc.asyncProperty(fc.integer({ min: 1, max: 40 }), fc.nat(200), async (ring, slots) => {
       const places = ringAfter(ring, slots);
@@ -22,7 +22,7 @@ test('each slot is written over the one a lap before, and the newest is found fr
   );
 });
 
-test('the newest is found although slots are added meanwhile: one that was there, and none that came before the search', async () => {
+test('with concurrent appends, the search returns a slot that was the newest during it', async () => {
   await fc.assert(
     fc.asyncProperty(fc.integer({ min: 2, max: 40 }), fc.nat(120), fc.nat(9), async (ring, slots, added) => {
       let last = slots;
@@ -37,7 +37,7 @@ test('the newest is found although slots are added meanwhile: one that was there
   );
 });
 
-test('a search takes a read for each halving', async () => {
+test('a search takes a logarithmic number of reads', async () => {
   const places = ringAfter(4096, 5000);
   let reads = 0;
   await findNewest(4096, async (place) => {
@@ -52,6 +52,6 @@ test.each([
   [7, 3, 'not yet'],
   [7, 7, 'there'],
   [7, 11, 'lapped'],
-])('who waits for slot %s and finds %s: %s', (awaited, found, verdict) => {
+])('a reader that awaits slot %s and finds %s: %s', (awaited, found, verdict) => {
   expect(judgeFound(awaited, found)).toBe(verdict);
 });

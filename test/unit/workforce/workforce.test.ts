@@ -192,7 +192,7 @@ describe('invalid input', () => {
     await expect(submit({ priority: 4 })).rejects.toEqual(bad('`priority` must be a whole number from 1 to 3'));
     await expect(submit({ maxDeaths: 1 })).rejects.toEqual(bad('`maxDeaths`'));
     await expect(submit({ retries: 1 })).rejects.toEqual(bad('Unknown option `retries`'));
-    await expect(submit({}, 1n)).rejects.toEqual(bad('The payload must be what JSON can hold'));
+    await expect(submit({}, 1n)).rejects.toEqual(bad('The payload must be serialisable as JSON'));
     await expect(submit({}, 'x'.repeat(9_000))).rejects.toMatchObject({ code: 'RecordTooLarge' });
     expect(() => pool.work({} as never, () => {})).toThrow(
       bad('`member` must be a membership returned by cluster.join()'),
