@@ -3,8 +3,7 @@ import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynam
 import { show } from '../base/errors.js';
 import type { Cluster, ClusterOptions } from '../cluster/index.js';
 import { Election } from '../election/election.js';
-import { OUTSIDE } from '../election/options.js';
-import type { ElectionOptions } from '../index.js';
+import { type ElectionOptions, OUTSIDE } from '../election/options.js';
 import { usage } from './failure.js';
 import type { Where } from './output/explain-error.js';
 import { type Environment, type TableFlags, type TableKind, tableKindOf, tableNameOf } from './tables.js';

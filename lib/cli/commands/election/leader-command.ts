@@ -5,8 +5,10 @@
 
 import { isTenureError } from '../../../base/errors.js';
 import { anySet } from '../../../base/latch.js';
+import type { Election } from '../../../election/election.js';
 import { guardianProcess } from '../../../election/guardian/guardian-process.js';
-import type { Election, Leadership, LostReason } from '../../../index.js';
+import type { Leadership } from '../../../election/term/leadership.js';
+import type { LostReason } from '../../../lease/outcome.js';
 import { givenEnvironment } from '../../../local/engine/quiet-sdk.js';
 import {
   type Deadline,

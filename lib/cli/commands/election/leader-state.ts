@@ -1,7 +1,7 @@
 /** The text and JSON forms of a leader's status, shared by `status`, `ls` and `watch`. */
 
 import { show } from '../../../base/errors.js';
-import type { LeaderStatus } from '../../../index.js';
+import type { LeaderStatus } from '../../../election/leader-status.js';
 import { MAX_LEASE_MS } from '../../../lease/timing.js';
 import { endingOf } from '../../../names/reasons.js';
 

@@ -1,8 +1,9 @@
 /** `tenure ls`: lists all elections of the table. */
+
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
-import type { LeaderStatus } from '../../../index.js';
+import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { asTable, MAX_COLUMN_CHARS, shortened } from '../../output/style.js';

@@ -1,6 +1,8 @@
 /** Helpers of the operator commands (challenge, transfer, revoke): printing the outcome, and waiting for it. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Election, LeaderStatus } from '../../../index.js';
+import type { Election } from '../../../election/election.js';
+import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall } from '../../command.js';
 import { officeJson } from './leader-state.js';
 

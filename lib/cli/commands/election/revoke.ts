@@ -1,9 +1,10 @@
 /** `tenure revoke <election> --term N`: removes an unresponsive leader. */
+
 import { createInterface } from 'node:readline/promises';
 import type { Command } from 'commander';
 import { show } from '../../../base/errors.js';
 import { visible } from '../../../base/plain-text.js';
-import type { LeaderStatus } from '../../../index.js';
+import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, usage } from '../../failure.js';
 import { changeLine } from './leader-state.js';

@@ -1,4 +1,5 @@
 /** `tenure run <election> -- command...`: runs a command only while this process leads. */
+
 import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
 import { realClock } from '../../../base/clock.js';
@@ -7,7 +8,8 @@ import { show } from '../../../base/errors.js';
 import { leaseClientConfig } from '../../../dynamo/client.js';
 import { patienceMs } from '../../../election/campaign/try-run.js';
 import { Election } from '../../../election/election.js';
-import type { ElectionOptions, LeaderStatus } from '../../../index.js';
+import type { LeaderStatus } from '../../../election/leader-status.js';
+import type { ElectionOptions } from '../../../election/options.js';
 import type { Timings } from '../../../lease/timing.js';
 import { lostSentence } from '../../../names/reasons.js';
 import { ORDERS, type Order } from '../../../names/succession.js';

@@ -1,9 +1,11 @@
 /** `tenure status [election]`: the leader, its remaining lease, the standbys and the latest changes. */
+
 import type { Command } from 'commander';
 import { showMs, showTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
 import { OPERATOR_RANK, RELAY_RANK } from '../../../election/campaign/challenge-rules.js';
-import type { LeaderStatus, RosterMember } from '../../../index.js';
+import type { LeaderStatus } from '../../../election/leader-status.js';
+import type { RosterMember } from '../../../election/roster/succession.js';
 import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';

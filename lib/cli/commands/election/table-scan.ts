@@ -6,8 +6,7 @@ import { checkName, isElectionName } from '../../../base/option-checks.js';
 import type { Item } from '../../../dynamo/item.js';
 import { pages } from '../../../dynamo/paging.js';
 import { otherKey } from '../../../dynamo/table.js';
-import { officeOf } from '../../../election/leader-status.js';
-import type { LeaderStatus } from '../../../index.js';
+import { type LeaderStatus, officeOf } from '../../../election/leader-status.js';
 import { parseRecord } from '../../../lease/attributes.js';
 import { electionPlace, partitionKey } from '../../../lease/key.js';
 

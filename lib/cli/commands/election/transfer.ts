@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { showMs } from '../../../base/durations.js';
-import type { Election } from '../../../index.js';
+import type { Election } from '../../../election/election.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';

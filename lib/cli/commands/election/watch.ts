@@ -1,7 +1,8 @@
 /** `tenure watch [election...]`: prints each leadership change until interrupted. */
+
 import type { Command } from 'commander';
 import { realClock, sleep } from '../../../base/clock.js';
-import type { LeaderStatus } from '../../../index.js';
+import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { explainError } from '../../output/explain-error.js';
