@@ -55,7 +55,7 @@ test('every setting that will not do is named, unknown ones with those that are 
   } catch (error) {
     message = (error as Error).message;
   }
-  expect(message).toContain('Settings of Tenure (`tenure` in cdk.json, or -c name=value) that will not do:');
+  expect(message).toContain('Invalid settings (`tenure` in cdk.json, or -c name=value):');
   for (const line of [
     '- candidates: Too big',
     '- mode: Invalid option: expected one of "always"|"scheduled"',
@@ -63,7 +63,7 @@ test('every setting that will not do is named, unknown ones with those that are 
     '- removal: Invalid option: expected one of "retain"|"destroy"',
     '- multiRegion.replicas.0: must be a Region, e.g. "us-east-1"',
     '- alarmEmail: Invalid email address',
-    '- unknown: leaseMS. Known are: stackName, election,',
+    '- unknown: leaseMS. Valid settings: stackName, election,',
   ]) {
     expect(message).toContain(line);
   }
@@ -80,12 +80,12 @@ test('the deprecated names `proofOfDeath` and `duty` work, in the file and on th
 });
 
 test('a typing error on the command line is not ignored', () => {
-  expect(() => readConfig({ tenure: {}, leaseMS: '5000' })).toThrow('unknown: leaseMS. Known are');
+  expect(() => readConfig({ tenure: {}, leaseMS: '5000' })).toThrow('unknown: leaseMS. Valid settings');
 });
 
 test('an address for alarms that are switched off is refused', () => {
   expect(() => readConfig({ monitoring: 'false', alarmEmail: 'somebody@example.com' })).toThrow(
-    '- alarmEmail: there are no alarms to mail with `monitoring` switched off',
+    '- alarmEmail: there are no alarms to email when `monitoring` is off',
   );
 });
 
