@@ -27,7 +27,7 @@ const children: Subprocess[] = [];
 
 interface Figures {
   readonly server: string;
-  /** Until the last stream had the change of office. */
+  /** Until the last stream delivered the leader change. */
   readonly changeMs: number;
   readonly readsPerSecond: number;
   readonly answersPerSecond: number;
@@ -35,7 +35,7 @@ interface Figures {
   readonly megabytes: number;
 }
 
-/** A command that serves, as a process of its own, with the table behind the proxy that counts. */
+/** Starts a server command as a process, with a counting proxy in front of its table. */
 async function serve(command: string, ...flags: string[]): Promise<{ child: Subprocess; url: URL }> {
   const args = ['--import', 'tsx', join(packageRoot(), 'bin/tenure.ts'), command, ELECTION, '--port', '0', '--json'];
   const env = { ...process.env, ...engineEnv(proxy.endpoint), TENURE_TABLE: 'tenure' };
@@ -45,7 +45,7 @@ async function serve(command: string, ...flags: string[]): Promise<{ child: Subp
   return { child, url: new URL(JSON.parse(child.out).url) };
 }
 
-/** A stream, and what came on it. */
+/** An event stream and its events. */
 function follow(url: URL): { text: string; ended: boolean } {
   const seen = { text: '', ended: false };
   get(url, { agent: false, headers: { accept: 'text/event-stream' } }, (answer) => {
@@ -61,7 +61,7 @@ function follow(url: URL): { text: string; ended: boolean } {
   return seen;
 }
 
-/** Asks again and again on so many connections. */
+/** Sends requests in a loop on many connections. */
 async function flood(url: URL): Promise<{ answers: number; refused: number }> {
   const agent = new Agent({ keepAlive: true, maxSockets: FLOODERS });
   const endsAt = performance.now() + seconds * 1_000;
@@ -119,10 +119,8 @@ try {
     await measure('agent', ['--no-token'], `/elections/${ELECTION}/observe`, `/elections/${ELECTION}/leader`),
     await measure('console', [], '/events', '/main.js'),
   ];
-  console.log(`${streams} streams; ${FLOODERS} connections that ask for ${seconds} s`);
-  console.log(
-    '| server | a change of leader is on every stream after | reads of the table a second | answers a second | refused | memory at most |',
-  );
+  console.log(`${streams} streams; ${FLOODERS} connections that send requests for ${seconds} s`);
+  console.log('| server | leader change on every stream | table reads/s | responses/s | rejected | peak memory |');
   console.log('| --- | --- | --- | --- | --- | --- |');
   for (const { server, changeMs, readsPerSecond, answersPerSecond, refused, megabytes } of rows) {
     const cells = [

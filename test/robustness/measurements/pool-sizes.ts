@@ -1,6 +1,6 @@
 /**
- * `npm run sizes`: the largest clusters and pools, in worlds of their own time. It fails if a member is expired too soon, a task is
- * lost, or a task costs more than it should. docs/internals/verification.md has its figures.
+ * `npm run sizes`: simulates the largest clusters and pools. It fails if a member expires too early, a task is lost, or
+ * a task costs too much. The results are in docs/reference/benchmarks.md.
  */
 import { showSeconds } from '../../../lib/base/durations.js';
 import '../../support/no-aws.js';
@@ -21,12 +21,12 @@ const { values } = parseArgs({
   },
 });
 
-/** A third of the members falls silent at once. */
+/** A third of the members become unresponsive at once. */
 async function silence(members: number): Promise<void> {
   const world = new ClusterWorld(1);
   for (let n = 0; n < members; n += 1) {
     world.start(`m${n}`, { registrar: n < 5 });
-    if (n % 10 === 0) await world.pass(100); // their heartbeats are not in step
+    if (n % 10 === 0) await world.pass(100); // their heartbeats are out of phase
   }
   await world.until('all have joined', () => world.table.entries().filter(({ logged }) => logged).length === members);
   console.log(`${members} members have joined, and are in the log, after ${showSeconds(world.world.now)}.`);
@@ -38,11 +38,11 @@ async function silence(members: number): Promise<void> {
   for (const process of silent) world.kill(process);
   await world.until('the first is expired', () => left() < members);
   console.log(
-    `${silent.length} fell silent at once. The first was expired after ${showSeconds(world.world.now - began)},`,
+    `${silent.length} became unresponsive at once. The first expired after ${showSeconds(world.world.now - began)},`,
   );
   await world.until('all are expired', () => left() === members - silent.length);
   console.log(`the last after ${showSeconds(world.world.now - began)}, and never more than a fifth within a lease.`);
-  // A fifth of the reads of a new slot are stale here: among so many watchers, one misses it five times in a row.
+  // A fifth of the reads of a new slot are stale here, so one of this many watchers misses it five times in a row.
   await world.until('all know', () => world.agrees(), LEASE_MS);
   console.log(`All watchers knew after ${showSeconds(world.world.now - began)}.`);
 }
@@ -79,7 +79,7 @@ async function flood(tasks: number, lanes: number): Promise<void> {
   if (writes! > MOST_WRITE_UNITS) throw new Error(`That is more than ${MOST_WRITE_UNITS}.`);
 }
 
-/** What DynamoDB would count for the table of the tasks. */
+/** The capacity units that DynamoDB would bill for the task table. */
 function metered({ work }: WorkWorld) {
   const units = { writes: 0, reads: 0, ended: 0 };
   const sizeOf = (item: Item | undefined) => Math.max(1, Math.ceil((item === undefined ? 0 : itemBytes(item)) / 1024));

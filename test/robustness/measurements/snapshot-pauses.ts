@@ -1,6 +1,6 @@
 /**
- * `npx tsx test/robustness/measurements/snapshot-pauses.ts`: how long clients of a gateway wait while it makes a snapshot. In a thread of its own, as on a table; and in
- * steps on the serving thread, as in memory.
+ * `npx tsx test/robustness/measurements/snapshot-pauses.ts`: measures how long a snapshot blocks a gateway's clients,
+ * both in a worker thread (as on a table) and incrementally on the serving thread (as in memory).
  */
 import '../../support/no-aws.js';
 import { Latch } from '../../../lib/base/latch.js';

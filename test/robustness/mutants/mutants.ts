@@ -11,6 +11,7 @@
 
 import { CANDIDATE_MUTANTS } from './candidate.js';
 import { CELL_MUTANTS } from './cell.js';
+import { UPKEEP_MUTANTS } from './cell-maintenance.js';
 import { CLUSTER_MUTANTS } from './cluster.js';
 import { GUARDIAN_MUTANTS } from './guardian.js';
 import { HOLDER_MUTANTS } from './holder.js';
@@ -19,7 +20,6 @@ import { PEERS_MUTANTS } from './peers.js';
 import { RECIPE_MUTANTS } from './recipes.js';
 import { SESSION_MUTANTS } from './sessions.js';
 import { TABLE_MUTANTS } from './table.js';
-import { UPKEEP_MUTANTS } from './cell-maintenance.js';
 import { WORKFORCE_MUTANTS } from './workforce.js';
 
 export type { Mutant } from './mutant.js';

@@ -1,4 +1,4 @@
-/** Carries out what the schedule says, on one process or on one election's leader. */
+/** Injects the scheduled faults into a process or an election's leader. */
 
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import type { Cut, Network } from './network.js';
 import type { Runner, Slot } from './process-slot.js';
 import type { Act, Fault } from './schedule.js';
 
-/** Where the faults strike. */
+/** The targets of the faults. */
 export interface Stage {
   readonly slots: readonly Slot[];
   readonly elections: readonly string[];
@@ -27,26 +27,28 @@ type OnProcess = Extract<Act, { slot: number }>;
 type OnLeader = Extract<Act, { election: number }>;
 
 export class Acts {
-  /** How often each was done. */
+  /** How often each fault was injected. */
   readonly done: Partial<Record<Fault, number>> = {};
   readonly #underWay = new Set<Promise<void>>();
   readonly #calm = new AbortController();
 
   constructor(private readonly stage: Stage) {
-    setMaxListeners(0, this.#calm.signal); // one for each act under way
+    setMaxListeners(0, this.#calm.signal); // one for each active fault
   }
 
-  /** Begins an act; it ends by itself, or when calm is asked for. */
+  /** Starts a fault. It ends by itself, or when `calm()` is called. */
   begin(act: Act): void {
     const under = ('slot' in act ? this.#onProcess(act) : this.#onLeader(act)).then((did) => {
       if (did) this.done[act.fault] = (this.done[act.fault] ?? 0) + 1;
     });
     this.#underWay.add(under);
-    // A failure is kept for calm(), which everybody awaits in the end.
+    // A failure is rethrown by calm(), which every run awaits.
     under.then(() => this.#underWay.delete(under)).catch(() => {});
   }
 
-  /** Takes back what is still under way: all run on, and nobody is cut off. @throws what an act threw */
+  /**
+   * Ends all active faults: resumes every process and heals every partition. @throws the error of a fault that failed
+   */
   async calm(): Promise<void> {
     this.#calm.abort();
     await Promise.all(this.#underWay);
@@ -67,7 +69,8 @@ export class Acts {
         else if (act.fault === 'close') await runner.end('SIGTERM');
         else await runner.crash(act.fault);
         await this.#wait(act.ms);
-        // A slow end may last into the next act here, which has then started one: a second would leave that one running.
+        // A slow exit can overlap the slot's next fault, which has then started a process. Starting a second would leak
+        // that one.
         if (slot.runner === runner) eventLog.note(`${slot.startAnother().name}: started`);
         return true;
       case 'guardian killed':
@@ -102,7 +105,7 @@ export class Acts {
   async #onLeader({ fault, election: place }: OnLeader): Promise<boolean> {
     const { elections, slots, ledger, eventLog } = this.stage;
     const election = elections[place]!;
-    eventLog.note(`${fault} asked for`, election);
+    eventLog.note(`${fault} requested`, election);
     if (fault === 'revoke') return ledger.revoke(election);
     if (fault === 'challenge') return ledger.challenge(election);
     for (const { runner } of slots) runner.process.send({ do: 'resign', election });
@@ -115,7 +118,7 @@ export class Acts {
     runner.process.resume();
   }
 
-  /** One that was stopped is continued while another runs under its id; later it dies. */
+  /** Resumes a stopped process while another runs with its id, and kills it later. */
   async #twin(slot: Slot, ms: number): Promise<void> {
     const old = slot.runner;
     old.process.pause();

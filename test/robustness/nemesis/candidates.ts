@@ -1,6 +1,6 @@
 /**
- * One process of candidates, as a user would write one: it stands for many elections by the public API, claims what it
- * leads on the host's clock, and writes the fenced journal. SIGTERM closes it; without its parent it ends at once.
+ * A process that campaigns in many elections through the public API, reports when it leads by the host's clock, and
+ * writes the fenced journal. SIGTERM closes it, and it exits if its parent does.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,7 +16,7 @@ import type { Order, Report, Task } from './messages.js';
 import { block, crash, Witness } from './witness.js';
 
 const WRITE_EVERY_MS = 800;
-/** Of the rounds of a leader's work, in so many a pair of writes is held back. */
+/** The share of a leader's work rounds whose writes are delayed on purpose. */
 const HELD_BACK = 0.25;
 
 const task = givenTask<Task>();
@@ -26,7 +26,7 @@ const now = hostClock(task.clock);
 const chance = new SeededRandom(task.seed);
 const journal = new Journal(task.tableName, 2 * requestTimeoutMs);
 const witness = new Witness(now, channel);
-/** By election: the present term. */
+/** The current term of each election. */
 const leading = new Map<string, Leadership>();
 
 async function work(election: string, leadership: Leadership): Promise<void> {
@@ -46,7 +46,7 @@ async function work(election: string, leadership: Leadership): Promise<void> {
     }
     const by = n % 2 === 0 ? 'stamp' : 'check';
     await write(by, false, journal.prepare(by, election, fence));
-    if (n === 0) continue; // each term begins with one of both
+    if (n === 0) continue; // each term starts with one write of each kind
     await sleep(chance.between(0.5, 1.5) * WRITE_EVERY_MS, undefined, { signal: leadership.signal }).catch(() => {});
   }
 }
@@ -76,13 +76,13 @@ function obey(order: Order): void {
     const { election } = order;
     const leadership = leading.get(election);
     if (leadership !== undefined && passes(leadership)) {
-      void leadership.resign().then(() => witness.end(election, leadership.term)); // S10
+      void leadership.resign().then(() => witness.end(election, leadership.term)); // resignation is final
     }
     return;
   }
   if (order.do === 'crash') crash(order.how);
   block(order.ms);
-  witness.ask(); // in the same turn: no timer has had a chance to end anything
+  witness.ask(); // in the same event-loop turn, before any timer can end the term
 }
 
 channel.onOrder(obey);

@@ -1,7 +1,7 @@
 /**
- * A client of ZooKeeper's protocol that keeps its session through gateways that fail, and writes down what it was promised. Each of its nodes has
- * a name of its own, and a number that the server adds: so it shows which writes took effect, how often, and in which order.
- * All clients also watch one node, and change it now and then.
+ * A ZooKeeper client that keeps its session across failing gateways, and records what was acknowledged. It creates
+ * sequential nodes with unique names, which show whether, how often and in which order its writes took effect. All
+ * clients also watch one node, and change it occasionally.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,54 +16,54 @@ const EVENT_XID = -1;
 const TIMEOUT_MS = 8_000;
 const [EPHEMERAL, SEQUENTIAL] = [1, 2];
 
-/** One node that was asked for. Without an end, nobody knows whether it is there. */
+/** One create request. Without `endedAt`, its outcome is unknown. */
 export interface Write {
   readonly name: string;
   readonly beganAt: number;
   endedAt?: number;
 }
 
-/** What all clients know of each other. */
+/** The state shared by all clients. */
 export interface Shared {
-  /** The ports of the gateways that are there. */
+  /** The ports of the running gateways. */
   readonly ports: () => readonly number[];
   readonly violations: string[];
   readonly writes: Write[];
-  /** The newest change that any client was told of. */
+  /** The highest zxid that any client has seen. */
   newest: number;
 }
 
 export class CellClient {
   readonly received: Received[] = [];
-  /** How often it took a watch along to a new connection. */
+  /** How often it restored its watch on a new connection. */
   watchesMoved = 0;
-  /** Whether a watch was left when its last connection ended. */
+  /** Whether a watch was pending when its last connection ended. */
   #isWatching = false;
-  /** The answers that tell of the watched node. */
+  /** The replies that concern the watched node. */
   readonly #ofWatched = new WeakMap<Packet, Received>();
   #session: Session | undefined;
-  /** How many sessions it has had: each holds a node. */
+  /** The number of sessions it has had. Each owns an ephemeral node. */
   sessions = 0;
-  /** The node that its session holds. Without an answer nobody knows whether there is one. */
+  /** Its session's ephemeral node, once the create was acknowledged. */
   held: string | undefined;
   #seen = 0;
   #writes = 0;
   #timeoutMs = TIMEOUT_MS;
-  /** When the last request was sent that was answered in this session. */
+  /** When the session's last answered request was sent. */
   #heardAt = 0;
 
   constructor(
     readonly name: string,
     private readonly shared: Shared,
     private readonly chance: SeededRandom,
-    /** It also leaves gateways that are well: faults alone move few watches in a short run. */
+    /** Also leaves healthy gateways, because faults alone move few watches in a short run. */
     private readonly roams: boolean,
   ) {}
 
-  /** Goes from gateway to gateway until it is stopped. */
+  /** Connects to one gateway after another until it is stopped. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.#visit(signal).catch(() => {}); // the gateway has hung up, or is not there
+      await this.#visit(signal).catch(() => {}); // the gateway closed the connection, or is down
       await sleep(20);
     }
   }
@@ -89,7 +89,7 @@ export class CellClient {
       await this.#work(client, signal);
     } finally {
       await client.hangUp();
-      // From the packets, because an answer that is awaited is seen after an event that came just behind it.
+      // Taken from the packets, because an awaited reply is processed after an event that arrived just behind it.
       for (const packet of client.packets) {
         if (packet.xid === EVENT_XID) this.#record({ is: 'event' });
         else this.#record(this.#ofWatched.get(packet) ?? { is: 'answer', zxid: packet.zxid });
@@ -114,7 +114,7 @@ export class CellClient {
     if (one.is === 'event' || one.is === 'expiry') this.#isWatching = false;
   }
 
-  /** As a stock client: the first request of a new connection. */
+  /** Like a stock client, restores its watches in the first request of a new connection. */
   async #setWatches(client: WireClient): Promise<void> {
     const request = client.request(OPERATION.setWatches, (body) => {
       body.long(this.#seen);
@@ -122,7 +122,7 @@ export class CellClient {
     });
     await this.#ask(request);
     this.watchesMoved += 1;
-    // At once, or a later change would excuse an event that had no cause.
+    // Immediately, or a later change would hide a spurious event.
     if (client.packets.some(({ xid }) => xid === EVENT_XID)) await this.#watch(client);
   }
 
@@ -161,7 +161,7 @@ export class CellClient {
       this.shared.violations.push(`C5: ${this.name} read ${zxid} after a sync, and ${newest} was answered before`);
   }
 
-  /** The answer is the node's stat, which begins with `czxid` and `mzxid`. */
+  /** The reply is the node's stat, which starts with `czxid` and `mzxid`. */
   async #askOfWatched(is: 'change' | 'watch', request: Promise<Packet>): Promise<Packet> {
     const packet = await this.#ask(request);
     packet.body.long();
@@ -180,7 +180,7 @@ export class CellClient {
     return packet;
   }
 
-  /** As a stock client: without an answer for two thirds of its time-out it tries another server. */
+  /** Like a stock client, gives up on a server after two thirds of the session timeout. */
   async #limited<T>(answer: Promise<T>): Promise<T> {
     const end = new AbortController();
     const late = sleep((this.#timeoutMs * 2) / 3, undefined, { signal: end.signal }).then((): never => {
@@ -192,7 +192,10 @@ export class CellClient {
   }
 }
 
-/** What is wrong with the nodes that are there in the end: a write that is missing, there twice, or before one that had ended when it began. */
+/**
+ * Compares the final nodes with the writes: none may be missing, duplicated, or ordered before a write that completed
+ * before it started.
+ */
 export function judgeWrites(writes: readonly Write[], nodes: readonly string[]): string[] {
   const violations: string[] = [];
   const orderOf = new Map<string, number>();
@@ -206,7 +209,7 @@ export function judgeWrites(writes: readonly Write[], nodes: readonly string[]):
   }
   const there = writes.filter(({ name }) => orderOf.has(name));
   there.sort((a, b) => orderOf.get(b.name)! - orderOf.get(a.name)!);
-  let earliest: Write | undefined; // of those that took effect later, the one that had ended first
+  let earliest: Write | undefined; // of the writes that took effect later, the one that completed first
   for (const write of there) {
     if (earliest !== undefined && earliest.endedAt! < write.beganAt) {
       violations.push(`C4: ${write.name} took effect before ${earliest.name}, which had ended when it began`);

@@ -1,13 +1,12 @@
 /**
- * What must hold whatever the nemesis does (protocol, section 9), judged by the times and numbers that reports carry, for
- * they come late and in any order: a stopped process reports its claims when it is continued. Only what is proved by
- * them counts: a busy machine makes the times wider, and never a violation.
+ * Checks the election's guarantees from the processes' reports. Reports arrive late and out of order, so only their
+ * timestamps count. A busy machine widens the intervals of uncertainty, and never causes a false violation.
  */
 import type { FencedBy } from '../../../lib/demo/election/candidate-messages.js';
 import { History } from './history.js';
 import type { Report } from './messages.js';
 
-/** The process that passed assertHeld() in one term: at an instant before `from`, and at one after `to`. */
+/** A process passed `assertHeld()` in one term at some instant before `from`, and at one after `to`. */
 interface Held {
   readonly process: string;
   readonly term: number;
@@ -15,7 +14,7 @@ interface Held {
   to: number;
 }
 
-/** What is known of one term: when its work had begun for sure, and when the last accepted write under `check()` was sent. */
+/** When a term's work had certainly started, and when its last accepted `check()` write was sent. */
 interface TermTimes {
   begunBy: number;
   sentAt: number;
@@ -26,11 +25,11 @@ export type Kind = 'overlap' | 'stale' | 'record' | 'order' | 'revived';
 export interface Violation {
   readonly kind: Kind;
   readonly election: string;
-  /** The rule, and what was seen. */
+  /** The guarantee's id, and the evidence. */
   readonly sentence: string;
 }
 
-/** Terms further back are not compared with new claims: claims come late by some leases at most, and terms are longer. */
+/** Older terms are not compared with new claims, which are at most a few leases late. */
 const COMPARED = 40;
 
 type ReportOf<Is extends Report['is']> = Extract<Report, { is: Is }>;
@@ -38,7 +37,7 @@ type ReportOf<Is extends Report['is']> = Extract<Report, { is: Is }>;
 export class Checker {
   readonly broken: Record<Kind, number> = { overlap: 0, stale: 0, record: 0, order: 0, revived: 0 };
   readonly counts = { claims: 0, elected: 0, lost: 0, journal: 0 };
-  /** The records and fences, as the table's own stream shows them. */
+  /** The history of the records and fences, from the table's stream. */
   readonly history = new History((election, sentence) => this.#breach('record', election, sentence));
   readonly #held = new Map<string, Held[]>();
   readonly #times = new Map<string, Map<number, TermTimes>>();
@@ -46,14 +45,14 @@ export class Checker {
   readonly #leading = new Map<string, number>();
   readonly #found = new Set<string>();
 
-  /** @param breached is called with each violation, once */
+  /** @param breached is called once for each violation */
   constructor(private readonly breached: (violation: Violation) => void = () => {}) {}
 
   get violations(): number {
     return Object.values(this.broken).reduce((sum, count) => sum + count, 0);
   }
 
-  /** @param process a process: the id of its candidates, a slash, and which process of that id it is */
+  /** @param process the candidate id, a slash, and the number of the process with that id */
   see(process: string, report: Report): void {
     if (report.is === 'held') this.#claim(process, report);
     else if (report.is === 'elected') this.#elect(process, report);
@@ -65,15 +64,16 @@ export class Checker {
     }
   }
 
-  /** The last instant at which a leader is known; undefined if there never was one. */
+  /** The last instant at which a leader is known. Undefined if there never was one. */
   ledUntil(election: string): number | undefined {
     const all = this.#held.get(election);
     return all && Math.max(...all.map(({ to }) => to));
   }
 
   /**
-   * S5 and S6: in the order in which the table accepted them, terms never fall.
-   * @param accepted how many writes of each term were reported as accepted, before the list was read: each must be there
+   * Checks for late writes: terms never decrease in the order in which the table accepted the writes.
+   * @param accepted the number of writes of each term that were acknowledged before the journal was read; all must be
+   * in it
    */
   readJournal(election: string, by: FencedBy, terms: readonly number[], accepted: ReadonlyMap<number, number>): void {
     const rule = by === 'check' ? 'S5' : 'S6';
@@ -91,7 +91,7 @@ export class Checker {
     }
   }
 
-  /** Asked once, after the whole history and the last reports are known. S2: the leader of a term was its holder. */
+  /** Checks that each term's leader was the holder on record. Call it once the history and all reports are in. */
   finish(): void {
     for (const { election, term, process } of this.#electedBy.values()) {
       const holder = this.history.holderOf(election, term);
@@ -100,7 +100,9 @@ export class Checker {
     }
   }
 
-  /** S1. What held at two instants held between them: a term that has ended never begins again (S9). */
+  /**
+   * Checks for overlapping leaders. An ended term never revives, so a term that held at two instants held between them.
+   */
   #claim(process: string, { election, term, from, to }: ReportOf<'held'>): void {
     this.counts.claims += 1;
     const all = this.#held.get(election) ?? [];
@@ -116,7 +118,8 @@ export class Checker {
     for (const other of all) {
       if (other === mine) continue;
       const [older, newer] = other.term < mine.term ? [other, mine] : [mine, other];
-      // Both at once, or the later term first: either way the older one held when the newer one did or had.
+      // Either an overlap, or the later term first: both mean that the older leader held after the newer one had
+      // started.
       const by = older.to - newer.from;
       if (by <= 0) continue;
       const sentence = `S1: ${older.process} led term ${older.term} after ${newer.process} had led term ${newer.term}`;
@@ -124,7 +127,7 @@ export class Checker {
     }
   }
 
-  /** The first half of S9; and a term is led by one (S3). */
+  /** Checks that `elected` follows `lost`, and that a term has one leader. */
   #elect(process: string, { election, term, at }: ReportOf<'elected'>): void {
     this.counts.elected += 1;
     const first = this.#electedBy.get(`${election} ${term}`);
@@ -147,7 +150,7 @@ export class Checker {
     this.#judgeTimes(election);
   }
 
-  /** The other half of S9. */
+  /** Checks that `lost` follows `elected`. */
   #lose(process: string, { election, term }: ReportOf<'lost'>): void {
     this.counts.lost += 1;
     const place = `${election} ${process}`;
@@ -164,7 +167,7 @@ export class Checker {
     this.#judgeTimes(election);
   }
 
-  /** S5, by the clock: what was sent after the work of a later term had begun cannot have been accepted. */
+  /** A write that was sent after a later term's work had started must not have been accepted. */
   #judgeTimes(election: string): void {
     const terms = [...this.#times.get(election)!].sort(([a], [b]) => a - b);
     terms.forEach(([term, { sentAt }], at) => {
@@ -185,7 +188,7 @@ export class Checker {
     return times;
   }
 
-  /** Counts each breach once, however often later reports show it again, with another measure of it perhaps. */
+  /** Counts each violation once, even if later reports show it again with other numbers. */
   #breach(kind: Kind, election: string, sentence: string, measure = ''): void {
     const once = `${election} ${sentence}`;
     if (this.#found.has(once)) return;

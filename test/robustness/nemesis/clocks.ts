@@ -1,6 +1,6 @@
 /**
- * Clocks that err, by libfaketime: for some processes the wall clock is off, and steps while they run; for others both
- * clocks run too fast or too slow. Where libfaketime is not installed, all processes have the host's own clocks.
+ * Clock faults through libfaketime. Some processes get a skewed wall clock that steps, and others get two clocks that
+ * run fast or slow. Without libfaketime, all use the host's clocks.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -22,13 +22,13 @@ const LIBRARIES = [
 const SHARED_MEMORY = '/dev/shm';
 
 /**
- * What is wrong with a process's clocks. `skew`: the wall clock, which also steps. `rate`: both clocks, by less than the
- * `drift` of 0.01 that the elections allow for.
+ * A process's clock fault. `skew` offsets and steps the wall clock. `rate` changes the speed of both clocks, within the
+ * elections' `drift` of 0.01.
  */
 type Clock = { readonly kind: 'true' } | { readonly kind: 'skew' } | { readonly kind: 'rate'; rate: number };
 
 const TRUE: Clock = { kind: 'true' };
-/** By place, again and again: a third errs in rate, a third in the time of day. */
+/** Repeats over the slots: a third drift, and a third are skewed. */
 const PATTERN: readonly Clock[] = [
   { kind: 'skew' },
   { kind: 'rate', rate: 1.008 },
@@ -38,7 +38,7 @@ const PATTERN: readonly Clock[] = [
   TRUE,
 ];
 
-/** How a process is started so that it has its clock. */
+/** The environment and settings that give a process its clock. */
 export interface Fake {
   readonly env: Record<string, string>;
   readonly task: ClockTask;
@@ -61,12 +61,14 @@ export class Clocks {
     return this.library !== undefined;
   }
 
-  /** The clock of a place. */
+  /** The clock of a slot. */
   of(slot: number): Clock {
     return this.canFake ? PATTERN[slot % PATTERN.length]! : TRUE;
   }
 
-  /** @param mayErrInRate false where claims are named by the time: that is coarse where the monotonic clock is faked */
+  /**
+   * @param mayErrInRate false where timestamps identify terms, because they are coarse under a faked monotonic clock
+   */
   async fake(slot: number, chance: SeededRandom, mayErrInRate: boolean): Promise<Fake> {
     const clock = this.of(slot);
     if (clock.kind === 'true' || (clock.kind === 'rate' && !mayErrInRate)) return { env: {}, task: { by: 'hrtime' } };
@@ -79,25 +81,25 @@ export class Clocks {
       LD_PRELOAD: this.library!,
       DONT_FAKE_MONOTONIC: '1',
       FAKETIME_TIMESTAMP_FILE: this.#file(slot),
-      FAKETIME_CACHE_DURATION: '1', // in s: how soon a step is seen
+      FAKETIME_CACHE_DURATION: '1', // in seconds: how soon a step takes effect
     };
     return { env, task: { by: 'hrtime' } };
   }
 
-  /** Steps a wall clock: by about the length of a lease, or by hours, either way. @returns the offset, in s */
+  /** Steps a wall clock forward or back, by seconds or hours. @returns the new offset in seconds */
   async step(slot: number, chance: SeededRandom): Promise<string> {
     const reach = chance.pick([1, 3, 60, 7200]);
     const seconds = chance.between(-reach, reach).toFixed(3);
     const offset = seconds.startsWith('-') ? seconds : `+${seconds}`;
     const file = this.#file(slot);
-    // Whole at any moment; and of its own, for two steps may come at a time.
+    // Written atomically, through a unique temporary file, because two steps can be concurrent.
     const next = `${file}.next-${randomUUID()}`;
     await writeFile(next, `${offset}\n`);
     await rename(next, file);
     return offset;
   }
 
-  /** A suspended host would have moved one clock of the host against the other: then nothing can be compared any more. */
+  /** False if the host was suspended, which shifts its clocks against each other and makes timestamps incomparable. */
   get wereTrue(): boolean {
     if (this.ahead === undefined) return true;
     const now = measureAhead();
@@ -113,7 +115,7 @@ export class Clocks {
   }
 }
 
-/** What people should know where libfaketime is not installed. */
+/** A warning if libfaketime is not installed. */
 export function missingFaketime(): string | undefined {
   if (find() !== undefined) return undefined;
   const without = 'clocks: libfaketime is not there, so clocks neither drift nor step';
@@ -121,7 +123,7 @@ export function missingFaketime(): string | undefined {
   return `${without} (Debian: apt-get install faketime; elsewhere name its library in LIBFAKETIME).`;
 }
 
-/** Removes what libfaketime leaves of a process that was killed. */
+/** Removes the shared memory that libfaketime leaves behind when a process is killed. */
 export function sweep(pid: number | undefined): void {
   if (pid === undefined) return;
   for (const stem of ['faketime_shm_', 'sem.faketime_sem_'])

@@ -1,14 +1,14 @@
-/** The last things that happened, so that a violation can be shown with what surrounds it. */
+/** The most recent events, for showing a violation in context. */
 import { hostMs } from '../../../lib/local/process/host-clock.js';
 
 interface Note {
   readonly at: number;
-  /** What concerns all elections has none. */
+  /** Undefined for an event that concerns all elections. */
   readonly election: string | undefined;
   readonly text: string;
 }
 
-/** So many are kept, and so many of them are shown. */
+/** How many events are kept, and how many are shown. */
 const KEPT = 4_000;
 const SHOWN = 30;
 
@@ -16,13 +16,13 @@ export class EventLog {
   #notes: Note[] = [];
   readonly #beganAt = hostMs();
 
-  /** @param at when it happened, on the host's clock: what a stopped process reports may be old */
+  /** @param at the event's time on the host's clock; a stopped process reports late */
   note(text: string, election?: string, at = hostMs()): void {
     this.#notes.push({ at, election, text });
     if (this.#notes.length > 2 * KEPT) this.#notes = this.#notes.slice(-KEPT);
   }
 
-  /** What happened to this election of late, and to the processes, in the order of the host's clock. */
+  /** The recent events of this election and of the processes, in time order. */
   around(election: string): string[] {
     return this.#notes
       .filter((note) => note.election === undefined || note.election === election)

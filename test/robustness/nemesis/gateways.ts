@@ -1,7 +1,7 @@
 /**
- * Gateways of a cell under real faults: killed, stopped, cut off from the table and from each other, with wrong clocks and requests that
- * land late or twice, while clients of ZooKeeper's protocol write and watch through them.
- * What the clients were promised is compared with what is there in the end.
+ * A cell's gateways under real faults: kills, pauses, partitions from the table and from each other, clock faults, and
+ * late or duplicated requests. ZooKeeper clients write and watch meanwhile, and the final state is compared with what
+ * they were told.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -24,9 +24,9 @@ import { judgeWatches } from './watch-checker.js';
 import type { WorkOptions } from './workforce.js';
 
 const CLIENTS = 6;
-/** Not all: those that roam soon wait at a gateway that is stopped. */
+/** Only some, because a roaming client soon blocks on a stopped gateway. */
 const ROAMING = 2;
-/** A gateway that starts anew reads the whole log, and on a busy machine that takes its time. */
+/** A restarted gateway reads the whole log, which is slow on a busy machine. */
 const PEACE_LIMIT_MS = 120_000;
 
 export interface GatewayOptions extends WorkOptions {
@@ -138,7 +138,7 @@ async function judgeLiveState(clients: readonly CellClient[], { ports, writes }:
   return violations;
 }
 
-/** What was written, and what sessions hold. */
+/** The names of the written nodes and of the ephemeral ones. */
 async function shownAt(port: number): Promise<readonly [string[], string[]]> {
   const client = await WireClient.connect(port);
   try {
@@ -154,10 +154,10 @@ async function childrenOf(client: WireClient, path: string): Promise<string[]> {
   return body.list(() => body.text());
 }
 
-/** One place for a gateway. */
+/** A slot for one gateway process. */
 class Place {
   process: SupervisedProcess<GatewayReady, never>;
-  /** Where its clients connect; undefined while it starts. */
+  /** Its client port. Undefined while it starts. */
   port: number | undefined;
 
   constructor(

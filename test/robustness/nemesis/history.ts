@@ -1,22 +1,22 @@
 /**
- * The chain of an election's record, change by change in the order of the table: versions only rise, a term has one
- * attempt and one holder for ever, and nothing is removed (S3, S4, S7). The fence only rises too (S5).
+ * Checks each change of a record and a fence, in the table's order. Versions only increase, a term keeps one owner
+ * token and one holder, and nothing is deleted.
  */
 import { compareVersions, type FenceRecord, type LeaseRecord } from '../../../lib/lease/record.js';
 
-/** A term, by the record. */
+/** A term, as the record shows it. */
 interface Term {
   readonly attempt: string;
   readonly holder: string | undefined;
 }
 
 export class History {
-  /** How many changes of records were seen. */
+  /** The number of record changes seen. */
   changes = 0;
   readonly #records = new Map<string, LeaseRecord>();
   readonly #fences = new Map<string, FenceRecord>();
   readonly #terms = new Map<string, Map<number, Term>>();
-  /** Attempts, and the term that each belongs to. */
+  /** The term of each owner token. */
   readonly #attempts = new Map<string, Map<string, number>>();
 
   constructor(private readonly breach: (election: string, sentence: string) => void) {}
@@ -25,12 +25,12 @@ export class History {
     return this.#terms.get(election)?.get(term)?.holder;
   }
 
-  /** The record as it stands, so far. */
+  /** The latest record seen. */
   latest(election: string): LeaseRecord | undefined {
     return this.#records.get(election);
   }
 
-  /** @param record what the record became; undefined: it was removed */
+  /** @param record the new record; undefined if it was deleted */
   change(election: string, record: LeaseRecord | undefined): void {
     this.changes += 1;
     const was = this.#records.get(election);
@@ -49,7 +49,7 @@ export class History {
     this.#records.set(election, record);
   }
 
-  /** @param fence what the fence became; undefined: it was removed */
+  /** @param fence the new fence; undefined if it was deleted */
   changeFence(election: string, fence: FenceRecord | undefined): void {
     const was = this.#fences.get(election);
     if (fence === undefined) {
@@ -69,7 +69,7 @@ export class History {
     const { term, attempt, holder } = record;
     if (attempt !== was.attempt) this.breach(election, `S3: term ${term} changed its attempt`);
     if (holder === undefined || holder === was.holder) return;
-    this.breach(election, `S3: ${holder} came into office in term ${term} of ${was.holder ?? 'a vacancy'}`);
+    this.breach(election, `S3: ${holder} became the holder in term ${term}, after ${was.holder ?? 'its release'}`);
   }
 
   #beginTerm(election: string, { term, attempt, holder }: LeaseRecord): void {

@@ -1,6 +1,6 @@
 /**
- * How a process of candidates reads the host's clock. One whose monotonic clock is faked reads `/proc/uptime` instead,
- * which is coarse but true.
+ * Reads the host's clock in a candidate process. If its monotonic clock is faked, it reads `/proc/uptime`, which is
+ * coarse but true.
  */
 import { readFileSync } from 'node:fs';
 import { hostMs } from '../../../lib/local/process/host-clock.js';
@@ -11,7 +11,7 @@ const SAMPLES = 400;
 
 const uptimeNow = () => Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1000;
 
-/** Reads the host's clock, as well as it can be read here. */
+/** Returns the most precise reader of the host's clock that this process has. */
 export function hostClock(clock: ClockTask): () => Between {
   if (clock.by === 'hrtime') {
     return () => {
@@ -27,8 +27,8 @@ export function hostClock(clock: ClockTask): () => Between {
 }
 
 /**
- * By how much `/proc/uptime` runs ahead of the monotonic clock. It also counts while the host is suspended, so it is
- * measured: each reading between two of the other clock narrows the answer.
+ * Measures the offset of `/proc/uptime` from the monotonic clock, which depends on how long the host has been
+ * suspended. Each sample narrows the interval.
  */
 export function measureAhead(): Between {
   let [least, most] = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];

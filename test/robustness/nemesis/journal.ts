@@ -1,6 +1,7 @@
 /**
- * The work of the leaders: two items per election to which every write appends its term, one fenced by `stamp()` and one
- * by `check()`. The lists are the table's own order of what it accepted, lost replies and late landings included.
+ * The leaders' work: two items for each election, to which every write appends its term. One is fenced by `stamp()` and
+ * one by `check()`. The lists record the order in which the table accepted the writes, including late and
+ * unacknowledged ones.
  */
 
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
@@ -11,22 +12,22 @@ import { createTable } from '../../../lib/dynamo/table.js';
 import type { Fence } from '../../../lib/election/fence.js';
 import type { Outcome } from './messages.js';
 
-/** The table of the journals that belongs to a table of elections. */
+/** The name of the journal table for an elections table. */
 export const nameOf = (tableName: string) => `${tableName}-journal`;
 
-/** Where a list is. */
+/** The key of a journal. */
 export const journalKey = (tableName: string, election: string, by: FencedBy) => ({
   TableName: nameOf(tableName),
   pk: election,
   sk: by,
 });
 
-/** A table of its own, without a stream: the lists grow long, and the engine would keep each state of each. */
+/** A separate table without a stream, because the engine would retain every state of the growing lists. */
 export function createJournal(client: DynamoDBClient, tableName: string): Promise<void> {
   return createTable({ client, tableName: nameOf(tableName), stream: false });
 }
 
-/** A write that is prepared and not sent. */
+/** A prepared write that has not been sent. */
 type Ready = () => Promise<Outcome>;
 
 export class Journal {
@@ -49,7 +50,7 @@ export class Journal {
       return () => this.#outcome(fence, this.#documents.send(command));
     }
     const items = { TransactItems: [fence.check(), { Update: append }] };
-    // A command of its own for each sending: the token that makes a transaction idempotent belongs to one.
+    // A new command for each send, because a command carries the transaction's idempotency token.
     return () => this.#outcome(fence, this.#documents.send(new TransactWriteCommand(items)));
   }
 

@@ -1,4 +1,4 @@
-/** The engine itself, past all proxies: the tables of a run, what came to stand in them, and the operator's hand. */
+/** Direct access to a run's tables, bypassing the fault proxies: reads their history, and acts as the operator. */
 
 import { randomBytes } from 'node:crypto';
 import {
@@ -24,9 +24,9 @@ const AT_A_TIME = 8;
 
 export class Ledger {
   readonly tableName: string;
-  /** Entries of the journals, as they were last read. */
+  /** The number of journal entries at the last read. */
   entries = 0;
-  /** Writes that were reported as accepted: by election and kind of fence, how many in each term. */
+  /** The acknowledged writes of each term, by election and kind of fence. */
   readonly #accepted = new Map<string, Map<number, number>>();
   readonly #operators = new Map<string, Election>();
 
@@ -54,7 +54,7 @@ export class Ledger {
     this.#accepted.set(key, terms.set(term, (terms.get(term) ?? 0) + 1));
   }
 
-  /** Removes the present leader, as an operator without knowledge of its state. @returns false if there was none */
+  /** Revokes the current leader, without proof that it is dead. @returns false if there was none */
   async revoke(name: string): Promise<boolean> {
     const operator = this.#operator(name);
     return answered(async () => {
@@ -63,12 +63,12 @@ export class Ledger {
     });
   }
 
-  /** Asks the present leader to give the office back. @returns false if there was none */
+  /** Challenges the current leader. @returns false if there was none */
   async challenge(name: string): Promise<boolean> {
     return answered(async () => (await this.#operator(name).challenge({ why: 'nemesis' })).challenged);
   }
 
-  /** What has happened to the records since it was last read, passed to the checker. */
+  /** Passes the record changes since the last call to the checker. */
   async readHistory(checker: Checker, eventLog: EventLog): Promise<void> {
     const { history } = checker;
     const names = new Map(this.elections.map((name) => [partitionKey(name), name]));
@@ -92,7 +92,7 @@ export class Ledger {
     const inTurn = Array.from({ length: AT_A_TIME }, async () => {
       for (let place = places.pop(); place !== undefined; place = places.pop()) {
         const { name, by } = place;
-        // Before the list is read: what is accepted meanwhile need not be in it.
+        // Copied before the journal is read, because a write acknowledged meanwhile need not be in it.
         const accepted = new Map(this.#accepted.get(`${name} ${by}`));
         const terms = await this.#readJournal(name, by);
         checker.readJournal(name, by, terms, accepted);
@@ -106,7 +106,7 @@ export class Ledger {
   async close(): Promise<void> {
     await Promise.all([...this.#operators.values()].map((operator) => operator.close()));
     this.stream.close();
-    // Their many changes would slow the engine down for the next run.
+    // Their stream would slow the engine down for the next run.
     for (const TableName of [this.tableName, nameOf(this.tableName)]) {
       await this.client.send(new DeleteTableCommand({ TableName }));
     }
@@ -129,7 +129,7 @@ export class Ledger {
   }
 }
 
-/** An operator that gets no answer from a busy engine in time has done nothing. */
+/** Ignores an operator's request that times out on a busy engine. */
 async function answered(ask: () => Promise<boolean>): Promise<boolean> {
   try {
     return await ask();

@@ -1,4 +1,7 @@
-/** `npm run nemesis`: real processes under real faults, and builds known to be bad that must be caught by the same. */
+/**
+ * `npm run nemesis`: real processes under real faults, followed by builds with planted bugs that the same faults must
+ * expose.
+ */
 import '../../support/no-aws.js';
 import { setMaxListeners } from 'node:events';
 import { installPeers } from '../../../bench/setup.js';
@@ -23,13 +26,13 @@ const WORKER_PROGRAM = 'test/integration/workforce/worker-program.ts';
 const GATEWAY_PROGRAM = 'bench/gateway-program.ts';
 /** A round of a planted bug has one fault of each kind. On a slow machine, few requests are hit in one round. */
 const PLANT_ROUNDS = 10;
-/** A bad build is caught within a few leases; a machine that has just lost most of its cores to others needs longer. */
+/** A planted bug usually shows within a few leases. The limit allows for a busy machine. */
 const PLANT_LIMIT_SECONDS = 180;
-/** Fewer processes and elections than for the good build: they lead soon, and on a machine that has become busy too. */
+/** Fewer than for the correct build, so that leaders emerge quickly on a busy machine too. */
 const PLANT_PROCESSES = 4;
 const PLANT_ELECTIONS = 8;
 
-/** What a run stands on. */
+/** The resources shared by all runs. */
 interface Ground {
   readonly engine: Engine;
   readonly clocks: Clocks;
@@ -46,8 +49,8 @@ async function main(argv: readonly string[]): Promise<number> {
   const stop = new AbortController();
   setMaxListeners(0, stop.signal); // every run listens
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    // Not once: a terminal signals the whole group, and the parent of this process signals it again.
-    process.on(signal, () => stop.abort(new Interrupted(`Stopped by ${signal}: all processes are ended.`)));
+    // Not `once`: a terminal signals the whole group, and the parent process forwards the signal again.
+    process.on(signal, () => stop.abort(new Interrupted(`Stopped by ${signal}: all processes are terminated.`)));
   }
   const missing = missingFaketime();
   if (missing !== undefined) console.log(missing);
@@ -75,9 +78,9 @@ async function judge(settings: Settings, ground: Ground): Promise<number> {
   if (found !== '') console.log(`\n${found}`);
   console.log(`\n${table(outcome, field.elections, settings.processes, caught)}\n`);
   const blind = caught.some(({ seconds }) => seconds === undefined);
-  if (blind) console.log('A build known to be bad was not caught: the nemesis cannot see.');
+  if (blind) console.log('A planted bug was not caught, so this run proves nothing.');
   const isGood = violationsOf(outcome) === 0 && outcome.failures.length === 0;
-  if (!isGood) console.log(`Something was violated. The same faults again: ${commandOf(settings, field)}`);
+  if (!isGood) console.log(`A guarantee was violated. To repeat the faults: ${commandOf(settings, field)}`);
   return isGood && !blind ? 0 : 1;
 }
 
@@ -141,7 +144,7 @@ async function hunt(
   return caught !== undefined;
 }
 
-/** A peer's lock: what is found is reported, and proves that the nemesis sees. */
+/** Runs another library under the same faults. Its violations are reported, and do not fail the run. */
 async function judgePeer(system: PeerName, settings: Settings, field: Field, ground: Ground): Promise<number> {
   const packages = await installPeers(console.log);
   const outcome = await run(settings, field, ground, { system, packages });
@@ -151,13 +154,16 @@ async function judgePeer(system: PeerName, settings: Settings, field: Field, gro
   return 0;
 }
 
-/** As many elections, and as short a lease, as this machine can keep now: asked before each run, for it is shared. */
+/**
+ * The most elections and the shortest lease that this machine can sustain. Measured before each run, because the load
+ * varies.
+ */
 async function fieldOf(given: Settings, { engine, signal }: Ground, rounds: number, most?: number): Promise<Field> {
   const answersPerSecond = await warmUp(engine.endpoint, signal, rounds);
   const elections = Math.min(given.elections ?? electionsFor(answersPerSecond), most ?? Number.POSITIVE_INFINITY);
   const leaseMs = given.leaseMs ?? leaseFor(elections, answersPerSecond);
   const field = `${elections} elections with a lease of ${leaseMs} ms`;
-  console.log(`${field}: the engine answers ${answersPerSecond.toFixed(0)} requests a second here, now`);
+  console.log(`${field}: the engine currently answers ${answersPerSecond.toFixed(0)} requests a second`);
   return { elections, leaseMs };
 }
 
@@ -181,8 +187,8 @@ async function run(
 async function plantIn(plant: Plant, settings: Settings, ground: Ground): Promise<Caught> {
   const { name, patches } = plant;
   console.log(`\nplanted: ${name}`);
-  // One of its own: the more changes the streams of an engine have kept, the slower it is. Here it is the nemesis that is tested,
-  // and dynoxide is quick from its first request.
+  // A fresh engine, because retained stream records slow an engine down. This run tests the nemesis itself, so it can
+  // use dynoxide, which needs no warm-up.
   const engine = await startEngine({ engine: settings.engine, prefer: 'dynoxide' });
   const { engine: _, ...rest } = ground;
   const field = await fieldOf(settings, { ...rest, engine }, ROUNDS, PLANT_ELECTIONS);
@@ -195,7 +201,7 @@ async function plantIn(plant: Plant, settings: Settings, ground: Ground): Promis
     const outcome = await unleash({ ...where, ...field, ...effort });
     const first = outcome.shown[0]?.violation.sentence;
     const caught = { name, seconds: first === undefined ? undefined : outcome.seconds, by: first?.split(':')[0] ?? '' };
-    // What it did instead of harm: or a blind nemesis would look like a machine that stood still.
+    // Shows the run's activity, to distinguish a blind nemesis from a stalled machine.
     if (first === undefined)
       console.log(`${findings(outcome)}\n${table(outcome, field.elections, PLANT_PROCESSES, [])}`);
     return caught;
@@ -218,5 +224,5 @@ async function codeOf(argv: readonly string[]): Promise<number> {
 }
 
 const code = await codeOf(process.argv.slice(2));
-// Not left to the event loop: of so many connections that are reset, Node 20 fails to let some go, and never ends.
+// Exit explicitly: Node 20 leaks some of the many reset connections, and would never exit.
 process.stdout.write('', () => process.exit(code));

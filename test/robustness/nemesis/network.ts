@@ -1,6 +1,6 @@
 /**
- * The network between the processes and the engine: a fault proxy for each process, so that one can be cut off alone. It
- * harms single requests by chance, and all of one process's while that is cut off, one way or both ways.
+ * A fault proxy between each process and the engine. It injects random faults into single requests, and can partition a
+ * process in one or both directions.
  */
 import type { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { type FaultProxy, type SeenRequest, startProxy } from '../../support/fault-proxy.js';
@@ -9,7 +9,7 @@ import { TO_REQUESTS } from './schedule.js';
 
 type Kind = (typeof TO_REQUESTS)[number];
 
-/** Of the requests, so many are harmed. */
+/** The probability of each fault for a request. */
 const RATES: Record<Kind, number> = {
   'lost reply': 0.01,
   'late landing': 0.01,
@@ -18,18 +18,18 @@ const RATES: Record<Kind, number> = {
   slow: 0.02,
   refused: 0.01,
 };
-/** In a storm, so many times as often. */
+/** A storm multiplies the probabilities by this. */
 const STORM = 12;
 const EMPTIED_EVERY_MS = 50;
 
 /**
- * What happens to all requests of a process. `partition`: its connections are reset, and every new one. `deaf`: what it
- * sends is applied, and no answer comes. `half-open`: nothing comes through, and no error says so.
+ * A fault that affects all requests of a process. `partition` resets every connection. `deaf` applies requests and
+ * drops their replies. `half-open` drops requests without an error.
  */
 export type Cut = 'partition' | 'deaf' | 'half-open' | 'storm';
 
 export class Network {
-  /** How often each kind struck a request. */
+  /** How often each kind was injected. */
   readonly struck: Partial<Record<Kind, number>> = {};
   requests = 0;
   readonly #proxies: FaultProxy[] = [];
@@ -60,20 +60,20 @@ export class Network {
     return this.#proxies[slot]!.endpoint;
   }
 
-  /** Cuts a process off, or (undefined) no more. */
+  /** Starts a fault on all of a process's requests, or ends it if `how` is undefined. */
   cut(slot: number, how: Cut | undefined): void {
     if (how === undefined) this.#cuts.delete(slot);
     else this.#cuts.set(slot, how);
     this.#proxies[slot]!.partition(how === 'partition');
   }
 
-  /** True, as it is at first: no faults; what is held still lands. */
+  /** Disables or enables all faults. They start disabled. Held requests are still delivered. */
   calm(on: boolean): void {
     this.#calm = on;
     for (const slot of this.#cuts.keys()) this.cut(slot, undefined);
   }
 
-  /** Resolves when all that is held has landed. */
+  /** Resolves when all held requests have been delivered. */
   async settled(): Promise<void> {
     this.#emptyLogs();
     await Promise.all(this.#underWay);
@@ -107,7 +107,7 @@ export class Network {
       case 'lost reply':
         return { kind: 'lose-reply', by: chance.unit() < 0.5 ? 'reset' : 'hang' };
       case 'late landing':
-        // Long after its sender has given up: within the lease, or beyond it.
+        // Long after the sender has timed out, within the lease or beyond it.
         return { kind: 'hold', release: after(chance.between(0.2, 2.5) * leaseMs) };
       case 'duplicate':
         return { kind: 'duplicate', delayMs: chance.between(0, 2) * leaseMs };
@@ -116,13 +116,13 @@ export class Network {
       case 'slow':
         return { kind: 'delay', beforeMs: chance.unit() * 0.2 * leaseMs, afterMs: chance.unit() * 0.2 * leaseMs };
       case 'refused':
-        // A 5xx may be of a write that was applied.
+        // A write can be applied although it gets a 5xx.
         if (chance.unit() < 0.4) return { kind: 'throttle' };
         return { kind: 'error500', applied: op === 'UpdateItem' && chance.unit() < 0.5 };
     }
   }
 
-  /** Remembers what has not landed yet, and forgets the rest: the logs of a long run would not fit in memory. */
+  /** Keeps only undelivered requests, because the logs of a long run would not fit in memory. */
   #emptyLogs(): void {
     for (const { log } of this.#proxies) {
       for (const { landed } of log) {

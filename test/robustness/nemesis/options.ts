@@ -1,4 +1,4 @@
-/** The options of `npm run nemesis`, checked in one place. */
+/** Parses the options of `npm run nemesis`. */
 
 import type { EngineName } from '../../../lib/local/engine/engine.js';
 import { oneOf, parseArguments, wholeNumber } from '../../../lib/local/process/arguments.js';
@@ -15,13 +15,13 @@ export interface Settings {
   readonly processes: number;
   /** Undefined: as short as the machine allows. */
   readonly leaseMs: number | undefined;
-  /** Undefined: the first at hand. */
+  /** Undefined: the first that is available. */
   readonly engine: EngineName | undefined;
-  /** Not ours, but another's candidates are put under the same faults. */
+  /** Another library to run under the same faults, instead of Tenure. */
   readonly peer: PeerName | undefined;
-  /** Workers of a pool alone. */
+  /** Tests the workers of a pool instead of elections. */
   readonly workers: boolean;
-  /** Gateways of a cell alone. */
+  /** Tests the gateways of a cell instead of elections. */
   readonly gateways: boolean;
   readonly help: boolean;
 }
@@ -42,24 +42,21 @@ const OPTIONS = {
 
 const ENGINES: readonly EngineName[] = ['dynamodb-local', 'dynoxide', 'endpoint'];
 
-export const HELP = `npm run nemesis -- [options]     real processes stand for election while everything fails that can
+export const HELP = `npm run nemesis -- [options]     injects faults into real processes, and checks the guarantees
 
   --seconds N     for elections: how long faults are injected (default 60)
   --each N        for workers and gateways: how many faults of each kind (default 4)
-  --seed S        what they are and when (default: a random one, which is printed). Processes keep their own time, so a seed
-                  repeats the faults, not each instant
-  --elections N   how many offices, 1 to 500 (default: 32, on a busy machine fewer; it is printed)
-  --processes N   how many processes, 2 to 32; three stand for each office (default 6)
-  --lease MS      the lease, ${LEAST_LEASE_MS} to 60000 (default: as short as the machine allows; it is printed)
-  --engine NAME   ${ENGINES.join(', ')} (default: the first of them, if it is there)
-  --peer NAME     another lock under the same faults: what it does wrong is counted, and nothing is planted
-                  (${PEERS.join(', ')})
+  --seed S        repeats the faults, but not their exact timing (default: random, and printed)
+  --elections N   the number of elections, 1 to 500 (default: 32, or fewer on a busy machine)
+  --processes N   the number of processes, 2 to 32; each election has three candidates (default 6)
+  --lease MS      the lease, ${LEAST_LEASE_MS} to 60000 (default: the shortest that the machine sustains)
+  --engine NAME   ${ENGINES.join(', ')} (default: the first that is available)
+  --peer NAME     counts another library's violations under the same faults (${PEERS.join(', ')})
   --workers       the workers of a pool, instead of elections
   --gateways      the gateways of a cell, instead of elections
   --help          this text
 
-Ends with 0 if nothing was violated and every build known to be bad was caught, else with 1; for a peer always with 0.
-`;
+Exits with 1 if a guarantee was violated or a planted bug was not caught. With --peer it always exits with 0.\n`;
 
 /** @throws BadArguments naming what was expected and what came */
 export function parseOptions(argv: readonly string[]): Settings {
@@ -87,13 +84,13 @@ export function parseOptions(argv: readonly string[]): Settings {
   };
 }
 
-/** What the machine has a say in. */
+/** The settings that depend on the machine's speed. */
 export interface Field {
   readonly elections: number;
   readonly leaseMs: number;
 }
 
-/** The command that does the same again. */
+/** The command that repeats this run. */
 export function commandOf(
   { seconds, each, seed, processes, peer, workers, gateways }: Settings,
   { elections, leaseMs }: Field,

@@ -1,7 +1,7 @@
 /**
- * One process of another lock's candidates, under the same faults: what the lock's own words say is claimed, from "elected"
- * to "lost", as its users have to. Their terms have no numbers, so each is known by the instant at which it began. Their
- * writes are fenced by nothing but the question whether the lock is held.
+ * A candidate process for another lock library. It claims leadership from that library's "elected" to its "lost", as a
+ * user would. These libraries have no term numbers, so a term is identified by its start time, and writes are guarded
+ * only by checking that the lock is held.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -32,10 +32,10 @@ const chance = new SeededRandom(task.seed);
 const journal = new Journal(task.tableName, 2 * requestTimeoutMs);
 const witness = new Witness(now, channel);
 
-/** Higher for a later term, in any process, and whole: in hundredths of a millisecond. */
+/** An integer that is higher for a later term in any process: the time in hundredths of a millisecond. */
 const nameOfTerm = () => Math.round(now().most * 100);
 
-/** Of each election: the present term. */
+/** The current term of each election. */
 const leading = new Map<string, number>();
 
 function stand(election: string): Candidate {

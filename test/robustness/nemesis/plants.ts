@@ -17,16 +17,15 @@ export function catches({ breaks }: Pick<Plant, 'breaks'>, violation: string): b
   return violation.split(':')[0]!.split(', ').includes(breaks);
 }
 
-/** A known-bad variant of the simulation, by its number. */
+/** The simulator's mutant with this number. */
 function variant(number: number): Omit<Plant, 'breaks'> {
   const found = MUTANTS.find((mutant) => mutant.number === number);
-  if (found === undefined)
-    throw new Error(`There is no known-bad variant ${number}: test/robustness/mutants/mutants.ts moved on.`);
+  if (found === undefined) throw new Error(`There is no mutant ${number} in test/robustness/mutants.`);
   const { name, patches } = found;
   return { name: `${number} ${name}`, patches };
 }
 
-/** For workers: a task that is running is begun again, and the transaction that ends it compares nothing. */
+/** For workers: a running task is started again, and its completing transaction has no condition. */
 export const WORK_PLANT: Plant = {
   name: '191 and 200 a task is run twice at once, and both runs count',
   breaks: 'S16', // one result and one effect
@@ -41,14 +40,14 @@ export const WORK_PLANT: Plant = {
   ],
 };
 
-/** For gateways: clients are told that a write is there, whatever has become of it. */
+/** For gateways: a write is acknowledged although its outcome is unknown. */
 export const GATEWAY_PLANT: Plant = { ...variant(306), breaks: 'C3' }; // an acknowledged write is stored
 
 export const PLANTS: readonly Plant[] = [
   { ...variant(23), breaks: 'S1' }, // steps down only when a renewal fails
   { ...variant(7), breaks: 'S4' }, // takeover keeps the term
   {
-    // Variant 9 is of the simulated table; this one is of the conditions that are sent.
+    // Mutant 9 patches the simulated table. This one patches the condition that is really sent.
     name: '9 fenced write without condition',
     breaks: 'S6',
     patches: [

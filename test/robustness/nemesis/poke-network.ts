@@ -1,4 +1,7 @@
-/** The network between gateways. Each one advertises a relay as its address, so its pokes can be dropped, both ways. */
+/**
+ * The network between gateways. Each advertises a relay as its address, so that its notifications can be dropped in
+ * both directions.
+ */
 
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
@@ -11,7 +14,7 @@ export class PokeNetwork {
   passed = 0;
   dropped = 0;
   readonly #relays: Socket[] = [];
-  /** The port at which the gateway of each slot listens, and from which it sends. */
+  /** The UDP port of each slot's gateway. */
   readonly #ports: (number | undefined)[] = [];
   #isCut: boolean[] = [];
 
@@ -33,7 +36,7 @@ export class PokeNetwork {
     this.#ports[slot] = port;
   }
 
-  /** Cuts off now these gateways and now those, whatever else strikes them, until it is stopped. */
+  /** Partitions a changing random set of gateways, independently of other faults, until it is stopped. */
   async strike(chance: SeededRandom, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       this.#isCut = this.#relays.map(() => chance.unit() < 1 / 3);

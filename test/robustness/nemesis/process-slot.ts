@@ -1,23 +1,23 @@
 /**
- * One place for a process of candidates: each process in it has its id, its elections, its proxy and its clock. Usually
- * that is one process; sometimes one that was stopped comes back while another runs under its id.
+ * A slot for a candidate process, with an id, elections, a proxy and a clock. It usually has one process, and has two
+ * while a stopped one resumes beside its replacement.
  */
 import { hostMs } from '../../../lib/local/process/host-clock.js';
 import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { type Fake, sweep } from './clocks.js';
 import type { Crash, Order, Report, Task } from './messages.js';
 
-/** A heap that is exhausted soon when it is to be. */
+/** A small heap, so that an out-of-memory fault happens quickly. */
 const MOST_MB = 256;
-/** A process on a busy machine ends within this time. */
+/** The time allowed for a process to exit on a busy machine. */
 const END_LIMIT_MS = 60_000;
 
-/** One process of candidates, from its start to its end. */
+/** One candidate process. */
 export class Runner {
-  /** Its id, and which process of that id it is: the name in findings. */
+  /** Its id and its number among the processes with that id, for reports. */
   readonly name: string;
   readonly process: SupervisedProcess<readonly Report[], Order>;
-  /** Resolves when it has reported for the first time, or has ended. */
+  /** Resolves on its first report, or when it exits. */
   readonly ready: Promise<void>;
   #isToCrash = false;
 
@@ -64,14 +64,14 @@ export class Runner {
     await this.#within(END_LIMIT_MS, signal, this.process.end(signal));
   }
 
-  /** Has it end by a fault of its own. */
+  /** Makes it crash itself. */
   async crash(how: Crash): Promise<void> {
     this.#isToCrash = true;
     this.process.send({ do: 'crash', how });
     await this.#within(END_LIMIT_MS, how, this.process.exited);
   }
 
-  /** One that does not end in time is a failure of the run. */
+  /** A process that does not exit in time fails the run. */
   async #within(limitMs: number, of: string, ended: Promise<unknown>): Promise<void> {
     const late = AbortSignal.timeout(limitMs);
     const tooLate = new Promise<'late'>((resolve) => late.addEventListener('abort', () => resolve('late')));
@@ -79,7 +79,7 @@ export class Runner {
     this.slot.options.onFailure(`${this.name} did not end within ${limitMs} ms of ${of}.`);
   }
 
-  /** A clock that is not the host's would make every comparison worthless. */
+  /** If its clock differed from the host's, no timestamp could be compared. */
   #compareClocks({ least, most }: { least: number; most: number }, began: number): void {
     const now = hostMs();
     if (least <= now && most >= began) return;
@@ -93,14 +93,14 @@ export interface SlotOptions {
   readonly task: Omit<Task, 'clock'>;
   readonly fake: Fake;
   readonly onReport: (runner: Runner, report: Report) => void;
-  /** Called when a process ends that was not asked to. */
+  /** Called when a process exits unexpectedly. */
   readonly onUnexpectedExit: (runner: Runner, sentence: string) => void;
   readonly onFailure: (sentence: string) => void;
 }
 
 export class Slot {
   runner: Runner;
-  /** Of all that have run here. */
+  /** Every process that has run in this slot. */
   readonly pids = new Set<number>();
   readonly #all = new Set<Runner>();
   #nth = 0;
@@ -109,7 +109,7 @@ export class Slot {
     this.runner = this.startAnother();
   }
 
-  /** Starts another process under the same id, whatever has become of the last one. */
+  /** Starts another process with the same id, whether or not the previous one has exited. */
   startAnother(): Runner {
     for (const old of this.#all) if (!old.process.isAlive) this.#all.delete(old);
     this.#nth += 1;
@@ -119,7 +119,7 @@ export class Slot {
     return this.runner;
   }
 
-  /** Kills all processes of this place. */
+  /** Kills all processes of this slot. */
   async end(): Promise<void> {
     await Promise.all([...this.#all].map((runner) => runner.end()));
   }

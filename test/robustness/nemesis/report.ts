@@ -1,4 +1,4 @@
-/** The report of a run: a table, and each violation with what surrounds it. */
+/** Formats a run's summary table and its violations. */
 import type { Outcome } from './run.js';
 
 export interface Caught {
@@ -49,7 +49,7 @@ export function table(outcome: Outcome, elections: number, processes: number, ca
   return rows.map(([name, value]) => `  ${name.padEnd(width)}  ${value}`).join('\n');
 }
 
-/** Each violation that is shown, and what happened around it. */
+/** The first violations, each with the events around it. */
 export function findings({ shown, failures }: Outcome): string {
   const violations = shown.map(
     ({ violation: { election, sentence }, around }) => `VIOLATION in ${election}: ${sentence}\n${around.join('\n')}`,

@@ -1,4 +1,4 @@
-/** One run of the nemesis against one build: so many processes, elections and seconds, a quiet end, and what was found. */
+/** One nemesis run against one build: a period of faults, a fault-free period, and the final checks. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
@@ -15,10 +15,10 @@ import { type Runner, Slot } from './process-slot.js';
 import { schedule, standsFor } from './schedule.js';
 import { timingsOf } from './timings.js';
 
-/** In one of so many elections the highest priority leads: there the office is handed over. */
+/** One in this many elections uses priorities, to exercise hand-overs. */
 const RANKED = 4;
 const READY_LIMIT_MS = 90_000;
-/** Far more than ten leases, for which a candidate that resigned again and again may hold off; and time for a busy machine. */
+/** Well above the longest hold-off of ten leases, with room for a busy machine. */
 const LEADERS_LIMIT_LEASES = 40;
 const LEADERS_LIMIT_MS = 180_000;
 const SETTLED_LIMIT_MS = 30_000;
@@ -29,9 +29,9 @@ const JOURNALS_EVERY_MS = 2_000;
 const SHOWN = 8;
 
 export interface Options {
-  /** The bundled program of a process of candidates. */
+  /** The bundled candidate program. */
   readonly program: string;
-  /** The engine's. */
+  /** The engine's URL. */
   readonly endpoint: string;
   readonly clocks: Clocks;
   readonly seed: number;
@@ -41,38 +41,38 @@ export interface Options {
   readonly leaseMs: number;
   /** For a planted bug: ends the run at the first violation that this accepts, without a fault-free phase. */
   readonly untilViolated?: (violation: string) => boolean;
-  /** Whose candidates `program` runs, if not ours: what they do wrong ends nothing. */
+  /** The other library that `program` runs, if any. Its violations do not end the run. */
   readonly peer?: Peer;
   /** Ends the run. */
   readonly signal: AbortSignal;
-  /** Called with the progress, now and then. */
+  /** Receives periodic progress reports. */
   readonly say?: (line: string) => void;
 }
 
 export interface Outcome {
   readonly broken: Record<Kind, number>;
-  /** The first violations, with what surrounds them. */
+  /** The first violations, with the events around them. */
   readonly shown: readonly { violation: Violation; around: readonly string[] }[];
-  /** What else went wrong: a process that ended by itself, an election without a leader. */
+  /** Other failures, such as an unexpected exit or an election without a leader. */
   readonly failures: readonly string[];
   readonly counts: Checker['counts'];
   readonly changes: number;
   readonly requests: number;
   readonly writes: Record<'accepted' | 'refused' | 'unknown', number>;
-  /** Terms begun, by how the one before ended. */
+  /** The number of terms, by how the previous one ended. */
   readonly terms: Readonly<Record<string, number>>;
   readonly faults: Readonly<Record<string, number>>;
-  /** Processes of a peer that ended by themselves, and were started again. */
+  /** How often another library's process crashed and was restarted. */
   readonly died: number;
   /** Errors that candidates reported, by code. */
   readonly errors: Readonly<Record<string, number>>;
-  /** From the first fault on, until the first violation or the end of the faults. */
+  /** From the first fault until the first violation or the last fault. */
   readonly seconds: number;
   /** How long it took after the last fault until every election had a leader. */
   readonly recoveredMs: number | undefined;
 }
 
-/** Runs it, and leaves nothing behind. @throws what the signal aborted with */
+/** Runs the nemesis once, and cleans up. @throws the signal's reason */
 export async function unleash(options: Options): Promise<Outcome> {
   const run = new Run(options);
   try {
@@ -161,7 +161,7 @@ class Run {
     };
   }
 
-  /** Kills what is left, and frees what is held; may be called in any state. */
+  /** Kills all processes and frees all resources. Safe in any state. */
   async end(): Promise<void> {
     this.#stopped.abort();
     await Promise.all(this.#slots.map((slot) => slot.end()));
@@ -214,7 +214,7 @@ class Run {
     await this.#pause(began + seconds * 1000 - hostMs());
   }
 
-  /** Reads what came to stand in the tables, for as long as the run goes on. */
+  /** Polls the tables' history throughout the run. */
   async #read(until: AbortSignal): Promise<void> {
     let journalsAt = hostMs() + JOURNALS_EVERY_MS;
     let saidAt = hostMs();
@@ -233,7 +233,7 @@ class Run {
     }
   }
 
-  /** L1 and L5: without faults every election gets a leader, whatever was done to it before. @returns how long it took */
+  /** Checks liveness: without faults, every election gets a leader. @returns how long that took */
   async #awaitLeaders(since: string): Promise<number | undefined> {
     const began = hostMs();
     const limitMs = Math.max(LEADERS_LIMIT_MS, LEADERS_LIMIT_LEASES * this.options.leaseMs);
@@ -252,7 +252,7 @@ class Run {
     return hostMs() - began;
   }
 
-  /** All close; what was held has landed; then the tables are read for the last time. */
+  /** Closes all processes, waits for held requests, and reads the tables one last time. */
   async #judgeTheEnd(): Promise<void> {
     await Promise.all(this.#slots.map(({ runner }) => runner.end('SIGTERM')));
     const late = sleep(SETTLED_LIMIT_MS, 'late', { ref: false });
@@ -267,7 +267,7 @@ class Run {
     if (this.options.peer === undefined) this.#checker.finish();
   }
 
-  /** Tenure's own must not; of a peer it is counted, and another is started, as a supervisor would do. */
+  /** An unexpected exit fails Tenure's run. For another library it is counted, and the process is restarted. */
   #ended(runner: Runner, sentence: string): void {
     if (this.options.peer === undefined) {
       this.#failures.push(sentence);

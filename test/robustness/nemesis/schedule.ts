@@ -1,7 +1,7 @@
-/** What the nemesis will do, and when: drawn from the seed before the run begins, so that it can be repeated. */
+/** The fault schedule, generated from the seed before the run so that it can be repeated. */
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 
-/** Done to a whole process. */
+/** Faults of a whole process. */
 export const TO_PROCESSES = [
   'kill',
   'abort',
@@ -17,9 +17,9 @@ export const TO_PROCESSES = [
   'storm',
   'clock step',
 ] as const;
-/** Done to the leader of one election. */
+/** Faults of one election's leader. */
 export const TO_LEADERS = ['resign', 'revoke', 'challenge'] as const;
-/** Done to single requests, all the time: see `network.ts`. */
+/** Faults of single requests, injected continuously by `network.ts`. */
 export const TO_REQUESTS = ['lost reply', 'late landing', 'duplicate', 'reset', 'slow', 'refused'] as const;
 
 type ToProcess = (typeof TO_PROCESSES)[number];
@@ -30,10 +30,10 @@ export type Act =
   | { readonly atMs: number; readonly fault: ToProcess; readonly slot: number; readonly ms: number }
   | { readonly atMs: number; readonly fault: ToLeader; readonly election: number };
 
-/** Those after which a process has to be started again. */
+/** Faults after which the process must be restarted. */
 const ENDS: ReadonlySet<Fault> = new Set(['kill', 'abort', 'out of memory', 'close']);
 
-/** How often each is done to processes, per second; fewer, where too many are busy. */
+/** The rate of each process fault, per second. A fault is skipped if too many processes are affected already. */
 const TO_PROCESSES_RATES: Record<ToProcess, number> = {
   kill: 0.2,
   abort: 0.05,
@@ -49,12 +49,12 @@ const TO_PROCESSES_RATES: Record<ToProcess, number> = {
   storm: 0.2,
   'clock step': 0.4,
 };
-/** How often each is done to leaders, per second and election. */
+/** The rate of each leader fault, per second and election. */
 const TO_LEADERS_RATES: Record<ToLeader, number> = { resign: 0.16, revoke: 0.05, challenge: 0.05 };
 
-/** How many candidates an election has: more would only make more requests. */
+/** Candidates per election. More would only add requests. */
 const CANDIDATES = 3;
-/** Of the processes, so many at least are left alone at any time, that somebody may lead. */
+/** The minimum share of processes without a fault, so that somebody can lead. */
 const leftAlone = (processes: number) => Math.ceil(processes / 2);
 
 export interface Field {
@@ -74,7 +74,7 @@ export function schedule(field: Field): Act[] {
 function actsOnProcesses({ seed, seconds, processes, leaseMs, skewed }: Field): Act[] {
   const chance = new SeededRandom(seed);
   const acts: Act[] = [];
-  /** Until when each process is busy. */
+  /** When each process's current fault ends. */
   const busyUntil = Array.from({ length: processes }, () => 0);
   for (const { atMs, fault } of arrivals(chance, TO_PROCESSES_RATES, seconds)) {
     const ms = chance.between(...lengths(fault, leaseMs));
@@ -85,7 +85,7 @@ function actsOnProcesses({ seed, seconds, processes, leaseMs, skewed }: Field): 
     const free = busyUntil.flatMap((until, slot) => (until <= atMs ? [slot] : []));
     if (free.length <= leftAlone(processes)) continue;
     const slot = chance.pick(free);
-    // A moment of peace after each: a process that was just started has not shown yet what it would do.
+    // A pause after each fault, so that a restarted process gets to act.
     busyUntil[slot] = atMs + ms + 0.5 * leaseMs;
     acts.push({ atMs, fault, slot, ms });
   }
@@ -104,11 +104,11 @@ function actsOnLeaders({ seed, seconds, elections }: Field): Act[] {
 
 /** From well within a lease to far beyond it. */
 function lengths(fault: ToProcess, leaseMs: number): [number, number] {
-  if (ENDS.has(fault)) return [0, 1.5 * leaseMs]; // until it is started again
+  if (ENDS.has(fault)) return [0, 1.5 * leaseMs]; // until it is restarted
   return [0.6 * leaseMs, 2.2 * leaseMs];
 }
 
-/** Faults at random instants, each as often as its rate says. */
+/** Faults at random times, at their configured rates. */
 function* arrivals<F extends string>(chance: SeededRandom, rates: Record<F, number>, seconds: number) {
   const kinds = Object.keys(rates) as F[];
   const rate = kinds.reduce((sum, fault) => sum + rates[fault], 0);
@@ -124,7 +124,7 @@ function* arrivals<F extends string>(chance: SeededRandom, rates: Record<F, numb
   }
 }
 
-/** Spread so that no two processes stand for the same elections only. */
+/** Assigns elections so that no two processes have the same set. */
 export function standsFor(slot: number, election: number, processes: number): boolean {
   const step = 1 + (Math.floor(election / processes) % Math.max(1, Math.floor((processes - 1) / (CANDIDATES - 1))));
   return Array.from({ length: CANDIDATES }, (_, n) => (election + n * step) % processes).includes(slot);

@@ -18,7 +18,7 @@ export interface Change {
 
 export class Stream {
   readonly #client: DynamoDBStreamsClient;
-  /** Where to go on reading, by shard; `null` where one has ended. */
+  /** The iterator of each shard; `null` once the shard has ended. */
   readonly #places = new Map<string, string | null>();
 
   constructor(
@@ -30,7 +30,7 @@ export class Stream {
     this.#client = new DynamoDBStreamsClient({ endpoint, region: AWS_REGION!, credentials });
   }
 
-  /** All changes since the last call, and at the first call since the beginning. */
+  /** All changes since the previous call, or since the start of the stream. */
   async read(): Promise<Change[]> {
     await this.#findShards();
     const changes: Change[] = [];

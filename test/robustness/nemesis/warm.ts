@@ -1,7 +1,6 @@
 /**
- * Warms the engine up before anybody counts on it, and sees how quick it is on this machine at this time. A Java program
- * that has just started answers its first requests hundreds of times slower than later ones, and candidates would only
- * crowd it with repetitions.
+ * Warms the engine up and measures its throughput. A cold JVM answers hundreds of times slower, and candidates would
+ * flood it with retries.
  */
 import {
   DeleteTableCommand,
@@ -14,11 +13,11 @@ import { engineClient } from '../../../lib/local/engine/engine.js';
 
 const TABLE = 'nemesis-warm-up';
 const AT_A_TIME = 8;
-/** How many rounds of three requests in each of the lanes an engine that has just started needs. */
+/** The rounds, of three requests on each connection, that a cold engine needs. */
 export const ROUNDS = 150;
 const LIMIT_MS = 15_000;
 
-/** @returns how many requests a second it answers in the end */
+/** @returns its final throughput, in requests per second */
 export async function warmUp(endpoint: string, signal: AbortSignal, rounds: number): Promise<number> {
   const client = engineClient(endpoint);
   const answeredAt: number[] = [];

@@ -1,22 +1,22 @@
-/** Judges what clients heard of one node that they all watch. Only the order of packets counts, and no time. */
+/** Checks the watch events that clients received for one shared node, using only the order of packets. */
 
 /** One packet that a client received. */
 export type Received =
   | { readonly is: 'event' }
   /** The session has ended, and its watch with it. */
   | { readonly is: 'expiry' }
-  /** Any other answer. It shows the state after `zxid`. */
+  /** Any other reply. It shows the state after `zxid`. */
   | { readonly is: 'answer'; readonly zxid: number }
-  /** The answer to a change of the node, or to a read that leaves a watch. `mzxid` is the node's last change. */
+  /** The reply to a write of the node, or to a read that sets a watch. `mzxid` is the node's last change. */
   | { readonly is: 'change' | 'watch'; readonly zxid: number; readonly mzxid: number };
 
 export interface Watcher {
   readonly name: string;
-  /** In their order, over all its connections. */
+  /** In order, over all its connections. */
   readonly received: readonly Received[];
 }
 
-/** A watch fires once, for a change, and before any answer that shows the state after this change. */
+/** A watch fires once, only for a change, and before any reply that shows that change. */
 export function judgeWatches(watchers: readonly Watcher[]): string[] {
   const changes = watchers.flatMap(({ received }) => received.flatMap((one) => ('mzxid' in one ? one.mzxid : [])));
   changes.sort((a, b) => a - b);

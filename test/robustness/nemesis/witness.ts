@@ -1,6 +1,6 @@
 /**
- * What a process of candidates says of itself: it asks again and again whether it still leads, notes the answers on the
- * host's clock, and reports them to the nemesis. It goes on asking after the end of a term: that must never pass again.
+ * Polls whether this process still leads, timestamps the results on the host's clock, and reports them to the nemesis.
+ * It keeps polling after a term ends, because the term must never revive.
  */
 import type { SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 import type { Between, Crash, Order, Report } from './messages.js';
@@ -13,13 +13,13 @@ interface Term {
   readonly election: string;
   readonly term: number;
   readonly isHeld: () => boolean;
-  /** Instants that are claimed and not reported yet. */
+  /** The interval that is claimed but not yet reported. */
   claim: { from: number; to: number } | undefined;
   over: boolean;
 }
 
 export class Witness {
-  /** By election: the present term, and the last one. */
+  /** The current and the previous term of each election. */
   readonly #terms = new Map<string, Term[]>();
   readonly #ticking: readonly NodeJS.Timeout[];
   #unsaid: Report[] = [];
@@ -37,20 +37,20 @@ export class Witness {
     this.#unsaid.push(report);
   }
 
-  /** A term begins; `isHeld` is asked from here on, beyond its end. */
+  /** Starts polling `isHeld`, and continues beyond the end of the term. */
   begin(election: string, term: number, isHeld: () => boolean): void {
     const last = this.#terms.get(election)?.slice(-1) ?? [];
     this.#terms.set(election, [...last, { election, term, isHeld, claim: undefined, over: false }]);
   }
 
-  /** From here on the term may never pass again. */
+  /** From now on, the term must never be held again. */
   end(election: string, term: number): void {
     for (const each of this.#terms.get(election) ?? []) if (each.term === term) each.over = true;
   }
 
   /**
-   * The time is read before and after the asking, and of each claim the end that claims less is reported: so a pause at any
-   * place lengthens none.
+   * Reads the time before and after the check, and reports the bounds that claim less. A pause therefore never
+   * lengthens a claim.
    */
   ask(): void {
     const asked = [...this.#terms.values()].flat();
@@ -65,7 +65,7 @@ export class Witness {
     for (const each of asked) if (!held.includes(each)) each.over = true;
   }
 
-  /** Asks and reports for the last time. */
+  /** Polls and reports one last time. */
   close(): void {
     for (const timer of this.#ticking) clearInterval(timer);
     this.ask();
@@ -84,13 +84,13 @@ export class Witness {
   }
 }
 
-/** Ends this process as a fault in native code does, or as a leak does in the end. */
+/** Crashes this process, as a native fault or a memory leak would. */
 export function crash(how: Crash): never {
   if (how === 'abort') process.abort();
   for (const kept: unknown[] = []; ; ) kept.push(Array.from({ length: 10_000 }, () => ({})));
 }
 
-/** Blocks the event loop as a busy loop does, without taking a core from the other processes. */
+/** Blocks the event loop without using CPU. */
 export function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -1,6 +1,6 @@
 /**
- * Workers of a pool under real faults: killed, stopped, cut off, with wrong clocks and requests that land late or twice. Whatever
- * becomes of them, each task has one result, its effect happened once, and no stamped write went back.
+ * A pool's workers under real faults: kills, pauses, partitions, clock faults, and late or duplicated requests. Each
+ * task must have one result and one effect, and no late stamped write may succeed.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -18,7 +18,7 @@ import { Network } from './network.js';
 import { strike } from './strike.js';
 
 const CLUSTER = 'nemesis';
-/** Tasks are submitted in so many rows, each so many at a time when the last ones have their results: as fast as the machine can. */
+/** Each of these submitters sends a batch, waits for its results, and repeats. */
 const ROWS = 3;
 const AT_A_TIME = 20;
 const RESULTS_LIMIT_MS = 120_000;
@@ -38,10 +38,10 @@ export interface WorkOptions {
 
 export interface WorkOutcome {
   readonly tasks: number;
-  /** How many were begun more than once. */
+  /** How many tasks started more than once. */
   readonly again: number;
   readonly faults: Readonly<Record<string, number>>;
-  /** What was found, in sentences. */
+  /** The violations found. */
   readonly violations: readonly string[];
 }
 
@@ -81,7 +81,7 @@ export async function unleashWorkers(options: WorkOptions): Promise<WorkOutcome>
     await Promise.all(rows);
     signal.throwIfAborted();
     await Promise.all(crew.map((place) => place.process.end('SIGTERM')));
-    await network.settled(); // what was held has landed
+    await network.settled(); // held requests have been delivered
     const violations = await judge(pool, tasks, keys, results, DynamoDBDocumentClient.from(client));
     const began = crew.flatMap((place) => place.began);
     return { tasks: keys.length, again: began.length - new Set(began).size, faults, violations };
@@ -94,7 +94,7 @@ export async function unleashWorkers(options: WorkOptions): Promise<WorkOutcome>
   }
 }
 
-/** Faults are no reason to give a task up. */
+/** High limits, so that no task is given up because of the faults. */
 const PATIENT = { maxTries: 100, maxDeaths: 100 };
 
 async function read(pool: Workforce, keys: readonly string[], results: Map<string, string>, signal: AbortSignal) {
@@ -103,14 +103,14 @@ async function read(pool: Workforce, keys: readonly string[], results: Map<strin
     for await (const { key, ...result } of pool.gather(keys, { signal: late }))
       results.set(key, JSON.stringify(result));
   } catch (error) {
-    if (!late.aborted) throw error; // what has no result is found missing
+    if (!late.aborted) throw error; // a missing result is reported later
   }
 }
 
-/** One place for a worker: whichever process is there has its id, its connection and its clock. */
+/** A slot for one worker process, with its id, connection and clock. */
 class Place {
   process: SupervisedProcess<WorkerReport, never>;
-  /** The keys of all tasks that were begun here. */
+  /** The keys of all tasks that started in this slot. */
   readonly began: string[] = [];
 
   constructor(

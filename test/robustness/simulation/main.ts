@@ -6,7 +6,6 @@ import '../../support/no-aws.js';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { showMs } from '../../../lib/base/durations.js';
-import { runMany } from '../../../lib/cli/commands/local/simulate/run-seeds.js';
 import {
   grouped,
   RESTLESS,
@@ -14,6 +13,7 @@ import {
   totalsLines,
   worldLines,
 } from '../../../lib/cli/commands/local/simulate/report.js';
+import { runMany } from '../../../lib/cli/commands/local/simulate/run-seeds.js';
 import { startEngine } from '../../../lib/local/engine/engine.js';
 import { FAULTS, type Fault } from '../../../lib/simulation/election/faults.js';
 import { simulate } from '../../../lib/simulation/election/run.js';

@@ -1,11 +1,11 @@
 /**
- * What tries each mutant of the election's code: simulated worlds until one is violated, and then every directed scenario.
- * In one thread, for many of these run side by side. Ends with 1 if the mutant was caught.
+ * Stryker's test command: runs seeds, then every directed scenario, in one thread. Exits with 1 if the mutant was
+ * caught.
  */
 import { preparedThread, runSeeds } from '../../../lib/simulation/election/seeds.js';
 import { SCENARIOS } from '../../support/simulation/election/scenarios.js';
 
-/** Most of the known-bad variants die within 15; more would make each mutant that lives take longer. */
+/** Most planned mutants are caught within 15 seeds. More would slow down every survivor. */
 const SEEDS = 150;
 
 preparedThread();
@@ -24,4 +24,4 @@ try {
 } catch (error) {
   caught((error as Error).message);
 }
-process.exit(0); // simulated worlds leave promises behind that nobody settles
+process.exit(0); // finished runs leave promises that never settle

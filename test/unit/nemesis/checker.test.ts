@@ -1,4 +1,7 @@
-/** The checker finds each kind of violation in made-up reports, and says nothing about a good history, however late it comes. */
+/**
+ * The checker finds each kind of violation in synthetic reports, and accepts a correct history however late its reports
+ * are.
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { FencedBy } from '../../../lib/demo/election/candidate-messages.js';
@@ -45,7 +48,7 @@ const record = (term: number, beat: number, holder: string | undefined, more: Pa
     ...more,
   }) satisfies Partial<LeaseRecord> as LeaseRecord;
 
-/** A good history: p1 leads term 1, is stopped, and p2 takes over as term 2. */
+/** A correct history: p1 leads term 1 and is stopped, and p2 takes over in term 2. */
 function good(checker: Checker): void {
   const { history } = checker;
   history.change(election, record(1, 0, 'p1'));
@@ -59,7 +62,7 @@ function good(checker: Checker): void {
   checker.see('p2/1', elected(2, 3_000));
   checker.see('p2/1', held(2, 3_020, 4_000));
   checker.see('p2/1', wrote(2, 'check', 3_030));
-  // What was held back in the stopped process comes last.
+  // The stopped process's reports arrive last.
   checker.see('p1/1', held(1, 950, 1_900));
   checker.see('p1/1', wrote(1, 'check', 1_950));
   checker.see('p1/1', lost(1, 3_500));
@@ -67,7 +70,7 @@ function good(checker: Checker): void {
   checker.readJournal(election, 'stamp', [1, 2, 2], new Map([[2, 2]]));
 }
 
-/** What the checker says of a good history with something bad after it. */
+/** The violations in a correct history followed by these reports. */
 function judge(bad: (checker: Checker) => void): { broken: Kind[]; sentences: string[] } {
   const violations: Violation[] = [];
   const checker = new Checker((violation) => violations.push(violation));
@@ -80,7 +83,7 @@ function judge(bad: (checker: Checker) => void): { broken: Kind[]; sentences: st
 }
 
 describe('the checker of the nemesis', () => {
-  it('has nothing to say of a good history', () => {
+  it('accepts a correct history', () => {
     expect(judge(() => {})).toEqual({ broken: [], sentences: [] });
   });
 
@@ -94,7 +97,7 @@ describe('the checker of the nemesis', () => {
     expect(early).toMatchObject({ broken: ['overlap'] });
   });
 
-  it('takes no claim for an overlap that its times do not prove', () => {
+  it('reports no overlap that the timestamps do not prove', () => {
     // It held at an instant before 3,030 and at one after 3,010: both may be the moment before term 2 was first led.
     expect(judge((checker) => checker.see('p1/1', held(1, 3_030, 3_010))).broken).toEqual([]);
   });
@@ -117,7 +120,7 @@ describe('the checker of the nemesis', () => {
     ['S4', 'a record that is removed', undefined],
     ['S7', 'a version that is written twice', record(2, 0, 'p2', { renewedAt: 99 })],
     ['S3', 'a term that changes its attempt', record(2, 1, 'p2', { attempt: 'another' })],
-    ['S3', 'a holder that comes into office without a term', record(2, 1, 'p3')],
+    ['S3', 'a new holder without a new term', record(2, 1, 'p3')],
     ['S3', 'an attempt that serves two terms', record(3, 0, 'p3', { attempt: 'attempt-2' })],
   ])('finds (%s) %s', (rule, _, next) => {
     const { broken, sentences } = judge((checker) => checker.history.change(election, next));
@@ -154,7 +157,7 @@ describe('the checker of the nemesis', () => {
     const { broken, sentences } = judge((checker) => checker.see('p1/1', wrote(1, 'check', 3_011)));
     expect(broken).toEqual(['stale']);
     expect(sentences[0]).toMatch(/^S5: a write of term 1 was sent after/);
-    // A write that is stamped is refused only once a later one has been there.
+    // A stamped write is rejected only after a later term has written the item.
     expect(judge((checker) => checker.see('p1/1', wrote(1, 'stamp', 3_011))).broken).toEqual([]);
   });
 

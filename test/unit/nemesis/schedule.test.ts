@@ -1,4 +1,4 @@
-/** The schedule comes from its seed alone, and leaves somebody in peace to lead. */
+/** The schedule depends only on its seed, and always leaves some processes free to lead. */
 import { expect, it } from 'vitest';
 import { type Act, type Field, schedule, TO_LEADERS, TO_PROCESSES } from '../../robustness/nemesis/schedule.js';
 

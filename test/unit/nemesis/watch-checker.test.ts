@@ -1,4 +1,4 @@
-/** The checker of watches can fail, and does not where all is well. */
+/** The watch checker accepts correct histories and rejects incorrect ones. */
 import { expect, test } from 'vitest';
 import { judgeWatches, type Received } from '../../robustness/nemesis/watch-checker.js';
 

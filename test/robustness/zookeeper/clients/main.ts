@@ -1,6 +1,6 @@
 /**
- * What was written for ZooKeeper, as it is, on gateways: `npm run clients`, or one of them by its name, such as `npm run clients kazoo`.
- * What else is given goes to it: the tests to run, or a seed.
+ * `npm run clients [NAME [ARGUMENT ...]]`: runs unmodified ZooKeeper clients on gateways. Further arguments are test
+ * names or a seed.
  */
 import '../../../support/no-aws.js';
 import { LeftOut } from '../../../support/python.js';

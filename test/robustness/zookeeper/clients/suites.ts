@@ -1,4 +1,4 @@
-/** Test suites of ZooKeeper's clients, as their authors wrote them, against gateways that stand in for the servers they start. */
+/** Runs the unmodified test suites of ZooKeeper clients, with gateways in place of the servers that they start. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,10 +8,10 @@ import { packageRoot } from '../../../../lib/base/package-root.js';
 import { createTable } from '../../../../lib/dynamo/table.js';
 import { engineClient, engineEnv, startEngine } from '../../../../lib/local/engine/engine.js';
 
-/** How each test ended, by its name. */
+/** The outcome of each test, by name. */
 export type Outcomes = Readonly<Record<string, 'passed' | 'failed' | 'skipped'>>;
 
-/** Where the gateways of a suite find what they need. */
+/** The resources of a suite's gateways. */
 export interface Ground {
   /** The environment of a process that starts gateways: `node "$TENURE" serve --table cells --cell NAME`. */
   readonly env: Record<string, string>;
@@ -33,7 +33,7 @@ export async function onATable<T>(run: (ground: Ground) => Promise<T>): Promise<
   }
 }
 
-/** The command line as one file, which starts in a moment. */
+/** Bundles the CLI into one file, for a fast start. */
 async function bundle(folder: string): Promise<string> {
   const outfile = join(folder, 'tenure.mjs');
   await build({
@@ -45,22 +45,22 @@ async function bundle(folder: string): Promise<string> {
     platform: 'node',
     target: 'node20',
     format: 'esm',
-    mainFields: ['module', 'main'], // what is not used of the SDK is left out
-    // What the packages in it need of the older kind of modules.
+    mainFields: ['module', 'main'], // drops the unused parts of the SDK
+    // Bundled CommonJS packages need `require`.
     banner: {
       js: "import { createRequire as makeRequire } from 'node:module'; const require = makeRequire(import.meta.url);",
     },
     minifyWhitespace: true,
     logLevel: 'error',
   });
-  execFileSync(process.execPath, [outfile, '--version']); // what cannot start would make all tests wait for it
+  execFileSync(process.execPath, [outfile, '--version']); // if it cannot start, every test would time out
   return outfile;
 }
 
 /**
- * Whether a suite ended as expected. `misses.json` in its folder lists what does not pass, with the reason; one that is listed and passes is
- * a failure, too.
- * @param isPart whether only some tests have run
+ * Whether a suite had the expected outcome. Its `misses.json` lists the expected failures with their reasons, and a
+ * listed test that passes is an error too.
+ * @param isPart whether only some tests ran
  */
 export function verdict(title: string, folder: string, outcomes: Outcomes, isPart: boolean): boolean {
   const misses = JSON.parse(readFileSync(join(folder, 'misses.json'), 'utf8')) as Record<string, string>;

@@ -1,4 +1,4 @@
-/** The same program on two servers: whether they answer alike, and the shortest program that shows where they do not. */
+/** Runs one program on two servers, and shrinks it to a short example if their replies differ. */
 import { drawProgram, type Program, type Step } from './program.js';
 import { runProgram, type Seen } from './run.js';
 
@@ -14,7 +14,7 @@ export interface Ports {
   readonly ours: number;
 }
 
-/** Looking for a shorter program ends after so long. */
+/** The time limit for shrinking. */
 const SHRINKING_MS = 60_000;
 
 let runs = 0;
@@ -33,14 +33,14 @@ function firstDifference(client: number, real: readonly Seen[], ours: readonly S
   return { client, step, real: a?.text ?? 'nothing', ours: b?.text ?? 'nothing' };
 }
 
-/** Undefined if both answer alike. */
+/** Undefined if the replies are the same. */
 export async function compare(seed: number, operations: number, ports: Ports): Promise<string | undefined> {
   const program = drawProgram(seed, operations, `/run${++runs}`);
   const found = await differenceOf(program, ports);
   return found && explain(...(await shrink(program, found, ports)));
 }
 
-/** Leaves out steps, and requests of steps, as long as there is a difference, and time. */
+/** Removes steps and requests while the difference remains, until time runs out. */
 async function shrink(program: Program, found: Difference, ports: Ports): Promise<[Program, Difference]> {
   let best = { ...program, steps: program.steps.slice(0, found.step + 1) };
   let difference = found;
@@ -48,7 +48,7 @@ async function shrink(program: Program, found: Difference, ports: Ports): Promis
   const attempt = async (steps: readonly Step[]): Promise<boolean> => {
     if (performance.now() > giveUpAt) return false;
     const root = `/run${++runs}`;
-    // Its nodes must be new, too.
+    // Each try needs fresh nodes too.
     const text = JSON.stringify(steps).replaceAll(best.root, root);
     const shorter = { ...best, root, steps: JSON.parse(text) as Step[] };
     const still = await differenceOf(shorter, ports);

@@ -1,4 +1,4 @@
-/** `npm run compare`: the same requests to a real ZooKeeper and to ours, from a seed. */
+/** `npm run compare`: sends the same seeded requests to a real ZooKeeper and to a gateway. */
 import '../../../support/no-aws.js';
 import { parseArgs } from 'node:util';
 import { startGateway } from '../../../../lib/gateway/gateway.js';
@@ -10,7 +10,7 @@ const { values } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
     operations: { type: 'string', default: '2000' },
-    /** So many seeds, one after the other. */
+    /** The number of consecutive seeds. */
     seeds: { type: 'string', default: '1' },
   },
 });

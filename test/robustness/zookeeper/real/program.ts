@@ -1,22 +1,22 @@
-/** Programs of several clients, drawn from a seed. They depend on no answer, so that each part can be left out. */
+/** Generates multi-client programs from a seed. No request depends on a reply, so shrinking can remove any part. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { AclEntry, Request } from './requests.js';
 
-/** Requests leave together, and the next step begins when all are answered. */
+/** The requests are pipelined, and the next step starts when all are answered. */
 export type Step =
   | { readonly client: number; readonly requests: readonly Request[] }
-  /** The connection is cut, and the session taken up again, with these watches. */
+  /** Drops the connection, and resumes the session with these watches. */
   | { readonly client: number; readonly reconnect: Request };
 
 export interface Program {
-  /** The path below which all happens: runs share a server. */
+  /** The program's root path. Runs share a server. */
   readonly root: string;
   readonly clients: number;
   readonly steps: readonly Step[];
 }
 
 const OPEN: AclEntry[] = [[31, 'world', 'anyone']];
-/** The hash of `ada:secret`, as ZooKeeper makes it. */
+/** ZooKeeper's digest of `ada:secret`. */
 const ADA: AclEntry = [31, 'digest', 'ada:VTFFY3p38X0IKhZgzUit6nGpbgY='];
 const ACLS: readonly AclEntry[][] = [
   [[1, 'world', 'anyone']],
@@ -41,7 +41,7 @@ const ACLS: readonly AclEntry[][] = [
   [[31, 'unheard-of', 'x']],
 ];
 const NAMES = ['a', 'b', 'c'];
-/** The empty one is not here: a real server counts one node more below it than below the root. */
+/** The empty path is left out, because a real server counts one more node below it than below the root. */
 const ODD_PATHS = [
   'x',
   '/',
@@ -71,7 +71,7 @@ class Drawing {
   constructor(
     seed: number,
     readonly root: string,
-    /** A real server judges a request by what is used before those that are still under way, and all of a `multi` by what was before it. */
+    /** A real server checks quotas against the usage before the requests in flight, and before a whole `multi`. */
     private readonly hasQuotas: boolean,
   ) {
     this.#chance = new SeededRandom(seed);
@@ -85,12 +85,12 @@ class Drawing {
     return this.#chance.chance(probability);
   }
 
-  /** A whole number, `below` not included. */
+  /** A random integer below `below`. */
   number(below: number): number {
     return Math.floor(this.#chance.unit() * below);
   }
 
-  /** Few, so that clients meet. */
+  /** Few, so that clients conflict. */
   path(): string {
     if (this.is(0.01)) return this.one(ODD_PATHS);
     const depth = this.one([0, 1, 1, 1, 1, 2, 2, 2, 3]);
@@ -175,15 +175,15 @@ class Drawing {
     return draw < 8 || this.hasQuotas ? this.read() : this.rare();
   }
 
-  /** What must not leave together with others. */
+  /** Requests that must not be pipelined with others. */
   alone(): Request {
-    // It is answered before what came earlier.
+    // It is answered ahead of earlier requests.
     if (this.is(0.2)) return { ask: 'auth', scheme: 'digest', proof: this.one(['ada:secret', 'bob:x']) };
-    // A real server judges the writes behind it by the old list, unless it has finished with it by then.
+    // A real server may check the following writes against the old ACL.
     return { ask: 'setAcl', path: this.path(), acl: this.is(0.5) ? OPEN : this.acl(), version: this.version() };
   }
 
-  /** As the tools of ZooKeeper set one. */
+  /** Sets a quota as ZooKeeper's tools do. */
   quota(): Request[] {
     const path = `${this.root}/${this.one(NAMES)}`;
     const create = (at: string, data: string | null): Request => ({
@@ -229,7 +229,7 @@ class Drawing {
   }
 }
 
-/** @param operations how many requests, at least */
+/** @param operations the minimum number of requests */
 export function drawProgram(seed: number, operations: number, root: string): Program {
   const drawing = new Drawing(seed, root, seed % 5 === 0);
   const clients = 4;

@@ -1,4 +1,4 @@
-/** A real ZooKeeper beside ours: the same requests to both, and the same answers, events and order from both. */
+/** A gateway and a real ZooKeeper must give the same replies and events, in the same order. */
 import { randomInt } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { startGateway } from '../../../../lib/gateway/gateway.js';
@@ -12,7 +12,7 @@ const SEEDS = 3;
 const missing = await missingHere();
 if (missing !== undefined) console.log(`[zookeeper] nothing is compared with a real ZooKeeper: ${missing}`);
 
-test.skipIf(missing !== undefined)('what clients see is what a real ZooKeeper shows them', async () => {
+test.skipIf(missing !== undefined)('clients see the same as on a real ZooKeeper', async () => {
   const seed = randomInt(1_000_000);
   const [real, ours] = [await startZooKeeper(), await startGateway(zookeeperProtocol, { zookeeper: { port: 0 } })];
   try {

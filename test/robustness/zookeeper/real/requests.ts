@@ -1,4 +1,4 @@
-/** Requests as plain objects: how each is written, and its answer as text that can be compared between servers. */
+/** Encodes requests from plain objects, and decodes their replies into text that can be compared between servers. */
 
 import { readLong } from '../../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../../lib/zookeeper/wire/codes.js';
@@ -27,13 +27,13 @@ export type Request =
     }
   | { ask: 'whoAmI' | 'ping' | 'closeSession' };
 
-/** What differs between two servers that do the same: numbers of changes, and of sessions. */
+/** Normalises the values that differ between equivalent servers: zxids and session ids. */
 export interface Names {
   zxid(value: bigint): string;
   owner(value: bigint): string;
 }
 
-/** Those that get a zxid of their own, whether they succeed or not. */
+/** The requests that get a zxid even if they fail. */
 const CHANGES: readonly Request['ask'][] = [
   'create',
   'create2',
@@ -49,7 +49,7 @@ export const isChange = ({ ask }: Request): boolean => CHANGES.includes(ask);
 
 const bytes = (data: string | null) => (data === null ? null : Buffer.from(data));
 
-/** @param lastZxid that the client has seen, before it connected again */
+/** @param lastZxid the last zxid that the client saw before it reconnected */
 export function writeRequest(body: JuteWriter, request: Request, lastZxid = 0): void {
   const acl = (entries: readonly AclEntry[]) =>
     body.list(entries, ([perms, scheme, id]) => body.int(perms).text(scheme).text(id));
@@ -104,7 +104,7 @@ export function writeRequest(body: JuteWriter, request: Request, lastZxid = 0): 
 
 function readStat(from: JuteReader, names: Names): string {
   const [czxid, mzxid] = [readLong(from), readLong(from)].map(names.zxid);
-  readLong(from); // Times of the day: no two servers write at the same one.
+  readLong(from); // Timestamps differ between servers.
   readLong(from);
   const [version, cversion, aversion] = [from.int(), from.int(), from.int()];
   const owner = names.owner(readLong(from));
@@ -115,14 +115,14 @@ function readStat(from: JuteReader, names: Names): string {
 
 const quoted = (value: string | null): string => JSON.stringify(value);
 
-/** In any order: a real server keeps them in none. */
+/** Sorted, because a real server returns them in any order. */
 const readTexts = (from: JuteReader): string =>
   from
     .list(() => quoted(from.textOrNull()))
     .sort()
     .join();
 
-/** What an answer without an error has behind its header. */
+/** Decodes the body of a successful reply. */
 export function readAnswer(ask: string, from: JuteReader, names: Names): string {
   const stat = () => readStat(from, names);
   switch (ask) {
@@ -141,7 +141,7 @@ export function readAnswer(ask: string, from: JuteReader, names: Names): string 
       return `${quoted(from.textOrNull())} ${stat()}`;
     case 'getAcl': {
       const acl = from.list(() => `${from.int()}:${from.text()}:${from.text()}`);
-      // Who has proved to be several users gets them in any order.
+      // A client authenticated as several users gets them in any order.
       return `${acl.sort().join()} ${stat()}`;
     }
     case 'getChildren':

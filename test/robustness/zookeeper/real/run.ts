@@ -1,16 +1,16 @@
-/** Runs a program on a server, and writes down what each client has seen. */
+/** Runs a program on a server, and records what each client saw. */
 
 import { type Packet, type Session, WireClient } from '../../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../../lib/zookeeper/wire/codes.js';
 import type { Program, Step } from './program.js';
 import { isChange, type Names, type Request, readAnswer, writeRequest } from './requests.js';
 
-/** What a client has seen, in its order. */
+/** A client's packets, in order. */
 export interface Seen {
-  /** Before the end of which step. */
+  /** The step during which it arrived. */
   readonly step: number;
   readonly text: string;
-  /** The change that ended a session, if this event belongs to one. */
+  /** The zxid that ended a session, if this event is part of that. */
   readonly end: number | undefined;
 }
 
@@ -23,7 +23,7 @@ interface Answered {
 class Client {
   #connection!: WireClient;
   #answered = new Map<Packet, Answered>();
-  /** Of earlier connections. */
+  /** The packets of earlier connections. */
   readonly #parts: { packets: Packet[]; answered: Map<Packet, Answered> }[] = [];
   readonly sessions: Session[] = [];
 
@@ -52,7 +52,7 @@ class Client {
       }
       return;
     }
-    // Whatever was sent to it before is there, too, once this is answered.
+    // Once this is answered, everything sent to the client before it has arrived.
     await this.request(at, { ask: 'ping' });
     const { session, packets } = this.#connection;
     const lastZxid = Math.max(0, ...packets.map(({ zxid }) => zxid));
@@ -65,7 +65,7 @@ class Client {
     return this.#parts.flatMap(({ answered }) => [...answered.values()]);
   }
 
-  /** @param ends numbers of changes that ended a session: a real server deletes its nodes in any order */
+  /** @param ends the zxids that ended a session, whose nodes a real server deletes in any order */
   seen(names: Names, ends: ReadonlySet<number>): Seen[] {
     return this.#parts.flatMap(({ packets, answered }) => {
       const all: Seen[] = [];
@@ -73,7 +73,7 @@ class Client {
       for (const packet of [...packets].reverse()) {
         const answer = answered.get(packet);
         step = answer?.step ?? step;
-        // After the last answer the connection is being closed: what comes then is a matter of luck.
+        // After the last reply the connection closes, so further packets may or may not arrive.
         if (step === Number.POSITIVE_INFINITY) continue;
         const text = answer ? describe(answer, names) : describeEvent(packet, names);
         all.push({ step, text, end: !answer && ends.has(packet.zxid) ? packet.zxid : undefined });
@@ -112,7 +112,7 @@ export async function runProgram({ clients: count, steps }: Program, port: numbe
   const clients = Array.from({ length: count }, () => new Client(port));
   for (const client of clients) await client.open();
   for (const [at, step] of steps.entries()) await clients[step.client]!.run(at, step);
-  // Events that are still on their way come before the answer.
+  // Events in flight arrive before the reply.
   for (const client of clients) await client.request(steps.length, { ask: 'ping' });
   for (const client of clients) await client.request(steps.length, { ask: 'closeSession' });
   const names = namesOf(clients);
@@ -121,7 +121,7 @@ export async function runProgram({ clients: count, steps }: Program, port: numbe
   return clients.map((client) => client.seen(names, new Set(ends)));
 }
 
-/** Numbers of changes by their order, and sessions by their client. */
+/** Names zxids by their order, and sessions by their client. */
 function namesOf(clients: readonly Client[]): Names {
   const changes = clients.flatMap(({ answers }) =>
     answers.filter(({ request }) => isChange(request)).map(({ packet }) => packet.zxid),
@@ -136,7 +136,7 @@ function namesOf(clients: readonly Client[]): Names {
   };
 }
 
-/** How many of the sorted numbers are not above this one. */
+/** How many of the sorted numbers are at most this one. */
 function countUpTo(sorted: readonly number[], most: number): number {
   let [low, high] = [0, sorted.length];
   while (low < high) {

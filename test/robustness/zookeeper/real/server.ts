@@ -1,4 +1,4 @@
-/** A real ZooKeeper server on this machine: one JVM, which ends with this process. Maven fetches it once into `.engines`. */
+/** A real ZooKeeper server in a JVM that exits with this process. Maven fetches it once into `.engines`. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ const HOST = '127.0.0.1';
 const START_LIMIT_MS = 120_000;
 const ANSWER_LIMIT_MS = 2_000;
 
-/** Quick to start, small, and without waiting for the disk: its answers are what matters. */
+/** A fast start, little memory and no fsync, because only its replies matter. */
 const JAVA = [
   '-Xmx256m',
   '-XX:TieredStopAtLevel=1',
@@ -32,16 +32,16 @@ export interface RealZooKeeper {
 }
 
 export interface RealZooKeeperOptions {
-  /** What is set by `-Dzookeeper.NAME=VALUE`, over what the tests need: nodes that expire, and hard quotas. */
+  /** Extra `-Dzookeeper.NAME=VALUE` settings. TTL nodes and hard quotas are always enabled. */
   readonly properties?: Readonly<Record<string, string>>;
-  /** Options of the JVM. Default: quick to start, and small. */
+  /** JVM options. The default favours a fast start. */
   readonly java?: readonly string[];
   /** Lines of `zoo.cfg`. */
   readonly config?: Readonly<Record<string, string | number>>;
 }
 
 /**
- * Starts a server that stands alone, and waits until it answers.
+ * Starts a standalone server, and waits until it serves.
  *
  * @example
  * const real = await startZooKeeper();
@@ -88,7 +88,7 @@ export async function startZooKeeper({
     await rm(folder, { recursive: true, force: true });
   };
   try {
-    // It says `imok` before it takes clients.
+    // It answers `imok` before it accepts clients.
     const isServing = async () => !child.isAlive || (await ask(port, 'srvr')).includes('Mode: standalone');
     await until('ZooKeeper to serve clients', isServing, { limitMs: START_LIMIT_MS });
     if (!child.isAlive) throw new Error(`ZooKeeper ended (exit code ${child.exit?.code}) before it answered.`);
@@ -99,7 +99,7 @@ export async function startZooKeeper({
   return { port, pid: child.pid!, stop };
 }
 
-/** What a server says to a four-letter word. */
+/** Sends a four-letter command, and returns the reply. */
 async function ask(port: number, word: string): Promise<string> {
   const socket = connect(port, HOST);
   // A server that is just starting may accept a connection and never answer it.
@@ -108,7 +108,7 @@ async function ask(port: number, word: string): Promise<string> {
   return text(socket);
 }
 
-/** Why there can be no real ZooKeeper on this machine. Undefined where there can. */
+/** Why a real ZooKeeper cannot run on this machine. Undefined if it can. */
 export async function missingHere(): Promise<string | undefined> {
   const engine = await findDynamoDbLocal(); // It needs the same Java.
   if ('missing' in engine) return engine.missing;

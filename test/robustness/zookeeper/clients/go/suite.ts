@@ -1,4 +1,4 @@
-/** The tests of `go-zookeeper/zk`, the ZooKeeper client of Go. Each server that they start is a gateway here. */
+/** The test suite of `go-zookeeper/zk`, with a gateway in place of each server that it starts. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -14,17 +14,17 @@ const HERE = join(packageRoot(), 'test', 'robustness', 'zookeeper', 'clients', '
 const MODULE = 'github.com/go-zookeeper/zk@v1.0.4';
 const ENDS = { pass: 'passed', fail: 'failed', skip: 'skipped' } as const;
 
-/** What `go test -json` says, line by line. */
+/** One line of `go test -json`. */
 interface Said {
   readonly Action: string;
   readonly Test?: string;
   readonly Output?: string;
 }
 
-/** @param given names of tests; none: all */
+/** @param given test names; all tests if empty */
 export async function goClient(given: readonly string[]): Promise<boolean> {
   if (!isOnPath('go')) throw new LeftOut('there is no go on the PATH');
-  // Checked against the sums that Go keeps of all modules.
+  // Go verifies it against its checksum database.
   const { stdout } = await promisify(execFile)('go', ['mod', 'download', '-json', MODULE]);
   const { Dir: source } = JSON.parse(stdout) as { Dir: string };
   return onATable(async ({ env }) => {

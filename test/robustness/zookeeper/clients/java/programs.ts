@@ -1,4 +1,4 @@
-/** Programs in Java that need a ZooKeeper, on three gateways. What is killed is started again, as a supervisor would. */
+/** Java programs that need ZooKeeper, on three gateways. Killed processes are restarted, as by a supervisor. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -18,7 +18,7 @@ const HERE = join(packageRoot(), 'test', 'robustness', 'zookeeper', 'clients', '
 const POM = join(HERE, 'pom.xml');
 const HOST = '127.0.0.1';
 const RESTART_MS = 500;
-/** Quick to start, and small. */
+/** JVM options for a fast start and little memory. */
 const JAVA = [
   '-Xmx256m',
   '-XX:TieredStopAtLevel=1',
@@ -26,7 +26,7 @@ const JAVA = [
   '-Dorg.slf4j.simpleLogger.defaultLogLevel=off',
 ];
 
-/** Processes of one kind. One that ends is started again, until all are stopped. */
+/** A group of processes that are restarted until the group is stopped. */
 class Supervised {
   readonly #running: ChildProcess[] = [];
   #isStopping = false;
@@ -73,7 +73,7 @@ function gatewaysOn(ports: readonly number[], { env }: Ground): Supervised {
   });
 }
 
-/** Two brokers. The second one's files are not the first one's. */
+/** Two brokers, each with its own files. */
 function brokersOn(ports: readonly number[], jars: string, zookeeper: string, folder: string): Supervised {
   return new Supervised(ports, (port, index) => {
     const data = join(folder, `broker-${index}`);
@@ -101,7 +101,7 @@ function brokersOn(ports: readonly number[], jars: string, zookeeper: string, fo
   });
 }
 
-/** Runs a program, and kills what it asks to be killed. */
+/** Runs a program, and kills the processes that it asks to have killed. */
 async function use(
   jars: string,
   args: readonly string[],
@@ -128,7 +128,7 @@ export function curator([seed = String(randomInt(1e9))]: readonly string[]): Pro
   return onGateways((gateway, jars) => use(jars, ['Curator', gateway.addresses, seed], { gateway }));
 }
 
-/** Two brokers of Kafka, and a program that uses them. */
+/** Two Kafka brokers, and a program that uses them. */
 export const kafka = (): Promise<boolean> =>
   onGateways(async (gateway, jars, folder) => {
     const broker = brokersOn(await freePorts(2), jars, gateway.addresses, folder);

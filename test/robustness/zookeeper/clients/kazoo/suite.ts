@@ -1,4 +1,4 @@
-/** The tests of kazoo, the ZooKeeper client of Python. They start clusters of three servers, which are three gateways on one table here. */
+/** The test suite of kazoo. Each of its three-server ensembles is replaced by three gateways on one table. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -9,14 +9,14 @@ import { onATable, verdict } from '../suites.js';
 
 const TITLE = "kazoo's tests";
 const HERE = join(packageRoot(), 'test', 'robustness', 'zookeeper', 'clients', 'kazoo');
-/** So many clusters at the same time: the tests wait most of their time. */
+/** The number of concurrent ensembles. The tests mostly wait. */
 const WORKERS = 4;
-/** It gives three clients a tenth of a second to find a queue, wait for an entry and lock it: it has the machine for itself. */
+/** This test gives three clients only 100 ms to find and lock a queue entry, so it runs alone. */
 const HURRIED = 'test_concurrent_execution';
-/** Below the ports that systems give to outgoing connections, and those of the engines. */
+/** Below the ephemeral port range and the engines' ports. */
 const FIRST_PORT = 11_000 + 1_000 * Math.floor(Math.random() * 8);
 
-/** @param given tests of its own choice, as pytest names them; none: all */
+/** @param given pytest test names; all tests if empty */
 export async function kazoo(given: readonly string[]): Promise<boolean> {
   const requirements = join(HERE, 'requirements.txt');
   const modules = ['kazoo.tests', 'jks', 'xdist'];
@@ -47,12 +47,12 @@ async function runTests(
     env: {
       ...process.env,
       ...env,
-      PATH: [HERE, join(python, '..'), process.env.PATH].join(delimiter), // `java` and `python3` are ours
+      PATH: [HERE, join(python, '..'), process.env.PATH].join(delimiter), // puts our `java` and `python3` first
       PYTHONPATH: HERE,
       PYTHONDONTWRITEBYTECODE: '1',
       ZOOKEEPER_PATH: HERE, // where servers would be installed
       ZOOKEEPER_VERSION: '3.9.3',
-      CI: '', // with it, some tests only wait longer
+      CI: '', // it only makes some tests wait longer
     },
     stdio: ['ignore', 'inherit', 'inherit'],
   });
