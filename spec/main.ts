@@ -1,6 +1,6 @@
 /**
- * `npm run models`: the models of the protocol, checked. Quint (readable, random traces, replayed on the shipping code) and
- * Spin (every state within bounds), each with the known-bad variants that it must find.
+ * `npm run models`: checks the protocol models and their mutants. Quint runs random traces, which are replayed on the
+ * shipping code. Spin explores every state within bounds.
  */
 import '../test/support/no-aws.js';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -19,15 +19,14 @@ import { FOR_CI, FOR_NIGHT, VARIANTS } from './variants.js';
 const PARTS = ['quint', 'replay', 'spin'] as const;
 type Part = (typeof PARTS)[number];
 
-const HELP = `npm run models -- [parts] [options]     checks the models of the protocol (docs/internals/verification.md)
-  parts          ${PARTS.join(', ')}; by default all of them
+const HELP = `npm run models -- [parts] [options]     checks the protocol models (docs/internals/verification.md)
+  parts          ${PARTS.join(', ')}; all by default
   --traces N     Quint's random traces (default 1500)
-  --replays N    traces that are replayed on the code (default 200; with --nightly 1000)
-  --seed S       the first seed of both (default 1); each process counts on from it
-  --nightly      larger configurations of Spin, and more variants and replays of Quint
-  --only WHAT    this variant (its number), or this configuration of Spin (its name), and no other (again and again)
-  --keep         leaves Spin's programs where they were built, and says where
-`;
+  --replays N    traces to replay on the code (default 200, or 1000 with --nightly)
+  --seed S       the first seed of both (default 1)
+  --nightly      larger bounds for Spin, and more mutants and replays for Quint
+  --only WHAT    only this mutant (by number) or Spin configuration (by name); repeatable
+  --keep         keeps Spin's generated programs, and prints their folder\n`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -54,7 +53,7 @@ function partsOf(names: readonly string[]): readonly Part[] {
   return names.length === 0 ? PARTS : (names as readonly Part[]);
 }
 
-/** Variants by number, configurations by name; what is neither is refused. */
+/** Selects mutants by number and configurations by name, and rejects anything else. */
 function chosen(only: readonly string[]) {
   const all = [...FOR_CI, ...FOR_NIGHT];
   const unknown = only.find(
@@ -62,7 +61,7 @@ function chosen(only: readonly string[]) {
   );
   if (unknown !== undefined) {
     throw new Error(
-      `There is no variant or configuration ${JSON.stringify(unknown)}. Variants: ${VARIANTS.map(({ number }) => number).join(', ')}. ` +
+      `There is no mutant or configuration ${JSON.stringify(unknown)}. Mutants: ${VARIANTS.map(({ number }) => number).join(', ')}. ` +
         `Configurations: ${all.map(({ name }) => JSON.stringify(name)).join(', ')}.`,
     );
   }
@@ -72,7 +71,7 @@ function chosen(only: readonly string[]) {
   };
 }
 
-/** How many traces one process of quint makes: it keeps them all in memory. */
+/** Traces per Quint process, which keeps them all in memory. */
 const BATCH = 125;
 
 async function replayAll(traces: number, seed: number): Promise<Result> {
@@ -102,7 +101,7 @@ async function replayAll(traces: number, seed: number): Promise<Result> {
   }
 }
 
-/** Known-bad variants that the replay must tell from the code. Others change what is sent, and the table does that faithfully. */
+/** The mutants whose traces must differ from the code. The others only change which requests are sent. */
 const TOLD_APART = [
   { variant: 1, seed: 7 },
   { variant: 5, seed: 7 },
@@ -118,14 +117,12 @@ async function replayVariants(): Promise<Result> {
       return differences.length === 0 ? [variant] : [];
     });
     return {
-      part: 'replay of variants',
-      looked: `${TOLD_APART.length} variants`,
+      part: 'replay of mutants',
+      looked: `${TOLD_APART.length} mutants`,
       seconds: (performance.now() - began) / 1000,
       fine: alive.flat().length === 0,
       detail:
-        alive.flat().length === 0
-          ? 'all differ from the code'
-          : `no difference with variant ${alive.flat().join(', ')}`,
+        alive.flat().length === 0 ? 'all differ from the code' : `no difference with mutant ${alive.flat().join(', ')}`,
     };
   } finally {
     await engine.stop();
@@ -151,7 +148,7 @@ async function main(): Promise<boolean> {
     for (const { part, looked, seconds, fine } of found)
       console.log(`${fine ? 'holds ' : 'FAILED'} ${part}: ${looked}, ${seconds.toFixed(1)} s`);
     const busy = coreSeconds();
-    if (busy !== undefined) console.log(`       ${busy.toFixed(0)} s of a core so far`);
+    if (busy !== undefined) console.log(`       ${busy.toFixed(0)} s of CPU so far`);
   };
   try {
     if (parts.includes('spin')) {

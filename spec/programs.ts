@@ -1,4 +1,4 @@
-/** Other programs, run from here: their output is kept, and as many run side by side as there are cores. */
+/** Runs external programs and captures their output, one for each core at a time. */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -7,12 +7,12 @@ export const CORES = availableParallelism();
 
 export interface Ran {
   readonly code: number;
-  /** What it wrote to both outputs. */
+  /** Its standard output and standard error. */
   readonly output: string;
   readonly seconds: number;
 }
 
-/** Runs a program to its end. What cannot be started at all has code -1. */
+/** Runs a program to completion. The code is -1 if it cannot be started. */
 export function run(program: string, args: readonly string[], options: { cwd?: string } = {}): Promise<Ran> {
   const began = performance.now();
   return new Promise((resolve) => {
@@ -37,8 +37,8 @@ export function run(program: string, args: readonly string[], options: { cwd?: s
 }
 
 /**
- * How long this process and those that it waited for have kept a core busy: on a machine that is shared, the clock on the
- * wall says little. Undefined where the system does not say.
+ * The CPU time of this process and its finished children, which unlike elapsed time does not depend on load. Undefined
+ * if the system does not report it.
  */
 export function coreSeconds(): number | undefined {
   try {

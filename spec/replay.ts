@@ -1,8 +1,7 @@
 /**
- * Traces of the model, replayed on the shipping code: every step that touched the table goes through `DynamoLeaseStore`
- * (or through the fence's own expressions) to a real engine, and what is answered, what the table holds, and what the code
- * concludes from it (`lib/lease/outcome.ts`) must be what the model says. Steps that only move time or candidates send
- * nothing here: the simulation drives those.
+ * Replays the model's traces on the shipping code. Each write goes through `DynamoLeaseStore`, or the fence's
+ * expressions, to a real engine. The reply, the stored item and the verdict of `lib/lease/outcome.ts` must equal the
+ * model's. Steps that only advance time or a candidate's state are left to the simulator.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -21,7 +20,7 @@ import { engineClient } from '../lib/local/engine/client.js';
 import { sideBySide } from './programs.js';
 import type { ModelFence, ModelMessage, ModelRecord, ModelStep, Trace } from './traces.js';
 
-/** A tick of the model, in the record's milliseconds. */
+/** One tick of the model, in milliseconds. */
 const TICK_MS = 1_000;
 const AT = 1_800_000_000_000;
 const SIDE_BY_SIDE = 8;
@@ -29,11 +28,11 @@ const SIDE_BY_SIDE = 8;
 export interface Replayed {
   readonly traces: number;
   readonly steps: number;
-  /** What differed, a line each. */
+  /** One line for each difference. */
   readonly differences: readonly string[];
 }
 
-/** Replays traces on the engine at `endpoint`; each trace is an election of its own, and ends at its first difference. */
+/** Replays traces on the engine at `endpoint`. Each uses its own election, and stops at its first difference. */
 export async function replay(traces: readonly Trace[], endpoint: string): Promise<Replayed> {
   const client = engineClient(endpoint);
   const tableName = `models-${randomBytes(6).toString('hex')}`;
@@ -64,7 +63,7 @@ async function replayOne(trace: Trace, client: DynamoDBClient, tableName: string
   return undefined;
 }
 
-/** What is compared: the answer, the record or fence that came with it, and what the writer concludes. */
+/** The compared values: the reply, the item that came with it, and the writer's verdict. */
 interface Observed {
   readonly applied: boolean;
   readonly record?: ModelRecord | undefined;
@@ -73,7 +72,7 @@ interface Observed {
   readonly stamped?: number | undefined;
 }
 
-/** Writes whose outcome the code judges: others have no reader. */
+/** The writes whose outcome the code evaluates. */
 const JUDGED = ['create', 'acquire', 'renew', 'resign', 'handOver', 'challenge', 'withdraw', 'raise'];
 
 function expectation({ did, message, answer, fate, stamped }: ModelStep): Observed {
@@ -158,10 +157,10 @@ function fateOf(message: ModelMessage, reply: Reply): string | undefined {
   }
 }
 
-/** The model calls a clone's doing by its name. */
+/** Maps the code's verdict to the model's name for a clone's write. */
 const named = (fate: Fate): string => (fate.is === 'over' && fate.reason === 'cloned' ? 'cloned' : fate.is);
 
-/** The user's own writes: one item under `check()`, one that is stamped. */
+/** The user's writes: one item under `check()`, and one that is stamped. */
 class Work {
   readonly #documents: DynamoDBDocumentClient;
   readonly #key: { pk: string; sk: string };
@@ -197,7 +196,7 @@ class Work {
   }
 }
 
-/** False for a refusal by a condition; anything else is no answer at all. */
+/** False if a condition rejected it. Any other error is rethrown. */
 async function passes(sent: Promise<unknown>): Promise<boolean> {
   try {
     await sent;
@@ -209,13 +208,13 @@ async function passes(sent: Promise<unknown>): Promise<boolean> {
   }
 }
 
-/** Attempts and marks. */
+/** Owner tokens and write nonces. */
 const drawn = (n: number): string => `drawn-${n}`;
 const numberOf = (text: string | undefined): number => (text === undefined ? 0 : Number(text.slice('drawn-'.length)));
 
 const marksOf = ({ known, mark }: ModelMessage): Marks => ({ known: known.map(drawn), next: drawn(mark) });
 
-/** What a writer knows of its own marks: what its message names, and the mark that it carries. */
+/** The nonces that a writer knows: those in its message, and the one that it writes. */
 function isMineBy(message: ModelMessage): (mark: string | undefined) => boolean {
   const { known, next } = marksOf(message);
   return (mark) => mark === next || known.includes(mark);
@@ -235,7 +234,7 @@ const challengerOf = ({ to }: ModelMessage): Challenger => ({
   stands: true,
 });
 
-/** What a writer had read: it compares the version and, for some, the holder; the rest is not asked for. */
+/** The record that a writer had read. Only the version and sometimes the holder are compared. */
 const seenOf = ({ seen }: ModelMessage): LeaseRecord => ({
   term: seen.term,
   beat: seen.beat,

@@ -1,12 +1,12 @@
-/** What came of one part, and the table that is printed of all of them. */
+/** The result of one check, and the summary table. */
 
 export interface Result {
   readonly part: string;
-  /** How much was looked at: states, traces, variants. */
+  /** How many states, traces or mutants were checked. */
   readonly looked: string;
   readonly seconds: number;
   readonly fine: boolean;
-  /** What was found, or what there is to say. */
+  /** The finding, or a remark. */
   readonly detail: string;
 }
 
@@ -14,7 +14,7 @@ export const grouped = (n: number): string => Math.round(n).toLocaleString('en')
 
 export function tableOf(results: readonly Result[]): string {
   const rows = [
-    ['part', 'looked at', 'seconds', 'result'],
+    ['part', 'checked', 'seconds', 'result'],
     ...results.map(({ part, looked, seconds, fine, detail }) => [
       part,
       looked,

@@ -1,6 +1,6 @@
 /**
- * Spin's part: every state of its models within their bounds, and every known-bad variant. Each model becomes a C program
- * in a temporary folder, which goes through its states with 4 bytes kept of each (hash compaction).
+ * The Spin checks: every state of each model within its bounds, and every mutant. Each model is compiled to a C program
+ * that stores 4-byte hashes of its states.
  */
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,12 +10,12 @@ import { grouped, type Result } from './result.js';
 import { type Bounds, type Configuration, type Model, VARIANTS } from './variants.js';
 
 const COMPILE = ['-w', '-DSAFETY', '-DHC4', '-DNOFAIR', '-DNOREDUCE', '-DNOBOUNDCHECK'];
-/** Every variant must be found within so many seconds of one core, however many others share it. */
+/** Every mutant must be caught within this much CPU time. */
 const VARIANT_LIMIT = 15;
-/** Nothing that is asked for here takes longer; what does is stopped, and fails. */
+/** A search that takes longer is stopped, and fails. */
 const LIMIT = 1_800;
 
-/** What is missing of Spin and a compiler. */
+/** A message if Spin or the C compiler is missing. */
 export async function missingPrograms(): Promise<string | undefined> {
   const isThere = async (program: string) => (await run(program, [program === 'spin' ? '-V' : '--version'])).code === 0;
   const missing = (await Promise.all(['spin', 'gcc'].map(async (p) => ((await isThere(p)) ? [] : [p])))).flat();
@@ -31,11 +31,11 @@ const macros = (bounds: Bounds, variant?: number): string[] => [
 interface Searched {
   readonly built: boolean;
   readonly states: number;
-  /** The assertion that does not hold. */
+  /** The violated assertion. */
   readonly violated: string | undefined;
-  /** No state was left out, by time or by depth. */
+  /** The search hit neither its time limit nor its depth limit. */
   readonly complete: boolean;
-  /** Of one core. */
+  /** CPU time. */
   readonly seconds: number;
   readonly output: string;
 }
@@ -59,7 +59,7 @@ async function search(
     const output = generated.output + compiled.output;
     return { built: false, states: 0, violated: undefined, complete: false, seconds: 0, output };
   }
-  // `times` says what it took of a core: on a machine that is shared, the clock on the wall says nothing.
+  // `times` reports CPU time, which unlike elapsed time does not depend on load.
   const command = `ulimit -t ${limit}; ./pan -E -m100000 -w${slots}; times`;
   const { output } = await run('sh', ['-c', command], { cwd: folder });
   const [, minutes, rest] = /(\d+)m([\d.]+)s \S+\s*$/.exec(output) ?? [];
@@ -74,7 +74,7 @@ async function search(
   };
 }
 
-/** The protocol within each configuration's bounds, to the last state. */
+/** Searches each configuration of the correct protocol exhaustively. */
 export async function exhaust(configurations: readonly Configuration[], folder: string): Promise<Result[]> {
   return sideBySide(configurations, async ({ name, model, bounds, slots }) => {
     const at = join(folder, name.replace(/\W+/g, '-'));
@@ -93,7 +93,7 @@ export async function exhaust(configurations: readonly Configuration[], folder: 
   });
 }
 
-/** Every variant must break an assertion, soon. */
+/** Every mutant must quickly violate an assertion. */
 export async function killVariants(folder: string, only: readonly number[]): Promise<Result> {
   const began = performance.now();
   const ours = VARIANTS.flatMap(({ number, name, spin, model }) =>
@@ -107,7 +107,7 @@ export async function killVariants(folder: string, only: readonly number[]): Pro
       bounds,
       variant: number,
       slots: 22,
-      optimise: '-O0', // most are found at once: then it is the compiler that one waits for
+      optimise: '-O0', // most are caught at once, so compile time dominates
       limit: VARIANT_LIMIT,
     });
     const how =
@@ -119,14 +119,14 @@ export async function killVariants(folder: string, only: readonly number[]): Pro
   const slowest = results.reduce((a, b) => (b.seconds > a.seconds ? b : a));
   return {
     part: 'spin: variants',
-    looked: `${ours.length} variants`,
+    looked: `${ours.length} mutants`,
     seconds: (performance.now() - began) / 1000,
     fine: alive.length === 0,
     detail:
       alive.length === 0
         ? `all killed, the slowest (${slowest.number}) in ${slowest.seconds.toFixed(1)} s`
         : alive
-            .map(({ number }) => `variant ${number} survived: npm run models -- spin --only ${number} --keep`)
+            .map(({ number }) => `mutant ${number} survived: npm run models -- spin --only ${number} --keep`)
             .join('; '),
   };
 }

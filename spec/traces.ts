@@ -1,4 +1,4 @@
-/** Traces of the Quint model, in the Informal Trace Format: how they are made, and what of them the replay needs. */
+/** Generates traces of the Quint model in the Informal Trace Format, and extracts what the replay needs. */
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -43,7 +43,7 @@ export interface ModelMessage {
   readonly value: number;
 }
 
-/** One step that touched the table, and what the model says came of it. */
+/** One step that touched the table, with the model's result. */
 export interface ModelStep {
   readonly index: number;
   readonly action: string;
@@ -89,8 +89,8 @@ function parse(name: string, text: string): Trace {
 }
 
 /**
- * @param options.variants which protocols to make traces of; by default the one that ships
- * @throws Error with quint's own words, where it made none
+ * @param options.variants the mutants to trace; by default the correct protocol
+ * @throws Error with Quint's output, if it generated too few traces
  */
 export async function makeTraces(options: {
   traces: number;

@@ -1,13 +1,12 @@
 /**
- * The known-bad variants of the protocol that the models can express, with the numbers of docs/internals/verification.md (from 101
- * on they are the models' own). One rule is left out of each; Spin must find that within its bounds, and Quint's random
- * traces where they can.
+ * The models' mutants, each of which omits one rule. They share their numbers with the simulator's mutants; 101 to 115
+ * exist only here. Spin must catch each within its bounds, and Quint's random traces where they can.
  */
 
-/** Spin's models: the protocol of an election, how a lane moves between workers, and how gateways write into the log of a cell. */
+/** Spin's models: the election, the movement of a lane between workers, and gateways appending to a cell's log. */
 export type Model = 'tenure.pml' | 'lanes.pml' | 'cell.pml';
 
-/** What a Spin run is bounded by: the macros of its model. */
+/** The bounds of a Spin run, as the model's macros. */
 export type Bounds = Readonly<Record<string, number>>;
 
 /** The shortest leases in which every rule still matters. */
@@ -19,7 +18,7 @@ const REVOKED: Bounds = { ...PLAIN, REVOKES: 1 };
 const CHALLENGED: Bounds = { ...PLAIN, CHALLENGES: 1 };
 const CLONED: Bounds = { ...PLAIN, CLONES: 1 };
 const LANES: Bounds = { LEASE: 2, REVISIONS: 4 };
-/** Of how a lane moves. */
+/** The bounds of the lane model. */
 const lanes = (number: number, name: string, more: Bounds = {}): Variant => {
   return { number, name, spin: { ...LANES, ...more }, model: 'lanes.pml', quint: 'not modelled' };
 };
@@ -32,11 +31,11 @@ const cell = (number: number, name: string): Variant => {
 export interface Variant {
   readonly number: number;
   readonly name: string;
-  /** Where Spin finds it, if its model can say it. */
+  /** The bounds within which Spin catches it, if its model can express it. */
   readonly spin: Bounds | 'not modelled';
-  /** Default: that of an election. */
+  /** Default: the election. */
   readonly model?: Model;
-  /** Whether Quint's random traces must find it: in the default run, in the nightly one, or not at all. */
+  /** When Quint's random traces must catch it: by default, only nightly, or never. */
   readonly quint: 'default' | 'nightly' | 'missed' | 'not modelled';
 }
 
@@ -63,30 +62,35 @@ export const VARIANTS: readonly Variant[] = [
     quint: 'not modelled',
   },
   { number: 26, name: 'a resigned node re-adopts its own version', spin: { ...PLAIN, FAULTS: 2 }, quint: 'nightly' },
-  { number: 27, name: 'a notice of an old version expires the lease', spin: NOTIFIED, quint: 'nightly' },
+  { number: 27, name: 'the expiry timer of an old version expires the lease', spin: NOTIFIED, quint: 'nightly' },
   { number: 33, name: 'fence raised after the work began', spin: PLAIN, quint: 'default' },
-  { number: 35, name: 'a refused retry counts as mine by attempt and beat alone', spin: REVOKED, quint: 'nightly' },
+  {
+    number: 35,
+    name: 'a rejected retry counts as applied by its owner token and counter alone',
+    spin: REVOKED,
+    quint: 'nightly',
+  },
   { number: 36, name: 'acquire at once after a revoke without proof of death', spin: REVOKED, quint: 'nightly' },
   { number: 47, name: '`assertHeld()` passes after a release was sent', spin: PLAIN, quint: 'nightly' },
   {
     number: 49,
-    name: "a handed office counts the newcomer's longer lease",
+    name: "a handed-over lease counts the successor's longer duration",
     spin: { ...UNEQUAL, REQUESTS: 5, FAULTS: 0, CHALLENGES: 1 },
     quint: 'missed',
   },
   {
     number: 103,
-    name: 'a handed office is led before a renewal of its own',
+    name: 'a successor leads before its own first renewal',
     spin: { ...PLAIN, REQUESTS: 5, CHALLENGES: 1 },
     quint: 'missed',
   },
-  { number: 104, name: 'no renewal compares a mark', spin: CLONED, quint: 'nightly' },
-  { number: 105, name: "the fence's mark is not compared", spin: CLONED, quint: 'nightly' },
-  { number: 106, name: 'marks are drawn from memory: two clones draw the same', spin: CLONED, quint: 'nightly' },
+  { number: 104, name: 'renewals do not compare the write nonce', spin: CLONED, quint: 'nightly' },
+  { number: 105, name: "the fence's write nonce is not compared", spin: CLONED, quint: 'nightly' },
+  { number: 106, name: 'nonces come from memory, so two clones draw the same', spin: CLONED, quint: 'nightly' },
   { number: 107, name: "a clone's write is taken for one's own lost reply", spin: CLONED, quint: 'default' },
   { number: 108, name: 'withdraw without condition', spin: { ...CHALLENGED, CHALLENGES: 2 }, quint: 'default' },
   { number: 109, name: 'a candidate leaves, and its challenge stays', spin: CHALLENGED, quint: 'default' },
-  { number: 110, name: 'the only mark known is the last one that was seen', spin: 'not modelled', quint: 'default' },
+  { number: 110, name: 'only the last nonce seen is recognised', spin: 'not modelled', quint: 'default' },
   {
     number: 111,
     name: 'an older proclamation is tried again over a newer one',
@@ -97,36 +101,41 @@ export const VARIANTS: readonly Variant[] = [
   { number: 113, name: 'a claim takes the place of an earlier one', spin: 'not modelled', quint: 'default' },
   { number: 114, name: 'a candidate leaves with what it has won', spin: CHALLENGED, quint: 'nightly' },
   { number: 115, name: 'a claim is recognised though it was renewed', spin: 'not modelled', quint: 'default' },
-  { number: 116, name: 'the mark that everybody can read proves a notice', spin: NOTIFIED, quint: 'missed' },
-  lanes(170, 'a lane is taken from a worker and given on by one plan'),
-  lanes(171, 'a worker says that it has stopped before it has'),
+  {
+    number: 116,
+    name: 'an expiry timer is authenticated by the publicly readable nonce',
+    spin: NOTIFIED,
+    quint: 'missed',
+  },
+  lanes(170, 'one plan revokes a lane and reassigns it'),
+  lanes(171, 'a worker acknowledges a revoke before it has stopped'),
   lanes(175, 'the token of a lane is the term of the leader'),
-  lanes(176, 'a read that shows that a lane was asked back prolongs it'),
+  lanes(176, 'a read that shows a lane as revoked still extends it'),
   lanes(177, 'a new leader does not wait for a lease of its own'),
   lanes(178, 'a plan replaces one that its leader has not seen'),
   lanes(189, 'a fenced write of a worker compares no token', { WRITES: 1 }),
-  lanes(194, 'a worker has a lane from the answer on that showed it'),
-  cell(301, 'a slot of a cell is written over whatever stands there'),
-  cell(305, 'a parcel that lands twice takes effect twice'),
+  lanes(194, "a worker counts its lane's lease from the reply"),
+  cell(301, "a cell's slot is written without a condition"),
+  cell(305, 'a batch that is written twice takes effect twice'),
   cell(306, 'a write without an answer is taken for done'),
   cell(318, 'a gateway writes for a session that has moved'),
-  cell(351, 'a parcel without an answer is sent again under a new number'),
+  cell(351, 'a batch without a reply is resent under a new number'),
 ];
 
-/** A configuration of the good model that Spin goes through to its end. */
+/** Bounds within which Spin searches the correct model exhaustively. */
 export interface Configuration {
   readonly name: string;
   readonly bounds: Bounds;
-  /** Default: that of an election. */
+  /** Default: the election. */
   readonly model?: Model;
-  /** Log2 of the hash table's slots: so many that states seldom meet. */
+  /** Log2 of the hash table's size, chosen so that collisions are rare. */
   readonly slots: number;
 }
 
-/** Together within what a pull request may wait for; the longest first, so that no core is idle at the end. */
+/** The default configurations, longest first so that no core is idle at the end. */
 export const FOR_CI: readonly Configuration[] = [
   { name: 'a challenge, unequal leases', bounds: { ...CHALLENGED, ...UNEQUAL }, slots: 24 },
-  { name: 'notices of death', bounds: NOTIFIED, slots: 25 },
+  { name: 'expiry timers', bounds: NOTIFIED, slots: 25 },
   { name: 'a clone', bounds: CLONED, slots: 24 },
   { name: 'a revoke', bounds: REVOKED, slots: 24 },
   { name: 'fenced writes', bounds: { ...PLAIN, WORKS: 1 }, slots: 24 },
@@ -139,7 +148,7 @@ export const FOR_CI: readonly Configuration[] = [
   { name: 'leases of three ticks', bounds: { ...PLAIN, LEASE_A: 3, LEASE_B: 3 }, slots: 24 },
 ];
 
-/** Beside those, for the nightly run. */
+/** The additional configurations of `--nightly`. */
 export const FOR_NIGHT: readonly Configuration[] = [
   { name: 'a revoke and two faults', bounds: { ...REVOKED, FAULTS: 2 }, slots: 27 },
   { name: 'a clone and two faults', bounds: { ...CLONED, FAULTS: 2 }, slots: 26 },

@@ -1,6 +1,6 @@
 /**
- * `--aws`: an election in a real account, in a stack of its own. It says what it makes and costs, elects, lets a leader die,
- * hands over, and takes all away again, whatever happened meanwhile.
+ * `--aws`: runs an election in a temporary stack in a real account. It prints the resources and their cost, elects a
+ * leader, kills it, hands over, and always removes the stack.
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -17,26 +17,25 @@ import { APP, leaderDies } from './scenarios/shared-table.js';
 import type { SCENARIOS } from './scenarios.js';
 import { type Deployed, World } from './world.js';
 
-/** Why the others are left out, by their names. */
+/** Why each other scenario is skipped. */
 const LEFT_OUT: Readonly<Record<Exclude<(typeof SCENARIOS)[number], 'first leader' | 'crash' | 'events'>, string>> = {
   relay: 'its five minutes are checked by the logs, which are read in the emulator',
-  'lost notices and events': 'a leader is killed from outside, by its process in the emulator',
-  'hand over, proof of death, duty':
-    'only the hand over is tried: the others are of another stack, or need an ECS task',
+  'lost timers and events': 'a leader is killed from outside, by its process in the emulator',
+  'hand-over, crash release, scheduled mode': 'only the hand-over runs: the others need another stack, or an ECS task',
   poison: 'a leader is killed from outside, by its process in the emulator',
   'update and destroy': 'the account is compared before and after, which nobody else may use meanwhile',
-  'lease API, roll call': 'its function URL is asked by the path that it has in the emulator',
+  'lease API, standby counter': 'its function URL is asked by the path that it has in the emulator',
   'elections that share a table': 'logs and metrics are read and written in the emulator',
   'a cluster': 'its members run with the credentials of a role that the emulator gives out',
   'a cell': 'its load balancer and its tasks cost money by the hour, and its image needs Docker',
 };
 
-/** Which account. */
+/** The account to use. */
 export interface AwsOptions {
   readonly region: string;
-  /** Of the AWS configuration. Default: the credentials of the environment. */
+  /** An AWS profile. Default: the environment's credentials. */
   readonly profile?: string | undefined;
-  /** Whether to begin, and not only to say what would be done. */
+  /** Whether to deploy, instead of only printing the plan. */
   readonly yes: boolean;
 }
 
@@ -48,10 +47,10 @@ export async function runOnAws(report: Report, folder: string, { region, profile
     elections: `${election}=${election}-1,${election}-2,${election}-3`,
   };
   await announce(cloud, context, region);
-  if (!yes) return console.log('\nNothing was made. Add --yes to begin.');
+  if (!yes) return console.log('\nNothing was created. Add --yes to start.');
   const interrupted = new Promise<never>((_, reject) => {
     const stop = () => {
-      console.error(`\n${context.stackName} is taken away. If this process is killed now, it stays, and costs money.`);
+      console.error(`\nRemoving ${context.stackName}. If you kill this process now, the stack stays and costs money.`);
       reject(new Error('the run was interrupted'));
     };
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, stop);
@@ -64,12 +63,12 @@ export async function runOnAws(report: Report, folder: string, { region, profile
   } catch (error) {
     report.check('the run gets to its end', false, error instanceof Error ? error.stack : error);
   } finally {
-    await deploying.catch(() => {}); // a deploy that is under way comes to its end first
+    await deploying.catch(() => {}); // a deployment in progress finishes first
     await takeAway(world, context);
   }
 }
 
-/** Says what will be made, where, and what it costs at most. */
+/** Prints the resources, their Region and their maximum cost. */
 async function announce(cloud: Cloud, context: Context, region: string): Promise<void> {
   const { Stacks = [] } = await cloud.formation
     .send(new DescribeStacksCommand({ StackName: 'CDKToolkit' }))
@@ -85,10 +84,12 @@ async function announce(cloud: Cloud, context: Context, region: string): Promise
   const counts = new Map<string, number>();
   for (const { Type } of Object.values(Resources)) counts.set(Type, (counts.get(Type) ?? 0) + 1);
   const looks = 20 * 3600 * PRICES.read;
-  console.log(`This makes the stack ${context.stackName} in account ${account}, ${region}, and removes it at the end:`);
+  console.log(
+    `This creates the stack ${context.stackName} in account ${account}, ${region}, and removes it at the end:`,
+  );
   console.log([...counts].map(([type, count]) => `  ${String(count).padStart(2)} ${type}`).join('\n'));
   console.log(
-    'Beside it, for its time: a queue and a rule that hear its events. Bundles stay in the bucket of `cdk bootstrap`.',
+    'It also creates a temporary queue and rule for its events. Bundles stay in the bucket of `cdk bootstrap`.',
   );
   console.log(
     `It takes some ten minutes, and costs ${dollars(DEMO_STACK / 730 + looks)} an hour at most. Left alone it would cost ${dollars(DEMO_STACK)} a month.`,
@@ -106,7 +107,7 @@ async function scenarios(world: World, deployed: Deployed): Promise<void> {
   await report.scenario('the events on the bus are one chain', () => chain(world, deployed));
 }
 
-/** Destroys the stack, and says what is left of it. */
+/** Destroys the stack, and reports anything left behind. */
 async function takeAway(world: World, context: Context): Promise<void> {
   const { cloud, report } = world;
   const { stackName = '' } = context;

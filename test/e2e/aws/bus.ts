@@ -1,4 +1,4 @@
-/** Hears all events on a stack's bus, as any consumer would: a rule of its own, and a queue behind it. */
+/** Receives all events of a stack's bus as a consumer would, through its own rule and queue. */
 import {
   DeleteRuleCommand,
   PutEventsCommand,
@@ -18,7 +18,7 @@ import { EVENT_SOURCE } from '../../../lib/names/leadership-events.js';
 import { until } from '../../support/until.js';
 import type { Cloud } from './cloud.js';
 
-/** One event as it came out of the queue. */
+/** One received event. */
 export interface Heard {
   /** When it was received, by the monotonic clock. */
   readonly at: number;
@@ -30,7 +30,7 @@ export interface Heard {
   >;
 }
 
-/** The source of an event that shows whether the rule works yet: it may take a while after it was made. */
+/** The source of probe events, which show when a new rule has become active. */
 const PROBE = 'tenure-e2e';
 
 export class Hearing {
@@ -77,7 +77,7 @@ export class Hearing {
     return hearing;
   }
 
-  /** The first event that fits, of those heard or to come. */
+  /** The first matching event, past or future. */
   until(what: string, fits: (event: Heard) => boolean, limitMs = 120_000): Promise<Heard> {
     return until(`the event ${what}`, () => this.heard.find(fits), { limitMs });
   }

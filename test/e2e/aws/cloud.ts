@@ -1,4 +1,4 @@
-/** The cloud as this run uses it: a user with rights, SDK clients, the stock CDK CLI, and what a stack holds. */
+/** Access to the emulator or a real account: an administrator, SDK clients, and the stock CDK CLI. */
 import { join } from 'node:path';
 import {
   CloudFormationClient,
@@ -20,16 +20,16 @@ const CDK = join(packageRoot(), 'node_modules', '.bin', 'cdk');
 /** The emulator's only account, unless others are made. */
 const ACCOUNT = '000000000000';
 const CDK_LIMIT_MS = 5 * 60_000;
-/** A real account is in no hurry. */
+/** A real deployment is slow. */
 const AWS_CDK_LIMIT_MS = 30 * 60_000;
-/** What the emulator takes for the account's root before there is a user. */
+/** The emulator's root credentials, used until a user exists. */
 const ROOT = { accessKeyId: 'test', secretAccessKey: 'test' };
 const ALLOW_ALL = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: '*', Resource: '*' }] };
 
-/** Settings by which the app is deployed: `--context name=value` each. */
+/** The app's settings, each passed as `--context name=value`. */
 export type Context = Readonly<Record<string, string>>;
 
-/** How a cloud is reached: by the SDK, and by child processes. */
+/** The SDK settings and the environment that reach an account. */
 interface Access {
   readonly client: Pick<DynamoDBClientConfig, 'endpoint' | 'region' | 'credentials' | 'requestHandler'>;
   readonly env: NodeJS.ProcessEnv;
@@ -55,12 +55,12 @@ export class Cloud {
     this.formation = new CloudFormationClient(config);
   }
 
-  /** Makes a user that may do everything: as on AWS, roles are not for the root user. */
+  /** Creates an administrator, because the root user cannot assume roles. */
   static async open(emulator: Emulator, folder: string): Promise<Cloud> {
     return Cloud.#emulated(emulator, folder, await makeUser(emulator, 'e2e', ALLOW_ALL));
   }
 
-  /** A real account, as the SDK and the CLI find it by themselves in this environment. */
+  /** A real account, found through the environment as the SDK and the CLI would. */
   static ofAws(folder: string, region: string, profile?: string): Cloud {
     if (profile !== undefined) {
       process.env.AWS_PROFILE = profile;
@@ -91,7 +91,7 @@ export class Cloud {
     return this.emulated;
   }
 
-  /** The same cloud, for a user that may do nothing. */
+  /** The same account, for a user without permissions. */
   async stranger(): Promise<Cloud> {
     return Cloud.#emulated(this.emulator, this.folder, await makeUser(this.emulator, 'stranger'));
   }
@@ -107,19 +107,19 @@ export class Cloud {
     throw new Error(`The emulator gave no credentials for ${roleArn}: ${answer}`);
   }
 
-  /** The environment of a child process that is to reach this cloud. */
+  /** The environment for a child process that uses this account. */
   env(): NodeJS.ProcessEnv {
     return this.access.env;
   }
 
-  /** Prepares the account for deploys; the app plays no part in that. */
+  /** Runs `cdk bootstrap`, without the app. */
   async bootstrap(): Promise<void> {
     const log = join(this.folder, 'cdk-bootstrap.log');
     const args = ['bootstrap', `aws://${ACCOUNT}/${REGION}`, '--ci', '--no-notices'];
     await runGroup('cdk bootstrap', CDK, args, { cwd: this.folder, env: this.env(), log, limitMs: CDK_LIMIT_MS });
   }
 
-  /** Runs the stock CDK CLI on the app as it stands in the clone; returns what it said. */
+  /** Runs the stock CDK CLI on the repository's app, and returns its output. */
   async cdk(command: string, args: readonly string[], context: Context = {}): Promise<string> {
     const settings = Object.entries(context).flatMap(([name, value]) => ['--context', `${name}=${value}`]);
     const name = [command, context.stackName].filter(Boolean).join('-');
@@ -129,7 +129,7 @@ export class Cloud {
     return runGroup(`cdk ${command}`, CDK, all, { cwd: packageRoot(), env: this.env(), log, limitMs });
   }
 
-  /** `cdk destroy`, of the assembly that was deployed: the app need not be synthesised again for it. */
+  /** Runs `cdk destroy` on the deployed assembly, which avoids another synthesis. */
   async destroy(stackName: string): Promise<void> {
     await this.cdk('destroy', ['--force', '--app', this.#assembly(`deploy-${stackName}`)], { stackName });
   }
@@ -173,20 +173,20 @@ export class Cloud {
   }
 }
 
-/** The environment of a child process that is to reach the emulator, and no other cloud. */
+/** The environment for a child process that must reach only the emulator. */
 const environmentOf = ({ endpoint, ca }: Emulator, credentials: Credentials): NodeJS.ProcessEnv => ({
   ...withoutAws(),
   AWS_ENDPOINT_URL: endpoint,
   AWS_REGION: REGION,
   AWS_ACCESS_KEY_ID: credentials.accessKeyId,
   AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
-  // No profile of the user's can lead elsewhere.
+  // Hides the user's profiles.
   AWS_CONFIG_FILE: '/dev/null',
   AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
   AWS_EC2_METADATA_DISABLED: 'true',
   AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
   NODE_EXTRA_CA_CERTS: ca,
-  // The CLI looks here first, and then at the variables of other programs.
+  // The CLI checks this variable before those of other programs.
   AWS_CA_BUNDLE: ca,
   CDK_DISABLE_CLI_TELEMETRY: 'true',
   NO_COLOR: '1',

@@ -1,6 +1,6 @@
 /**
- * The AWS emulator: started with IAM enforced, on ports and in folders of its own, and the processes in which it runs
- * the functions. It speaks TLS, because clients sign differently without.
+ * Starts the AWS emulator with IAM enforced, and finds the processes of its functions. It uses TLS, because clients
+ * sign differently without it.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { LeftOut, type PythonPackages, withoutAws } from '../../support/python.j
 import { until } from '../../support/until.js';
 import { startGroup } from './processes.js';
 
-/** Its programs. */
+/** Its Python packages. */
 export const EMULATOR: PythonPackages = {
   title: 'the AWS emulator',
   folder: 'ministack',
@@ -22,21 +22,21 @@ export const EMULATOR: PythonPackages = {
 
 export interface Emulator {
   readonly endpoint: string;
-  /** The file of the certificate that its clients have to trust. */
+  /** The path of the certificate that clients must trust. */
   readonly ca: string;
-  /** Connections that trust it. */
+  /** An agent that trusts the certificate. */
   readonly agent: Agent;
   readonly pid: number;
-  /** The Python that it runs in, with its packages. */
+  /** Its Python interpreter. */
   readonly python: string;
-  /** The processes in which a function runs at present: one that works, perhaps idle ones beside it. */
+  /** The current processes of a function, busy or idle. */
   workers(functionName: string): number[];
   stop(): Promise<void>;
 }
 
 /**
- * @param folder where its files and logs go
- * @throws LeftOut if this machine lacks what it needs
+ * @param folder for its files and logs
+ * @throws LeftOut if this machine lacks a requirement
  */
 export async function startEmulator(python: string, folder: string): Promise<Emulator> {
   demand();
@@ -54,7 +54,7 @@ export async function startEmulator(python: string, folder: string): Promise<Emu
     TMPDIR: tmp,
     AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
   };
-  // Its functions inherit its environment: nothing of a coverage run or a debugger must come along.
+  // Functions inherit its environment, which must not include coverage or debugger settings.
   for (const name of ['NODE_OPTIONS', 'NODE_EXTRA_CA_CERTS', 'NODE_V8_COVERAGE', 'LAMBDA_EXECUTOR']) delete env[name];
   const log = join(folder, 'emulator.log');
   const group = startGroup(python, ['-m', 'ministack'], { env, log });
@@ -71,7 +71,7 @@ export async function startEmulator(python: string, folder: string): Promise<Emu
   } catch (error) {
     await group.stop();
     const said = readFileSync(log, 'utf8').trim().split('\n').slice(-15).join('\n');
-    throw new Error(`The emulator did not start: ${(error as Error).message}. Its last words:\n${said}`);
+    throw new Error(`The emulator did not start: ${(error as Error).message}. Its last output:\n${said}`);
   }
 
   function workers(functionName: string): number[] {
@@ -87,15 +87,16 @@ export async function startEmulator(python: string, folder: string): Promise<Emu
       const mine = environment.includes(`TMPDIR=${tmp}`);
       return mine && environment.includes(`AWS_LAMBDA_FUNCTION_NAME=${functionName}`);
     } catch {
-      return false; // it is gone, or somebody else's
+      return false; // it has exited, or belongs to another user
     }
   }
 }
 
 /**
- * Functions run in this very Node, at a lower priority than the emulator. A tick starts a dozen of them cold. On AWS that does not
- * slow the table down; here it would, until leaders lose their leases. They stay ahead of the steps that `.ci/run` runs beside them.
- * @returns the folder of the `node` that the emulator is to find
+ * Runs functions on this Node binary, at a lower priority than the emulator. Otherwise the cold starts after a tick
+ * would slow the emulated table until leaders lose their leases. The priority is still above that of CI's background
+ * steps.
+ * @returns the folder of the `node` wrapper
  */
 function nodeOfFunctions(folder: string): string {
   const bin = join(folder, 'bin');
@@ -104,7 +105,7 @@ function nodeOfFunctions(folder: string): string {
   return bin;
 }
 
-/** What the emulator needs besides Python. */
+/** Checks the emulator's requirements other than Python. */
 function demand(): void {
   if (process.platform !== 'linux') {
     throw new LeftOut('leaders are killed by their processes, which are found in /proc: that is on Linux alone');

@@ -1,4 +1,4 @@
-/** All that there is in the account which costs or stays: taken before a deploy and after a destroy, it must be the same. */
+/** Lists the account's resources. The list must be the same before a deployment and after its destruction. */
 import { DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
 import { ListTablesCommand } from '@aws-sdk/client-dynamodb';
 import { ListEventBusesCommand, ListRulesCommand } from '@aws-sdk/client-eventbridge';
@@ -9,7 +9,7 @@ import { get, json, query, texts } from './signed.js';
 
 export const LOG_GROUP = 'log-group';
 
-/** One line for each thing, sorted. */
+/** One sorted line for each resource. */
 export async function inventory(cloud: Cloud): Promise<string[]> {
   const { account, formation, dynamodb, sqs, lambda, events } = cloud;
   const monitoring = (Action: string) => query(account, 'monitoring', '2010-08-01', { Action });

@@ -1,4 +1,4 @@
-/** What the functions logged: how often they ran, for how long, and what they said. */
+/** Reads the functions' logs and invocation reports. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Account, json } from './signed.js';
@@ -14,7 +14,7 @@ interface LogEvents {
 
 /** One finished invocation. */
 export interface Invocation {
-  /** When it had ended, epoch ms. */
+  /** Its end, in epoch ms. */
   readonly endedAt: number;
   readonly ms: number;
 }
@@ -43,7 +43,7 @@ export async function invocationsOf(account: Account, logGroup: string): Promise
   });
 }
 
-/** What the functions said, one file each. */
+/** Saves each function's log to a file. */
 export async function saveLogs(account: Account, functions: readonly Logged[], folder: string): Promise<void> {
   mkdirSync(folder, { recursive: true });
   for (const { name, logGroup } of functions) {

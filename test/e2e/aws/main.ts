@@ -1,4 +1,4 @@
-/** The run from its options to its last line: starts the emulator, deploys, runs the scenarios, leaves nothing behind. */
+/** The end-to-end run: starts the emulator, deploys, runs the scenarios, and cleans up. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,11 +34,11 @@ export async function main(args: readonly string[]): Promise<number> {
   if (!options.aws) isolateFromAws();
   const folder = mkdtempSync(join(tmpdir(), 'tenure-e2e-'));
   const report = new Report();
-  // A real account is left as it was found, whatever comes: that has a handler of its own.
+  // A run in a real account has its own handler, which always removes the stack.
   const stopListening = options.aws
     ? () => {}
     : onInterrupt((why) => {
-        console.error(`\n${why}: the emulator and all that runs in it is ended; the logs are in ${folder}`);
+        console.error(`\n${why}: stopping the emulator and its functions; the logs are in ${folder}`);
       });
   try {
     if (options.aws) await runOnAws(report, folder, options.aws);
@@ -63,7 +63,7 @@ export async function main(args: readonly string[]): Promise<number> {
 interface Options {
   readonly only: ReadonlySet<number>;
   readonly keep: boolean;
-  /** A real account, and not the emulator. */
+  /** Uses a real account instead of the emulator. */
   readonly aws?: AwsOptions | undefined;
 }
 
@@ -102,7 +102,7 @@ async function run(report: Report, folder: string, { only, keep }: Options): Pro
   await new Promise(() => setInterval(() => {}, 60_000));
 }
 
-/** The end of this run, by Ctrl-C or otherwise, ends all that it has started. */
+/** Stops every child process when this run is interrupted. */
 function onInterrupt(say: (why: string) => void): () => void {
   const end = async (why: string, code: number) => {
     say(why);

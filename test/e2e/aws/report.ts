@@ -1,9 +1,9 @@
-/** What the run says: each check as it is made, times as they are measured, a closing table, one line that counts. */
+/** Prints each check and measured time as it happens, then a summary. */
 
 import { inspect } from 'node:util';
 import { showSeconds } from '../../../lib/base/durations.js';
 
-/** One measured time, with its limit where one is promised. */
+/** One measured time, and its limit if it has one. */
 interface Timed {
   readonly what: string;
   readonly ms: number;
@@ -16,7 +16,7 @@ export class Report {
   readonly #times: Timed[] = [];
   readonly #startedAt = performance.now();
 
-  /** What is being done, so that nobody wonders. */
+  /** Prints a progress message. */
   say(line: string): void {
     const seconds = ((performance.now() - this.#startedAt) / 1000).toFixed(0).padStart(3);
     console.log(`${seconds} s  ${line}`);
@@ -35,13 +35,13 @@ export class Report {
     return passed;
   }
 
-  /** Counts whether two values are the same. */
+  /** Checks that two values are equal. */
   equal(what: string, came: unknown, expected: unknown): boolean {
     const same = JSON.stringify(came) === JSON.stringify(expected);
     return this.check(what, same, `${show(came)}, expected ${show(expected)}`);
   }
 
-  /** Notes a time; with a limit, it counts as a check. */
+  /** Records a time. With a limit, it counts as a check. */
   time(what: string, ms: number, limitMs?: number): void {
     this.#times.push({ what, ms, limitMs });
     const limit = limitMs === undefined ? '' : ` (at most ${showSeconds(limitMs, 2)})`;
@@ -49,13 +49,13 @@ export class Report {
     else this.check(`${what}: ${showSeconds(ms, 2)}${limit}`, ms <= limitMs);
   }
 
-  /** Runs a scenario: what it throws fails it, and the others go on. */
+  /** Runs a scenario. An exception fails it without stopping the others. */
   async scenario(title: string, run: () => Promise<void>): Promise<void> {
     this.say(`== ${title}`);
     try {
       await run();
     } catch (error) {
-      this.check(`${title}: carried out to its end`, false, error instanceof Error ? error.stack : error);
+      this.check(`${title}: runs to completion`, false, error instanceof Error ? error.stack : error);
     }
   }
 
@@ -63,7 +63,7 @@ export class Report {
     return this.#failed.length > 0;
   }
 
-  /** The closing table and the line that counts. */
+  /** Prints the times, the failures and the totals. */
   close(): void {
     if (this.#times.length > 0) {
       const width = Math.max(...this.#times.map(({ what }) => what.length));

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * `npm run e2e`: the real app, deployed by the stock CDK CLI to an AWS emulator of this machine that runs its functions
- * and enforces IAM; then leaders are killed, messages lost and poisoned. From a fresh clone, with Node and Python alone.
+ * `npm run e2e`: deploys the app with the stock CDK CLI to a local AWS emulator, then kills leaders and drops and
+ * corrupts messages. It needs only Node and Python.
  */
 import { fileURLToPath } from 'node:url';
 import { ensureInstalled } from '../../../bin/install.mjs';

@@ -1,6 +1,6 @@
 /**
- * Which scenarios there are, and in which order they run. The relay and the duties are only watched, for minutes. The others run
- * meanwhile, one after the other: each starts functions cold, on the cores that the emulator needs to answer every leader in time.
+ * The scenarios and their order. The relay and the scheduled mode are only observed, for minutes. The others run one at
+ * a time meanwhile, because their cold starts compete with the emulator for CPU.
  */
 import { join } from 'node:path';
 import { inventory } from './inventory.js';
@@ -25,12 +25,12 @@ export const SCENARIOS = [
   'first leader',
   'relay',
   'crash',
-  'lost notices and events',
-  'hand over, proof of death, duty',
+  'lost timers and events',
+  'hand-over, crash release, scheduled mode',
   'events',
   'poison',
   'update and destroy',
-  'lease API, roll call',
+  'lease API, standby counter',
   'elections that share a table',
   'a cluster',
   'a cell',
@@ -46,17 +46,17 @@ export async function runScenarios(world: World, only: ReadonlySet<number>): Pro
   };
   const before = await inventory(world.cloud);
 
-  // What is watched undisturbed; what is killed; what leads now and then.
+  // One stack is left undisturbed, and one has its leaders killed.
   const steady = chosen(1, 2, 6, 8) ? await world.deploy('demo') : undefined;
   const failing = chosen(1, 3, 4, 5, 6, 7) ? await world.deploy('failing') : undefined;
-  if (failing) await firstCall(world, failing, run); // it is timed: the deploys wait
+  if (failing) await firstCall(world, failing, run); // it is timed, so the other deployments wait
   const [api, shared, members, zookeeper] = await Promise.all([
     chosen(9) ? deployLeaseApi(world) : undefined,
     chosen(10) ? deploySharedTable(world) : undefined,
     chosen(11) ? deployCluster(world) : undefined,
     chosen(12) ? deployCell(world) : undefined,
   ]);
-  // The last one: its duties are counted from the first, and watched from then on.
+  // Deployed last, because its runs are counted from the first one on.
   const dutiful = chosen(5) ? await world.deploy('duty', { mode: 'scheduled' }) : undefined;
   dutiful?.watch.relax(); // its times are read from the events
   const inTurn = async () => {
@@ -68,7 +68,7 @@ export async function runScenarios(world: World, only: ReadonlySet<number>): Pro
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),
-    dutiful && run('duty: leads now and then', 5, () => duty(world, dutiful)),
+    dutiful && run('scheduled mode: leads once a tick', 5, () => duty(world, dutiful)),
     inTurn(),
   ]);
 
@@ -104,7 +104,7 @@ export async function runScenarios(world: World, only: ReadonlySet<number>): Pro
 async function firstCall(world: World, failing: Deployed, run: Run): Promise<void> {
   await run('the first leader, by a call', 1, () => firstByCall(world, failing));
   const [one] = failing.stack.candidates.values();
-  await world.cloud.wake(one!.name); // whatever was chosen: the others need a leader
+  await world.cloud.wake(one!.name); // the other scenarios need a leader, even if scenario 1 is not selected
 }
 
 async function watchSteady(world: World, steady: Deployed, run: Run): Promise<void> {
@@ -117,12 +117,12 @@ async function fail(world: World, failing: Deployed, run: Run): Promise<void> {
   await run('poison', 7, () => poison(world, failing));
   await run('the leader is killed', 3, () => crash(world, failing));
   await run('a challenge, and a named successor', 5, () => handOver(world, failing));
-  await run('proof of death', 5, () => proofOfDeath(world, failing));
-  await run('the leader is killed, notices and events are lost', 4, () => tickRecovers(world, failing));
+  await run('crash release', 5, () => proofOfDeath(world, failing));
+  await run('the leader is killed, timers and events are lost', 4, () => tickRecovers(world, failing));
   failing.watch.relax();
 }
 
 async function byHttp(world: World, api: DeployedApi, run: Run): Promise<void> {
   await run('the lease API by its function URL', 9, () => leaseApi(world, api));
-  await run('the roll call', 9, () => rollCall(world, api.stack, api.rollCall));
+  await run('the standby counter', 9, () => rollCall(world, api.stack, api.rollCall));
 }

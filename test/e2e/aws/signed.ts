@@ -1,11 +1,11 @@
-/** Requests to the AWS services that no SDK client is installed for: signed (Signature Version 4), sent, read. */
+/** Sends SigV4-signed requests to AWS services for which no SDK client is installed. */
 import { createHash, createHmac } from 'node:crypto';
 import { type Agent, request } from 'node:https';
 
 export interface Credentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
-  /** Of temporary ones. */
+  /** For temporary credentials. */
   readonly sessionToken?: string;
 }
 
@@ -43,12 +43,12 @@ export function query(account: Account, service: string, version: string, input:
   return send(account, service, headers, new URLSearchParams({ ...input, Version: version }).toString());
 }
 
-/** A service that is asked by the path. */
+/** A REST service. */
 export async function get<T>(account: Account, service: string, path: string): Promise<T> {
   return JSON.parse(await send(account, service, {}, '', { method: 'GET', path })) as T;
 }
 
-/** The texts of an element, wherever it is in an answer. */
+/** The text of every XML element with this name. */
 export function texts(xml: string, element: string): string[] {
   return [...xml.matchAll(new RegExp(`<${element}>([^<]*)</${element}>`, 'g'))].map(([, text = '']) => text);
 }
@@ -91,10 +91,10 @@ export function sign(asked: Asked, service: string, credentials: Credentials): A
   return { ...asked, headers: { ...headers, authorization } };
 }
 
-/** Sends a request to the account's endpoint as it is, whichever host it asks for. */
+/** Sends a request to the account's endpoint, whatever its `host` header says. */
 export function exchange({ endpoint, agent }: Account, { method, path, headers, body }: Asked): Promise<Answer> {
   return new Promise((resolve, reject) => {
-    // No server name: the certificate is that of the endpoint's address, and not of the host that is asked for.
+    // No SNI, because the certificate is for the endpoint's address and not for the requested host.
     const options = { method, agent, headers, timeout: 60_000, servername: '' };
     const sent = request(new URL(path, endpoint), options, (response) => {
       let text = '';

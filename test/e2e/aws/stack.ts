@@ -1,4 +1,4 @@
-/** What a deployed stack of the app holds: by its outputs, and by the settings of its functions and rules. */
+/** The resources of a deployed stack, found through its outputs and its functions' settings. */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import {
   DescribeRuleCommand,
@@ -25,7 +25,7 @@ export interface DeployedFunction {
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** A message that was buried, and why. */
+/** A dead letter and its reason. */
 export interface Buried {
   readonly body: string;
   readonly reason: string | undefined;
@@ -43,7 +43,7 @@ export class Stack {
     private readonly outputs: Readonly<Record<string, string>>,
   ) {}
 
-  /** Looks at what the stack of this name holds now. */
+  /** Reads the current resources of this stack. */
   static async of(cloud: Cloud, name: string): Promise<Stack> {
     const resources = await cloud.resourcesOf(name);
     const idsOf = (type: string) =>
@@ -92,12 +92,12 @@ export class Stack {
     return Number(this.#setting(ENVIRONMENT.renewMs));
   }
 
-  /** The URL of the queue of notices. */
+  /** The URL of the timer queue. */
   get notices(): string {
     return this.#setting(ENVIRONMENT.noticeQueue);
   }
 
-  /** The rules that wake heartbeaters when the office becomes vacant. */
+  /** The rules that wake heartbeaters when the lease is released. */
   get vacancyRules(): readonly Rule[] {
     return this.rules.filter(({ EventPattern = '' }) => EventPattern.includes('Leader Expired'));
   }
@@ -112,14 +112,14 @@ export class Stack {
     for (const { Name, EventBusName } of rules) await this.cloud.events.send(new Command({ Name, EventBusName }));
   }
 
-  /** Ends the processes of a candidate's function as `kill -9` does; returns how many there were. */
+  /** Kills the processes of a candidate's function with SIGKILL, and returns their number. */
   kill(candidate: string): number {
     const pids = this.cloud.emulator.workers(this.#candidate(candidate).name);
     for (const pid of pids) process.kill(pid, 'SIGKILL');
     return pids.length;
   }
 
-  /** Sends a message to the queue of notices, as it is. */
+  /** Sends a raw message to the timer queue. */
   async mail(body: string, delayS = 0): Promise<void> {
     await this.cloud.sqs.send(
       new SendMessageCommand({ QueueUrl: this.notices, MessageBody: body, DelaySeconds: delayS }),
@@ -130,7 +130,7 @@ export class Stack {
     await this.cloud.sqs.send(new PurgeQueueCommand({ QueueUrl: this.notices }));
   }
 
-  /** How many notices are out of their delay and not dealt with. */
+  /** The number of timers that are due and not yet handled. */
   async noticesDue(): Promise<number> {
     const { Attributes } = await this.cloud.sqs.send(
       new GetQueueAttributesCommand({
@@ -141,7 +141,7 @@ export class Stack {
     return Number(Attributes?.ApproximateNumberOfMessages) + Number(Attributes?.ApproximateNumberOfMessagesNotVisible);
   }
 
-  /** What is in a function's dead-letter queue now; it is left there. */
+  /** Reads a function's dead letters without deleting them. */
   async buriedBy(one: DeployedFunction): Promise<Buried[]> {
     const { Messages = [] } = await this.cloud.sqs.send(
       new ReceiveMessageCommand({
@@ -158,7 +158,7 @@ export class Stack {
     }));
   }
 
-  /** What the demo's work has written last. */
+  /** The demo work's latest write. */
   async work(): Promise<Record<string, unknown> | undefined> {
     const TableName = this.#setting('WORK_TABLE');
     const Key = { id: { S: this.election } };
@@ -181,7 +181,7 @@ export class Stack {
     );
   }
 
-  /** A setting that all functions share which have it. */
+  /** An environment variable that is the same in all functions that have it. */
   #setting(name: string): string {
     const value = this.functions.map(({ environment }) => environment[name]).find(Boolean);
     if (value === undefined) throw new Error(`No function of ${this.name} has the environment variable ${name}.`);
@@ -199,7 +199,7 @@ async function functionOf(cloud: Cloud, id: string): Promise<DeployedFunction> {
   };
 }
 
-/** The id of a rule on a bus of its own has both: `bus|rule`. */
+/** The physical id of a rule on a custom bus is `bus|rule`. */
 async function ruleOf(cloud: Cloud, id: string, buses: readonly string[]): Promise<Rule> {
   const name = id.split(/[|/]/).at(-1);
   for (const bus of buses) {

@@ -1,6 +1,6 @@
 /**
- * A candidate as it would run in a Fargate task: a process of its own that knows its election by its environment alone.
- * It asks for the office, leads, and says so; it never gives the office back.
+ * A candidate as it would run in a Fargate task, configured only by its environment. It challenges the leader, leads,
+ * and never resigns.
  */
 import { Election } from '../../../lib/index.js';
 

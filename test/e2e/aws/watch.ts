@@ -1,6 +1,6 @@
 /**
- * Looks at an election's record every 50 ms, as nobody in the design does: to see each change of office when it happens,
- * and to prove that no moment passed without a valid lease. Once it is relaxed, it looks once a second and proves that no more.
+ * Polls an election's record every 50 ms, to see each leader change and to prove that there was always a valid lease.
+ * After `relax()` it polls once a second, and no longer proves that.
  */
 
 import { performance } from 'node:perf_hooks';
@@ -12,22 +12,22 @@ import { type LeaseRecord, versionKey } from '../../../lib/lease/record.js';
 import { until } from '../../support/until.js';
 
 const EVERY_MS = 50;
-/** Where only the terms are of interest: each stays in the record until the next tick. */
+/** Enough when only terms matter, because each stays in the record until the next tick. */
 const RELAXED_MS = 1_000;
-/** Ends what will never come: how long something may take is asked for itself. */
+/** Only ends a wait that cannot succeed. Time limits are checked separately. */
 const LIMIT_MS = 120_000;
 
-/** A version of the record, and when a read showed it for the first time. */
+/** A version of the record, and when a read first returned it. */
 export interface Sighting {
   /** When the read had returned, by the monotonic clock. */
   readonly at: number;
   readonly record: LeaseRecord;
 }
 
-/** A version that somebody holds. */
+/** A version that has a holder. */
 export type Held = Sighting & { readonly record: { readonly holder: string } };
 
-/** A time in which no lease was valid, as far as the reads show. */
+/** A period without a valid lease, as far as the reads show. */
 export interface Gap {
   readonly from: number;
   readonly ms: number;
@@ -46,7 +46,7 @@ export class Watch {
   readonly #done: Promise<void>;
   #everyMs = EVERY_MS;
   #lastReadAt: number | undefined;
-  /** Until when the lease of the last heartbeat seen is valid, counted from the read that showed it. */
+  /** The end of the last seen heartbeat's lease, counted from the read that returned it. */
   #coveredUntil: number | undefined;
   #open: { from: number; why: string } | undefined;
 
@@ -62,7 +62,7 @@ export class Watch {
     return this.sightings.at(-1);
   }
 
-  /** The first sighting that fits, of those from place `since` on, or of those to come. */
+  /** The first matching version from index `since` on, past or future. */
   until(
     what: string,
     fits: (record: LeaseRecord) => boolean,
@@ -72,7 +72,7 @@ export class Watch {
     return until(`${this.election}: ${what}`, find, { limitMs, everyMs: 5 });
   }
 
-  /** The version that a read shows which began after this call. */
+  /** The version returned by a read that starts after this call. */
   async fresh(): Promise<Sighting | undefined> {
     const next = this.reads + 1;
     await until(`${this.election}: another read`, () => this.reads > next, { everyMs: 5 });
@@ -90,15 +90,15 @@ export class Watch {
   }
 
   /**
-   * What was seen from place `since` on that is not the same candidate in one stretch of office. A term that is handed on
-   * from one invocation to the next, as each minute tick may do, belongs to it.
+   * The versions from index `since` on that interrupt one candidate's leadership. A relay between its own invocations
+   * is no interruption.
    */
   interruptions({ holder, term }: LeaseRecord, since: number): LeaseRecord[] {
     const seen = this.sightings.slice(since).map(({ record }) => record);
     return seen.filter((now) => now.holder !== holder || (now.term !== term && now.reason !== 'yielded'));
   }
 
-  /** Nothing is timed from now on. Twenty reads a second take a tenth of a core, here and in the emulator. */
+  /** Polls slowly from now on. Twenty reads a second cost a tenth of a core, here and in the emulator. */
   relax(): void {
     this.#everyMs = RELAXED_MS;
   }
@@ -144,7 +144,7 @@ export class Watch {
       this.#open ??= { from: at, why: `vacant: ${record.reason}` };
       return;
     }
-    // An office that was handed over gives no lease: until the newcomer's first heartbeat its predecessor's counts.
+    // A hand-over starts no lease. The predecessor's counts until the successor's first heartbeat.
     if (record.reason === 'yielded' && record.beat === 0 && last !== undefined) return;
     this.#coveredUntil = at + record.leaseMs;
     this.#close(at);

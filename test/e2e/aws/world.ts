@@ -1,11 +1,11 @@
-/** What the scenarios share: the cloud, the deployed stacks, what is seen and heard of each, and the report. */
+/** The state that scenarios share: the account, the deployed stacks with their observers, and the report. */
 import { Hearing } from './bus.js';
 import type { Cloud, Context } from './cloud.js';
 import type { Report } from './report.js';
 import { Stack } from './stack.js';
 import { Watch } from './watch.js';
 
-/** One deployment of the app, watched. */
+/** One observed deployment of the app. */
 export interface Deployed {
   readonly context: Context;
   /** When the deploy had ended, by the monotonic clock. */
@@ -13,11 +13,11 @@ export interface Deployed {
   readonly stack: Stack;
   readonly watch: Watch;
   readonly hearing: Hearing;
-  /** The first term of which all events are heard: an election may begin before this run listens. */
+  /** The first term whose events are all received. An election can start before this run subscribes. */
   readonly heardFrom: number;
 }
 
-/** The app's settings in this run: nothing stays after a destroy, and a relay comes every minute; all else as it stands. */
+/** The app's settings in this run: nothing is retained, and a relay happens every minute. */
 const SETTINGS = { removal: 'destroy', timeoutSeconds: '150' };
 
 export class World {
@@ -33,8 +33,8 @@ export class World {
   }
 
   /**
-   * Deploys the app as a stack of this name, and begins to watch its election.
-   * @param app another app: the command that runs it
+   * Deploys the app as this stack, and starts observing its election.
+   * @param app the command of another app to deploy
    */
   async deploy(election: string, more: Context = {}, app?: string): Promise<Deployed> {
     const stackName = `Tenure-${election}`;
@@ -54,7 +54,7 @@ export class World {
     return deployed;
   }
 
-  /** Deploys a stack again, with other settings or with the same; what it holds is read again. */
+  /** Redeploys a stack with these settings, and reads its resources again. */
   async redeploy({ context, ...watched }: Deployed, more: Context = {}): Promise<{ said: string; again: Deployed }> {
     const next = { ...context, ...more };
     const said = await this.cloud.cdk('deploy', ['--require-approval', 'never'], next);
@@ -64,7 +64,7 @@ export class World {
     return { said, again };
   }
 
-  /** Stops watching, and takes away what this run itself has put beside the stacks. */
+  /** Stops observing, and removes the test's own rules and queues. */
   async quiet(): Promise<void> {
     for (const { watch, hearing } of this.all) {
       await watch.stop();

@@ -1,6 +1,6 @@
 /**
- * Builds the documentation as a site, which fails on a dead link, and uses it in a browser: a page and its code, the search, and
- * the page on which elections run. Needs a browser, as the tests of the console do.
+ * Builds the docs site, which fails on a dead link, and tests it in a browser: a page, the search, diagrams, and the
+ * live election.
  */
 import '../../support/no-aws.js';
 import { readFile } from 'node:fs/promises';
@@ -17,7 +17,7 @@ const ROOT = packageRoot();
 const VITEPRESS = join(ROOT, 'node_modules', '.bin', 'vitepress');
 const checks = new Checks();
 
-/** Counts what `doing` does; an error is what went wrong. */
+/** Runs one check, which fails if `doing` throws. */
 async function check(what: string, doing: () => Promise<void>): Promise<void> {
   checks.that(what, await doing().then(() => undefined, String));
 }
@@ -29,7 +29,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** The built site, as any server of files has it. */
+/** Serves the built site as static files. */
 async function serve(): Promise<{ url: string; stop: () => void }> {
   const server = createServer(({ url = '/' }, response) => {
     const { pathname } = new URL(url, 'http://site');
@@ -55,7 +55,7 @@ async function electionsRun(page: Page, url: string): Promise<void> {
     return now !== null && now[1] !== first[1] ? now : undefined;
   });
   if (Number(next[2]) <= Number(first[2])) throw new Error(`term ${next[2]} follows term ${first[2]}`);
-  // One that was paused sends what it had ready, and is refused.
+  // A paused leader sends its prepared write on resuming, and is rejected.
   const lane = `#world [data-id="${next[1]}"]`;
   await page.click(`${lane} >> text=Pause`);
   await until('a leader after the paused one', async () => {

@@ -1,4 +1,4 @@
-/** A CDK app of the end-to-end run: a cell with its gateways, and a role for gateways that run elsewhere. */
+/** A test app: a cell with its gateways, and a role for gateways that run elsewhere. */
 import { App, CfnOutput, RemovalPolicy, Stack } from 'aws-cdk-lib';
 import { CfnSecurityGroupIngress, SubnetType, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { ContainerImage } from 'aws-cdk-lib/aws-ecs';
@@ -17,7 +17,7 @@ const cell = new Cell(stack, 'Cell', {
   cell: 'shop',
   vpc,
   vpcSubnets: { subnetType: SubnetType.PRIVATE_ISOLATED },
-  // The emulator runs no containers without Docker: the service is made, and stays without tasks.
+  // Without Docker, the emulator creates the service but runs no tasks.
   image: ContainerImage.fromRegistry('tenure'),
   removalPolicy: RemovalPolicy.DESTROY,
 });

@@ -1,4 +1,4 @@
-/** A CDK app of the end-to-end run: a cluster with a pool, a worker that is a function, and a role for members that run elsewhere. */
+/** A test app: a cluster with a pool, a Lambda worker, and a role for members that run elsewhere. */
 import { App, CfnOutput, RemovalPolicy, Stack } from 'aws-cdk-lib';
 import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam';
 import { TenureCluster } from '../../../../lib/cloud/index.js';

@@ -1,6 +1,6 @@
 /**
- * A CDK app of the end-to-end run: any number of elections on one table, which may exist already, with alarms that a queue
- * hears. Its settings: `stackName`; `elections`, e.g. `north=n1,n2 south=s1`; `table` and `stream` of an existing table.
+ * A test app: several elections on one table, with alarms delivered to a queue. Its settings are `stackName`,
+ * `elections` (such as `north=n1,n2 south=s1`), and `table` and `stream` for an existing table.
  */
 import { fileURLToPath } from 'node:url';
 import { App, CfnOutput, Duration, RemovalPolicy, Stack } from 'aws-cdk-lib';

@@ -1,6 +1,6 @@
 /**
- * The work of these elections: it holds the office, and looks for an order to die. A function's process cannot be killed from
- * outside on AWS, so it kills itself: SIGKILL, in the midst of its invocation, as a crash would.
+ * The leader's work: polls for the kill command. A Lambda process cannot be killed from outside, so it sends itself
+ * SIGKILL during the invocation.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';

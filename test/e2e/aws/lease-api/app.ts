@@ -1,4 +1,4 @@
-/** A CDK app of the end-to-end run: the lease API on a table of its own, a role that may call it, and a roll call. */
+/** A test app: the lease API on its own table, a role that may call it, and a standby counter. */
 import { App, CfnOutput, RemovalPolicy, Stack } from 'aws-cdk-lib';
 import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam';
 import { LeaseApi, LeaseTable, StandbyCounter } from '../../../../lib/cloud/index.js';
@@ -18,7 +18,7 @@ const api = new LeaseApi(stack, 'Api', { ...common, elections: [election] });
 const standbyCounter = new StandbyCounter(stack, 'RollCall', { ...common, election });
 const worker = new Role(stack, 'Worker', { assumedBy: new AccountRootPrincipal() });
 api.grantInvoke(worker);
-// It may do something else, but not this.
+// It has another permission, but not this one.
 const other = new Role(stack, 'Other', { assumedBy: new AccountRootPrincipal() });
 table.grantObserve(other, election);
 const outputs = {

@@ -1,16 +1,16 @@
-/** A caller of a deployed lease API, by the URL of its function: signed, as somebody else, or not signed at all. */
+/** Calls a deployed lease API through its function URL, signed as any identity or unsigned. */
 import { randomBytes } from 'node:crypto';
 import { until } from '../../../support/until.js';
 import type { Cloud } from '../cloud.js';
 import { type Credentials, exchange, sign } from '../signed.js';
 
-/** An answer, read as JSON where it is. */
+/** A response, parsed if it is JSON. */
 export interface Answer {
   readonly status: number;
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** Asks again while the outcome is unknown, as docs/guides/other-languages.md says that every client must. */
+/** Retries while the outcome is unknown, as docs/guides/other-languages.md requires of every client. */
 function repeated(ask: () => Promise<Answer>): Promise<Answer> {
   return until('an answer other than RequestFailed', async () => {
     const answer = await ask();
@@ -36,7 +36,7 @@ export class Caller {
     return repeated(() => this.#ask('POST', path, body()));
   }
 
-  /** By the host's own name, as on AWS: the emulator finds the function by it. */
+  /** Uses the URL's own host name, by which the emulator finds the function. */
   async #ask(method: string, path: string, body: object | undefined): Promise<Answer> {
     const { host } = new URL(this.url);
     const headers = { host, ...(body !== undefined && { 'content-type': 'application/json' }) };
@@ -51,7 +51,7 @@ export class Caller {
   }
 }
 
-/** A candidate that is nothing but its requests: it sends each write with the next beat. */
+/** A minimal HTTP candidate that increments its counter with each write. */
 export class Candidate {
   readonly attempt = randomBytes(12).toString('hex');
   term = 0;
@@ -81,7 +81,7 @@ export class Candidate {
     return this.#write('resign');
   }
 
-  /** Whether a write of its term may go, as far as a question can show. */
+  /** Asks whether a write of its term is still allowed. */
   check(): Promise<Answer> {
     const { term, attempt } = this;
     return this.caller.post(`/elections/${this.election}/fence/check`, () => ({ term, attempt }));

@@ -1,6 +1,6 @@
 /**
- * 12: a cell, deployed. The emulator makes its service and its load balancer, and runs no containers: so gateways are processes with the
- * rights of a role, and a stock client of ZooKeeper elects a leader through them.
+ * Scenario 12: a deployed cell. The emulator runs no containers, so the gateways are local processes with a role's
+ * credentials. A stock ZooKeeper client elects a leader through them.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** 6: what was heard on the bus is one unbroken chain by (term, beat), and each event is as its schema says. */
+/** Scenario 6: the events on the bus match their schemas, and form one unbroken chain by (term, beat). */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
@@ -25,7 +25,7 @@ export async function chain({ report }: World, { hearing, watch, stack, heardFro
   const wrong = hearing.heard.flatMap((event) => complaints(event, schemas, election));
   report.equal(`${election}: each of ${hearing.heard.length} events is as its schema says`, wrong, []);
   const { events, doubles, differing } = withoutDoubles(hearing.heard.filter(({ detail }) => detail.term >= heardFrom));
-  report.equal(`${election}: ${doubles} doubles, none of which says anything else`, differing, []);
+  report.equal(`${election}: ${doubles} duplicates, all identical to their originals`, differing, []);
   const broken = breaks(events, heardFrom, last?.term ?? 0);
   report.equal(`${election}: one unbroken chain from term ${heardFrom} to ${last?.term}`, broken, []);
   const seen = new Set(watch.sightings.map(({ record }) => record.term));
@@ -53,7 +53,7 @@ function complaints(event: Heard, schemas: Map<string, ValidateFunction>, electi
   return (validate.errors ?? []).map(({ instancePath, message }) => `${where}: ${instancePath} ${message}`);
 }
 
-/** Delivered at least once, in any order: put in order, and doubles dropped, by (term, beat). */
+/** Sorts and deduplicates events by (term, beat), because delivery is at least once and unordered. */
 function withoutDoubles(heard: readonly Heard[]): { events: Heard[]; doubles: number; differing: Heard[] } {
   const kept = new Map<string, Heard>();
   const differing: Heard[] = [];
@@ -69,7 +69,7 @@ function withoutDoubles(heard: readonly Heard[]): { events: Heard[]; doubles: nu
   return { events, doubles: heard.length - events.length, differing };
 }
 
-/** Where the chain is broken, in words. */
+/** Describes each break in the chain. */
 function breaks(events: readonly Heard[], from: number, newest: number): string[] {
   const found: string[] = [];
   for (let term = from; term <= newest; term += 1) {

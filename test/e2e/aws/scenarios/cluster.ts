@@ -1,6 +1,6 @@
 /**
- * 11: a cluster, deployed. Members are processes with the rights of a role; one of them is killed. The bus tells who joins and leaves, the
- * function counts, and another one does the tasks.
+ * Scenario 11: a deployed cluster. Members are local processes with a role's credentials, and one is killed. Joins and
+ * leaves reach the bus, the registrar counts members, and a Lambda worker runs the tasks.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -61,7 +61,7 @@ export async function cluster(world: World, { stack, outputs }: DeployedApp): Pr
     const left = await until('the death to be announced', () =>
       heard('Member Left').find(({ detail }) => detail.why === 'expired'),
     );
-    report.time('a member was killed; its leaving is heard', left.at - killedAt);
+    report.time("a killed member's departure is published", left.at - killedAt);
     report.check('not before its lease had run out', left.at - killedAt > 6_000, left.at - killedAt);
     await until('the other member to see it', () => members[1]!.said().includes('expired'));
     const logGroup = stack.functions.find(({ name }) => name === Registrar)?.logGroup ?? '';
@@ -75,7 +75,7 @@ export async function cluster(world: World, { stack, outputs }: DeployedApp): Pr
   }
 }
 
-/** A line of the embedded metric format that says: two members. */
+/** Whether a line is an EMF metric of two members. */
 function isMetric(message: string): boolean {
   return /"Dimensions":\[\["Cluster"\]\]/.test(message) && /"Members":2\b/.test(message);
 }

@@ -1,4 +1,7 @@
-/** 3 and 4: the leader's process is killed. Its notice comes due; or, where notices and events are lost, the tick finds it. */
+/**
+ * Scenarios 3 and 4: the leader's process is killed. Its expiry timer detects that, or the tick does if timers and
+ * events are lost.
+ */
 import { showSeconds } from '../../../../lib/base/durations.js';
 import { until } from '../../../support/until.js';
 import type { Held, Sighting } from '../watch.js';
@@ -6,7 +9,7 @@ import type { Deployed, World } from '../world.js';
 
 const TICK_LIMIT_MS = 120_000;
 
-/** What came of a kill. */
+/** The outcome of a kill. */
 export interface Failover {
   readonly dead: Held;
   /** The last heartbeat that was seen. */
@@ -20,7 +23,7 @@ export interface Failover {
  */
 export async function killLeader(world: World, deployed: Deployed, what: string): Promise<Failover> {
   const { watch, stack } = deployed;
-  // Not before it has written a heartbeat: one that dies in the moment of its election may take its notice with it.
+  // Wait for a heartbeat first. A leader that dies during its election may not have sent its timer.
   const dead = (await watch.until(
     'a heartbeat of the leader',
     ({ holder, beat }) => holder !== undefined && stack.candidates.has(holder) && beat > 0,
@@ -47,7 +50,7 @@ async function kill(world: World, deployed: Deployed, dead: Held, what: string):
   const last = watch.sightings.findLast(({ record }) => record.term === term && record.holder === holder) ?? dead;
   const vacancy = watch.sightings.find(({ record }) => record.term === term && record.holder === undefined);
   const expired =
-    vacancy === undefined ? 'without a vacancy' : `${showSeconds(vacancy.at - last.at, 2)} to the vacancy`;
+    vacancy === undefined ? 'without a release' : `${showSeconds(vacancy.at - last.at, 2)} to the release`;
   report.say(`  ${next.record.holder} leads term ${next.record.term}; from the last heartbeat ${expired}`);
   report.time(`${what}, from the kill`, next.at - killedAt);
   report.time(`${what}, from the last heartbeat seen`, next.at - last.at);
@@ -62,8 +65,8 @@ async function kill(world: World, deployed: Deployed, dead: Held, what: string):
 export async function crash(world: World, deployed: Deployed): Promise<void> {
   const { report } = world;
   const first = await killLeader(world, deployed, 'killed in mid-invocation');
-  // The one that has just been elected has written nothing since. But its work has begun: a process that dies in the very
-  // moments of its election may take its notice with it, and is then found by the tick.
+  // The new leader has sent no heartbeat yet, but its work has started. One that dies earlier may not have sent its
+  // timer, and is found by the tick.
   const { term } = first.next.record;
   await until(
     'its work to begin',
@@ -74,7 +77,7 @@ export async function crash(world: World, deployed: Deployed): Promise<void> {
   );
   const again = await kill(world, deployed, first.next, 'killed right after its election');
   report.say(`  it had written ${again.last.record.beat} heartbeats`);
-  // A tick takes over without a vacancy. It may beat a slow watchdog once, but the kills are less than a minute apart.
+  // A tick takes over without a release. It may beat a slow watchdog once, but the kills are less than a minute apart.
   const successors = [first, again].map(({ next }) => next.record);
   const isByWatchdog = successors.some(({ vacatedAt }) => vacatedAt !== undefined);
   report.check('the watchdog expired the lease of a killed leader', isByWatchdog, successors);
@@ -89,7 +92,7 @@ async function expiryIsPublished({ report }: World, { hearing }: Deployed, term:
   report.check(`Leader Expired of term ${term} went over the bus`, typeof heard === 'object', heard);
 }
 
-/** A reader of the record that may write to the queue has all that a notice says, but for its key. */
+/** Somebody who can read the record and write to the queue knows every field of a timer except its key. */
 async function forgedNotices({ report }: World, { watch, stack, hearing }: Deployed): Promise<void> {
   const { record } = await watch.leader();
   const { term, beat, attempt, mark } = record;
@@ -99,14 +102,14 @@ async function forgedNotices({ report }: World, { watch, stack, hearing }: Deplo
   for (const forged of [{ election, key: mark }, ...withoutKey]) await stack.mail(JSON.stringify(forged));
   const isDone = async () => (await stack.noticesDue()) === 0;
   const done = await until('the watchdog to take them', isDone).catch(({ message }: Error) => message);
-  report.check('notices that are forged are taken from the queue', done === true, done);
+  report.check('forged timers are consumed', done === true, done);
   await until('three heartbeats after', () => watch.sightings.length >= since + 3);
   report.equal('they depose nobody', watch.interruptions(record, since), []);
   const deposed = hearing.heard.filter(({ type, detail }) => type !== 'Leader Elected' && detail.term === term);
-  report.equal('and no vacancy is published', deposed, []);
+  report.equal('and no release is published', deposed, []);
 }
 
-/** 4: neither a notice nor an event gets through. */
+/** Scenario 4: timers and events are both lost. */
 export async function tickRecovers(world: World, deployed: Deployed): Promise<void> {
   const { report } = world;
   const { stack, watch } = deployed;
@@ -119,14 +122,17 @@ export async function tickRecovers(world: World, deployed: Deployed): Promise<vo
     })) as Held;
     const processes = stack.kill(dead.record.holder);
     await stack.purgeNotices();
-    report.check(`${dead.record.holder} is killed, its notices are purged, the vacancy rule is off`, processes > 0);
+    report.check(
+      `${dead.record.holder} is killed, its timers are purged, and the wake-up rule is disabled`,
+      processes > 0,
+    );
     const { term } = dead.record;
     const next = await watch.until('the next leader', (now) => now.term > term && now.holder !== undefined, {
       limitMs: TICK_LIMIT_MS + 60_000,
     });
     const last = watch.sightings.findLast((one) => one.record.term === term) ?? dead;
-    report.time('killed, notices purged, events off: by the tick', next.at - last.at, TICK_LIMIT_MS);
-    report.check('nobody had seen to the expiry before', last.record.holder === dead.record.holder, last.record);
+    report.time('killed, timers purged, events off: by the tick', next.at - last.at, TICK_LIMIT_MS);
+    report.check('nothing had expired the lease before', last.record.holder === dead.record.holder, last.record);
     report.equal('the tick took over at the expiry', next.record.reason, 'expired');
   } finally {
     await stack.switch(stack.vacancyRules, true);

@@ -1,11 +1,11 @@
-/** A CDK app of this run's own, deployed as one stack: `test/e2e/aws/FOLDER/app.ts`. */
+/** Deploys one of the test apps, `test/e2e/aws/FOLDER/app.ts`, as a stack. */
 import { join } from 'node:path';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import type { Context } from '../cloud.js';
 import { Stack } from '../stack.js';
 import type { World } from '../world.js';
 
-/** The deployed stack, and how to take it away again. */
+/** The deployed stack, and a function that destroys it. */
 export interface DeployedApp {
   readonly stack: Stack;
   readonly outputs: Readonly<Record<string, string>>;

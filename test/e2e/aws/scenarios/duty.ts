@@ -1,34 +1,38 @@
 /**
- * 5: duty. Each tick somebody leads, works, and is done; the office is kept for the same candidate. A duty may take a few
- * milliseconds, which no look at the table is sure to meet: all is read from the events on the bus.
+ * Scenario 5: scheduled mode. On each tick one candidate leads, works, and resigns in its own favour. A run can take
+ * only milliseconds, too short for polling, so the checks use the events.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Heard } from '../bus.js';
 import type { Deployed, World } from '../world.js';
 
 const DUTIES = 3;
-/** Three ticks. A machine so busy that the requests of a whole tick time out may need more of them. */
+/** Three ticks, and more on a machine so busy that a tick's requests time out. */
 const LIMIT_MS = 10 * 60_000;
-/** A duty that was begun by the end of the last one, and not by the tick, would follow within seconds. */
+/** A run triggered by the previous run's end, instead of the tick, would start within seconds. */
 const LEAST_PERIOD_MS = 30_000;
 const TICK_LIMIT_MS = 90_000;
 const PERIOD_MS = 60_000;
-/** How far a tick may be from its minute. */
+/** The allowed deviation of a tick from its minute. */
 const SLACK_MS = 10_000;
 const DUTY_LIMIT_MS = 20_000;
 
 export async function duty({ report }: World, { hearing, stack, at, heardFrom }: Deployed): Promise<void> {
-  report.say(`  ${DUTIES} duties are awaited ...`);
+  report.say(`  waiting for ${DUTIES} runs ...`);
   const terms = Array.from({ length: DUTIES }, (_, place) => heardFrom + place);
   const isLast = ({ type, detail }: Heard) => type === 'Leader Resigned' && detail.term === terms.at(-1);
-  await hearing.until(`of duty ${DUTIES} done`, isLast, LIMIT_MS);
-  await sleep(LEAST_PERIOD_MS / 2); // in which another one would be heard of, if its end had woken somebody
+  await hearing.until(`of run ${DUTIES} done`, isLast, LIMIT_MS);
+  await sleep(LEAST_PERIOD_MS / 2); // long enough to see another run, if the last one's end had triggered it
   const heard = hearing.heard.filter(({ detail }) => detail.term >= heardFrom);
   const begun = termsOf(heard, 'Leader Elected');
   const done = termsOf(heard, 'Leader Resigned');
-  report.equal('one duty a tick: the terms that began', [...begun.keys()], terms);
+  report.equal('one run a tick: the terms that began', [...begun.keys()], terms);
   const [first = 0, ...later] = [...begun.values()].map((detail) => Number(detail.at));
-  report.time('duty: the first one, from the end of the deploy', first - performance.timeOrigin - at, TICK_LIMIT_MS);
+  report.time(
+    'scheduled mode: the first run, from the end of the deploy',
+    first - performance.timeOrigin - at,
+    TICK_LIMIT_MS,
+  );
   const periods = later.map((begin, place) => begin - [first, ...later][place]!);
   report.check(
     `the next one begins with the next tick: after ${periods.join(' and ')} ms`,
@@ -42,12 +46,12 @@ export async function duty({ report }: World, { hearing, stack, at, heardFrom }:
   );
   for (const [term, { at: end }] of done) {
     const begin = Number(begun.get(term)?.at);
-    report.time(`duty: term ${term}, from the election to the vacancy`, Number(end) - begin, DUTY_LIMIT_MS);
+    report.time(`scheduled mode: term ${term}, from the election to the release`, Number(end) - begin, DUTY_LIMIT_MS);
   }
-  report.check(`of ${stack.candidates.size} candidates that stand, one did all`, stack.candidates.size > 1);
+  report.check(`one of ${stack.candidates.size} candidates did every run`, stack.candidates.size > 1);
 }
 
-/** The details of the events of a type by term, in the order of the terms: the bus may deliver twice, and in any order. */
+/** The events of one type, deduplicated and sorted by term. */
 function termsOf(heard: readonly Heard[], type: string): Map<number, Heard['detail']> {
   const details = heard.filter((event) => event.type === type).map(({ detail }) => detail);
   return new Map(details.sort((a, b) => a.term - b.term).map((detail) => [detail.term, detail]));

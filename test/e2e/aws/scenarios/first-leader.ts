@@ -1,22 +1,25 @@
-/** 1: somebody leads after the deploy, by the tick or by a call; heartbeats go on; standbys cost next to nothing. */
+/**
+ * Scenario 1: after a deployment, the tick or an invocation elects a leader. It keeps renewing, and standbys return
+ * quickly.
+ */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { until } from '../../../support/until.js';
 import type { Deployed, World } from '../world.js';
 
-/** The first tick comes up to a minute after the rule is made, and the emulator takes some seconds more. */
+/** The first tick comes within a minute, and the emulator adds a few seconds. */
 const TICK_LIMIT_MS = 90_000;
 /** Much less than the next tick would take. */
 const AT_ONCE_MS = 20_000;
 
-/** Nobody calls: the tick does. */
+/** The tick elects the first leader. */
 export async function firstByTick({ report }: World, { watch, at }: Deployed): Promise<void> {
-  // Seen since the deploy: other stacks were deployed meanwhile.
+  // Looks at everything since the deployment, because other stacks were deployed meanwhile.
   const first = await watch.until('the first leader', ({ holder }) => holder !== undefined);
   report.time('first leader by the tick, from the end of the deploy', first.at - at, TICK_LIMIT_MS);
   report.equal('the first term is 1', watch.sightings[0]?.record.term, 1);
 }
 
-/** One call by hand, right after the deploy. */
+/** A manual invocation right after the deployment elects the first leader. */
 export async function firstByCall(world: World, deployed: Deployed): Promise<void> {
   const { report, cloud } = world;
   const { stack, watch } = deployed;
@@ -58,12 +61,12 @@ async function standbysEndAtOnce({ report, cloud }: World, { stack, watch }: Dep
     const { result, ms } = await cloud.invoke<{ led: boolean; why?: string }>(name, {});
     report.check(`${id} is called, and does not lead`, result.led === false, result);
     report.check(`${id} names the leader`, result.why?.includes(record.holder) === true, result);
-    // One that waited for the lease to run out would take longer than all of it.
+    // A standby that waited for the lease to expire would take longer than a lease.
     report.time(`standby ${id}, invoked while another leads`, ms, stack.leaseMs);
   }
 }
 
-/** IAM holds: a user without grants may do nothing. */
+/** IAM is enforced: a user without permissions is denied. */
 export async function strangersAreRefused({ report, cloud }: World, { stack }: Deployed): Promise<void> {
   const stranger = await cloud.stranger();
   const Key = { pk: { S: `election#${stack.election}` }, sk: { S: 'leader' } };

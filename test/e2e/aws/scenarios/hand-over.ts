@@ -1,13 +1,13 @@
-/** 5: an office that is asked for is handed over in one write; one that is given back goes to the successor that its leader named. */
+/** Scenario 5: a challenged leader hands over in one write, and a resigning leader's named successor leads next. */
 import { Election, type Leadership } from '../../../../lib/index.js';
 import type { Deployed, World } from '../world.js';
 
 /**
- * The leader finds a challenge at its next heartbeat; then its work stops, and the challenger looks every 100 ms. With the
- * heartbeat it is less than a lease: nobody has waited for that to run out.
+ * The leader sees a challenge at its next heartbeat, and the challenger polls every 100 ms. The total is less than a
+ * lease, which shows that nobody waited for an expiry.
  */
 const BEYOND_HEARTBEAT_MS = 5_000;
-/** The vacancy goes over the stream and the bus; the next tick would bring it up to a minute later. */
+/** The release travels through the stream and the bus. The next tick could be up to a minute later. */
 const TOLD_LIMIT_MS = 15_000;
 const CHALLENGER = 'e2e-operator';
 
@@ -33,7 +33,7 @@ export async function handOver(world: World, deployed: Deployed): Promise<void> 
     });
     const askedAt = performance.now();
     const { challenged } = await election.challenge({ why: 'the test asks' });
-    report.check(`${record.holder} is challenged by an operator that stands`, challenged);
+    report.check(`${record.holder} is challenged by an operator that campaigns`, challenged);
     const leadership = await inOffice;
     report.time(
       'challenge: until the challenger leads',
@@ -47,7 +47,7 @@ export async function handOver(world: World, deployed: Deployed): Promise<void> 
   }
 }
 
-/** As the bus shows it: between two looks at the table a version may have come and gone. */
+/** Taken from the bus, because polling can miss a version. */
 async function handedInOneWrite({ report }: World, { hearing }: Deployed, holder: string): Promise<void> {
   const { detail } = await hearing.until(
     `Leader Elected of ${CHALLENGER}`,
@@ -61,7 +61,7 @@ async function handedInOneWrite({ report }: World, { hearing }: Deployed, holder
   const ended = hearing.heard.filter(
     (event) => event.type !== 'Leader Elected' && event.detail.term === detail.term - 1,
   );
-  report.equal('without a vacancy between', ended, []);
+  report.equal('without a release in between', ended, []);
 }
 
 async function resignTo(world: World, deployed: Deployed, leadership: Leadership, not: string): Promise<void> {

@@ -1,6 +1,6 @@
 /**
- * 9: the lease API behind its function URL. Callers sign, by real HTTP; IAM decides which of them may; a leader's whole life goes over
- * it, and the Python client that users copy takes over from one that has died.
+ * Scenario 9: the lease API behind its function URL. IAM authorises signed requests, a leader's whole term runs over
+ * HTTP, and the example Python client takes over from a dead leader.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,18 +15,18 @@ import { deployApp } from './deployed-app.js';
 
 const STACK = 'Tenure-lease-api';
 const ELECTION = 'by-http';
-/** What the candidates here ask for. The dead one's lease is the longest that anything waits for. */
+/** The candidates' lease. Waiting for the dead leader's is the longest step. */
 const WISHES = { leaseMs: 10_000, renewMs: 3_000 };
 const EXAMPLES = join(packageRoot(), 'examples', 'http');
 
-/** The deployed API, and how to take it away again. */
+/** The deployed API, and a function that destroys it. */
 export interface DeployedApi {
   readonly stack: Stack;
   readonly url: string;
   readonly worker: Caller;
   readonly other: Caller;
   readonly workerArn: string;
-  /** The function that calls the roll of the same election. */
+  /** The standby counter's function for the same election. */
   readonly rollCall: string;
   destroy(): Promise<void>;
 }
@@ -72,11 +72,11 @@ async function onlyWhoMay({ report, cloud }: World, { url, worker, other }: Depl
   report.equal('an election that is not served is not found', [unknown.status, unknown.body.code], [404, 'NotFound']);
 }
 
-/** @returns the candidate that leads at the end, and goes silent */
+/** @returns the final leader, which then stops sending heartbeats */
 async function wholeLife({ report }: World, { worker }: DeployedApi): Promise<Candidate> {
   const [a, b] = ['a', 'b'].map((id) => new Candidate(worker, ELECTION, id)) as [Candidate, Candidate];
   const acquired = await a.acquire(WISHES);
-  report.equal('acquire: a is in office', [acquired.status, acquired.body.term], [200, 1]);
+  report.equal('acquire: a leads', [acquired.status, acquired.body.term], [200, 1]);
   const held = await b.acquire(WISHES);
   report.equal('b learns which candidate holds it', [held.status, held.body.code], [409, 'Held']);
   const beat = await a.heartbeat();
@@ -89,10 +89,10 @@ async function wholeLife({ report }: World, { worker }: DeployedApi): Promise<Ca
   report.equal('leader: a, in term 1', [leader.body.holder, leader.body.term], ['a', 1]);
   report.equal('fence check: a write of term 1 may go', (await a.check()).body.passes, true);
   const resigned = await a.resign();
-  report.equal('resign: the office is free', [resigned.status, resigned.body.released], [200, true]);
+  report.equal('resign: the lease is released', [resigned.status, resigned.body.released], [200, true]);
 
   const next = await b.acquire({ ...WISHES, waitMs: 10_000 });
-  report.equal('b is in office, at once', [next.status, next.body.term], [200, 2]);
+  report.equal('b leads at once', [next.status, next.body.term], [200, 2]);
   const stale = await a.check();
   report.equal(
     'fence check: a write of term 1 may not go any more',
@@ -105,7 +105,7 @@ async function wholeLife({ report }: World, { worker }: DeployedApi): Promise<Ca
   return b;
 }
 
-/** The server watches the silent leader for as long as a request may wait; no standby reads the table. */
+/** The server watches the unresponsive leader during a long poll, so the standby never reads the table. */
 async function pythonTakesOver(
   { report, cloud }: World,
   { url, worker, workerArn }: DeployedApi,
@@ -117,7 +117,7 @@ async function pythonTakesOver(
   const { endpoint, ca, python } = cloud.emulator;
   const log = join(cloud.folder, 'worker.py.log');
   const said = () => readFileSync(log, 'utf8');
-  // No name of the emulator's can be resolved here, so it is asked by the path that stands for the host.
+  // The emulator's host names do not resolve here, so this uses its path-based address.
   const args = ['-u', join(EXAMPLES, 'worker.py'), `${endpoint}/_aws/lambda-url/${id}`, ELECTION, 'python'];
   const process = startGroup(python, [...args, join(cloud.folder, 'ledger.sqlite')], {
     env: {

@@ -1,4 +1,6 @@
-/** 7: what cannot be read ends in the dead-letter queue, whole and with its reason, and what follows is handled. */
+/**
+ * Scenario 7: malformed messages reach the dead-letter queue intact and with a reason, and later messages are handled.
+ */
 
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { partitionKey } from '../../../../lib/lease/key.js';
@@ -17,8 +19,8 @@ export async function poison(world: World, deployed: Deployed): Promise<void> {
   const wrongFields = JSON.stringify({ election: stack.election, term: 'one', beat: -1 });
   await stack.mail(noJson);
   await stack.mail(wrongFields);
-  await ends(world, stack, stack.watchdog, 'a notice that is no JSON', (body) => body === noJson);
-  await ends(world, stack, stack.watchdog, 'a notice with wrong fields', (body) => body === wrongFields);
+  await ends(world, stack, stack.watchdog, 'a timer that is not JSON', (body) => body === noJson);
+  await ends(world, stack, stack.watchdog, 'a timer with wrong fields', (body) => body === wrongFields);
 
   await poisonRecord(world, deployed);
   await ends(world, stack, stack.publisher, 'a malformed record of the stream', (body) =>
@@ -38,7 +40,7 @@ export async function poison(world: World, deployed: Deployed): Promise<void> {
   }
   report.equal('nobody was deposed by any of it', watch.interruptions(record, since), []);
 
-  // A leader that dies now needs all of them: its notice, the stream, the bus, a heartbeater.
+  // Recovering from a crash now needs the watchdog, the stream, the bus and a heartbeater.
   const { dead, next } = await killLeader(world, deployed, 'killed after the poison');
   for (const [type, term] of [
     ['Leader Expired', dead.record.term],
@@ -52,10 +54,7 @@ export async function poison(world: World, deployed: Deployed): Promise<void> {
   }
 }
 
-/**
- * Somebody edits the record by hand, and gets it wrong; mended at once, right after a heartbeat, so that its leader need
- * not see it.
- */
+/** Corrupts the record by hand and repairs it at once, right after a heartbeat, so that the leader does not see it. */
 async function poisonRecord({ cloud }: World, { stack, watch }: Deployed): Promise<void> {
   const since = watch.sightings.length;
   const { record } = await watch.until('a heartbeat', ({ beat }) => beat > 0, { since });

@@ -1,4 +1,6 @@
-/** 5: a leader in an ECS task is gone when ECS says that the task has stopped; nobody waits for its lease. */
+/**
+ * Scenario 5: when ECS reports that a leader's task has stopped, its lease is released without waiting for the expiry.
+ */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { TestEventPatternCommand } from '@aws-sdk/client-eventbridge';
@@ -7,7 +9,7 @@ import { ENVIRONMENT } from '../../../../lib/names/environment.js';
 import { startGroup } from '../processes.js';
 import type { Deployed, World } from '../world.js';
 
-/** As AWS documents it, with what matters here set. */
+/** ECS's task state change event, as AWS documents it. */
 const stopped = (taskId: string, more: object = {}) => ({
   version: '0',
   id: '3317b2af-7005-947d-b652-f55e762e571a',
@@ -64,7 +66,7 @@ export async function proofOfDeath(world: World, deployed: Deployed): Promise<vo
     const { result } = await cloud.invoke<Burial>(stack.undertaker.name, stopped(taskId));
     report.check('the task is stopped, and revoked by the event that says so', result.revoked, result);
     const next = await watch.until('the next leader', (now) => now.term > term && now.holder !== undefined);
-    report.time('proof of death: from the stop of the task', next.at - killedAt, stack.leaseMs); // the reason says that it was this
+    report.time('crash release: from the stop of the task', next.at - killedAt, stack.leaseMs); // the reason shows that the event caused it
     report.equal('the next one leads because the last was revoked', next.record.reason, 'revoked');
     const revoked = await hearing.until(
       `Leader Revoked of term ${term}`,
@@ -85,7 +87,7 @@ interface Burial {
   readonly why: string;
 }
 
-/** The task's process: the environment that `connect()` sets, and what Fargate sets. */
+/** Starts the task's process, with the environment that `connect()` and Fargate would set. */
 function startTask({ cloud }: World, { stack }: Deployed, taskId: string) {
   const [function_] = stack.candidates.values();
   const environment = Object.fromEntries(
@@ -106,7 +108,7 @@ function startTask({ cloud }: World, { stack }: Deployed, taskId: string) {
   });
 }
 
-/** The rule lets through what it should, and nothing else. */
+/** The rule matches only the events of stopped tasks. */
 async function pattern({ report, cloud }: World, { stack }: Deployed): Promise<void> {
   const [rule] = stack.taskRules;
   const matches = async (event: object) => {

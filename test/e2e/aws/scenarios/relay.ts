@@ -1,10 +1,10 @@
-/** 2: the same candidate leads through several invocations, and no moment passes without a valid lease. */
+/** Scenario 2: one candidate leads through several invocations, with a valid lease at every moment. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { invocationsOf } from '../logs.js';
 import type { Deployed, World } from '../world.js';
 
 const WATCHED_MS = 300_000;
-/** A relay comes with the first tick that finds the leader older than a third of its time-out: every minute. */
+/** A relay happens on the first tick after a third of the function's timeout, which is every minute here. */
 const LEAST_RELAYS = 3;
 
 export async function relay(world: World, deployed: Deployed): Promise<void> {
@@ -25,10 +25,10 @@ export async function relay(world: World, deployed: Deployed): Promise<void> {
     reads,
     failures: watch.failures - failuresBefore,
   });
-  // After a longer one, a heartbeat might have come and gone unseen.
+  // A longer gap could hide a heartbeat.
   report.time('relay: the longest time between two reads', watch.longestPauseMs, stack.renewMs);
   const seen = watch.sightings.slice(place).map(({ record }) => record);
-  report.equal('the same candidate stays in office', [...new Set(seen.map((record) => record.holder))], [holder]);
+  report.equal('the same candidate keeps leading', [...new Set(seen.map((record) => record.holder))], [holder]);
   report.equal('no moment without a valid lease', gaps, []);
   const handed = seen.filter((record, at) => record.term !== (seen[at - 1] ?? first.record).term);
   report.check(
@@ -40,10 +40,10 @@ export async function relay(world: World, deployed: Deployed): Promise<void> {
     (record, at) =>
       record.term === first.record.term + at + 1 && record.reason === 'yielded' && record.previous === holder,
   );
-  report.check('each was handed the office in one write', whole, handed);
+  report.check('each was handed the lease in one write', whole, handed);
   for (const [id, one] of stack.candidates) {
     const all = await invocationsOf(cloud.account, one.logGroup);
-    // Those that began meanwhile; the leader's own, of which the first began before.
+    // The invocations that started meanwhile. The leader's first one started earlier.
     const within = all.filter(({ endedAt, ms }) => endedAt - (id === holder ? 0 : ms) >= fromWall);
     const longest = Math.max(0, ...within.map(({ ms }) => ms));
     if (id === holder) {
@@ -51,7 +51,7 @@ export async function relay(world: World, deployed: Deployed): Promise<void> {
       report.check(`${id} led in ${long.length} invocations that ended meanwhile`, long.length >= LEAST_RELAYS, within);
     } else {
       report.check(`standby ${id} was woken ${within.length} times`, within.length >= 3 && within.length <= 8, within);
-      // One that waited for the lease to run out would take longer than all of it.
+      // A standby that waited for the lease to expire would take longer than a lease.
       report.time(`relay: the longest invocation of standby ${id}`, longest, stack.leaseMs);
     }
   }

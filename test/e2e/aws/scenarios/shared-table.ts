@@ -1,6 +1,6 @@
 /**
- * 10: elections that share a table, which existed before them. Each has its own leader and hears of its own changes alone; one is
- * added and a candidate removed while leaders go on; and an alarm is published to a topic.
+ * Scenario 10: several elections on an existing table. Each has its own leader and gets only its own events. An update
+ * adds an election and removes a candidate without disturbing the leaders, and an alarm reaches its topic.
  */
 import { join } from 'node:path';
 import { DeleteTableCommand, DescribeTableCommand } from '@aws-sdk/client-dynamodb';
@@ -21,10 +21,10 @@ const STACK = 'Tenure-shared';
 const TABLE = 'was-there-before';
 export const APP = `${process.execPath} --import tsx ${join(packageRoot(), 'test', 'e2e', 'aws', 'elections', 'app.ts')}`;
 const BEFORE = 'north=north-1,north-2,north-3 south=south-1';
-/** The first of three candidates is gone, and a third election is there. */
+/** The updated settings: without the first of three candidates, and with a third election. */
 const AFTER = 'north=north-2,north-3 south=south-1 west=west-1';
 
-/** The deployed elections, and how to take them away again. */
+/** The deployed elections, and a function that destroys them. */
 export interface SharedTable {
   readonly stack: Stack;
   readonly context: Context;
@@ -45,7 +45,7 @@ export async function deploySharedTable(world: World): Promise<SharedTable> {
     context,
     watches,
     destroy: async () => {
-      await stopAll(watches); // of a scenario that has failed
+      await stopAll(watches); // left by a failed scenario
       await cloud.destroy(STACK);
       const left = await cloud.dynamodb.send(new DescribeTableCommand({ TableName: TABLE }));
       report.equal('the table that was there before is still there', left.Table?.TableStatus, 'ACTIVE');
@@ -90,7 +90,7 @@ export async function sharedTable(world: World, shared: SharedTable): Promise<vo
 
 const stopAll = (watches: SharedTable['watches']) => Promise.all([...watches.values()].map((watch) => watch.stop()));
 
-/** Calls a candidate right after the deploy, and waits until it leads its election. */
+/** Invokes a candidate right after the deployment, and waits until it leads. */
 async function leads({ cloud, report }: World, { watches }: SharedTable, stack: Stack, id: string): Promise<void> {
   const [election = ''] = id.split('-');
   await cloud.wake(stack.candidates.get(id)!.name);
@@ -104,7 +104,7 @@ async function leads({ cloud, report }: World, { watches }: SharedTable, stack: 
   );
 }
 
-/** What changes with every update of a function, by its name. */
+/** A fingerprint of each function that changes with every update. */
 async function revisions({ lambda }: Cloud, { functions }: Stack): Promise<ReadonlyMap<string, string>> {
   const read = async ({ name }: DeployedFunction) => {
     const { CodeSha256, LastModified } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName: name }));
@@ -113,7 +113,7 @@ async function revisions({ lambda }: Cloud, { functions }: Stack): Promise<Reado
   return new Map(await Promise.all(functions.map(read)));
 }
 
-/** The leader's process dies in the midst of its invocation; another leads after its lease. */
+/** The leader's process dies during its invocation, and another candidate leads after the lease. */
 export async function leaderDies(world: World, watch: Watch, stack: Stack, election: string): Promise<void> {
   const { cloud, report } = world;
   const { record } = await watch.leader();
@@ -126,7 +126,7 @@ export async function leaderDies(world: World, watch: Watch, stack: Stack, elect
   report.time(`${election}: until another leads, from the last heartbeat seen`, ms);
 }
 
-/** The event of a leader's death wakes the candidates of its own election, and no others. */
+/** A leader's death wakes only the candidates of its own election. */
 async function wakesItsOwn(world: World, { watches }: SharedTable, stack: Stack): Promise<void> {
   const { cloud, report } = world;
   const from = Date.now();
@@ -140,12 +140,12 @@ async function wakesItsOwn(world: World, { watches }: SharedTable, stack: Stack)
   report.equal('the event wakes no candidate of south', await wokenByEvents('south'), 0);
 }
 
-/** An invocation that does not lead says at its end whether it saw a leader. Where the tick woke it, it counts that as well. */
+/** An invocation that does not lead logs whether it saw a leader, and whether the tick woke it. */
 function isWakeByEvent(line: string): boolean {
   return line.includes('"LeaderSeen"') && !line.includes('"Ticks"') && !line.includes('"HeartbeatLatency"');
 }
 
-/** What an alarm publishes when it rings, and when that is over, arrives at the topic's subscriber. */
+/** An alarm's notifications, on firing and on recovery, reach the topic's subscriber. */
 async function alarmIsPublished({ cloud, report }: World, stack: Stack): Promise<void> {
   const QueueUrl = (await cloud.outputsOf(stack.name)).PagedUrl;
   const term = (value: number) => ({

@@ -1,9 +1,14 @@
-/** 8: the app is deployed again, with other settings and with the same; then it is destroyed, and nothing is left. */
+/**
+ * Scenario 8: the app is redeployed with changed and with unchanged settings. Destroying it then leaves nothing behind.
+ */
 import { inventory, LOG_GROUP } from '../inventory.js';
 import type { Deployed, World } from '../world.js';
 
 const LEASE_MS = 12_000;
-/** An update ends the running invocations here. Their notices bring the next leader; where a notice comes during the update, the tick does. */
+/**
+ * In the emulator, an update kills running invocations. Their timers trigger the next election, or the tick does if a
+ * timer fires during the update.
+ */
 const LED_AGAIN_LIMIT_MS = 90_000;
 
 /** @returns the deployment as it is now */
@@ -38,25 +43,25 @@ export async function noChange(world: World, deployed: Deployed): Promise<void> 
   report.equal('and the leader stays', [now.holder, now.leaseMs], [record.holder, record.leaseMs]);
 }
 
-/** What every stack of the app has at least one of. */
+/** The resource types that every stack of the app has. */
 const SEEN_KINDS =
   `stack table queue function mapping bus rule schedule schedule-group ${LOG_GROUP} alarm dashboard role`.split(' ');
 const kindOf = (thing: string): string => thing.split(' ')[0] ?? '';
 
-/** @param before what there was before the first deploy */
+/** @param before the inventory before the first deployment */
 export async function destroy(world: World, before: readonly string[]): Promise<void> {
   const { report, cloud } = world;
   const left: string[] = [];
-  // Nothing would be left of what is never seen.
+  // A resource type that the inventory never sees could not be found left over.
   const kinds = new Set((await inventory(cloud)).filter((thing) => !before.includes(thing)).map(kindOf));
   const unseen = SEEN_KINDS.filter((kind) => !kinds.has(kind));
   report.equal('what the stacks hold is seen', unseen, []);
   for (const [place, { context }] of world.all.entries()) {
     const startedAt = performance.now();
-    // The first as the documents say it, which synthesises the app again.
+    // The first is destroyed as the docs describe, which synthesises the app again.
     await (place === 0 ? cloud.cdk('destroy', ['--force'], context) : cloud.destroy(context.stackName!));
     report.time(`cdk destroy ${context.stackName}`, performance.now() - startedAt);
-    // At once: the emulator makes a log group again when a function ends that was running as it was deleted.
+    // Immediately, because the emulator recreates a log group when a deleted function's last invocation ends.
     const groups = (await inventory(cloud)).filter((thing) => thing.startsWith(`${LOG_GROUP} ${context.stackName}-`));
     left.push(...groups);
   }
