@@ -299,6 +299,7 @@ describe.concurrent('commands', () => {
     expect((await tenure('ls', '--endpoint', 'localhost')).code).toBe(2);
     expect((await cli.ask(['status', 'no such name'])).code).toBe(2);
     const bare = {
+      AWS_ENDPOINT_URL: undefined, // without credentials, no request is sent
       AWS_ENDPOINT_URL_DYNAMODB: undefined,
       AWS_ACCESS_KEY_ID: undefined,
       AWS_SECRET_ACCESS_KEY: undefined,

@@ -9,9 +9,11 @@ import type { GatewayReady, GatewayTask } from '../../../bench/gateway-program.j
 import { create } from '../../../bench/zookeeper-client.js';
 import { anySignal } from '../../../lib/base/latch.js';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
+import { observeCell } from '../../../lib/cell/options.js';
 import { createTable } from '../../../lib/dynamo/table.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
+import { zookeeper } from '../../../lib/zookeeper/machine/machine.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { until } from '../../support/until.js';
@@ -30,11 +32,8 @@ const ROAMING = 2;
 const PEACE_LIMIT_MS = 120_000;
 
 export interface GatewayOptions extends WorkOptions {
-  /**
-   * Set when `program` has a planted bug: the bundle of a correct gateway, which then reads the result. Such a run does not wait
-   * for clients to be served again, because the faulty gateways may never recover.
-   */
-  readonly correctProgram?: string | undefined;
+  /** `program` has a planted bug. Its gateways may never recover, so liveness is not checked. */
+  readonly isPlanted?: boolean;
 }
 
 export interface GatewayOutcome {
@@ -47,7 +46,7 @@ export interface GatewayOutcome {
 }
 
 export async function unleashGateways(options: GatewayOptions): Promise<GatewayOutcome> {
-  const { endpoint, processes, leaseMs, seed, signal, correctProgram } = options;
+  const { endpoint, processes, leaseMs, seed, signal, isPlanted } = options;
   const tableName = `nemesis-${randomBytes(4).toString('hex')}`;
   const dynamo = engineClient(endpoint);
   await createTable({ client: dynamo, tableName, stream: false });
@@ -82,20 +81,15 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
     signal.throwIfAborted();
     const { violations } = shared;
     // After a violation, the clients may never be served again.
-    const checksLiveness = () => correctProgram === undefined && violations.length === 0;
+    const checksLiveness = () => !isPlanted && violations.length === 0;
     if (checksLiveness()) await everyoneWrites(shared);
     rest.abort();
     await Promise.all(running);
     if (checksLiveness()) violations.push(...(await judgeLiveState(clients, shared)));
 
     // Acknowledged writes must be in the table, not only in the memory of the gateways that acknowledged them.
-    await Promise.all(crew.splice(0).map((place) => place.process.end()));
-    const trueClock: Fake = { env: {}, task: { by: 'hrtime' } };
-    crew.push(new Place(correctProgram ?? options.program, { tableName }, endpoint, trueClock, () => {}, onCrash));
-    const [stored] = await until('a new gateway reads the table', () => shownAt(ports()[0]!), {
-      limitMs: PEACE_LIMIT_MS,
-    });
-    violations.push(...judgeWrites(shared.writes, stored));
+    await Promise.all(crew.map((place) => place.process.end()));
+    violations.push(...judgeWrites(shared.writes, await storedWrites(endpoint, tableName)));
     violations.push(...judgeWatches(clients));
     const fired = clients.flatMap(({ received }) => received).filter(({ is }) => is === 'event').length;
     const moved = clients.reduce((sum, client) => sum + client.watchesMoved, 0);
@@ -117,6 +111,19 @@ async function everyoneWrites({ writes, violations }: Shared): Promise<void> {
   await until('each client is served again', () => served().size === CLIENTS, { limitMs: PEACE_LIMIT_MS }).catch(
     (error: Error) => violations.push(`R1: ${error.message}`),
   );
+}
+
+/** The written nodes, by replaying the table's log with the correct code. */
+async function storedWrites(endpoint: string, tableName: string): Promise<string[]> {
+  const client = engineClient(endpoint);
+  const cell = (await observeCell({ name: 'main', tableName, client, leaseMs: 60_000 }, zookeeper))!;
+  try {
+    const { state } = await until('the log to be read', () => cell.observer.look(), { limitMs: PEACE_LIMIT_MS });
+    return [...(state.at('/log')?.children ?? [])];
+  } finally {
+    cell.close();
+    client.destroy();
+  }
 }
 
 async function prepare(port: number): Promise<void> {

@@ -114,9 +114,8 @@ async function judgeGateways({ seed, each }: Settings, { leaseMs }: Field, groun
     console.log(`  watches: ${watches.fired} fired, ${watches.moved} moved`);
     console.log(`  notifications between gateways: ${pokes.passed} passed, ${pokes.dropped} dropped`);
     const isCorrect = reportViolations(violations);
-    const programs = { program: faulty.file, correctProgram: correct.file };
     const isCaught = await hunt(GATEWAY_PLANT, (round) =>
-      unleashGateways({ ...shared, ...programs, seed: seed + round, each: 1, processes: 2 }),
+      unleashGateways({ ...shared, program: faulty.file, isPlanted: true, seed: seed + round, each: 1, processes: 2 }),
     );
     return isCorrect && isCaught;
   } finally {
