@@ -1,7 +1,7 @@
 /*
- * How two gateways write into the log of a cell, and how a session moves between them (docs/internals/cell.md): every schedule of writes that land late
- * or never, answers that are lost, and a client that goes to the other gateway. Slots are put in order and applied in order; nothing here has
- * a clock. One rule is left out in each known-bad variant (-DVARIANT_305), which has its number in docs/internals/verification.md.
+ * Two gateways that append to a cell's log, and a session that moves between them (docs/internals/cell.md): every schedule of
+ * late or lost writes, lost replies, and a client that changes gateways. No clocks are involved. Each mutant (-DVARIANT_305,
+ * listed in spec/mutants.ts) omits one rule.
  */
 #ifndef SLOTS
 #define SLOTS 5         /* of the log */
@@ -16,7 +16,7 @@
 typedef Parcel { bit by; byte seq, what }
 Parcel log[SLOTS + 1];          /* from 1 on; what is not written yet says NONE */
 
-/* ---- What the log means, up to its end ---- */
+/* ---- The state after the whole log ---- */
 byte end = 0;
 byte accepted[2];
 bit owner = 0;                  /* the gateway that serves the session */
@@ -24,15 +24,15 @@ byte last = 0;                  /* the last write of the client that took effect
 byte effects[SLOTS + 2];        /* how often each did */
 bit isRefused[SLOTS + 1];       /* the session had moved */
 
-/* ---- What each gateway knows, and has under way ---- */
+/* ---- Each gateway's state and its writes in flight ---- */
 typedef Gateway {
   byte applied, accepted;
-  byte what, seq;               /* its parcel: the same until the log has accepted it */
+  byte what, seq;               /* its batch, unchanged until the log has accepted it */
   byte asked;                   /* what its client waits for */
 }
 Gateway g[2];
 typedef Message { byte slot; Parcel parcel }
-Message sent[4];                /* two of each gateway: a write that was given up may land later */
+Message sent[4];                /* two of each gateway: a write that timed out can be applied later */
 
 /* ---- The client ---- */
 bit at = 0;                     /* the gateway to which it is connected */
@@ -65,7 +65,7 @@ inline mean(p) {
   fi
 }
 
-/* The put lands: only if the slot is free. */
+/* The put is applied only if the slot is free. */
 inline land(m) {
   if
 #ifdef VARIANT_301
@@ -91,7 +91,7 @@ inline answer(n, hasMoved) {
   :: g[n].asked == NONE || at != n -> skip              /* nobody waits there any more */
   :: g[n].asked == ATTACH && at == n -> isAttached = 1
   :: g[n].asked > ATTACH && at == n ->
-    assert(hasMoved || effects[g[n].asked - 1] == 1);   /* C3: what is answered is there */
+    assert(hasMoved || effects[g[n].asked - 1] == 1);   /* C3: an acknowledged write is stored */
     if :: hasMoved -> isAttached = 0 :: else fi
   fi;
   g[n].asked = NONE
@@ -113,11 +113,11 @@ active proctype world() {
   do
   :: atomic { select(n : 0 .. 1);
     if
-    /* its client asks for something: it goes into the next parcel */
+    /* its client asks for something: it goes into the next batch */
     :: at == n && g[n].asked == NONE && g[n].what == NONE && !isAttached -> g[n].asked = ATTACH; g[n].what = ATTACH; g[n].seq = g[n].accepted + 1
     :: at == n && g[n].asked == NONE && g[n].what == NONE && isAttached && next <= SLOTS ->
       g[n].asked = WRITE(next); g[n].what = WRITE(next); g[n].seq = g[n].accepted + 1; next++
-    /* it sends its parcel, for the first time or again */
+    /* it sends its batch, for the first time or again */
     :: g[n].what != NONE && g[n].applied < SLOTS ->
       m = 2 * n;
       if :: sent[m].slot > 0 -> m++ :: else fi;
@@ -127,7 +127,7 @@ active proctype world() {
       :: else
       fi
     :: g[n].applied < end -> apply(n)
-    /* it sees that its parcel was accepted: a moment later, and may have sent it again by then */
+    /* it sees that its batch was accepted: a moment later, and may have sent it again by then */
     :: g[n].what != NONE && g[n].seq <= g[n].accepted -> g[n].what = NONE; g[n].seq = 0
 #ifdef VARIANT_306
     :: g[n].what != NONE && g[n].asked != NONE -> answer(n, 0)

@@ -1,7 +1,7 @@
 /*
- * How a lane moves from one worker to the other (docs/guides/tasks.md): every schedule of two workers that read the plan, two leaders
- * that write it, answers that come late or never, and writes that land late. Time goes by in ticks; what clocks may err by is in
- * tenure.pml. One rule is left out in each known-bad variant (-DVARIANT_170), which has its number in docs/internals/verification.md.
+ * The movement of a lane between workers (docs/internals/cluster.md): every schedule of two workers that read the plan, two assigners
+ * that write it, late or lost replies, and late writes. Time advances in ticks; clock error is modelled in
+ * tenure.pml. Each mutant (-DVARIANT_170, listed in spec/mutants.ts) omits one rule.
  */
 #ifndef LEASE
 #define LEASE 2         /* ticks: drainMs */
@@ -13,21 +13,21 @@
 #define WRITES 0        /* 1: workers also write something that is fenced */
 #endif
 
-/* ---- The plan of one lane, and what its workers have said ---- */
+/* ---- The plan of one lane, and the workers' acknowledgements ---- */
 byte rev = 1, term = 1, token = 1, drain = 0;
 bit owner = 0;
-byte said[2];           /* up to which revision it has followed */
+byte said[2];           /* the last revision that it acknowledged */
 byte stamp = 0;         /* the token of the last write to something that is fenced */
 
 typedef Worker {
   byte token;           /* of the lane that it has; 0: none */
   byte left;            /* for how many ticks */
-  byte asked;           /* the revision that asked it to stop; 0: none */
+  byte asked;           /* the revision that revoked its lane; 0: none */
   byte reading;         /* 0: no, 1: sent, 2: served */
   byte age;             /* ticks since it was sent */
   byte seenToken, seenDrain;
   bit seenMine;
-  byte writing;         /* a fenced write under way, by its token: it was paused, or the network is slow */
+  byte writing;         /* the token of a fenced write in flight */
 }
 Worker w[2];
 
@@ -37,7 +37,7 @@ typedef Leader {
 }
 Leader l[2];
 
-/* The plan that each leader has under way: it lands at any time, or never. */
+/* Each assigner's plan in flight, which is applied at any time or never. */
 typedef Write { byte seen, term, token, drain; bit owner }
 Write writes[2];
 
@@ -67,7 +67,7 @@ inline extend(n) {
 #endif
 }
 
-/* What a read says: mine, asked back, or not mine. */
+/* A read shows the lane as mine, revoked, or not mine. */
 inline follow(n) {
   if
   :: !w[n].seenMine -> w[n].token = 0; w[n].left = 0; w[n].asked = 0
@@ -81,13 +81,13 @@ inline follow(n) {
   w[n].reading = 0; w[n].age = 0; w[n].seenMine = 0; w[n].seenToken = 0; w[n].seenDrain = 0;
 }
 
-/* What it waits for, it counts from its own first look at it. */
+/* It counts each wait from its own first read. */
 inline look(n) {
   if
   :: l[n].waitsFor != drain ->
     l[n].waitsFor = drain;
 #ifdef VARIANT_177
-    l[n].waited = (l[n].term > 1 -> LEASE : 0)    /* a new leader takes it that the last one has waited */
+    l[n].waited = (l[n].term > 1 -> LEASE : 0)    /* a new assigner assumes that its predecessor has waited */
 #else
     l[n].waited = 0
 #endif
@@ -106,7 +106,7 @@ inline give(n) {
   writes[n].seen = rev; writes[n].term = l[n].term; writes[n].owner = 1 - owner; writes[n].token = TOKEN(n); writes[n].drain = 0
 }
 
-/* ... or asks for it back. */
+/* ... or revokes it. */
 inline ask(n) {
   writes[n].seen = rev; writes[n].term = l[n].term; writes[n].owner = owner; writes[n].token = token; writes[n].drain = rev + 1
 }

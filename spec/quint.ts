@@ -1,6 +1,6 @@
 /**
- * Quint's part: type check, random traces of the protocol with all invariants, the witnesses that show what those traces
- * reach, and the known-bad variants that they must find. Seeds are printed, and a seed repeats its run.
+ * The Quint checks: types, random traces with all invariants, witnesses of what the traces reach, and mutants. Seeds
+ * are printed, and repeat their run.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
@@ -12,9 +12,9 @@ import { VARIANTS } from './variants.js';
 
 export const MODEL = fileURLToPath(new URL('tenure.qnt', import.meta.url));
 const INVARIANTS = ['S1', 'S2', 'S3', 'S4', 'S5', 'S6', 'S7', 'S10', 'S11'];
-/** Processes that share traces: as many on every machine, so that the seed alone says what is found. */
+/** The number of processes. It is fixed, so that results depend only on the seed. */
 const SHARES = 2;
-/** How long a trace is: enough for several terms of office. */
+/** Steps per trace: enough for several terms. */
 export const STEPS = 50;
 
 const QUINT = join(
@@ -22,10 +22,10 @@ const QUINT = join(
   'dist/src/cli.js',
 );
 
-/** Quint makes much garbage. With more room for it, a run takes a third less time. */
+/** A larger young generation makes Quint a third faster. */
 const ROOM = ['--min-semi-space-size=64', '--max-semi-space-size=64'];
 
-/** Runs quint itself, in one process. */
+/** Runs Quint once. */
 export const quint = (...args: readonly string[]): Promise<Ran> => run(process.execPath, [...ROOM, QUINT, ...args]);
 
 export const simulation = (seed: number, samples: number, steps = STEPS): string[] => [
@@ -35,7 +35,7 @@ export const simulation = (seed: number, samples: number, steps = STEPS): string
   `--max-steps=${steps}`,
 ];
 
-/** Names that a model defines with this beginning. */
+/** The model's definitions with this prefix. */
 async function defined(prefix: string): Promise<string[]> {
   const text = await readFile(MODEL, 'utf8');
   return [...text.matchAll(new RegExp(`^  val (${prefix}\\w+) =`, 'gm'))].map(([, name]) => name!);
@@ -58,7 +58,7 @@ export async function typeCheck(): Promise<Result> {
   };
 }
 
-/** The protocol; each process has a seed of its own. */
+/** Checks the correct protocol, with one seed for each process. */
 export async function randomTraces(traces: number, seed: number): Promise<Result[]> {
   const began = performance.now();
   const witnesses = await defined('saw');
@@ -101,7 +101,7 @@ export async function randomTraces(traces: number, seed: number): Promise<Result
   ];
 }
 
-/** A module of the named variants alone, in a file of its own: each trace picks one of them. */
+/** Writes a module in which each trace picks one of these mutants. */
 export async function moduleOf(numbers: readonly number[], folder: string): Promise<string> {
   const file = join(folder, `only${numbers.join('_')}.qnt`);
   const from = relative(folder, MODEL).replace(/\.qnt$/, '');
@@ -111,12 +111,12 @@ export async function moduleOf(numbers: readonly number[], folder: string): Prom
   return file;
 }
 
-/** Traces for each variant while one process makes those of all: most are found there. */
+/** Traces per mutant in the shared run, which catches most of them. */
 const TOGETHER = 25;
-/** And the most for each of the others, which has a process of its own until the first trace that finds it. */
+/** The limit of traces for each remaining mutant, which runs alone until it is caught. */
 const ALONE = 900;
 const ALONE_AT_NIGHT = 4_000;
-/** How often each variant was found in so many traces of all of them. */
+/** How many traces of the shared run caught each mutant. */
 async function foundTogether(numbers: readonly number[], seed: number, folder: string): Promise<number[]> {
   const file = await moduleOf(numbers, folder);
   const shares = Array.from({ length: SHARES }, (_, index) => seed + index);
@@ -129,7 +129,7 @@ async function foundTogether(numbers: readonly number[], seed: number, folder: s
   return numbers.map((number) => seen.reduce((sum, map) => sum + (map.get(`killed${number}`) ?? 0), 0));
 }
 
-/** After how many traces it is found; undefined if it never is. */
+/** The number of traces needed to catch it. Undefined if it survives. */
 async function foundAlone(number: number, most: number, seed: number, folder: string): Promise<number | undefined> {
   const file = await moduleOf([number], folder);
   const { output } = await quint(
@@ -139,7 +139,7 @@ async function foundAlone(number: number, most: number, seed: number, folder: st
   return Number(/out of (\d+) explored/.exec(output)?.[1] ?? 0);
 }
 
-/** The variants that random traces must find. */
+/** Checks the mutants that random traces must catch. */
 export async function variants(
   folder: string,
   options: { nightly: boolean; only: readonly number[]; seed: number },
@@ -174,14 +174,14 @@ export async function variants(
   const again = `${nightly ? ' --nightly' : ''} --seed ${seed}`;
   return {
     part: 'quint: variants',
-    looked: `${ours.length} variants`,
+    looked: `${ours.length} mutants`,
     seconds: (performance.now() - began) / 1000,
     fine: alive.length === 0,
     detail:
       alive.length === 0
         ? `killed by so many traces: ${numbers.map((number) => `${number} (${kills.get(number)})`).join(', ')}`
         : alive
-            .map((number) => `variant ${number} survived: npm run models -- quint --only ${number}${again}`)
+            .map((number) => `mutant ${number} survived: npm run models -- quint --only ${number}${again}`)
             .join('; '),
   };
 }

@@ -1,9 +1,9 @@
 /*
  * The protocol of docs/internals/election.md for Spin: every schedule of two candidates, a bounded number of requests, and a bounded
  * number of faults. tenure.qnt is the one to read first; this one has the same writes and the same rules, in as few bits
- * as they fit into. Time is what each clock shows since something happened (an age), and no clock errs by more than DRIFT.
+ * as possible. Time is modelled as ages, each clock's reading since an event. No clock errs by more than DRIFT.
  *
- * Bounds are macros (-DREQUESTS=6), and so are the known-bad variants (-DVARIANT_4): one rule left out each.
+ * The bounds are macros (-DREQUESTS=6), and so are the mutants (-DVARIANT_4), each of which omits one rule.
  */
 
 /* ---- Bounds ------------------------------------------------------------------------------------------------------- */
@@ -11,7 +11,7 @@
 #define REQUESTS 5      /* that candidates send */
 #endif
 #ifndef FAULTS
-#define FAULTS 2        /* requests that outlive their sender's patience, lost answers, second landings, crashes */
+#define FAULTS 2        /* requests that outlive their timeout, lost replies, duplicates, crashes */
 #endif
 #ifndef REVOKES
 #define REVOKES 0
@@ -23,7 +23,7 @@
 #define NOTICES 0
 #endif
 #ifndef CLONES
-#define CLONES 0        /* 1: candidate 1 begins as a copy of candidate 0, memory, clock and requests under way */
+#define CLONES 0        /* 1: candidate 1 starts as a clone of candidate 0, with its memory, clock and requests in flight */
 #endif
 #if CHALLENGES > 0 && REQUESTS + CHALLENGES > 7
 #error "Challenges are kept as the bits of a byte: not so many attempts."
@@ -32,7 +32,7 @@
 #error "Two clones are both copies of the same candidate here: neither challenges the other."
 #endif
 #ifndef WORKS
-#define WORKS 0         /* fenced writes that the work was paused before */
+#define WORKS 0         /* fenced writes before which the work was paused */
 #endif
 #ifndef LEASE_A
 #define LEASE_A 3
@@ -41,7 +41,7 @@
 #define LEASE_B 3
 #endif
 
-/* ---- Section 4: how long a leader may lead, and a standby must wait ---------------------------------------------- */
+/* ---- How long a leader may lead, and a standby must wait ---- */
 #if LEASE_A == LEASE_B
 #define LEASE(n) LEASE_A
 #else
@@ -64,21 +64,21 @@
 /* Ages stop where nothing depends on them any more: a lease's at its end, a watch's at its expiry. */
 #define NEVER(n) HOLD(n)
 
-/* ---- The record and the fence (section 2); holder 0 is none, else candidate + 1 ---------------------------------- */
+/* ---- The record and the fence. Holder 0 is none, otherwise the candidate + 1 ---- */
 byte term, beat, holder, attempt, lender;      /* lender: the candidate whose lease time was declared last */
-byte challenger;                               /* the attempt of the challenge: its sender is not the holder */
-bit revoked, dead;                             /* of a vacancy: by an operator, or by proof of death */
+byte challenger;                               /* the challenge's owner token; its sender is not the holder */
+bit revoked, dead;                             /* how the lease was released: by an operator, or with proof of death */
 byte fence;
 /*
- * Marks. A write is only refused for its mark where a clone wrote before it, so all that a mark has to say is from which
- * memory it was drawn: from the one that both clones have (0), or from that of one of them since (candidate + 1). Which of
- * its own marks a writer still knows is for tenure.qnt, which has them one by one.
+ * Write nonces. A nonce rejects a write only if a clone wrote first, so it only needs to say whose memory it came
+ * from: the memory that both clones share (0), or that of one of them since the clone (candidate + 1). tenure.qnt
+ * models the individual nonces.
  */
 byte mark, fenceMark;
 
-/* ---- What each candidate knows ------------------------------------------------------------------------------------- */
+/* ---- Each candidate's local state ---- */
 typedef Candidate {
-  byte term, attempt, beat, age;               /* its office (term 0: a standby), and the age of its lease's stamp */
+  byte term, attempt, beat, age;               /* its term (0 for a standby), and the age of its lease */
   bit begun, releasing, handed;
   byte heir;                                   /* the challenge that the last answer showed */
   bit watching, watchFree;
@@ -89,14 +89,14 @@ typedef Candidate {
    */
   byte bid, bidAge;
   byte asked;
-  byte request, requestAge, fate, shown;       /* the one request under way; once it has landed, what its answer will say */
+  byte request, requestAge, fate, shown;       /* the request in flight; once it is applied, its reply */
   bit old;                                     /* that request was sent before it was cloned */
-  bit unproved;                                /* its office is one that was cloned, and no renewal since was answered */
+  bit unproved;                                /* its term was cloned, and no renewal has been answered since */
   bit skew
 };
 Candidate me[2];
 
-/* Requests whose senders wait no longer: they may land at any time. */
+/* Requests that have timed out, and can be applied at any time. */
 typedef Late { byte kind, from, term, beat, attempt, to, mark };
 Late late[2];
 
@@ -115,26 +115,26 @@ Late late[2];
 #define OVER 2
 #define UNCLEAR 3
 
-/* A death notice in the queue (section 8), and the queue's own time. Once due it may come again and again. */
+/* An expiry timer in the queue, and its age by the queue's clock. Once due, it can be delivered repeatedly. */
 byte noticeTerm, noticeBeat, noticeAttempt, noticeAge;
 
 byte requests, faults, revokes, challenges, notices, works, clones;   /* how many are spent */
-byte fresh;                                    /* attempts are never used twice */
-byte buried[2];                                /* attempts of this candidate up to here belong to processes that died */
+byte fresh;                                    /* owner tokens are never reused */
+byte buried[2];                                /* this candidate's owner tokens up to here belong to dead processes */
 
-/* For the assertions alone. */
+/* Only for the assertions. */
 byte begunTerm;                                /* the latest term whose work has begun */
-byte settled[2];                               /* the last term that a candidate gave back */
-bit settledSeen[2];                            /* and whether it saw the end of it */
+byte settled[2];                               /* the last term that a candidate released */
+bit settledSeen[2];                            /* and whether the release was acknowledged */
 byte paused, stamp;                            /* the term of a write that the work was paused before; the item's stamp */
-byte gone;                                     /* challenges whose withdraw was answered while none of them was under way */
-byte common, shared;                           /* attempts up to here are of both clones; so is the raise of this term's fence */
+byte gone;                                     /* challenges that were withdrawn while none of their requests was in flight */
+byte common, shared;                           /* owner tokens up to here, and this term's raise, are shared by both clones */
 
 hidden byte wasTerm, wasBeat, wasHolder, wasAttempt;
 hidden byte applied, mailing, drawn;
 
 #define IS_MINE(t, a, w) (term == (t) && attempt == (a) && holder == (w))
-/* Clones have one name. Its bearers keep it when they are found out: it is the attempt that tells them apart. */
+/* Clones share one id here, even after detecting each other. The owner token distinguishes them. */
 #if CLONES > 0
 #define NAME(n) 1
 #define KNOWS(writer) (mark == 0 || mark == (writer))
@@ -165,17 +165,17 @@ hidden byte applied, mailing, drawn;
 #define IDLE(n) (me[n].request == NONE)
 #define STANDBY(n) (me[n].term == 0)
 
-/* ---- Section 9 ------------------------------------------------------------------------------------------------------ */
+/* ---- The invariants ---- */
 /*
- * Two clones cannot know of each other before a renewal of theirs is answered. Until then both may think that they hold
- * the office, and one may give it back while the other leads; but only a candidate that was cloned at work works beside its clone.
+ * Two clones cannot know of each other until a renewal of theirs is answered. Until then both can believe that they lead,
+ * and one can release the lease while the other leads. But only a candidate cloned during its work works beside its clone.
  */
 #define S1 (!(LEADS(0) && LEADS(1)) || me[0].unproved || me[1].unproved)
 #define S2(n) (!LEADS(n) || me[n].unproved || IS_MINE(me[n].term, me[n].attempt, NAME(n)) || \
   (term == me[n].term && attempt == me[n].attempt && holder == 0 && revoked && !dead))
 #define S5 (begunTerm <= fence)
 #define S10(n) (!(LEADS(n) && me[n].term == settled[n]))
-/* A candidate that has left never holds the office by a challenge whose withdraw was answered. */
+/* A candidate that has left never leads through a challenge that it withdrew. */
 #define LEFT (holder == 0 || !((gone >> attempt) & 1))
 
 inline clearLate(i) {
@@ -183,7 +183,7 @@ inline clearLate(i) {
   late[i].mark = 0
 }
 inline noNotice() { noticeTerm = 0; noticeBeat = 0; noticeAttempt = 0; noticeAge = 0 }
-/* What can no longer apply is as good as lost: the states are the same, and fewer. */
+/* A request that can no longer be applied is treated as lost, which merges equivalent states. */
 #ifdef VARIANT_27
 #define IS_VOID_NOTICE false
 #else
@@ -203,7 +203,7 @@ inline tidy() {
 
 inline check() { tidy(); assert(S1); assert(S2(0)); assert(S2(1)); assert(S5); assert(S10(0)); assert(S10(1)); assert(LEFT) }
 
-/* ---- Section 3: one write lands. What it compares, what it leaves, and that the version rises (S3, S4, S7) -------------- */
+/* ---- Applying one write: its condition, its effect, and the check that the version increases ---- */
 inline vacate(isRevoked) { holder = 0; challenger = 0; revoked = isRevoked; dead = 0 }
 
 inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
@@ -235,7 +235,7 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
 #endif
 #endif
     applied = 1; beat = ofBeat; mark = aMark;
-    if :: ofHeir == 1 -> lender = LENDER(sender) :: else fi  /* the first renewal of a handed office declares its own lease */
+    if :: ofHeir == 1 -> lender = LENDER(sender) :: else fi  /* the first renewal after a hand-over declares its own lease */
 #ifdef VARIANT_12
   :: aKind == RESIGN && holder == NAME(sender) ->
 #else
@@ -280,9 +280,9 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
 }
 
 /*
- * Section 5: what the answer will say to its sender. A refusal may be of one's own retry; but not if it shows the
- * mark of another, which runs with the same memory: then the term is over. And an acquire that finds itself applied has
- * not been answered: like a claim that is found in the record, it gives no lease by itself.
+ * The sender's verdict on the reply. A rejection can be of its own retry, unless it shows a clone's nonce, which ends
+ * the term. An acquisition that finds itself already applied was never acknowledged, so like a claim found in the
+ * record it starts no lease.
  */
 inline judge(n) {
   if
@@ -331,7 +331,7 @@ inline judge(n) {
 #else
 #define DECLARES(n) me[n].handed
 #endif
-/* The request under way of candidate n, as land() wants it. */
+/* Candidate n's request in flight, in the form that land() takes. */
 inline landOwn(n) {
   drawn = MARK(n);
   if
@@ -351,7 +351,7 @@ inline keepLate(i, aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
   late[i].kind = aKind; late[i].from = sender; late[i].term = ofTerm; late[i].beat = ofBeat; late[i].attempt = ofAttempt; late[i].to = ofHeir;
   late[i].mark = aMark
 }
-/* What candidate n has under way outlives its patience. Slots are filled from the first one. */
+/* Candidate n's request times out. Slots are filled from the first one. */
 inline abandon(i, n) {
   drawn = MARK(n);
   if
@@ -370,7 +370,7 @@ inline unwatch(n) {
 }
 inline noBid(n) { me[n].bid = 0; me[n].bidAge = NEVER(n) }
 
-/* A term that ended for its holder is forgotten (section 5). */
+/* A holder forgets a term that has ended. */
 inline forget(n) {
   me[n].term = 0; me[n].attempt = 0; me[n].beat = 0; me[n].age = NEVER(n); me[n].begun = 0; me[n].releasing = 0;
   me[n].handed = 0; me[n].heir = 0;
@@ -382,7 +382,7 @@ inline settle(n, isSeen) {
   :: else
   fi
 }
-/* In office. An office that was handed over gives no lease by itself: its age is past all leases. */
+/* It holds the term. A hand-over starts no lease, so its age is beyond every lease. */
 inline take(n, ofTerm, ofAttempt, ofBeat, ofAge, isHanded) {
   forget(n); me[n].term = ofTerm; me[n].attempt = ofAttempt; me[n].beat = ofBeat; me[n].age = ofAge; me[n].handed = isHanded;
   me[n].unproved = (ofAttempt <= common)
@@ -395,7 +395,7 @@ inline mail(ofTerm, ofBeat, ofAttempt) {
 }
 #define MAY_MAIL (noticeTerm == 0 && notices < NOTICES)
 
-/* A read shows a claim of one's own that has won: with no answer to it, it gives no lease before a renewal has landed. */
+/* A read shows that its own claim has won. Without an acknowledgement, only a renewal starts the lease. */
 #ifdef VARIANT_6
 #define SEEN_AGE(n) 0
 #else
@@ -441,7 +441,7 @@ inline look(n) {
 #ifdef VARIANT_36
       me[n].watchFree = (holder == 0)
 #else
-      me[n].watchFree = (holder == 0 && (!revoked || dead))     /* section 3; no record at all is free too */
+      me[n].watchFree = (holder == 0 && (!revoked || dead))     /* a missing record is free too */
 #endif
     fi
   fi;
@@ -519,7 +519,7 @@ inline giveUp(n) {
   quiet(n)
 }
 
-/* Section 6: first the fence, then the work. A fence above one's term is a later leader's; one at it, a clone's or one's own. */
+/* The fence is raised before the work starts. A higher fence is a later leader's; an equal one is its own or a clone's. */
 inline begin(n) {
   if
 #ifndef VARIANT_33
@@ -555,13 +555,13 @@ inline tick(skewA, skewB) {
   if :: noticeTerm > 0 -> older(noticeAge, 1, LONGEST) :: else fi
 }
 
-/* The record has the seal of the notice: it is for this very version. Keys and seals are for tenure.qnt. */
+/* The timer is for exactly this version. tenure.qnt models the keys and their hashes. */
 #ifdef VARIANT_27
 #define NOTICE_FITS true
 #else
 #define NOTICE_FITS (term == noticeTerm && beat == noticeBeat && attempt == noticeAttempt)
 #endif
-/* A notice that is made of what can be read: its sender has not written the version, and need not wait for it. */
+/* A timer forged from readable fields. Its sender did not write the version, and need not wait. */
 #ifdef VARIANT_116
 #define FORGING \
   :: atomic { MAY_MAIL && holder > 0 -> \
@@ -588,8 +588,8 @@ inline tick(skewA, skewB) {
 #endif
 
 /*
- * A challenge, and its end: a candidate that goes withdraws what it asked for, and what the answer shows it to have won it
- * takes, to give it back. It goes without an answer, too; then the withdraw may land at any time.
+ * A challenge and its withdrawal. A leaving candidate withdraws its challenge, and if the reply shows that it has won,
+ * takes the lease in order to release it. It can also leave without a reply; the withdrawal then arrives at any time.
  */
 #if CHALLENGES > 0
 inline challengeOf(n) { challenges++; fresh++; me[n].asked = me[n].asked | (1 << fresh) }
@@ -625,7 +625,7 @@ inline leave(n) {
 #define CHALLENGING(n)
 #endif
 
-/* Candidate 1 becomes what candidate 0 is, with what it has under way. A raise that was sent before is known to both. */
+/* Candidate 1 becomes a clone of candidate 0, with its request in flight. Both know an earlier raise. */
 #if CLONES > 0
 #define AWAKE(n) (n == 0 || clones > 0)
 #define HAS_RAISED (me[0].term > 0 && (me[0].begun || fence == me[0].term || (late[0].kind == RAISE && late[0].term == me[0].term)))
@@ -696,7 +696,7 @@ inline makeClone() {
 #define GIVE_BACK(n) settle(n, 0); forget(n)
 #endif
 
-/* A request whose sender waits no longer: lands once, or once more. */
+/* A request that has timed out is applied, possibly for a second time. */
 #define LATE(i) \
   :: atomic { late[i].kind != NONE -> d_step { landLate(i); clearLate(i); check() } } \
   :: atomic { late[i].kind != NONE && faults < FAULTS -> d_step { faults++; landLate(i); check() } }
@@ -718,19 +718,19 @@ end:
   :: atomic { d_step { tick(0, 1); check() } }
   :: atomic { d_step { tick(1, 0); check() } }
   :: atomic { d_step { tick(1, 1); check() } }
-  /* An operator; and the proof of death, of a process that died. The beat is raised where it stands. */
+  /* An operator's revoke, or the crash release of a dead process. Both increment the heartbeat counter. */
   :: atomic { revokes < REVOKES && holder > 0 ->
        d_step { revokes++; beat++; vacate(1); check() } }
   :: atomic { revokes < REVOKES && holder > 0 && attempt <= buried[holder - 1] ->
        d_step { revokes++; beat++; vacate(1); dead = 1; check() } }
-  /* The watchdog heeds a notice that is due: what it expires, it has just read, or read a while ago. */
+  /* The watchdog handles a due timer, and expires a version that it read now or earlier. */
   :: atomic { noticeTerm > 0 && noticeAge >= WAIT(lender) && holder > 0 && NOTICE_FITS ->
        d_step { land(EXPIRE, 0, term, beat, 0, 0, 0); check() } }
   :: atomic { noticeTerm > 0 && noticeAge >= WAIT(lender) && holder > 0 && NOTICE_FITS && late[0].kind == NONE && faults < FAULTS ->
        d_step { faults++; keepLate(0, EXPIRE, 0, term, beat, 0, 0, 0); check() } }
   :: atomic { noticeTerm > 0 -> d_step { noNotice() } }
   FORGING
-  /* The write that the work was paused before: under check(), or stamped (section 7). */
+  /* The write before which the work was paused: under check(), or stamped. */
 #ifdef VARIANT_9
   :: atomic { paused > 0 -> d_step { assert(paused >= begunTerm); paused = 0 } }
   :: atomic { paused > 0 -> d_step { assert(paused >= stamp); stamp = paused; paused = 0 } }

@@ -1,28 +1,28 @@
 // -*- mode: Bluespec; -*-
-// The protocol of docs/internals/election.md, as a model that can be run. Read it from top to bottom: the record, the writes, the
-// network, the candidates, what goes wrong, and at the end what must hold whatever went wrong (section 9).
+// An executable model of the protocol in docs/internals/election.md. Read it from top to bottom: the record, the writes, the
+// candidates, the network, the faults, and finally the invariants.
 //
-// A write is a message on the wire. A message lands once, twice, late, or never; its answer comes, or
-// comes late, or is lost. No clock is ever compared with another one, and each errs by at most DRIFT over any length.
-// A process may be copied with its memory: "c" is nobody, until it is a clone of "a" or "b".
+// A write is a message that is delivered once, twice, late or never. Its reply can be late or lost.
+// Clocks are never compared with each other, and each errs by at most DRIFT over any interval.
+// A process can be cloned with its memory: "c" does not exist until it becomes a clone of "a" or "b".
 module tenure {
-  // Which protocol a trace is of: 0 is the one that ships. Any other number is a known-bad variant (docs/internals/verification.md), with
-  // one rule left out, which must be found.
+  // Selects the protocol: 0 is the correct one. Any other number is a mutant (spec/mutants.ts) that omits
+  // one rule, and must violate an invariant.
   const VARIANTS: Set[int]
   var omitted: int
 
-  pure val LEASES = Map("a" -> 3, "b" -> 4)   // what each candidate declares, in ticks: not the same
-  pure val DRIFT = 1                          // a clock errs by so much at most
+  pure val LEASES = Map("a" -> 3, "b" -> 4)   // each candidate's lease in ticks, deliberately unequal
+  pure val DRIFT = 1                          // the maximum error of a clock
   pure val RANKS = Map("a" -> 1, "b" -> 2, "operator" -> 9)
   pure val CANDIDATES = Set("a", "b", "c")                                // processes: the third is a clone
-  pure val RENAMED = Map("a" -> "a2", "b" -> "b2", "c" -> "c2")           // under which each goes on once it is found out
-  pure val NEVER = -99                        // the stamp of an office that gives no lease yet
+  pure val RENAMED = Map("a" -> "a2", "b" -> "b2", "c" -> "c2")           // the id that each takes once it detects its clone
+  pure val NEVER = -99                        // the start of a lease that has not begun yet
 
-  def hold(lease: int): int = if (omitted == 3) lease else lease - DRIFT     // section 4, the holder
-  def wait(lease: int): int = if (omitted == 3) lease else lease + DRIFT     // section 4, the standby
+  def hold(lease: int): int = if (omitted == 3) lease else lease - DRIFT     // how long a leader may lead
+  def wait(lease: int): int = if (omitted == 3) lease else lease + DRIFT     // how long a standby must wait
 
   // ------------------------------------------------------------------------------------------------------------------
-  // The record and the fence (section 2). No holder is "", no attempt is 0, no record is term 0.
+  // The record and the fence. No holder is "", no owner token is 0, and no record is term 0.
 
   type Challenger = { id: str, attempt: int, rank: int }
   type Record = {
@@ -44,26 +44,26 @@ module tenure {
   pure def versionOf(r: Record): Version = { term: r.term, beat: r.beat, attempt: r.attempt, holder: r.holder }
   pure def isOlder(a: Record, b: Record): bool = a.term < b.term or (a.term == b.term and a.beat < b.beat)
 
-  // Section 3: a vacancy that nobody need wait for.
+  // A released lease that can be taken without waiting.
   def isFree(r: Record): bool = and {
     r.holder == "",
     Set("resigned", "expired").contains(r.reason) or (r.reason == "revoked" and (r.dead or omitted == 36))
   }
 
   // ------------------------------------------------------------------------------------------------------------------
-  // The writes (section 3): what each compares, and what it leaves.
+  // The writes: each one's condition and effect.
 
   type Message = {
     id: int, kind: str, from: str,
-    office: Office,      // whose write it is; for create and acquire the office that is sought
-    beat: int,           // renew and resign: the beat that the holder chose
-    seen: Version,       // acquire, expire, revoke, challenge: what its writer had read
-    lease: int,          // declared by create, acquire, and the first renewal of an office that was handed over; else 0
-    to: Challenger,      // hand over: to whom; challenge and withdraw: from whom
+    office: Office,      // the writer's term; for create and acquire, the term that it wants
+    beat: int,           // renew and resign: the holder's heartbeat counter
+    seen: Version,       // acquire, expire, revoke, challenge: the version that the writer read
+    lease: int,          // set by create, acquire, and the first renewal after a hand-over; otherwise 0
+    to: Challenger,      // hand over: the successor; challenge and withdraw: the challenger
     dead: bool, successor: str,
-    mark: int,           // of what leaves a holder, and of the raise: drawn for this sending
-    known: Set[int],     // the marks that its writer knows to be its own: the last it saw, and those still under way
-    value: int           // renew: what is proclaimed with it, if it has not landed yet; else 0
+    mark: int,           // the write nonce of a holder's write or a raise, new for each send
+    known: Set[int],     // the writer's own nonces: the last one it saw, and those in flight
+    value: int           // renew: the proclaimed value, until it is known to be stored; otherwise 0
   }
   pure val NO_MESSAGE: Message = {
     id: 0, kind: "none", from: "", office: NO_OFFICE, beat: 0, seen: { term: 0, beat: 0, attempt: 0, holder: "" }, lease: 0,
@@ -91,7 +91,7 @@ module tenure {
     and { m.kind == "revoke", m.seen.holder == "", isSame(r, m.seen), r.holder == "", r.reason == "revoked" },
     and {
       m.kind == "challenge", r.term == m.seen.term, r.holder == m.seen.holder, r.holder != "",
-      // An operator corrects an earlier one; a candidate gives way to its equal.
+      // An operator replaces an earlier operator's challenge, but a candidate does not replace an equal one.
       r.challenger == NOBODY or r.challenger.rank < m.to.rank
         or (r.challenger.rank == m.to.rank and (m.from == "operator" or omitted == 112))
     },
@@ -107,7 +107,7 @@ module tenure {
     challenger: NOBODY, dead: false, successor: "", mark: m.mark, value: 0
   }
 
-  // What the record is after a write that applied.
+  // The record after an applied write.
   def after(r: Record, m: Message): Record =
     if (m.kind == "create") taken(r, m)
     else if (m.kind == "acquire" and m.seen.holder == "") taken(r, m)
@@ -131,7 +131,7 @@ module tenure {
   pure def raises(f: Fence, o: Office): bool = f.term < o.term
 
   // ------------------------------------------------------------------------------------------------------------------
-  // What an answer says of one's own write (section 5): a refusal may be of one's own retry.
+  // The writer's verdict on a reply. A rejection can be of its own retry.
 
   type Answer = { applied: bool, record: Record, fence: Fence }
   pure val NO_ANSWER: Answer = { applied: false, record: NO_RECORD, fence: NO_FENCE }
@@ -144,7 +144,7 @@ module tenure {
     else if (Set("revoked", "expired", "resigned").contains(r.reason)) r.reason
     else "superseded"
 
-  // My term, my attempt, my name, and a mark that I did not draw: another process runs with my memory.
+  // My term, owner token and id, with a nonce that I did not draw: I have a clone.
   pure def isForeign(mark: int, m: Message): bool = mark != m.mark and not(m.known.contains(mark))
 
   def fateOf(m: Message, a: Answer): str =
@@ -170,33 +170,33 @@ module tenure {
     else "unclear"
 
   // ------------------------------------------------------------------------------------------------------------------
-  // A candidate: what one process knows, and nothing else does.
+  // A candidate's local state.
 
-  // An attempt that it sent and knows no outcome of: a bid for a version, or a challenge. A later term settles it.
+  // A claim with an unknown outcome: an acquisition or a challenge. A later term settles it.
   type Claim = { attempt: int, isBid: bool, seen: Version, stamp: int }
   type Candidate = {
     name: str, origin: str,  // origin: whose lease and rank it has; "" before it is made
     office: Office,          // term 0: a standby
     beat: int,               // the highest that it ever sent in this term
-    stamp: int,              // its lease counts from here
-    handed: bool,            // no renewal of a handed office has landed: nothing is declared yet
-    known: Set[int],         // the marks of its own writes that the record may show
-    raises: Set[int],        // and the fence
+    stamp: int,              // when its lease started
+    handed: bool,            // it was handed the lease, and no renewal has been applied yet
+    known: Set[int],         // its own nonces that the record may have
+    raises: Set[int],        // the same for the fence
     fenced: bool,            // the fence is known to be raised
     begun: bool,             // the work has begun
-    releasing: bool,         // from just before the first sending of a release
-    heir: Challenger,        // the challenger that an answer showed
-    wanted: int, landed: int,           // what it proclaims, and what of that is known to be in the record
-    unanswered: int,                        // for a known-bad variant: a proclamation whose answer was lost
+    releasing: bool,         // set just before the release is first sent
+    heir: Challenger,        // the challenger seen in a reply
+    wanted: int, landed: int,           // its proclaimed value, and the last one known to be stored
+    unanswered: int,                        // for a mutant: a proclamation whose reply was lost
     watching: bool, watch: Record, since: int,
     claims: Set[Claim],
-    leaving: bool,           // it withdraws its challenges, and gives back what has won
-    request: Message, at: int,          // the one request under way, and when it was first sent
-    isAnswered: bool, answer: Answer,   // its answer, on the way back
-    // For the invariants alone:
-    drawn: Set[int],         // all attempts that it drew
-    clonedAt: int,           // what was drawn before is its clone's as well
-    proved: bool             // a renewal that it sent since has landed
+    leaving: bool,           // it withdraws its challenges, and releases any lease that they won
+    request: Message, at: int,          // the request in flight, and when it was first sent
+    isAnswered: bool, answer: Answer,   // its reply, in flight
+    // Only for the invariants:
+    drawn: Set[int],         // all owner tokens that it drew
+    clonedAt: int,           // tokens drawn before this are shared with its clone
+    proved: bool             // a renewal sent since the clone has been applied
   }
   pure val NEWBORN: Candidate = {
     name: "", origin: "",
@@ -206,14 +206,14 @@ module tenure {
     request: NO_MESSAGE, at: NEVER, isAnswered: false, answer: NO_ANSWER, drawn: Set(), clonedAt: 0, proved: false
   }
 
-  // A term that ended for its holder is forgotten, whatever the record shows (section 5).
+  // A holder forgets a term that has ended, whatever the record shows.
   pure def forgotten(me: Candidate): Candidate = { ...NEWBORN, name: me.name, origin: me.origin, clonedAt: me.clonedAt }
 
-  // Another process runs with its memory: nothing more is written for that term, and it goes on under another name.
+  // It has detected a clone, so it stops writing in this term and takes a new id.
   pure def foundOut(proc: str, me: Candidate): Candidate = { ...forgotten(me), name: RENAMED.get(proc) }
 
-  // In office, by a write of one's own that was applied; or by one without an answer, or a hand over, which give no lease by
-  // themselves. A candidate that was leaving gives it back.
+  // It holds the term. Only an acknowledged write of its own starts a lease; a hand-over or an unacknowledged write does
+  // not. A candidate that was leaving releases the term.
   pure def inOffice(me: Candidate, r: Record, stamp: int, handed: bool): Candidate = {
     ...forgotten(me), office: { term: r.term, attempt: r.attempt, holder: r.holder }, beat: r.beat, stamp: stamp,
     handed: handed, known: Set(r.mark), releasing: me.leaving
@@ -222,13 +222,13 @@ module tenure {
   pure def isUnproved(me: Candidate): bool = me.office.attempt < me.clonedAt and not(me.proved)
   pure def challengesOf(me: Candidate): Set[Claim] = me.claims.filter(c => not(c.isBid))
 
-  // `assertHeld()` passes: the clock is asked, and nothing else (section 4).
+  // `assertHeld()` passes. This depends only on the local clock.
   def hasLease(me: Candidate, now: int): bool = me.office.term > 0 and now - me.stamp < hold(LEASES.get(me.origin))
   def mayAct(me: Candidate, now: int): bool = and {
     me.begun, not(me.releasing) or omitted == 47, hasLease(me, now)
   }
 
-  // What a strongly consistent read shows, the time being taken after it returned.
+  // Processes a strongly consistent read. The clock is read after the reply.
   def afterLook(proc: str, me: Candidate, r: Record, now: int): Candidate = {
     val won = me.claims.filter(c => c.attempt == r.attempt and r.holder == me.name)
     if (won != Set() and r.beat > 0 and omitted != 115) foundOut(proc, me)     // renewed, and not by this process
@@ -247,20 +247,20 @@ module tenure {
     }
   }
 
-  // What an answer makes of the candidate that waits for it.
+  // Processes a reply.
   def afterAnswer(proc: str, me: Candidate, m: Message, a: Answer, now: int): Candidate = {
     val fate = fateOf(m, a)
     val listening = { ...me, request: NO_MESSAGE, at: NEVER, isAnswered: false, answer: NO_ANSWER }
     if (fate == "cloned") foundOut(proc, me)
     else if (m.kind == "create" or m.kind == "acquire") {
-      // A refusal that shows one's own is no answer to the write that was applied.
+      // A rejection that shows its own write is not the reply to the write that was applied.
       val sent = me.claims.filter(c => c.attempt == m.office.attempt).fold(now, (t, c) => if (c.stamp < t) c.stamp else t)
       if (fate == "landed") inOffice(me, a.record, if (not(a.applied)) NEVER else if (omitted == 16) now else sent, false)
       else afterLook(proc, { ...listening, watching: false }, a.record, now)
     }
     else if (m.kind == "renew") {
       if (fate == "over") forgotten(me)
-      // An answer that comes after the deadline restores nothing.
+      // A reply after the deadline does not revive the term.
       else if (me.begun and not(hasLease(me, now))) forgotten(me)
       else if (fate == "landed") {
         ...listening, stamp: if (omitted == 16) now else me.at, handed: false, heir: a.record.challenger,
@@ -278,36 +278,36 @@ module tenure {
       else left
     }
     else if (fate == "landed") forgotten(me)
-    else { ...listening, heir: a.record.challenger }   // a release that has not landed is tried again
+    else { ...listening, heir: a.record.challenger }   // a release that was not applied is retried
   }
 
   // ------------------------------------------------------------------------------------------------------------------
-  // The world.
+  // The global state.
 
-  // Only the writer of a version knows the key of its notice. The record shows the seal of that key, by which nobody finds it.
+  // Only a version's writer knows the key of its expiry timer. The record has just the key's hash.
   type Notice = { key: int, mailed: int }
   pure def sealOf(key: int): int = -key
   type Begun = { term: int, attempt: int, proc: str }
   type Settled = { proc: str, term: int, released: bool }
-  // What the last step did to the table: what a replay on the code repeats and compares.
+  // The last step's effect on the table, which the replay repeats on the code.
   type Step = { did: str, message: Message, answer: Answer, fate: str, afterEnd: bool }
 
-  var real: int                       // true time: nobody reads it but the queue
+  var real: int                       // true time, which only the queue can read
   var skew: str -> int                // a clock shows `real + skew`, and its skew stays within DRIFT
   var record: Record
   var fence: Fence
   var stamped: Fence                  // one item of the user's, and the term that stamped it
   var wire: Set[Message]
   var candidate: str -> Candidate
-  var notices: Set[Notice]            // in the queue
-  var fresh: int                      // attempts and message ids: never twice
-  // For the invariants alone:
+  var notices: Set[Notice]            // the expiry timers in the queue
+  var fresh: int                      // the next owner token or message id
+  // Only for the invariants:
   var was: Record                     // the record before the last step
-  var belongs: int -> int             // each term's attempt
+  var belongs: int -> int             // each term's owner token
   var begun: Set[Begun]               // the terms whose work has begun, and where
-  var settled: Set[Settled]           // the terms that were given back, and whether that was seen
-  var buried: Set[int]                // the attempts of processes that died
-  var gone: Set[int]                  // challenges whose withdraw was answered while none of them was under way
+  var settled: Set[Settled]           // the released terms, and whether the release was acknowledged
+  var buried: Set[int]                // the owner tokens of dead processes
+  var gone: Set[int]                  // challenges that were withdrawn while none of their requests was in flight
   var committed: Fence                // the last write that passed `check()`
   var last: Step
 
@@ -327,12 +327,12 @@ module tenure {
     committed' = NO_FENCE, last' = NO_STEP
   }
 
-  // What a step leaves alone. Each action below names what it changes.
+  // The variables that a step leaves unchanged. Each action names those that it changes.
   action tableStays = all { record' = record, was' = record, belongs' = belongs, fence' = fence, stamped' = stamped, committed' = committed, last' = NO_STEP }
   action timeStays = all { real' = real, skew' = skew, omitted' = omitted }
   action ghostsStay = all { begun' = begun, settled' = settled, buried' = buried, gone' = gone }
 
-  // Time goes on, by a little or by more than a lease, and each clock errs as it may: by DRIFT at most over any length.
+  // Time advances by a little or by more than a lease, and each clock drifts within its bound.
   action tick = all {
     nondet ticks = Set(1, 5).oneOf()
     real' = real + ticks,
@@ -342,13 +342,13 @@ module tenure {
   }
 
   // ------------------------------------------------------------------------------------------------------------------
-  // What candidates do. One request at a time, and a stamp before it is sent.
+  // The candidates' actions. Each has one request in flight, and reads its clock before sending it.
 
   action become(proc: str, me: Candidate): bool = all {
     candidate' = candidate.set(proc, me), wire' = wire, notices' = notices, fresh' = fresh, timeStays, tableStays, ghostsStay
   }
 
-  // Either the request waits on the wire, or it lands and its answer comes while no time passes to speak of.
+  // The request either stays in flight, or is applied and answered at once.
   action send(proc: str, me: Candidate, m: Message, mailed: Set[Notice]): bool = {
     val sent = { ...m, id: fresh }
     val asking = candidate.set(proc, { ...me, request: sent, at: clock(proc), isAnswered: false, answer: NO_ANSWER })
@@ -373,7 +373,7 @@ module tenure {
     all { isStandby(me), isIdle(me), become(proc, afterLook(proc, me, record, clock(proc))) }
   }
 
-  // Sections 5 and 6: one attempt for one version, and its lease counts from the first sending.
+  // One owner token for each version. The lease counts from the first send.
   action contend(proc: str): bool = {
     val me = candidate.get(proc)
     val seen = me.watch
@@ -395,10 +395,10 @@ module tenure {
     }
   }
 
-  // It leaves together with its write, and is heeded a lease later.
+  // The expiry timer is sent with its write, and is due a lease later.
   def noticeOf(m: Message): Notice = { key: -m.mark, mailed: real }
 
-  // Each sending of a holder has a mark that was not there before, and names those that its writer knows.
+  // Each send of a holder has a new nonce, and lists the nonces that the holder knows.
   def marked(me: Candidate, kind: str, beat: int): Message = {
     ...NO_MESSAGE, kind: kind, office: me.office, beat: beat, known: me.known,
     mark: if (omitted == 106) 10000 + beat else fresh
@@ -406,7 +406,7 @@ module tenure {
   def knowing(me: Candidate, m: Message): Candidate =
     { ...me, beat: m.beat, known: if (omitted == 110) me.known else me.known.union(Set(m.mark)) }
 
-  // A heartbeat, with what is proclaimed now if that is not known to have landed. Without an answer it is sent again at once.
+  // A heartbeat carries the proclaimed value until that is known to be stored. Without a reply it is retried at once.
   action renew(proc: str, proclaims: bool): bool = {
     val me = candidate.get(proc)
     val wanted = if (proclaims) fresh else me.wanted
@@ -422,7 +422,7 @@ module tenure {
     }
   }
 
-  // Section 6: first the fence, then the work.
+  // The fence is raised before the work starts.
   action raise(proc: str): bool = {
     val me = candidate.get(proc)
     val mark = if (omitted == 106) 20000 else fresh
@@ -439,7 +439,7 @@ module tenure {
       not(isStandby(me)), isIdle(me), me.fenced or omitted == 33, not(me.begun), not(me.releasing),
       hasLease(me, clock(proc)),
       candidate' = candidate.set(proc, { ...me, begun: true }),
-      // A fence that was raised before a clone was made is the clone's as well: then both count as one.
+      // A fence raised before a clone belongs to both copies, which then count as one.
       begun' = begun.union(Set({ term: me.office.term, attempt: me.office.attempt,
         proc: if (me.office.attempt < me.clonedAt and fence.mark < me.clonedAt) me.origin else proc })),
       wire' = wire, notices' = notices, fresh' = fresh, settled' = settled, buried' = buried, gone' = gone, timeStays, tableStays
@@ -455,7 +455,7 @@ module tenure {
     }
   }
 
-  // To the challenger that an answer showed.
+  // Hands over to the challenger seen in a reply.
   action handOver(proc: str): bool = {
     val me = candidate.get(proc)
     val m = { ...NO_MESSAGE, kind: "handOver", from: proc, office: me.office, to: me.heir, known: me.known, mark: fresh }
@@ -465,7 +465,7 @@ module tenure {
     }
   }
 
-  // It may have several under way, and each may win.
+  // Several challenges can be in flight, and any of them can win.
   action challenge(proc: str): bool = {
     val me = candidate.get(proc)
     val asks = { id: me.name, attempt: fresh, rank: RANKS.get(me.origin) }
@@ -477,7 +477,7 @@ module tenure {
     }
   }
 
-  // On its way out it withdraws each challenge of its own, and finds out whether one has won.
+  // A leaving candidate withdraws each of its challenges, and learns whether one has won.
   action leave(proc: str): bool = {
     val me = candidate.get(proc)
     all {
@@ -495,7 +495,7 @@ module tenure {
   }
   def isUnderWay(attempt: int): bool = wire.exists(m => m.kind == "challenge" and m.to.attempt == attempt)
 
-  // The request's limit is reached: its outcome is unknown, and it may still land (section 5).
+  // The request times out. Its outcome is unknown, and it can still be applied.
   action giveUp(proc: str): bool = {
     val me = candidate.get(proc)
     val silent = { ...me, request: NO_MESSAGE, at: NEVER, isAnswered: false, answer: NO_ANSWER }
@@ -518,9 +518,9 @@ module tenure {
   }
 
   // ------------------------------------------------------------------------------------------------------------------
-  // The network: a message lands now or later, and perhaps again; the answer comes at once, later, or never.
+  // The network: a message is delivered now or later, and perhaps again. Its reply is immediate, late or lost.
 
-  // What a landing does to the table, and to the process that waits for its answer: `reply` is heard, later, or lost.
+  // A delivery's effect on the table and on the waiting process.
   action landing(m: Message, waiting: str -> Candidate, mailed: Set[Notice], reply: str): bool = {
     val isRaise = m.kind == "raise"
     val applied = if (isRaise) raises(fence, m.office) else applies(record, m)
@@ -546,7 +546,7 @@ module tenure {
     }
   }
 
-  // What a departing candidate knows to be settled: unless that challenge is still under way.
+  // The challenges that a leaving candidate knows to be settled, excluding any still in flight.
   def withdrawn(m: Message, a: Answer): Set[int] =
     if (m.kind == "withdraw" and fateOf(m, a) == "landed" and not(isUnderWay(m.to.attempt))) gone.union(Set(m.to.attempt)) else gone
 
@@ -569,14 +569,14 @@ module tenure {
   }
 
   // ------------------------------------------------------------------------------------------------------------------
-  // Others: the operator, the proof of death, the watchdog, the user's fenced writes, and death itself.
+  // Other actors: the operator, the crash release, the watchdog, the user's fenced writes, and crashes.
 
   action post(m: Message): bool = all {
     wire' = wire.union(Set({ ...m, id: fresh })), fresh' = fresh + 1,
     candidate' = candidate, notices' = notices, timeStays, tableStays, ghostsStay
   }
 
-  // With proof only of a process that died; and the proof may come after a revoke without one.
+  // Proof of death exists only for a dead process, and can follow a revoke without proof.
   action revoke(dead: bool): bool = all {
     record.holder != "" or (record.reason == "revoked" and dead),
     not(dead) or buried.contains(record.attempt),
@@ -589,7 +589,7 @@ module tenure {
       to: { id: "operator", attempt: fresh, rank: RANKS.get("operator") } })
   }
 
-  // Section 8: the notice is void unless the record has its seal; early by the queue's own times, it is discarded.
+  // A timer is ignored unless the record has its key's hash, and discarded if the queue's timestamps show that it is early.
   action heed(n: Notice): bool = all {
     record.holder != "",
     record.mark == sealOf(n.key) or omitted == 27 or (omitted == 116 and record.mark == n.key),
@@ -597,14 +597,14 @@ module tenure {
     post({ ...NO_MESSAGE, kind: "expire", from: "watchdog", seen: versionOf(record) })
   }
 
-  // Somebody that can read the record, write to the queue, and wait for as long as need be.
+  // An attacker who can read the record, write to the queue, and wait.
   action forge = all {
     nondet known = Set(record.mark, record.attempt).oneOf()
     notices' = notices.union(Set({ key: known, mailed: real - 20 })),
     wire' = wire, candidate' = candidate, fresh' = fresh, timeStays, tableStays, ghostsStay
   }
 
-  // A candidate that watched a version for a whole lease may vacate it for all.
+  // A candidate that has watched a version for a whole lease may expire it.
   action expire(proc: str): bool = {
     val me = candidate.get(proc)
     all {
@@ -613,7 +613,7 @@ module tenure {
     }
   }
 
-  // A new process is a new candidate, under the old name. Nothing is proved dead of which a clone lives.
+  // A restarted process is a new candidate with the old id. There is no proof of death while a clone lives.
   action crash(proc: str): bool = {
     val me = candidate.get(proc)
     val mine = me.claims.map(c => c.attempt).union(Set(me.office.attempt))
@@ -624,7 +624,7 @@ module tenure {
     }
   }
 
-  // A process is copied, with its memory, its clock, and what it waits for; the answer comes to one of the two.
+  // A process is cloned with its memory, clock and request in flight. The reply reaches one of the two.
   action clone(of_: str): bool = {
     val me = { ...candidate.get(of_), clonedAt: fresh, proved: false }
     all {
@@ -634,7 +634,7 @@ module tenure {
     }
   }
 
-  // Section 7. Work that was paused between its check and its write goes on whenever it likes: no clock stops it.
+  // Work that was paused between its check and its write can resume at any time.
   action worksUnderCheck(of_: Begun): bool = {
     val passes = (fence.term == of_.term and fence.attempt == of_.attempt) or omitted == 9
     all {
@@ -657,7 +657,7 @@ module tenure {
     }
   }
 
-  // What leads to an office, and to keeping it.
+  // The steps that acquire and keep a lease.
   action strives(proc: str): bool = any {
     contend(proc), contend(proc), begin(proc), begin(proc), raise(proc), raise(proc), handOver(proc), handOver(proc), receive(proc),
     look(proc), renew(proc, false), renew(proc, true), challenge(proc)
@@ -667,7 +667,7 @@ module tenure {
   }
   action falters(proc: str): bool = any { giveUp(proc), forget(proc), expire(proc) }
 
-  // A request that is waited for lands, and its answer comes.
+  // An awaited request is delivered and answered.
   action answered = {
     val awaited = wire.filter(m => CANDIDATES.exists(proc => candidate.get(proc).request.id == m.id))
     all {
@@ -699,7 +699,7 @@ module tenure {
     forge
   }
 
-  // A challenge that was heard is granted, and the winner finds out: left to chance, that would hardly ever happen.
+  // A challenge is granted and the winner learns of it, which random steps would rarely reach.
   action favoured = {
     val those = started.filter(proc => {
       val me = candidate.get(proc)
@@ -712,7 +712,7 @@ module tenure {
     }
   }
 
-  // Said more than once is done more often. Most answers come at once: otherwise little would ever happen.
+  // An action listed several times is chosen more often. Most replies are immediate, or traces would make little progress.
   action step = {
     nondet proc = started.oneOf()
     any {
@@ -723,21 +723,21 @@ module tenure {
   }
 
   // ------------------------------------------------------------------------------------------------------------------
-  // What must hold (section 9).
+  // The invariants.
 
-  // At any instant at most one candidate may act. Two clones cannot know of each other before a renewal of theirs was
-  // answered: until then they are not counted.
+  // One leader. Two clones cannot know of each other until a renewal of theirs is answered, so until then
+  // they are not counted.
   val S1 = CANDIDATES.filter(proc => leads(proc) and not(isUnproved(candidate.get(proc)))).size() <= 1
 
-  // Of two clones, one at most renews the office that both had.
+  // At most one of two clones renews the term that they shared.
   val K1 = started.filter(proc => not(isStandby(candidate.get(proc))) and candidate.get(proc).proved)
     .forall(p => started.forall(q => p == q or not(candidate.get(q).proved) or candidate.get(p).office != candidate.get(q).office))
 
-  // And one at most begins the work of a term whose fence neither had raised; no process is found out that has no clone.
+  // At most one starts the work of a term whose fence neither had raised, and no process falsely detects a clone.
   val K2 = begun.forall(x => begun.forall(y => x.term == y.term implies x.proc == y.proc))
   val K3 = candidate.get("c").origin != "" or CANDIDATES.forall(proc => candidate.get(proc).name == candidate.get(proc).origin)
 
-  // A candidate that may act is the record's holder; or the holder of a revoked term whose lease may not be taken yet.
+  // The leader is the record's holder, or held a revoked term whose lease cannot be taken yet.
   val S2 = CANDIDATES.forall(proc => leads(proc) and not(isUnproved(candidate.get(proc))) implies or {
     isMine(record, candidate.get(proc).office),
     and {
@@ -746,10 +746,10 @@ module tenure {
     }
   })
 
-  // Terms never fall, and each belongs to one attempt for ever.
+  // Terms never decrease, and each belongs to one owner token forever.
   val S3 = record.term >= was.term and (record.term > 0 implies belongs.get(record.term) == record.attempt)
 
-  // The record stays, no version returns; and a challenge gives way to a stronger one, an operator's, or its own withdraw.
+  // The record persists and no version recurs. Only a stronger challenge, an operator or its own withdrawal removes a challenge.
   val S4 = and {
     was.term > 0 implies record.term > 0,
     not(isOlder(record, was)),
@@ -769,20 +769,20 @@ module tenure {
   // No stamp is overwritten by a lower one.
   val S6 = last.did == "stamp" and last.answer.applied implies last.message.beat <= stamped.term
 
-  // Every write of the office that applied raises the version.
+  // Every applied write of the lease increases the version.
   val S7 = (last.did == "write" and last.answer.applied and not(Set("raise", "challenge", "withdraw").contains(last.message.kind))) implies isOlder(was, record)
 
-  // A term that was given back is never led again; and where its end was seen, none of its writes succeeds.
+  // A released term is never led again, and none of its writes succeeds once the release was acknowledged.
   val S10 = and {
     settled.forall(s => leads(s.proc) implies candidate.get(s.proc).office.term != s.term),
     not(last.afterEnd and last.answer.applied and Set("renew", "resign", "handOver").contains(last.message.kind))
   }
 
-  // A notice never ends a lease that its holder may still count on.
+  // An expiry timer never ends a lease that its holder can still rely on.
   val S11 = (last.did == "write" and last.message.kind == "expire" and last.answer.applied) implies
     CANDIDATES.forall(proc => not(leads(proc) and candidate.get(proc).office.term == was.term))
 
-  // A candidate that has left holds nothing by a challenge that it withdrew; and no standby takes what it has won for another's.
+  // A candidate that has left never leads through a withdrawn challenge, and no standby mistakes its own win for another's.
   val W1 = record.holder != "" implies not(gone.contains(record.attempt))
   val W2 = CANDIDATES.forall(proc => {
     val me = candidate.get(proc)
@@ -795,7 +795,7 @@ module tenure {
   val safe = and { S1, S2, S3, S4, S5, S6, S7, S10, S11, K1, K2, K3, W1, W2, V1 }
 
   // ------------------------------------------------------------------------------------------------------------------
-  // Witnesses: what must be reachable, or the invariants say nothing.
+  // Witnesses: states that must be reachable, or the invariants would hold vacuously.
 
   val sawWork = CANDIDATES.exists(proc => leads(proc))
   val sawTakeover = last.message.kind == "acquire" and last.answer.applied and last.message.seen.holder != ""
