@@ -8,13 +8,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startEngine } from '../lib/local/engine/engine.js';
+import { FOR_CI, FOR_NIGHT, VARIANTS } from './mutants.js';
 import { CORES, coreSeconds, sideBySide } from './programs.js';
 import { randomTraces, typeCheck, variants } from './quint.js';
 import { replay } from './replay.js';
 import { grouped, type Result, tableOf } from './result.js';
 import { exhaust, killVariants, missingPrograms } from './spin.js';
 import { makeTraces } from './traces.js';
-import { FOR_CI, FOR_NIGHT, VARIANTS } from './variants.js';
 
 const PARTS = ['quint', 'replay', 'spin'] as const;
 type Part = (typeof PARTS)[number];

@@ -6,9 +6,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { VARIANTS } from './mutants.js';
 import { type Ran, run, sideBySide } from './programs.js';
 import { grouped, type Result } from './result.js';
-import { VARIANTS } from './variants.js';
 
 export const MODEL = fileURLToPath(new URL('tenure.qnt', import.meta.url));
 const INVARIANTS = ['S1', 'S2', 'S3', 'S4', 'S5', 'S6', 'S7', 'S10', 'S11'];

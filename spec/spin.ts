@@ -5,9 +5,9 @@
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { type Bounds, type Configuration, type Model, VARIANTS } from './mutants.js';
 import { run, sideBySide } from './programs.js';
 import { grouped, type Result } from './result.js';
-import { type Bounds, type Configuration, type Model, VARIANTS } from './variants.js';
 
 const COMPILE = ['-w', '-DSAFETY', '-DHC4', '-DNOFAIR', '-DNOREDUCE', '-DNOBOUNDCHECK'];
 /** Every mutant must be caught within this much CPU time. */

@@ -9,15 +9,15 @@ import { cell, deployCell } from './scenarios/cell.js';
 import { chain } from './scenarios/chain.js';
 import { cluster, deployCluster } from './scenarios/cluster.js';
 import { crash, tickRecovers } from './scenarios/crash.js';
-import { duty } from './scenarios/duty.js';
+import { proofOfDeath } from './scenarios/crash-release.js';
 import { firstByCall, firstByTick, strangersAreRefused } from './scenarios/first-leader.js';
 import { handOver } from './scenarios/hand-over.js';
 import { type DeployedApi, deployLeaseApi, leaseApi } from './scenarios/lease-api.js';
 import { poison } from './scenarios/poison.js';
-import { proofOfDeath } from './scenarios/proof-of-death.js';
 import { relay } from './scenarios/relay.js';
-import { rollCall } from './scenarios/roll-call.js';
+import { duty } from './scenarios/scheduled.js';
 import { deploySharedTable, sharedTable } from './scenarios/shared-table.js';
+import { rollCall } from './scenarios/standby-counter.js';
 import { destroy, noChange, update } from './scenarios/update.js';
 import type { Deployed, World } from './world.js';
 

@@ -19,9 +19,9 @@ import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { until } from '../../support/until.js';
 import { CellClient, judgeWrites, type Shared, WATCHED } from './cell-client.js';
 import { type Fake, sweep } from './clocks.js';
+import { strike } from './inject-faults.js';
 import { Network } from './network.js';
-import { PokeNetwork } from './poke-network.js';
-import { strike } from './strike.js';
+import { PokeNetwork } from './notification-network.js';
 import { judgeWatches } from './watch-checker.js';
 import type { WorkOptions } from './workforce.js';
 

@@ -14,8 +14,8 @@ import { SupervisedProcess } from '../../../lib/local/process/supervised-process
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import type { WorkerReport, WorkerTask } from '../../integration/workforce/worker-program.js';
 import { type Clocks, type Fake, sweep } from './clocks.js';
+import { strike } from './inject-faults.js';
 import { Network } from './network.js';
-import { strike } from './strike.js';
 
 const CLUSTER = 'nemesis';
 /** Each of these submitters sends a batch, waits for its results, and repeats. */
