@@ -1,15 +1,15 @@
-/** A candidate's id: checked, drawn where none is given, and drawn anew for a process that turns out to be a clone. */
+/** Candidate ids: validation, the default id, and the new id of a clone. */
 import { hostname } from 'node:os';
 import { show, TenureError } from '../base/errors.js';
 import { isPlain, PLAINLY } from '../base/plain-text.js';
 import { type Chance, kernelBytes } from '../base/random.js';
 import { MAX_ID_BYTES } from '../lease/record.js';
 
-/** Checks the id of a candidate that is to be written down; `option` is what the message calls it. */
+/** Validates an id that will be stored. `option` names it in the error message. */
 export function checkId(option: string, id: unknown): string {
   const isShort = typeof id === 'string' && id !== '' && Buffer.byteLength(id) <= MAX_ID_BYTES;
   if (isShort && isPlain(id)) return id;
-  const expected = isShort ? `text ${PLAINLY}` : `a text of 1 to ${MAX_ID_BYTES} bytes`;
+  const expected = isShort ? `text ${PLAINLY}` : `a string of 1 to ${MAX_ID_BYTES} bytes`;
   throw new TenureError('BadOption', `\`${option}\` must be ${expected}, but is ${show(id)}.`, {
     details: { expected, found: id },
   });
@@ -20,11 +20,11 @@ export function ownId(): string {
   return `${hostname().slice(0, 64)}-${process.pid}-${kernelBytes(4).toString('hex')}`;
 }
 
-/** Separates an id from what was added to it when its process turned out to be a clone. */
+/** Separates an id from the suffix that a clone adds. */
 const CLONE_MARK = '~';
 const CLONE_SUFFIX_CHARS = 8;
 
-/** Another id for a process whose id belongs to the one that it was copied from: the same, with a suffix of its own. */
+/** A new id for a clone: the original's id with a random suffix. */
 export function freshId(id: string, chance: Chance): string {
   const suffix = CLONE_MARK + chance.attempt().slice(0, CLONE_SUFFIX_CHARS);
   let stem = id.replace(/~[\w-]{1,8}$/, '');

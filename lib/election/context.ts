@@ -1,4 +1,4 @@
-/** What every part of one election is given: its options, checked, and its effects on the world. */
+/** The state that all parts of one election share: validated options and injected dependencies. */
 
 import { type Clock, realClock } from '../base/clock.js';
 import { Limiter } from '../base/limiter.js';
@@ -18,25 +18,25 @@ import { sqsPost } from './timers/sqs-queue.js';
 import { View } from './view.js';
 import { type Datagrams, type Listener, UdpDatagrams } from './wake/datagrams.js';
 
-/** The effects on the world, for simulations and tests that bring a store or a clock of their own. */
+/** The election's dependencies. Simulations and tests can replace them. */
 export interface Effects {
   /** Reads and writes the record and the fence. Default: the table. */
   readonly store: LeaseStore;
-  /** The local clocks and timers. Default: this machine's. */
+  /** The local clocks and timers. Default: the system's. */
   readonly clock: Clock;
-  /** Randomness: jitter, and the ids of attempts and writes. Default: the kernel's. */
+  /** The random source for jitter, owner tokens and write nonces. Default: the kernel's. */
   readonly chance: Chance;
-  /** Takes the death notices to their queue. Default: made from `noticeQueueUrl`. */
+  /** Sends expiry timers to their queue. Default: SQS, if `noticeQueueUrl` is set. */
   readonly post: ExpiryTimerSender;
-  /** Vacates the office when this process has died. Default: a process beside it, with the option `guardian`. */
+  /** Releases the lease if this process dies. Default: a child process, if the option `guardian` is set. */
   readonly guardian: Guardian;
-  /** Hints between candidates. Default: UDP. */
+  /** Carries wake-up hints between candidates. Default: UDP. */
   readonly datagrams: Datagrams;
-  /** Where the candidates that stand are listed. Default: the same table. */
+  /** Stores the list of candidates. Default: the same table. */
   readonly roster: RosterStore;
 }
 
-/** Any of them; undefined stands for the default. */
+/** A subset of {@link Effects}. Missing and undefined members get their defaults. */
 export type GivenEffects = { readonly [E in keyof Effects]?: Effects[E] | undefined };
 
 /** A store written for release 8c5b21f lacks two writes. Without `withdraw`, a challenge stays in the record. */
@@ -49,9 +49,9 @@ export type AcceptedEffects = Omit<GivenEffects, 'store'> & { readonly store?: A
 export interface Context
   extends Omit<ResolvedOptions, 'name' | 'id' | 'client' | 'sharedConnections' | 'noticeQueueUrl' | 'guardian'> {
   readonly election: string;
-  /** The candidate's id. Drawn anew when this process turns out to be a clone. */
+  /** The candidate's id. It changes if this process turns out to be a clone. */
   id: string;
-  /** Where the record is. */
+  /** The keys of the record and the fence. */
   readonly place: Place;
   readonly store: AcceptedStore;
   readonly rosterStore: RosterStore | undefined;
@@ -63,25 +63,25 @@ export interface Context
   readonly notices: Notices;
   readonly guardian: Guardian | undefined;
   readonly datagrams: Datagrams;
-  /** The other candidates that listen for hints, in the line of succession, as the roster has shown them. */
+  /** The other candidates that listen for wake-up datagrams, in order of succession, as last read from the roster. */
   readonly standbys: { listening: readonly Listener[]; allListen: boolean };
-  /** Given back when the election is closed. */
+  /** The shared client. It is released when the election closes. */
   readonly lent: Lent | undefined;
 }
 
-/** @throws TenureError `BadOption` or `RecordTooLarge`: what was expected, what came, what to do */
+/** @throws TenureError `BadOption` or `RecordTooLarge` */
 export function contextOf(options: ElectionOptions, effects: AcceptedEffects): Context {
   const resolved = resolveOptions(options);
   const { name, client, sharedConnections, noticeQueueUrl, timings, tableName, succession } = resolved;
   const { requestTimeoutMs, leaseMs } = timings;
-  // A store that is brought along needs no client.
+  // An injected store needs no client.
   const lent =
     effects.store === undefined
       ? lendClient({ tableName, requestTimeoutMs, client, asGiven: sharedConnections })
       : undefined;
   const rosterStore = effects.roster ?? (lent && new DynamoRosterStore(lent.client, tableName, name));
   if (succession !== undefined && rosterStore === undefined) {
-    throw bad('`effects.roster`', 'given beside `effects.store`, because `succession` is set', undefined);
+    throw bad('`effects.roster`', 'given together with `effects.store` when `succession` is set', undefined);
   }
   const place = electionPlace(name);
   const clock = effects.clock ?? realClock;

@@ -1,34 +1,34 @@
-/** What the methods of an election take and return. */
+/** The options and results of the methods of `Election`. */
 
 import { bad, warnOfUnknownKeys } from '../base/option-checks.js';
 import type { Challenger, LeaderStatus } from './leader-status.js';
 
-/** When to end; see each method. */
+/** The options of a method that runs until it is stopped. */
 export interface UntilOptions {
-  /** Ends it. Default: only `Election.close` does. */
+  /** Stops the call. Default: only `Election.close` does. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** How to stand for one term; see `Election.campaign`. */
+/** The options of `Election.campaign`. */
 export interface CampaignOptions extends UntilOptions {
   /**
-   * Go on where a failure is permanent (no such table, access denied, no Region, no credentials). Default `false`: such a
-   * failure rejects at once.
+   * Retry permanent failures too (missing table, access denied, no Region, no credentials). Default `false`: they
+   * reject at once.
    */
   readonly keepTrying?: boolean | undefined;
 }
 
-/** What came of a challenge. */
+/** The result of `Election.challenge`. */
 export interface Challenged {
-  /** The challenge stands in the record. */
+  /** Whether the challenge was written to the record. */
   readonly challenged: boolean;
-  /** The office as the answer showed it. */
+  /** The leader status in the reply. */
   readonly office: LeaderStatus;
-  /** Where it was refused: the challenge that stands in the record that refused it, if any. */
+  /** If the challenge was refused: the challenger that is already in the record, if any. */
   readonly standing: Challenger | undefined;
 }
 
-/** Checks the options of a method, and returns the signal among them. */
+/** Validates a method's options, and returns their signal. */
 export function checkSignal(what: string, options: UntilOptions, known?: readonly string[]): AbortSignal | undefined {
   if (known !== undefined) warnOfUnknownKeys(what, options, known);
   const { signal } = options;

@@ -1,4 +1,4 @@
-/** The face of Tenure: one election, as users call it. It checks what comes in; its parts do the work. */
+/** The public API of one election. It validates arguments, wires the parts together, and closes them. */
 import { TenureError } from '../base/errors.js';
 import { anySet, firstOf, Latch, type Once } from '../base/latch.js';
 import { bad, checkFlag, givenOf } from '../base/option-checks.js';
@@ -22,8 +22,8 @@ import type { Work } from './term/work.js';
 import { Waker } from './wake/waker.js';
 
 /**
- * One candidate in one election. Making it sends nothing; it observes when asked, and stands by {@link run}, {@link tryRun} or
- * {@link campaign}.
+ * One candidate in one election. The constructor sends no requests. Campaign with {@link run}, {@link tryRun} or
+ * {@link campaign}, or only watch with {@link leader} and {@link observe}.
  *
  * @example
  * await using election = new Election({ name: 'billing', tableName: 'tenure' });
@@ -45,8 +45,8 @@ export class Election implements AsyncDisposable {
 
   /**
    * @param options see {@link ElectionOptions}
-   * @param effects replaces the store, the clock or the source of chance; for simulations and tests
-   * @throws TenureError `BadOption` or `RecordTooLarge`: what was expected, what came, what to do
+   * @param effects replaces the store, the clock or the random source, for simulations and tests
+   * @throws TenureError `BadOption` or `RecordTooLarge`
    */
   constructor(options: ElectionOptions, effects: GivenEffects | AcceptedEffects = {}) {
     const context = contextOf(options, effects);
@@ -67,12 +67,12 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * An election from the environment: `TENURE_ELECTION`, `TENURE_TABLE` and the other variables that the construct's
-   * `connect()` sets on a function or a container. On Fargate the candidate's id names its task.
+   * Creates an election from `TENURE_ELECTION`, `TENURE_TABLE` and the other variables that the construct's `connect()`
+   * sets on a function or container. On Fargate, the candidate's id includes the task id.
    *
-   * @param overrides options that the environment does not have, or that are to be different
-   * @param env the variables. Default: those of the process
-   * @throws TenureError `BadOption` that names the variable
+   * @param overrides options that add to or replace those from the environment
+   * @param env the variables. Default: `process.env`
+   * @throws TenureError `BadOption`, naming the variable
    * @example const election = Election.fromEnvironment({ healthCheck: () => pool.isConnected() });
    */
   static fromEnvironment(overrides: Partial<ElectionOptions> = {}, env = process.env): Election {
@@ -80,33 +80,34 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * This candidate's id. It gets a suffix when this process turns out to be a clone: a copy of another process, restored
-   * from a snapshot. The id then belongs to the other one.
+   * This candidate's id. It gains a suffix if this process turns out to be a clone, restored from a snapshot of another
+   * process.
    */
   get id(): string {
     return this.#context.id;
   }
 
-  /** Where this candidate is in its life; `idle` while it does not stand. */
+  /** The candidate's current state; `idle` while it is not campaigning. */
   get state(): CandidateState {
     return this.#candidate.state;
   }
 
   /**
-   * Stands for office, and runs `work` once for every term that is won, until `signal` aborts or the election is closed.
-   * It survives lost terms: the candidate goes back to the end of the line. Work that returns resigns; work that throws
-   * resigns and emits `error`; a candidate that resigned leaves vacancies to others for one lease, doubling while that
-   * repeats, up to ten. Two works never run at a time.
+   * Campaigns until `signal` aborts or the election is closed, and runs `work` once for each term that is won. Runs of
+   * `work` never overlap. After losing a term, the candidate becomes a standby again.
    *
-   * The end is a timed close: the work has to stop just before the next heartbeat's place, where the office is vacated,
-   * because that is where standbys look. So nobody leads only for about a round trip.
+   * If `work` returns, the leader resigns. If it throws, the leader resigns and emits `error`. A candidate that has
+   * resigned lets others acquire first for one lease; repeated resignations double that, up to ten leases.
    *
-   * Whatever fails, it tries again. A failure that does not pass by itself (no such table, access denied) is an `error` event;
-   * without a listener it is a warning of the process, once.
+   * On shutdown, the leader stops its work and releases the lease when its next heartbeat is due. Standbys poll at that
+   * moment, so the gap is about one round trip.
    *
-   * @param work is given the {@link Leadership}; it must stop when `leadership.signal` aborts
-   * @param options.signal ends the candidacy, by a timed close. Default: only {@link close} does
-   * @throws TenureError `Busy` if a run or campaign is under way, `Closed`, `BadOption`
+   * Every failure is retried. A permanent failure (missing table, access denied) is emitted as `error`. If there is no
+   * listener, it causes one process warning.
+   *
+   * @param work receives the {@link Leadership}, and must stop when `leadership.signal` aborts
+   * @param options.signal ends the campaign. Default: only {@link close} does
+   * @throws TenureError `Busy` if this election is already campaigning or leading; `Closed`; `BadOption`
    * @example
    * await election.run((leadership) => work(leadership), { signal: stopping.signal });
    */
@@ -124,21 +125,23 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * Leads for one term, if nobody is seen to lead: for a program that is started now and then (a function, a scheduled job)
-   * and would rather not run than wait. One read, and it ends at once if the lease looks fresh. It takes a vacancy; and
-   * where the leader looks silent, it watches until it has seen a whole lease run out, or until the leader shows life. Work
-   * that returns or throws gives the office back, as in {@link run}. It stands for two leases and two heartbeats at
-   * most without leading; after a resignation it may wait a lease before that.
+   * Leads for one term unless another candidate is leading. Use it in functions and scheduled jobs that should exit
+   * rather than wait.
    *
-   * @param work is given the {@link Leadership}; it must stop when `leadership.signal` aborts
+   * It reads the record once, and returns if the lease looks fresh. If there is no leader, it acquires the lease. If
+   * the leader looks unresponsive, it watches until a full lease has elapsed or a heartbeat appears. The campaign lasts
+   * at most two leases and two heartbeats, after a wait of up to one lease if the last leader resigned. The lease is
+   * released when `work` returns or throws, as in {@link run}.
+   *
+   * @param work receives the {@link Leadership}, and must stop when `leadership.signal` aborts
    * @param options see {@link TryOptions}
-   * @returns `{ led: true, term, reason }` when the term is over, or `{ led: false, why, office }`, with the last failure as
-   *   `cause` where requests have failed until the end
-   * @throws TenureError `Busy`, `Closed`, `BadOption`, `RequestFailed` if the table cannot be read, with its `cause`; a
-   *   permanent failure such as `TableMissing` or `AccessDenied`
+   * @returns `{ led: true, term, reason }` when the term is over; otherwise `{ led: false, why, office }`, with `cause`
+   * if requests were still failing at the end
+   * @throws TenureError `Busy`, `Closed` or `BadOption`; `RequestFailed` if the table cannot be read; a permanent
+   * failure such as `TableMissing` or `AccessDenied`
    * @example
-   * const tried = await election.tryRun((leadership) => sendInvoices(leadership), { successor: election.id });
-   * if (!tried.led) console.log(tried.why); // 'worker-2 leads term 41'
+   * const result = await election.tryRun((leadership) => sendInvoices(leadership), { successor: election.id });
+   * if (!result.led) console.log(result.why); // 'worker-2 leads term 41'
    */
   async tryRun(work: Work, options: TryOptions = {}): Promise<TryResult> {
     if (typeof work !== 'function') throw bad('The work of tryRun()', 'a function that is given the leadership', work);
@@ -146,7 +149,7 @@ export class Election implements AsyncDisposable {
     const signal = checkSignal('tryRun()', options);
     const { stop, finish } = this.#startCampaign(signal);
     const tried = await this.#candidate.tryRun(work, stop, trying).finally(finish);
-    await this.#context.notices.settled(); // a function that has returned is frozen
+    await this.#context.notices.settled(); // Lambda freezes the process once the handler returns
     if ('why' in tried) {
       const { why, cause } = tried;
       return { led: false, why, office: this.#office(this.#context.view.latest), ...(cause && { cause }) };
@@ -155,13 +158,13 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * Stands for office until it is won, and leaves the leading to the caller, which resigns (or disposes) it when it is done.
+   * Waits until this candidate is elected, and returns the leadership. The caller must resign or dispose of it.
    *
-   * @param options.signal ends the waiting, not the leadership: then this rejects with the signal's reason; or, where requests
-   *   have failed, with the last failure and the signal's reason in `details.reason`
+   * @param options.signal ends the wait, not the leadership. The call then rejects with the signal's reason or, if
+   * requests were failing, with the last failure and the signal's reason in `details.reason`
    * @param options.keepTrying see {@link CampaignOptions}
-   * @throws TenureError `Busy` if a run or campaign, or a leadership by campaign, is under way, `Closed`, `BadOption`; a
-   *   permanent failure such as `TableMissing` or `AccessDenied`
+   * @throws TenureError `Busy` if this election is already campaigning or leading; `Closed`; `BadOption`; a permanent
+   * failure such as `TableMissing` or `AccessDenied`
    * @example
    * await using leadership = await election.campaign({ signal: AbortSignal.timeout(60_000) });
    */
@@ -192,7 +195,7 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * The leader, since when it leads, its term and value; or the vacancy and its reason. One strongly consistent read.
+   * Returns the current leader with its term and value, or why there is none. Costs one strongly consistent read.
    * @throws TenureError `MalformedRecord`, `NewerFormat`, `TableMissing`, `RequestFailed`
    * @example
    * const { holder, term, value } = await election.leader();
@@ -202,8 +205,8 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * The candidates that stand: the leader, then the line of succession, then those that seem to be gone. Candidates with
-   * `succession` are listed, and no others. Two strongly consistent reads.
+   * Lists the candidates: the leader, then the standbys in order of succession, then those that appear to be gone. Only
+   * candidates with `succession` or `wake` are listed. Costs two strongly consistent reads.
    * @throws TenureError as {@link leader}
    * @example for (const { id, leads, present } of await election.roster()) console.log(id, leads, present);
    */
@@ -212,28 +215,28 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * Changes of office as they are seen, beginning with the present one: the latest state, in order, none older than the
-   * last. Quick changes may coalesce; a gap in `term` shows it. A read that fails is an `error` event, and is tried
-   * again. Ends when `signal` aborts or the election is closed.
+   * Yields the current leader status, then each change, never going back to an older one. Rapid changes may be
+   * coalesced, which shows as a gap in `term`. A failed read emits `error` and is retried. Ends when `signal` aborts or
+   * the election is closed.
    *
-   * @param options.signal ends the observing. Default: only {@link close} does
+   * @param options.signal ends the iteration. Default: only {@link close} does
    * @throws TenureError `BadOption`
    * @example
-   * for await (const office of election.observe({ signal })) console.log(office.term, office.holder ?? 'vacant');
+   * for await (const status of election.observe({ signal })) console.log(status.term, status.holder ?? 'no leader');
    */
   observe(options: UntilOptions = {}): AsyncGenerator<LeaderStatus, void, undefined> {
     return this.#observer.observe(checkSignal('observe()', options, ['signal']));
   }
 
   /**
-   * Asks the leader, as an operator, to hand the office over; every leader yields to that. A candidate that stands gets it;
-   * otherwise the leader vacates, and leaves the office to others for one lease. A later challenge of an operator replaces
-   * an earlier one.
+   * Asks the leader to step down, with an operator's rank, to which every leader yields. If this candidate is
+   * campaigning, the lease is handed over to it. Otherwise the leader releases the lease and lets others acquire first
+   * for one lease. A later operator's challenge replaces an earlier one.
    *
-   * @param options.why for people, at most 64 bytes; default `operator`
-   * @param options.to the id of the candidate that is to follow; see {@link ChallengeOptions}
-   * @returns `challenged: false` if there is no leader, or the office changed hands meanwhile; see {@link Challenged}
-   * @throws TenureError `BadOption` if this very candidate leads, or `to` does; `RecordTooLarge`, or as {@link leader}
+   * @param options.why a note for people, at most 64 bytes. Default `operator`
+   * @param options.to the id of the intended successor; see {@link ChallengeOptions}
+   * @returns `challenged: false` if there is no leader, or the leader changed meanwhile; see {@link Challenged}
+   * @throws TenureError `BadOption` if this candidate or `to` is the leader; `RecordTooLarge`; or as {@link leader}
    * @example
    * await election.challenge({ to: 'worker-2', why: 'worker-1 is drained' });
    */
@@ -246,7 +249,7 @@ export class Election implements AsyncDisposable {
       );
     }
     const { applied, record } = await challenge(this.#context, to, (seen) =>
-      this.#leads // it has won during the read
+      this.#leads // this candidate won during the read
         ? Promise.resolve({ applied: false, record: seen })
         : this.#candidate.challenge(seen, OPERATOR_RANK, why, to),
     );
@@ -255,31 +258,31 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * Removes a leader from office, as an operator or with proof of death. Without the proof, nobody takes the office until
-   * the lease that the holder may still believe in has run out. With `dead: true` it is free at once: say so only of a
-   * process that can never run again. A proof that comes after the revoke is added to the vacancy.
+   * Removes a leader by force. The old leader may still be working, so standbys wait out its lease before they acquire.
+   * With `dead: true` they acquire at once: pass it only if the process can never run again. `dead: true` can also be
+   * added by a second call.
    *
-   * @returns `revoked: false` if that term and holder are not in office (any more)
+   * @returns `revoked: false` if that holder does not hold that term
    * @throws TenureError `BadOption`, or as {@link leader}
    * @example
-   * await election.revoke({ term: 41, holder: 'worker-1' }); // 41: that term, and no later one
+   * await election.revoke({ term: 41, holder: 'worker-1' }); // never affects a later term
    */
   async revoke(office: Revocation): Promise<{ revoked: boolean; office: LeaderStatus }> {
     const { revoked, record } = await revoke(this.#context, office);
     return { revoked, office: this.#office(record) };
   }
 
-  /** For a vacancy that is known by other means (an event, a message): look now instead of at the next heartbeat's place. */
+  /** Polls now instead of at the next heartbeat. Call it when an event or a message says that the lease is free. */
   wake(): void {
     this.#wake();
   }
 
   /**
-   * Listens to what happens; see {@link ElectionEvents}. A listener can stop nothing: if it throws, or its promise
-   * rejects, an `error` event tells. An `error` without a listener is dropped. An unknown event name causes a process warning.
+   * Adds a listener; see {@link ElectionEvents}. A listener that throws or rejects causes an `error` event and does not
+   * affect the election. An `error` without a listener is dropped. An unknown event name causes a process warning.
    *
-   * @returns the way to take the listener off again
-   * @throws TenureError `BadOption` if the listener is no function
+   * @returns a function that removes the listener
+   * @throws TenureError `BadOption` if the listener is not a function
    * @example
    * const off = election.on('lost', ({ term, reason }) => console.log(term, reason));
    */
@@ -288,16 +291,16 @@ export class Election implements AsyncDisposable {
     return this.#context.emitter.on(event, listener);
   }
 
-  /** Takes a listener off that {@link on} put on; nothing happens if it is not there. */
+  /** Removes a listener that {@link on} added. Does nothing if it is not registered. */
   off<N extends EventName>(event: N, listener: Listener<N>): void {
     this.#context.emitter.off(event, listener);
   }
 
   /**
-   * For the hook of a platform that restores running processes from a snapshot (AWS Lambda MicroVMs call it the run hook):
-   * call it before anything else goes on. What this process held or claimed before belongs to the process that it is a copy
-   * of: a leadership ends at once (`lost`, reason `cloned`; nothing is written), claims are forgotten, and the candidate goes
-   * on under a new id. Without the hook, the second of two copies finds out at its next heartbeat.
+   * Tells the election that this process was restored from a snapshot. Call it first in the platform's restore hook
+   * (the run hook of AWS Lambda MicroVMs). Any leadership ends at once without a write (`lost`, with the reason
+   * `cloned`), pending claims are dropped, and the candidate continues under a new id. Without this call, the second of
+   * two clones finds out at its next heartbeat.
    *
    * @example
    * const afterRestore = () => election.resumed(); // call it from the platform's hook
@@ -309,9 +312,9 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * Ends the candidacy: a timed close if it leads (see {@link run}), resolved when the office is given back or its lease
-   * has run out. A leadership by {@link campaign} is given back when its owner resigns it, because only the owner knows
-   * that the work has ended. Idempotent; never throws.
+   * Stops campaigning. A leader shuts down as described for {@link run}, and the promise resolves when the lease is
+   * released or has expired. A leadership from {@link campaign} is released only when its owner resigns, because only
+   * the owner knows that the work has stopped. Idempotent; never throws.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close();
@@ -347,7 +350,7 @@ export class Election implements AsyncDisposable {
     return { stop, finish };
   }
 
-  /** @param named the version that a datagram has named, if one did */
+  /** @param named the version from a wake-up datagram, if there was one */
   #wake(named?: Version): void {
     this.#candidate.wake(named);
     this.#observer.wake();
@@ -357,14 +360,14 @@ export class Election implements AsyncDisposable {
     this.#closed.set();
     await this.#candidate.close();
     await (this.#campaignEnded && anySet(this.#campaignEnded));
-    await this.#candidate.close(); // a leadership that began while its campaign was being stopped
+    await this.#candidate.close(); // a leadership may have started while the campaign was stopping
     this.#candidate.idle('closed');
     await this.#roster?.left();
     this.#context.guardian?.close();
     this.#context.lent?.release();
   }
 
-  /** A candidate that stands reads the record anyway: the observer need not. */
+  /** Whether the candidate already sees the record, so that the observer need not poll. */
   #isInformed(): boolean {
     return ['standby', 'contending', 'leading'].includes(this.#candidate.state);
   }
@@ -375,26 +378,26 @@ export class Election implements AsyncDisposable {
 }
 
 /**
- * The cause is on the error that ends a wait.
- * @param ended why the wait has ended: the signal's reason, or that the election was closed
- * @param failure the last failure of a request, if there was one
+ * The error for a campaign that ended without a win.
+ * @param ended the signal's reason, or the error for a closed election
+ * @param failure the last failed request, if any
  */
 function notElected(election: string, ended: unknown, failure: TenureError | undefined): unknown {
   if (failure === undefined) return ended;
   const how = ended instanceof Error ? `${ended.name}: ${ended.message}` : String(ended);
   return new TenureError(
     failure.code,
-    `campaign() of election "${election}" has ended before the office was won (${how}). The last failure: ${failure.message}`,
+    `campaign() of election "${election}" ended before the lease was acquired (${how}). The last failure: ${failure.message}`,
     { cause: failure, details: { ...failure.details, reason: ended } },
   );
 }
 
 const closedError = (election: string, id: string): TenureError =>
-  new TenureError('Closed', `Election "${election}" of candidate ${id} is closed: make a new Election.`);
+  new TenureError('Closed', `Election "${election}" of candidate ${id} is closed: create a new Election.`);
 
 const busyError = (election: string, id: string): TenureError =>
   new TenureError(
     'Busy',
-    `Candidate ${id} stands for election "${election}" already: one run() or campaign() at a time. Wait for it, ` +
-      'resign its leadership, or make another Election with an id of its own.',
+    `Candidate ${id} is already campaigning in election "${election}": one run() or campaign() at a time. Wait for it, ` +
+      'resign its leadership, or create another Election with a different id.',
   );

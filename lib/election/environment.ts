@@ -1,4 +1,4 @@
-/** An election's options from environment variables: the other end of what the constructs' `connect()` sets. */
+/** Reads an election's options from the environment variables that the constructs' `connect()` sets. */
 
 import { show, TenureError } from '../base/errors.js';
 import { kernelBytes } from '../base/random.js';
@@ -10,8 +10,8 @@ type Environment = Readonly<Record<string, string | undefined>>;
 type Variable = keyof typeof ENVIRONMENT;
 
 /**
- * Reads `TENURE_ELECTION`, `TENURE_TABLE` and what else there is of `TENURE_...`.
- * @throws TenureError `BadOption` that names the variable, what was expected, and what came
+ * Reads `TENURE_ELECTION`, `TENURE_TABLE` and the optional `TENURE_...` variables.
+ * @throws TenureError `BadOption`, naming the variable
  */
 export function optionsFromEnvironment(env: Environment): ElectionOptions {
   const { text, number, required } = variablesOf(env);
@@ -43,7 +43,7 @@ export function optionsFromEnvironment(env: Environment): ElectionOptions {
   return options;
 }
 
-/** Reads single variables; an empty one counts as not set. Each throws TenureError `BadOption`. */
+/** Readers for single variables. An empty variable counts as unset, and an invalid one throws `BadOption`. */
 export function variablesOf(env: Environment) {
   const text = (variable: Variable) => env[ENVIRONMENT[variable]] || undefined;
   const number = (variable: Variable) => {
@@ -60,12 +60,12 @@ export function variablesOf(env: Environment) {
   return { text, number, required };
 }
 
-/** What a Fargate task's metadata address tells of it: `http://169.254.170.2/v4/<task id>-<container>`. */
+/** Finds the task id in a Fargate metadata URL: `http://169.254.170.2/v4/<task id>-<container>`. */
 const FARGATE_TASK = /\/v4\/([0-9a-f]{32})-\d+/;
-/** The beginning of an id that names the ECS task in which a candidate or a member runs: what proof of death goes by. */
+/** The prefix of a candidate or member id that contains an ECS task id. Release on crash matches ids by it. */
 export const TASK_PREFIX = 'task-';
 
-/** On Fargate, an id that names the task; a process that is restarted within it has another one. */
+/** On Fargate, an id that contains the task id. A random suffix tells restarts within the task apart. */
 export function fargateId(env: Environment): string | undefined {
   const task = FARGATE_TASK.exec(env.ECS_CONTAINER_METADATA_URI_V4 ?? '')?.[1];
   return task === undefined ? undefined : `${TASK_PREFIX}${task}-${kernelBytes(4).toString('hex')}`;

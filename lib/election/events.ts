@@ -1,6 +1,6 @@
 /**
- * What happened, as typed events. Sinks (a log, metrics, a console) subscribe here. A listener can stop nothing:
- * one that throws, or whose promise rejects, becomes an `error` event, and an `error` without a listener is dropped.
+ * The election's typed events. Logs, metrics and the console subscribe here. A listener that throws or rejects causes
+ * an `error` event and does not affect the election.
  */
 import { show, TenureError } from '../base/errors.js';
 import { warnOnce } from '../base/warnings.js';
@@ -8,12 +8,18 @@ import type { LostReason } from '../lease/outcome.js';
 import type { Challenger, LeaderStatus } from './leader-status.js';
 
 /**
- * Where a candidate is in its life. `idle`: neither run nor campaign is under way. `standby`: it
- * watches the lease. `contending`: it tries to acquire. `leading`: its work runs. `stepping down`: its work has to stop.
+ * The state of a candidate.
+ *
+ * - `idle`: not campaigning.
+ * - `standby`: watching the lease.
+ * - `contending`: trying to acquire it.
+ * - `leading`: running the work.
+ * - `stepping down`: waiting for the work to stop.
+ * - `closed`: closed for good.
  */
 export type CandidateState = 'idle' | 'standby' | 'contending' | 'leading' | 'stepping down' | 'closed';
 
-/** The requests that an election sends: its writes and its reads. */
+/** The reads and writes that an election sends. */
 export type Operation =
   | 'read'
   | 'readFence'
@@ -30,43 +36,48 @@ export type Operation =
   | 'roster'
   | 'readRoster';
 
-/** Every event, by name. Terms and beats are numbers; durations end in `Ms`, wall-clock times in `At` (epoch ms). */
+/** The payload of each event. Durations end in `Ms`. Wall-clock times end in `At` and are in epoch ms. */
 export interface ElectionEvents {
   /** The candidate's state changed. */
   state: { state: CandidateState; was: CandidateState };
-  /** This candidate (`id`) leads `term`: the fence is raised, the work begins. Alternates with `lost`. */
+  /** This candidate (`id`) leads `term`: the fence is raised and the work starts. Alternates with `lost`. */
   elected: { term: number; id: string };
-  /** This candidate's leadership of `term` is over, and why. Emitted at the deadline at the latest. */
+  /** This candidate no longer leads `term`. Emitted no later than the end of the lease. */
   lost: { term: number; id: string; reason: LostReason };
   /**
-   * A heartbeat of this leader landed: when it was sent (`sentAt`, epoch ms), how long its answer took (`latencyMs`), and
-   * what was left of the lease when it was sent (`leftMs`). A `leftMs` near 0 says that leaders are nearly lost.
+   * This leader renewed its lease. `latencyMs` is the round trip, and `leftMs` is the time that was left on the lease
+   * at `sentAt`. A `leftMs` near 0 means that the leader nearly lost its term.
    */
   heartbeat: { term: number; beat: number; sentAt: number; latencyMs: number; leftMs: number };
-  /** The office changed, as this process sees it: never older than the event before. */
+  /** The leader status changed. It is never older than that of the previous event. */
   office: LeaderStatus;
-  /** Somebody asks this leader to hand over, and whether it does (`yields`). */
+  /** This leader was asked to hand over. `yields` says whether it will. */
   challenged: { term: number; challenger: Challenger; yields: boolean };
-  /** A fenced write of this candidate's was refused (`fence.refused(error)` found so): `laterTerm` had begun its work. */
+  /** `fence.refused(error)` found that a write of this candidate was rejected because `laterTerm` had started. */
   fenced: { term: number; laterTerm: number };
-  /** A term's office was given back; `released: false` if its lease had to run out instead. */
+  /** This candidate finished releasing a term. `released` is false if the lease had to expire instead. */
   released: { term: number; released: boolean };
-  /** With `succession`: the ids of the candidates that stand, in the line of succession, and which came or went since. */
+  /**
+   * The roster changed: the candidates' ids in order of succession, and those that joined or left. Needs `succession`.
+   */
   roster: { line: readonly string[]; joined: readonly string[]; left: readonly string[] };
-  /** A try of a request to the table was answered, or was not (`unknown`), after `latencyMs`. What one pays for. */
+  /**
+   * One try of a request finished after `latencyMs`; the outcome is `unknown` if it failed or timed out. Count these to
+   * estimate cost.
+   */
   request: {
     operation: Operation;
     kind: 'read' | 'write';
     outcome: 'applied' | 'refused' | 'unknown';
     latencyMs: number;
   };
-  /** Something went wrong; its `code` says what. The election goes on. Without a listener it is dropped. */
+  /** A failure, identified by its `code`. The election continues. Without a listener, the event is dropped. */
   error: TenureError;
 }
 
 /** The name of an event. */
 export type EventName = keyof ElectionEvents;
-/** What is called with an event. What it returns is not used; a promise of it that rejects becomes an `error` event. */
+/** An event listener. Its return value is ignored, except that a rejected promise causes an `error` event. */
 export type Listener<N extends EventName> = (event: ElectionEvents[N]) => unknown;
 
 const KNOWN: Readonly<Record<EventName, true>> = {
@@ -83,12 +94,12 @@ const KNOWN: Readonly<Record<EventName, true>> = {
   error: true,
 };
 
-/** Calls listeners, in the order in which they came. */
+/** Calls listeners in the order in which they were added. */
 export class Emitter {
   #warned = false;
   readonly #listeners = new Map<EventName, Set<Listener<never>>>();
 
-  /** Returns the way to take the listener off again. */
+  /** Returns a function that removes the listener. */
   on<N extends EventName>(name: N, listener: Listener<N>): () => void {
     warnIfUnknown(name);
     const set = this.#listeners.get(name) ?? new Set();
@@ -114,7 +125,7 @@ export class Emitter {
     }
   }
 
-  /** Warns, once, of a failure that does not pass by itself and that nobody listens for. */
+  /** Emits one process warning for a permanent failure, if `error` has no listener. */
   warnUnheard(error: TenureError): void {
     if (this.#warned || (this.#listeners.get('error')?.size ?? 0) > 0) return;
     this.#warned = true;
@@ -122,7 +133,7 @@ export class Emitter {
   }
 
   #failed(name: EventName, cause: unknown): void {
-    if (name === 'error') return; // reported to itself, it would never end
+    if (name === 'error') return; // reporting it would recurse forever
     const message = cause instanceof Error ? cause.message : show(cause);
     this.emit(
       'error',
@@ -134,6 +145,6 @@ export class Emitter {
 function warnIfUnknown(name: string): void {
   if (Object.hasOwn(KNOWN, name)) return;
   warnOnce(
-    `There is no event ${show(name)}, so its listener is never called. There are: ${Object.keys(KNOWN).join(', ')}.`,
+    `There is no event ${show(name)}, so its listener is never called. The events are: ${Object.keys(KNOWN).join(', ')}.`,
   );
 }

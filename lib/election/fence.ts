@@ -1,6 +1,6 @@
 /**
- * Fenced writes (section 7): what keeps a leader harmless that was paused between its check and its write. Nothing
- * here looks at a clock. The shapes are those of the commands of `@aws-sdk/lib-dynamodb`.
+ * Fenced writes, which stop a leader that was paused between checking its lease and writing. They do not depend on
+ * clocks. Inputs have the shapes of the commands of `@aws-sdk/lib-dynamodb`.
  */
 
 import { show, TenureError } from '../base/errors.js';
@@ -8,20 +8,20 @@ import { bad, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
 import { warnOnce } from '../base/warnings.js';
 import { partitionKey } from '../lease/key.js';
 
-/** What a fence is bound to: one election's term, in one table. */
+/** The table, election and term that a fence is bound to. */
 export interface FenceScope {
   readonly tableName: string;
   readonly election: string;
   readonly term: number;
   readonly attempt: string;
   readonly multiRegion: boolean;
-  /** Called for each write that was found to be refused for a later term. */
+  /** Called when {@link Fence.refused} finds that a later term rejected a write. */
   readonly onRefused?: ((laterTerm: number) => void) | undefined;
 }
 
-/** An entry for the `TransactItems` of a `TransactWriteCommand`: what {@link Fence.check} returns. */
+/** The result of {@link Fence.check}: an entry for the `TransactItems` of a `TransactWriteCommand`. */
 export interface FenceCheck {
-  /** On the fence item, which only a new leader writes. */
+  /** A condition on the fence item, which only a new leader writes. */
   ConditionCheck: {
     TableName: string;
     Key: { pk: string; sk: string };
@@ -33,38 +33,38 @@ export interface FenceCheck {
 }
 
 /**
- * The input of a Put (`Item`), an Update (`Key`, `UpdateExpression`) or a Delete (`Key`), alone or in a transaction; other
- * parameters stay as they are. Values are plain, as the document client takes them.
+ * The input of a Put (`Item`), an Update (`Key`, `UpdateExpression`) or a Delete (`Key`), alone or in a transaction.
+ * Other parameters pass through unchanged. Values are plain JavaScript, as for the document client.
  */
 export interface StampableInput {
-  /** Of a Put: the whole item. The term is added to it. */
+  /** The item of a Put. The term is added to it. */
   Item?: Record<string, unknown> | undefined;
-  /** Of an Update or a Delete. */
+  /** The key of an Update or a Delete. */
   Key?: Record<string, unknown> | undefined;
-  /** Of an Update: the term's assignment is added to its `SET`. */
+  /** The expression of an Update. An assignment of the term is added to its `SET` clause. */
   UpdateExpression?: string | undefined;
-  /** Your own condition: both must hold. */
+  /** Your own condition. It must hold as well as the fence's. */
   ConditionExpression?: string | undefined;
-  /** The names of your expressions; a free placeholder is added. */
+  /** The names in your expressions. An unused placeholder is added. */
   ExpressionAttributeNames?: Record<string, string> | undefined;
-  /** The values of your expressions; a free placeholder is added. */
+  /** The values in your expressions. An unused placeholder is added. */
   ExpressionAttributeValues?: Record<string, unknown> | undefined;
-  /** Default: `ALL_OLD`. Without the present item, {@link Fence.refused} cannot tell why. */
+  /** Default `ALL_OLD`. {@link Fence.refused} needs the current item to tell why a write was rejected. */
   ReturnValuesOnConditionCheckFailure?: 'ALL_OLD' | 'NONE' | undefined;
 }
 
-/** How a write is stamped. */
+/** The options of {@link Fence.stamp}. */
 export interface StampOptions {
-  /** The attribute that keeps the term in the item. Default: `fence:<election>`. */
+  /** The attribute that stores the term in the item. Default `fence:<election>`. */
   readonly attribute?: string | undefined;
   /**
-   * The input is a DeleteCommand's, which has a `Key` and nothing to set. An UpdateCommand without `UpdateExpression` looks
-   * the same and would carry no stamp, so such an input causes a process warning if this option is left out.
+   * Set this for the input of a DeleteCommand. An UpdateCommand without `UpdateExpression` looks the same and would not
+   * store the term, so an input with only a `Key` causes a process warning unless this option is set.
    */
   readonly delete?: boolean | undefined;
 }
 
-/** The input with its condition: what {@link Fence.stamp} returns. */
+/** The result of {@link Fence.stamp}: the input with the fencing condition added. */
 export type Stamped<I> = I & {
   ConditionExpression: string;
   ExpressionAttributeNames: Record<string, string>;
@@ -74,20 +74,21 @@ export type Stamped<I> = I & {
 
 const LEGACY = ['Expected', 'AttributeUpdates', 'ConditionalOperator'];
 
-/** The fence of one term. `leadership.fence` is one; it goes on fencing after the leadership has ended. */
+/** The fence of one term, available as `leadership.fence`. It remains usable after the leadership has ended. */
 export class Fence {
-  /** The number to send to any other system that can compare: it refuses what is lower than the highest it has seen. */
+  /** The fencing token. Send it to other systems, which should reject tokens lower than the highest they have seen. */
   readonly term: number;
 
-  /** @internal Made by the election alone. */
+  /** @internal Only the election creates it. */
   constructor(private readonly scope: FenceScope) {
     this.term = scope.term;
   }
 
   /**
-   * A check for your own transaction in the same Region and account: the transaction commits only while no later
-   * leader has begun to work. All transactions of one election meet on one item: for throughput, {@link stamp}.
-   * A refusal comes as `TransactionCanceledException`, with the fence of the later leader in its reasons.
+   * Returns a condition check for your own transaction in the same Region and account. The transaction commits only if
+   * no later leader has started its work; otherwise it fails with `TransactionCanceledException`, with the later fence
+   * in its cancellation reasons. All such transactions of an election contend on one item, so use {@link stamp} for
+   * throughput.
    *
    * @throws TenureError `FenceUnsupported` on a multi-Region strongly consistent table, which has no transactions
    * @example
@@ -115,17 +116,17 @@ export class Fence {
   }
 
   /**
-   * Stamps one write with the term: it is refused (`ConditionalCheckFailedException`) on an item that a later
-   * leader has stamped. Half the price of {@link check}, and no shared item; an item is protected from the moment
-   * the new leader has touched it. A delete takes the stamp with it: delete under `check()`, or leave a tombstone. An input
-   * that this fence has stamped already is returned as it is.
+   * Adds the term to a write, which then fails with `ConditionalCheckFailedException` if a later leader has stamped the
+   * item. It costs half as much as {@link check} and uses no shared item, but it protects an item only after the new
+   * leader has written to it. Deleting an item also deletes its stamp, so delete under `check()` or leave a tombstone.
+   * Stamping an input again with the same fence returns it unchanged.
    *
-   * @param input the input of a PutCommand, UpdateCommand (with `UpdateExpression`) or DeleteCommand (with the option
-   *   `delete`); it is not changed
+   * @param input the input of a PutCommand, an UpdateCommand (with `UpdateExpression`) or a DeleteCommand (with the
+   * option `delete`); it is not modified
    * @param options see {@link StampOptions}
-   * @returns the input with `(yours) AND (attribute_not_exists(#f) OR #f <= :term)` as its condition, `#f = :term` set, and
-   *   the present item asked for where it is refused, so that {@link refused} can tell why
-   * @throws TenureError `BadOption` for what cannot be stamped
+   * @returns a copy of the input that has the condition `(yours) AND (attribute_not_exists(#f) OR #f <= :term)`, sets
+   * `#f = :term`, and requests the current item on failure for {@link refused}
+   * @throws TenureError `BadOption` if the input cannot be stamped
    * @example
    * await documents.send(new UpdateCommand(leadership.fence.stamp({
    *   TableName: 'accounts', Key: { id: 'a1' }, UpdateExpression: 'SET balance = :b', ExpressionAttributeValues: { ':b': 7 },
@@ -141,7 +142,7 @@ export class Fence {
       throw new TenureError(
         'BadOption',
         `This input carries the stamp of term ${earlier.term} in ${show(attribute)} already, and cannot carry that of term ` +
-          `${this.term} as well: stamp the input as it was before.`,
+          `${this.term} as well: stamp the original input.`,
       );
     }
     const name = unused('#fence', input.ExpressionAttributeNames);
@@ -162,15 +163,14 @@ export class Fence {
   }
 
   /**
-   * Whether an error comes from the fence: a write of this term came after a later term's work had begun, and was refused
-   * by {@link check} or {@link stamp}. The election emits `fenced` for it. False for a condition of your own that failed, and
-   * for any other error.
+   * Returns whether {@link check} or {@link stamp} rejected a write because a later term has started. If so, the
+   * election emits `fenced`. Returns false if only your own condition failed, and for any other error.
    *
-   * @param error what a command was rejected with
-   * @param options.attribute as it was given to {@link stamp}
+   * @param error the error that a command was rejected with
+   * @param options.attribute the same as for {@link stamp}
    * @example
    * try { await documents.send(new PutCommand(leadership.fence.stamp(input))); }
-   * catch (error) { if (leadership.fence.refused(error)) return; throw error; } // deposed: the successor does it
+   * catch (error) { if (leadership.fence.refused(error)) return; throw error; } // a later leader has taken over
    */
   refused(error: unknown, options: { attribute?: string | undefined } = {}): boolean {
     warnOfUnknownKeys('fence.refused()', options, ['attribute']);
@@ -193,7 +193,10 @@ export class Fence {
 
 const conditionOf = (name: string, value: string) => `(attribute_not_exists(${name}) OR ${name} <= ${value})`;
 
-/** The last stamp that an input compares in this attribute. It is not written if the item or the update was replaced since. */
+/**
+ * Finds the latest stamp on `attribute` in an input's condition. `isWritten` is false if the item or update was
+ * replaced after stamping.
+ */
 function stampOf(input: StampableInput, attribute: string): { term: unknown; isWritten: boolean } | undefined {
   const { ConditionExpression = '', ExpressionAttributeNames = {}, ExpressionAttributeValues = {} } = input;
   const { Item, UpdateExpression } = input;
@@ -212,7 +215,7 @@ function stampOf(input: StampableInput, attribute: string): { term: unknown; isW
 
 type RefusedItem = Record<string, unknown>;
 
-/** The items that refused a write, or the writes of a transaction, as the SDK's errors carry them. */
+/** The items whose conditions failed, from the SDK's error for a single write or a transaction. */
 function refusedItems(error: unknown): RefusedItem[] {
   if (!(error instanceof Error)) return [];
   const { name, Item, CancellationReasons } = error as Error & {
@@ -230,7 +233,7 @@ function refusedItems(error: unknown): RefusedItem[] {
   return items.filter((item) => item !== undefined);
 }
 
-/** Items in errors stay raw attribute values, even from the document client; a plain one is taken as it is. */
+/** Unwraps an attribute value. Items in errors are not unmarshalled, even by the document client. */
 function plainOf(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   const { S, N } = value as { S?: string; N?: string };
@@ -264,7 +267,7 @@ function checkStampable(input: StampableInput, isDelete: boolean | undefined): v
   );
 }
 
-/** A placeholder that the user's expressions do not use yet: an input may be stamped for two elections. */
+/** A placeholder that the input does not use yet. One input may be stamped for two elections. */
 function unused(stem: string, taken: Record<string, unknown> = {}): string {
   for (let n = 0; ; n += 1) {
     const placeholder = n === 0 ? stem : `${stem}${n}`;
@@ -272,7 +275,7 @@ function unused(stem: string, taken: Record<string, unknown> = {}): string {
   }
 }
 
-/** A condition as one operand: in parentheses, but never in two pairs, which DynamoDB refuses as redundant. */
+/** Puts a condition in parentheses unless it already is: DynamoDB rejects redundant parentheses. */
 function enclosed(condition: string): string {
   const text = condition.trim();
   let depth = 0;
@@ -284,7 +287,7 @@ function enclosed(condition: string): string {
   return closes > 0 && closes === text.length - 1 ? text : `(${text})`;
 }
 
-/** Adds an assignment to an update expression: into its SET clause, of which there may be only one. */
+/** Adds an assignment to an update expression, which may have only one SET clause. */
 function withAssignment(expression: string, assignment: string): string {
   const set = /(^|[\s)\]])SET(?=[\s#])/i.exec(expression);
   if (set === null) return `SET ${assignment} ${expression}`;

@@ -1,61 +1,63 @@
-/** The office of an election, as users see it: made from the record, compared from one sighting to the next. */
+/** The public view of the lease record. */
 import { isDeepStrictEqual } from 'node:util';
 import type { LeaseRecord, Challenger as RecordedChallenger } from '../lease/record.js';
 
 /**
- * The leader, since when it leads, and how it came to office; or the vacancy and its reason. A snapshot: only the leader itself knows
- * whether it still leads (`leadership.assertHeld()`), and only a fence makes that safe.
+ * The current leader and how it was elected, or why there is no leader. This is a snapshot and may be stale. Only the
+ * leader knows whether it still leads (`leadership.assertHeld()`), and only fencing makes its writes safe.
  *
  * @example
- * const office = await election.leader();
- * office.holder === undefined ? `vacant: ${office.reason}` : `${office.holder} leads term ${office.term}`;
+ * const status = await election.leader();
+ * status.holder === undefined ? `no leader: ${status.reason}` : `${status.holder} leads term ${status.term}`;
  */
 export interface LeaderStatus {
   /** The election's name. */
   readonly election: string;
-  /** The term, and fencing token, of the holder or of the last one; 0 before the first election. */
+  /** The term (fencing token) of the current or last leader; 0 before the first election. */
   readonly term: number;
-  /** The number of the record's write within its term. */
+  /** The heartbeat counter, which increases with the writes within a term. */
   readonly beat: number;
-  /** The leader's id; undefined while the office is vacant. */
+  /** The leader's id; undefined if there is no leader. */
   readonly holder: string | undefined;
-  /** What the leader proclaims; undefined if nothing. */
+  /** The value that the leader has proclaimed, if any. */
   readonly value: unknown;
-  /** When the term began, epoch ms by its leader's clock. */
+  /** When the term started, in epoch ms by the leader's clock. */
   readonly acquiredAt: number | undefined;
-  /** When the last heartbeat was sent, epoch ms by the leader's clock. A hint, not proof of life. */
+  /**
+   * When the last heartbeat was sent, in epoch ms by the leader's clock. It does not prove that the leader is alive.
+   */
   readonly renewedAt: number | undefined;
-  /** This machine's clock less `renewedAt`, in ms. A hint, not proof of life: two clocks are compared. */
+  /** The local time minus `renewedAt`, in ms. Only an estimate, because it compares two clocks. */
   readonly ageMs: number | undefined;
-  /** When the office became vacant, epoch ms by the clock of the process that wrote it. */
+  /** When the lease was released, in epoch ms by the writer's clock. */
   readonly vacatedAt: number | undefined;
-  /** The leader before. */
+  /** The previous leader's id. */
   readonly previous: string | undefined;
-  /** How that ended: `resigned`, `yielded`, `expired`, `revoked`. */
+  /** How the previous term ended: `resigned`, `yielded`, `expired`, `revoked` or `crashed`. */
   readonly reason: string | undefined;
-  /** A vacancy is reserved for this candidate, for `2 * renewMs` as a rule. */
+  /** The candidate that the released lease is reserved for, normally for `2 * renewMs`. */
   readonly successor: string | undefined;
-  /** A revoked holder is proved dead: nobody waits for its lease. */
+  /** Whether the removed leader is known to be dead, so that standbys need not wait out its lease. */
   readonly dead: boolean;
-  /** The candidate or operator that asks the leader to hand over. */
+  /** The candidate or operator that has asked the leader to hand over. */
   readonly challenger: Challenger | undefined;
-  /** The lease that the holder declared, in ms. */
+  /** The lease duration that the leader declared, in ms. */
   readonly leaseMs: number | undefined;
-  /** The heartbeat period that the holder declared, in ms. */
+  /** The heartbeat interval that the leader declared, in ms. */
   readonly renewMs: number | undefined;
-  /** The holder's priority. */
+  /** The leader's priority. */
   readonly priority: number | undefined;
 }
 
 /** A request that the leader hand over. */
 export interface Challenger extends Omit<RecordedChallenger, 'attempt'> {}
 
-/** Without its attempt, which is the key to the term that it may be handed. */
+/** Omits the owner token, which would let a reader act as the next leader. */
 export function shownChallenger({ attempt, ...shown }: RecordedChallenger): Challenger {
   return shown;
 }
 
-/** @param wall this machine's wall clock, epoch ms */
+/** @param wall the local wall clock, in epoch ms */
 export function officeOf(election: string, record: LeaseRecord | undefined, wall: number): LeaderStatus {
   return {
     election,
@@ -78,7 +80,7 @@ export function officeOf(election: string, record: LeaseRecord | undefined, wall
   };
 }
 
-/** True if both sightings show the same office: heartbeats and challenges alone change nothing. */
+/** Whether two records show the same leadership. Heartbeats and challenges are not changes. */
 export function sameOffice(a: LeaseRecord | undefined, b: LeaseRecord | undefined): boolean {
   return (
     a?.term === b?.term &&

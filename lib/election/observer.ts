@@ -1,6 +1,7 @@
 /**
- * Observing: changes of office, the latest state, in order, none older than the last (S8). While this process stands
- * for the office itself, it knows already; otherwise it polls, in the leader's rhythm and at half the price.
+ * Streams changes of leadership in order (monotonic observers). While this process is campaigning, the candidate's own
+ * requests keep the view current. Otherwise the observer polls once per heartbeat with eventually consistent reads,
+ * which cost half as much.
  */
 import { sleep } from '../base/clock.js';
 import { anySet, firstOf, Latch, type Once } from '../base/latch.js';
@@ -14,7 +15,7 @@ export class Observer {
   #looking: Promise<void> | undefined;
   #wake = new Latch();
 
-  /** @param covered whether the candidate of this process sees the record by itself at present */
+  /** @param covered whether this process's candidate currently keeps the view up to date */
   constructor(
     private readonly context: Context,
     private readonly covered: () => boolean,
@@ -23,12 +24,12 @@ export class Observer {
     this.#watcher = new RecordWatcher(context);
   }
 
-  /** Look now: something has changed, or the candidate has just stopped looking. */
+  /** Polls now, because something has changed or the candidate has stopped polling. */
   wake(): void {
     this.#wake.set();
   }
 
-  /** What was seen was seen by a process of which this one is a copy. */
+  /** Discards observations made by the process that this one was cloned from. */
   forget(): void {
     this.#watcher.forget();
     this.wake();
@@ -39,14 +40,14 @@ export class Observer {
     const left = new Latch();
     const stop = firstOf(signal, this.closed, left);
     this.#users += 1;
-    // Not in `finally`: a generator that nobody asks for more never gets there.
+    // Not in `finally`, which an abandoned generator never reaches.
     stop.onceSet(() => {
       stop.release();
       this.#users -= 1;
       if (this.#users === 0) this.wake();
     });
     try {
-      // What was seen long ago is not the latest state: the first office is a fresh one.
+      // The view may be old, so the first status comes from a fresh read.
       let fresh = this.covered() && view.offices > 0;
       while (!fresh && !stop.isSet) {
         fresh = (await this.#watcher.look()) !== undefined;
@@ -67,7 +68,7 @@ export class Observer {
     }
   }
 
-  /** Looks for all that observe, until none does. */
+  /** The poll loop that all iterators share. It ends with the last of them. */
   async #look(): Promise<void> {
     const { clock } = this.context;
     while (this.#users > 0 && !this.closed.isSet) {

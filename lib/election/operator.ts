@@ -1,4 +1,4 @@
-/** What an operator does to an election from outside, without standing for it. */
+/** Operator actions, which need no campaign: challenge and revoke. */
 
 import { sleep } from '../base/clock.js';
 import { isTenureError, TenureError } from '../base/errors.js';
@@ -12,37 +12,41 @@ import { checkId } from './candidate-id.js';
 import type { Context } from './context.js';
 import { call, readNow } from './request.js';
 
-/** How often a revoke without an answer is tried. */
+/** How many times a revoke is tried. */
 const TRIES = 3;
 
-/** Invisible characters of ordinary text: tabs, line breaks, and the joiners and selectors of emoji and some scripts. */
+/** Invisible characters that occur in ordinary text: tabs, line breaks, joiners and variation selectors. */
 const ALLOWED_IN_WHY = /[\t\n\r]|\p{Join_Control}|\p{Variation_Selector}/gu;
 
-/** What an operator asks of a leader. */
+/** The options of `Election.challenge`. */
 export interface ChallengeOptions {
-  /** For people: at most 64 bytes. Default `operator`. */
+  /** A note for people, at most 64 bytes. Default `operator`. */
   readonly why?: string | undefined;
   /**
-   * The id of the candidate that is to follow. The vacancy is reserved for it for two heartbeats. If it does not come, any
-   * candidate may take the office. Default: the challenger itself if it stands, else the first candidate that comes.
+   * The id of the intended successor. The lease is reserved for it for two heartbeats, after which any candidate may
+   * acquire. Default: the challenger if it is campaigning, otherwise whichever candidate is first.
    */
   readonly to?: string | undefined;
 }
 
-/** Checks a challenge before anything is sent. */
+/** Validates the options of a challenge. */
 export function resolveChallenge(options: ChallengeOptions): { why: string; to: string | undefined } {
   warnOfUnknownKeys('challenge()', options, ['why', 'to']);
   const { why = 'operator', to } = options;
   if (typeof why !== 'string' || Buffer.byteLength(why) > MAX_WHY_BYTES || !isPlain(why.replace(ALLOWED_IN_WHY, ''))) {
-    throw bad('`why`', `a text of at most ${MAX_WHY_BYTES} bytes, ${PLAINLY} (line breaks and tabs are allowed)`, why);
+    throw bad(
+      '`why`',
+      `a string of at most ${MAX_WHY_BYTES} bytes, ${PLAINLY} (line breaks and tabs are allowed)`,
+      why,
+    );
   }
   return { why, to: to === undefined ? undefined : checkId('to', to) };
 }
 
 /**
- * Reads who leads, and asks.
+ * Reads the record and challenges the leader, if there is one.
  * @param ask sends the challenge
- * @throws TenureError `BadOption` where `to` leads already
+ * @throws TenureError `BadOption` if `to` is already the leader
  */
 export async function challenge(
   context: Context,
@@ -56,17 +60,17 @@ export async function challenge(
   throw new TenureError('BadOption', message);
 }
 
-/** The holder that is to be removed from office. */
+/** The leader that `Election.revoke` removes. */
 export interface Revocation {
-  /** The term that the holder is in office for. */
+  /** The leader's term. */
   readonly term: number;
-  /** The id of the holder, so that no other leader is removed by mistake. */
+  /** The leader's id, so that no other leader is removed by mistake. */
   readonly holder: string;
-  /** Proof that the holder can never run again. Default `false`. */
+  /** Asserts that the leader's process can never run again. Default `false`. */
   readonly dead?: boolean | undefined;
 }
 
-/** Revokes, and looks whether it is done: by this write, or by one whose answer was lost. */
+/** Revokes a term. Success is confirmed by a read, which also detects a write whose reply was lost. */
 export async function revoke(
   context: Context,
   office: Revocation,
@@ -74,7 +78,7 @@ export async function revoke(
   warnOfUnknownKeys('revoke()', office, ['term', 'holder', 'dead']);
   const term = wholeNumber('term', office.term, 1, Number.MAX_SAFE_INTEGER);
   const { holder } = office;
-  // Whatever a candidate has written as its name, it can be removed.
+  // Not `checkId`: a leader must be revocable whatever id it has written.
   if (typeof holder !== 'string' || holder === '')
     throw bad('`holder`', 'the id of the leader, as the record has it', holder);
   const dead = checkFlag('dead', office.dead);
@@ -91,7 +95,7 @@ export async function revoke(
       const write = { seen: seen!, dead, at: Math.round(clock.now().wall) };
       const { applied, record } = await call(context, 'revoke', (options) => store.revoke(write, options));
       if (record !== undefined) view.see(record);
-      // Refused by a record with that very term and holder: something else in it stands against the write.
+      // The term and holder matched, so some other attribute of the record failed the condition.
       const isUnchanged = !applied && record?.term === term && record.holder === seen!.holder;
       if (isUnchanged && (record.holder !== undefined || sameVersion(record, seen))) {
         throw refusedUnchanged(`Revoking term ${term}`, record);
@@ -104,7 +108,7 @@ export async function revoke(
   }
 }
 
-/** Of an office that is free at once: those that listen for that need not wait for their next look. */
+/** Wakes the standbys that listen for datagrams, because the lease is free at once. */
 async function wakeStandbys(context: Context, record: LeaseRecord): Promise<void> {
   const { rosterStore, datagrams, election } = context;
   if (rosterStore === undefined) return;
@@ -113,7 +117,7 @@ async function wakeStandbys(context: Context, record: LeaseRecord): Promise<void
     const addresses = members.flatMap(({ wakeAt }) => wakeAt ?? []);
     datagrams.send({ election, ...record }, addresses);
   } catch {
-    // They look by themselves.
+    // They will notice at their next poll.
   }
 }
 

@@ -17,150 +17,162 @@ import { copyValue } from '../lease/value.js';
 import { ORDERS, type Order } from '../names/succession.js';
 import { checkId, ownId } from './candidate-id.js';
 
-/** The challengers that a leader yields to: operators alone, or also candidates of a higher priority. */
+/** The challengers that a leader yields to: only operators, or also candidates of higher priority. */
 export type YieldTo = 'operator' | 'priority';
 
-/** A check of the leader's own health, run while it leads and before it challenges another. */
+/** A check of the candidate's health. It runs periodically while leading, and before challenging a leader. */
 export interface HealthCheck {
-  /** Healthy if it resolves to anything but `false`; it must not block the event loop. `signal` aborts at the time-out. */
+  /**
+   * Fails by returning `false`, throwing or timing out, in which case `signal` aborts. Must not block the event loop.
+   */
   readonly check: (signal: AbortSignal) => unknown;
-  /** From the end of one check to the start of the next, in ms: 10 to 900 000. Default: `renewMs`. */
+  /** The delay between the end of one check and the start of the next, in ms: 10 to 900 000. Default `renewMs`. */
   readonly periodMs?: number | undefined;
-  /** A check that takes longer has failed, in ms: 10 to 900 000. Default: `renewMs`. */
+  /** The timeout of one check, in ms: 10 to 900 000. Default `renewMs`. */
   readonly timeoutMs?: number | undefined;
 }
 
-/** Where a candidate hears of vacancies; see `ElectionOptions.wake`. */
+/** The address on which a candidate receives wake-up datagrams; see `ElectionOptions.wake`. */
 export interface WakeOptions {
-  /** The UDP port that it listens on. Default: a free one. */
+  /** The UDP port to listen on. Default: any free port. */
   readonly port?: number | undefined;
-  /** The address that it listens on. Default: `127.0.0.1`, for candidates of one machine; with a `port`, all addresses. */
+  /** The address to listen on. Default: all addresses if `port` is set, otherwise `127.0.0.1`. */
   readonly host?: string | undefined;
-  /** The address that others reach it by, with or without `:port`. Default: `host`, or the machine's first address. */
+  /**
+   * The address that other candidates send to, with or without `:port`. Default: `host`, or the machine's first
+   * address.
+   */
   readonly advertise?: string | undefined;
 }
 
-/** The options of an {@link Election}. Only `name` and `tableName` are needed. */
+/** The options of an {@link Election}. Only `name` and `tableName` are required. */
 export interface ElectionOptions {
-  /** The name of the election: letters, digits, `.`, `_`, `-`; 1 to 64 of them. The key of its record. */
+  /** The election's name, which is the key of its record: 1 to 64 letters, digits, `.`, `_` or `-`. */
   readonly name: string;
-  /** The DynamoDB table (`pk`, `sk`, both text), or its ARN. The CDK app makes it, or {@link createTable}. */
+  /**
+   * The name or ARN of a DynamoDB table with the string keys `pk` and `sk`. Create it with the CDK app or
+   * {@link createTable}.
+   */
   readonly tableName: string;
   /**
-   * Your `DynamoDBClient` or `DynamoDBDocumentClient`; it is never closed. Its endpoint, Region, credentials, TLS settings and
-   * middleware are used, but not its connections, retries and time-outs: heartbeats have connections of their own, so that
-   * a busy application costs no lease. See `sharedConnections`. Default: a client of our own, by the SDK's configuration.
+   * Your `DynamoDBClient` or `DynamoDBDocumentClient`. Tenure uses its endpoint, Region, credentials, TLS settings and
+   * middleware, and never closes it. Heartbeats get their own connections, retries and timeouts, so that a busy
+   * application cannot starve them; see `sharedConnections`. Default: a client with the SDK's default configuration.
    */
   readonly client?: AnyDynamoDBClient | undefined;
   /**
-   * Uses `client` as it is, with its connections, retries and time-outs. Then an application that keeps its sockets busy, or
-   * a pool of dead connections, can cost a healthy leader its term. Default `false`.
+   * Use `client` as it is, including its connections, retries and timeouts. Busy or dead connections in its pool can
+   * then cost a healthy leader its term. Default `false`.
    */
   readonly sharedConnections?: boolean | undefined;
   /**
-   * This candidate's name, for people: 1 to 128 bytes. Default: host name, process id and four random bytes. It proves
-   * nothing: two processes under one id still never lead together. A process that turns out to be a clone gets a suffix.
+   * The candidate's id: 1 to 128 bytes. Safety does not depend on it: two processes with the same id never lead at the
+   * same time. A clone adds a suffix. Default: host name, process id and four random bytes.
    */
   readonly id?: string | undefined;
   /**
-   * How long a leader may lead after its last heartbeat, in ms: 100 to 900 000. Default 10 000. Shorter means faster
-   * failover and less patience with a slow network or a paused process.
+   * How long a leader may lead after its last heartbeat, in ms: 100 to 900 000. A shorter lease fails over faster, but
+   * tolerates less network delay and shorter process pauses. Default 10 000.
    */
   readonly leaseMs?: number | undefined;
   /**
-   * How often a leader renews its lease, in ms. Default `leaseMs * 0.3` (3 000). A heartbeat without an answer is sent again at
-   * once, and then every so often: an outage shorter than `leaseMs * (1 - drift) - stepDownMs - renewMs - requestTimeoutMs`
-   * loses no term.
+   * The heartbeat interval, in ms. Failed heartbeats are retried, so a leader survives any outage shorter than `leaseMs
+   * * (1 - drift) - stepDownMs - renewMs - requestTimeoutMs`. Default `leaseMs * 0.3` (3 000).
    */
   readonly renewMs?: number | undefined;
-  /** How long before its lease ends a leader's work has to stop, in ms. Default `leaseMs * 0.1` (1 000): the time it has to do so. */
+  /** How long before the end of the lease the work is told to stop, in ms. Default `leaseMs * 0.1` (1 000). */
   readonly stepDownMs?: number | undefined;
   /**
-   * The limit of one request, in ms: 5 to `renewMs`. Default `renewMs / 2` (1 500). One try has half of that, or what
-   * is left of the lease if that is less. A read is tried twice, a heartbeat again and again (see `renewMs`).
+   * The timeout of one request, in ms: 5 to `renewMs`. Each try gets half of it, or the rest of the lease if that is
+   * less. A read is tried twice, and a heartbeat until the work must stop. Default `renewMs / 2` (1 500).
    */
   readonly requestTimeoutMs?: number | undefined;
   /**
-   * By what part of a lease any candidate's clock may err: 0.0001 to 0.25. Default 0.01, which covers quartz and ntpd.
-   * A holder counts its lease shorter by this, a standby waits longer. **Must be the same for all candidates.**
+   * The maximum clock error during one lease, as a fraction of it: 0.0001 to 0.25. The leader shortens its lease by
+   * this fraction, and standbys wait longer by it. **Must be the same for all candidates.** Default 0.01, which covers
+   * quartz drift and ntpd.
    */
   readonly drift?: number | undefined;
-  /** What to proclaim from the first moment in office (an address, a version): at most 400 bytes. Default: nothing. */
+  /** The value to proclaim on election, such as an address or a version: at most 400 bytes. Default: none. */
   readonly value?: unknown;
   /**
-   * Rank among the candidates: 0 to 1 000 000, higher first. Default 0. At a vacancy a lower one waits longer (see
-   * `staggerMs`), and a standby with a strictly higher priority than the leader's challenges it, once per term. A challenge
-   * that the table has not answered is repeated.
+   * The candidate's priority: 0 to 1 000 000, highest first. Lower priorities wait longer before acquiring (see
+   * `staggerMs`). A standby challenges a leader of strictly lower priority once per term, and retries if the request
+   * fails. Default 0.
    */
   readonly priority?: number | undefined;
   /**
-   * How long to leave a vacancy to candidates of higher priority, in ms for each step of it below the last leader's
-   * priority, at most five steps: 0 to 60 000. Default 250, more than a standby takes to see a vacancy.
+   * The delay before acquiring, in ms, for each priority level below the last leader's, up to five levels: 0 to 60 000.
+   * Default 250, which is longer than a standby needs to notice a release.
    */
   readonly staggerMs?: number | undefined;
   /**
-   * The order in which a vacancy passes on among the candidates that stand: `'seniority'` (the one that has stood the longest;
-   * the last leader goes back to the end), `'ring'` (the next id after the last leader's, and round again), `'priority'` (the
-   * highest, and the senior of equals). Each candidate then gives a sign of life every `rosterMs`, one write unit, and waits
-   * `staggerMs` for each that comes before it, at most five times. **The same for all candidates.** Default: nobody is
-   * listed; the quicker candidate wins, with `priority`.
+   * The order in which candidates take over.
+   *
+   * - `'seniority'`: the longest-waiting candidate first; the last leader goes to the back.
+   * - `'ring'`: the next id after the last leader's, wrapping around.
+   * - `'priority'`: the highest priority first, then by seniority.
+   *
+   * Each candidate then writes a roster heartbeat every `rosterMs` (one write unit), and waits `staggerMs` for each
+   * candidate ahead of it, up to five. **Must be the same for all candidates.** Default: no roster; the fastest
+   * candidate wins, subject to `priority`.
    */
   readonly succession?: Order | undefined;
   /**
-   * How often a candidate gives a sign of life to the roster, in ms: 100 to 900 000; it is out of the line after three
-   * that are missed. Default `3 * leaseMs` (30 000).
+   * The interval of roster heartbeats, in ms: 100 to 900 000. A candidate that misses three loses its place. Default `3
+   * * leaseMs` (30 000).
    */
   readonly rosterMs?: number | undefined;
   /**
-   * The challengers that this candidate yields to when it leads. `'operator'` (default): operators alone. `'priority'`: also
-   * candidates of strictly higher priority (the bully's rule).
+   * The challengers that this candidate yields to. `'operator'` (default): only operators. `'priority'`: also
+   * candidates of strictly higher priority, as in the bully algorithm.
    */
   readonly yieldTo?: YieldTo | undefined;
-  /** A check of the work's health; while it fails this candidate resigns. A function, or one with its own timing. Default: none. */
+  /** A health check, as a function or with its own timing. The leader resigns when it fails. Default: none. */
   readonly healthCheck?: HealthCheck | HealthCheck['check'] | undefined;
   /**
-   * The table is a multi-Region strongly consistent one, which has no transactions: `fence.check()` then throws and says
-   * so. Default `false`.
+   * Set this for a multi-Region strongly consistent table. Such tables have no transactions, so `fence.check()` throws.
+   * Default `false`.
    */
   readonly multiRegion?: boolean | undefined;
   /**
-   * The URL of the SQS queue of post-dated notices: each heartbeat mails one, so that this leader's death is noticed when its
-   * lease has run out, although nobody may be watching. A standard queue: a FIFO queue cannot delay single messages. Needs
-   * `@aws-sdk/client-sqs`. Leases of 890 000 ms and more have none. Default: no notices.
+   * The URL of the SQS queue for expiry timers. Each heartbeat sends a delayed message, so that a dead leader is
+   * detected even if no standby is running. It must be a standard queue, because FIFO queues cannot delay single
+   * messages. Requires `@aws-sdk/client-sqs`. Leases of 890 000 ms or more get no timers. Default: no timers.
    */
   readonly noticeQueueUrl?: string | undefined;
   /**
-   * Listens for a datagram that says that the office is vacant, and looks at once: standbys need not wait for the next
-   * heartbeat's place, and a close is immediate. `{}` is for candidates of one machine; across machines, give a `port` that they may
-   * reach. The candidate is listed on the roster, one write unit every `rosterMs`. A datagram that is lost costs what polling
-   * costs, and a forged one a look. **The same for all candidates.** Default: none is heard.
+   * Listen for UDP datagrams that announce a release, so that standbys take over without waiting for their next poll
+   * and a close is immediate. Use `{}` on one machine; across machines, set a reachable `port`. The candidate joins the
+   * roster, which costs one write unit every `rosterMs`. A lost datagram falls back to polling, and a forged one costs
+   * one request. **Must be the same for all candidates.** Default: off.
    */
   readonly wake?: WakeOptions | undefined;
   /**
-   * Runs a small process beside this one, one for all of its elections. When this process dies, by whatever cause, it vacates
-   * the office at once, and nobody waits for the lease. It fires for no process that lives: not for a stopped one, nor for
-   * one that hangs. What outlives a process (children of its own, requests on their way) goes on: let the fence stop that.
-   * Where there can be none (AWS Lambda, Windows, the first process of a container), an `error` event says so. Default `false`.
+   * Start a small child process, shared by all elections in this process, that releases the lease as soon as this
+   * process dies. It does not act while the process is alive, even if it is stopped or hung. Other child processes and
+   * requests in flight can outlive the leader, so still fence your writes. Where a guardian cannot run (AWS Lambda,
+   * Windows, PID 1 of a container), the election emits `error`. Default `false`.
    */
   readonly guardian?: boolean | undefined;
   /**
-   * Which build of the program this candidate runs: 1 to 16 letters or digits. Kept within the attempt of each
-   * acquisition. A relay (see `tryRun`) of another build relieves its earlier runner at once. Default: none.
+   * Identifies the program's build: 1 to 16 letters or digits, stored in the owner token. A relay (see `tryRun`) with a
+   * different build replaces the earlier process at once. Default: none.
    */
   readonly build?: string | undefined;
 }
 
-/** Timings for a process that only looks: it has no lease to lose, and is patient with a single request. */
+/** Timings for a process that never leads. It has no lease to lose, so it can use a long request timeout. */
 export const OUTSIDE = { leaseMs: 30_000, renewMs: 8_000, stepDownMs: 200, requestTimeoutMs: 8_000 };
 
-/** A health check, complete. */
+/** A health check with its defaults applied. */
 interface ResolvedHealthCheck {
   readonly check: HealthCheck['check'];
   readonly periodMs: number;
   readonly timeoutMs: number;
 }
 
-/** The options, complete and checked. */
+/** The validated options with their defaults applied. */
 export interface ResolvedOptions {
   readonly name: string;
   readonly tableName: string;
@@ -208,8 +220,8 @@ const KNOWN: Record<keyof ElectionOptions, true> = {
 };
 
 /**
- * Checks the options and fills in the defaults. Nothing is sent.
- * @throws TenureError `BadOption` or `RecordTooLarge`, naming what was expected, what came, and what to do
+ * Validates the options and applies the defaults.
+ * @throws TenureError `BadOption` or `RecordTooLarge`
  */
 export function resolveOptions(options: ElectionOptions): ResolvedOptions {
   if (typeof options !== 'object' || options === null) {
@@ -224,7 +236,7 @@ export function resolveOptions(options: ElectionOptions): ResolvedOptions {
     throw bad('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
   }
   if (options.sharedConnections === true && client === undefined) {
-    throw bad('`client`', 'given beside `sharedConnections`, which is about its connections', client);
+    throw bad('`client`', 'given when `sharedConnections` is set', client);
   }
   const { yieldTo = 'operator', priority = 0, staggerMs = 250 } = options;
   if (yieldTo !== 'operator' && yieldTo !== 'priority') throw bad('`yieldTo`', "'operator' or 'priority'", yieldTo);
@@ -273,7 +285,7 @@ export function resolveOptions(options: ElectionOptions): ResolvedOptions {
   };
 }
 
-/** @param option which option says where to listen for datagrams */
+/** @param option the option's name, for error messages */
 export function resolveWake(option: string, given: WakeOptions | undefined): WakeOptions | undefined {
   if (given === undefined) return undefined;
   checkKeys(`\`${option}\``, given, ['port', 'host', 'advertise']);

@@ -1,75 +1,78 @@
 /**
- * When a standby polls (section 6): once per heartbeat, just after the next one is expected to land. A phase lock finds out
- * when that is. Pure.
+ * Decides when a standby polls: once per heartbeat, just after the heartbeat is expected to land. It works like a
+ * phase-locked loop. A poll that finds the new heartbeat moves the next poll a little earlier; one that comes too early
+ * is repeated, which brackets the landing time.
  */
 import type { Instant } from '../base/clock.js';
 import type { LeaseRecord } from '../lease/record.js';
 import { MAX_LEASE_MS } from '../lease/timing.js';
 
-/** The first re-read after a look that found nothing new; it doubles from one to the next. */
+/** The delay before re-reading after a poll that found nothing new. It doubles with each re-read. */
 const REREAD_MS = 50;
-/** A locked anchor creeps towards the heartbeat in steps of this size. */
+/** The smallest step by which the anchor moves earlier. */
 const LEAST_STEP_MS = 2;
 /**
- * The steps grow while no read comes too early: an anchor that is far too late is not made up for by 2 ms at a time.
- * Fast until a re-read has shown the place to within a short gap, gently once the period is known well, too.
+ * The growth of the step while no poll is too early, so that a very late anchor catches up. Growth is fast until a
+ * re-read has bracketed the landing time, and slow once the period is known too.
  */
 const STEP_GROWTH = { searching: 1.5, found: 1.3, locked: 1.1 };
-/** How many steps between heartbeats the period is the median of. */
+/** The period is the median of this many heartbeat intervals. */
 const STEPS_KEPT = 16;
-/** The rate of the own clock is measured over this many heartbeats. */
+/** The range of heartbeats over which the local clock's rate is measured. */
 const RATE_STEPS = { least: 8, most: 256 };
-/** A heartbeat that is off its place by more than this share of a period was sent out of turn, as a proclamation is. */
+/** A heartbeat that is off schedule by more than this fraction of a period is a stray, such as a proclamation. */
 const STRAY_SHARE = 1 / 32;
-/** So many out of turn in a row are a new rhythm. */
+/** More strays in a row than this mean that the schedule has changed. */
 const STRAYS_IGNORED = 2;
 /**
- * So many re-reads are for the heartbeat that is due after one out of turn. If it has not come by then, there was no other:
- * the leader's wall clock was set back.
+ * The limit on re-reads for the scheduled heartbeat after a stray. If it has not appeared by then, the stray was that
+ * heartbeat, and the leader's wall clock was set back.
  */
 const STRAY_REREADS = 3;
-/** No clock that works errs by more: protocol, section 4. */
+/** The largest plausible rate difference between two working clocks. */
 const MAX_RATE_ERROR = 0.02;
 
-/** A landing that is known to within a short gap: the own monotonic clock beside the leader's wall clock. */
+/** A precisely known landing time, on the local monotonic clock and on the leader's wall clock. */
 interface Fix {
   readonly mono: number;
   readonly renewedAt: number;
 }
 
-/** What a standby knows of the leader's rhythm. All but `renewedAt` is on the own monotonic clock. */
+/**
+ * A standby's estimate of the leader's heartbeat schedule. Times are on the local monotonic clock, except `renewedAt`.
+ */
 export interface Phase {
   readonly term: number;
   readonly beat: number;
-  /** When the beat last seen is thought to have become visible. */
+  /** The estimated time at which the last heartbeat became visible. */
   readonly anchor: number;
   readonly renewedAt: number;
-  /** How far the anchor moves earlier while the first read finds what it came for. */
+  /** How far the anchor moves earlier after a poll that found the heartbeat on its first read. */
   readonly stepMs: number;
-  /** The last differences of `renewedAt` per beat, and their median. */
+  /** Recent heartbeat intervals according to `renewedAt`, followed by their median. */
   readonly steps: readonly number[];
   readonly usual: number | undefined;
-  /** The place of the heartbeats was once seen to within a short gap. */
+  /** Whether the landing time has ever been bracketed closely. */
   readonly found: boolean;
-  /** The rate of the own clock against the leader's, as far as it was measured. */
+  /** The measured rate of the local clock relative to the leader's. */
   readonly rate: number;
-  /** Where the measuring of the rate began. */
+  /** The start of the rate measurement. */
   readonly origin: Fix | undefined;
-  /** Out of turn since the beat above: how many were seen, and when the last is thought to have landed, and says it was sent. */
+  /** The strays since the last scheduled heartbeat: their count, and the estimated and declared times of the latest. */
   readonly strays: { readonly count: number; readonly landed: number; readonly renewedAt: number } | undefined;
 }
 
-/** One look at a held record: when it was sent, and when the last one was that did not show this version yet. */
+/** One poll of a held record: when it was sent, and when the last poll was sent that did not yet show this version. */
 export interface Look {
   readonly sent: Instant;
   readonly unchangedAt: number | undefined;
-  /** It was not the first look at this heartbeat's place. */
+  /** Whether an earlier poll for the same heartbeat found nothing new. */
   readonly reread: boolean;
 }
 
 /**
- * The phase after a look that found a new version of a held record. The beat landed after the last look that did not
- * show it and before this one; `renewedAt` tells where between, as far as it does not contradict that.
+ * Updates the estimate after a poll that found a new version of a held record. The heartbeat landed between the
+ * previous poll and this one. `renewedAt` narrows that down, unless it contradicts those bounds.
  */
 export function advance(phase: Phase | undefined, record: LeaseRecord, look: Look): Phase {
   const beats = phase?.term === record.term ? record.beat - phase.beat : 0;
@@ -79,19 +82,19 @@ export function advance(phase: Phase | undefined, record: LeaseRecord, look: Loo
   const gap = sent - gapFrom;
   const usual = phase.usual ?? record.renewMs;
   const declared = (record.renewedAt - phase.renewedAt) / beats;
-  // No heartbeat takes less than nothing or more than a lease: the leader's wall clock was set.
+  // An interval that is negative or longer than a lease means that the leader's wall clock was set.
   const step = declared > 0 && declared <= Math.min(record.leaseMs, MAX_LEASE_MS) ? declared : usual;
   const expected = phase.anchor + step * beats * phase.rate;
   const { strays } = phase;
   const count = (strays?.count ?? 0) + 1;
   const isNewRhythm = strays !== undefined && isWhole((record.renewedAt - strays.renewedAt) / usual);
   if (!isWhole((step * beats) / usual) && !isNewRhythm && count <= STRAYS_IGNORED) {
-    // The leader's other places stay.
+    // A stray does not shift the schedule.
     return { ...phase, strays: { count, landed: Math.min(sent, expected), renewedAt: record.renewedAt } };
   }
   const missed = look.reread || expected < gapFrom;
   const steps = [...phase.steps.slice(1 - STEPS_KEPT), step];
-  // The measuring of the rate starts again where the rhythm, or the leader's wall clock, has jumped.
+  // Restart the rate measurement if the schedule or the leader's wall clock has jumped.
   const origin = Math.abs(declared - usual) > usual / 32 ? undefined : phase.origin;
   const anchor = missed ? sent - gap / 2 : Math.min(expected, sent) - phase.stepMs;
   const isFix = missed && gap <= 4 * REREAD_MS;
@@ -112,16 +115,16 @@ export function advance(phase: Phase | undefined, record: LeaseRecord, look: Loo
   };
 }
 
-/** So many periods, as near as heartbeats keep their places. */
+/** Whether a number of periods is an integer, within the tolerance for strays. */
 const isWhole = (periods: number): boolean => Math.abs(periods - Math.round(periods)) <= STRAY_SHARE;
 
-/** The next step of an anchor whose read has not come too early. */
+/** The next step after a poll that was not too early. */
 function grownStepMs({ stepMs, found }: Phase, steps: number, { renewMs }: LeaseRecord): number {
   const stage = steps >= STEPS_KEPT ? 'locked' : found ? 'found' : 'searching';
   return Math.min(renewMs / 4, stepMs * STEP_GROWTH[stage]);
 }
 
-/** A first sight takes `renewedAt` for a hint of how long ago the heartbeat landed, if the looks allow it. */
+/** The first estimate for a term. It trusts `renewedAt` if that is consistent with the polls. */
 function firstSight(record: LeaseRecord, look: Look): Phase {
   const { mono, wall } = look.sent;
   const hinted = mono - Math.max(0, wall - record.renewedAt);
@@ -142,7 +145,10 @@ function firstSight(record: LeaseRecord, look: Look): Phase {
   };
 }
 
-/** The rate between two fixes that are far enough apart. What no clock can explain was a wall clock that was set. */
+/**
+ * Measures the clock rate between two fixes that are far enough apart. An implausible rate is ignored: a wall clock was
+ * set.
+ */
 function measured({ rate, origin }: Pick<Phase, 'rate' | 'origin'>, fix: Fix, period: number) {
   const theirs = origin === undefined ? 0 : fix.renewedAt - origin.renewedAt;
   if (origin === undefined || theirs < 0) return { rate, origin: fix };
@@ -152,33 +158,33 @@ function measured({ rate, origin }: Pick<Phase, 'rate' | 'origin'>, fix: Fix, pe
   return { rate: credible ? found : rate, origin: credible && theirs < RATE_STEPS.most * period ? origin : fix };
 }
 
-/** Sorted as an array of numbers, which is many times as quick: a standby has one to find for every heartbeat. */
+/** Uses a typed array, which sorts many times faster. A standby computes one median per heartbeat. */
 function median(values: readonly number[]): number | undefined {
   return new Float64Array(values).sort()[Math.floor(values.length / 2)];
 }
 
-/** How far apart heartbeats are, on the own clock. */
+/** The heartbeat interval on the local clock. */
 export function periodMs(phase: Phase, record: LeaseRecord): number {
   const { least, most } = periodLimits(record);
   return Math.min(most, Math.max(least, (phase.usual ?? record.renewMs) * phase.rate));
 }
 
-/** How often to look at a vacancy that is being waited out: it has no heartbeats, but proof of death may come. */
+/** The poll interval while waiting out a revoked lease. There are no heartbeats, but `dead` may still be set. */
 export function restingMs(record: LeaseRecord): number {
   const { least, most } = periodLimits(record);
   return Math.min(most, Math.max(least, record.renewMs));
 }
 
 /**
- * A record may declare anything: looks are neither a storm nor so rare that a whole lease passes unseen. And a leader
- * that proclaims twice at once has not made a rhythm of it: no period is under a quarter of the declared one (S12).
+ * Bounds the poll interval, because a record can declare anything: polls must neither flood the table nor miss a whole
+ * lease. The lower bound also keeps a burst of proclamations from being taken for the schedule (bounded traffic).
  */
 function periodLimits(record: LeaseRecord): { least: number; most: number } {
   const most = Math.max(10, Math.min(record.leaseMs, MAX_LEASE_MS) / 2);
   return { least: Math.max(10, Math.min(record.renewMs, most) / 4), most };
 }
 
-/** True if what a look found was sent out of turn, and before the heartbeat that the look was for. */
+/** Whether the poll found only a stray, so that the scheduled heartbeat is still to come. */
 export function isStillDue({ strays, anchor }: Phase, periodMs: number, sent: number): boolean {
   if (strays === undefined) return false;
   const place = anchor + periodMs * Math.floor((sent - anchor) / periodMs + 1e-9);
@@ -186,8 +192,9 @@ export function isStillDue({ strays, anchor }: Phase, periodMs: number, sent: nu
 }
 
 /**
- * When to look next, after a look sent at `sent` (monotonic ms) that was the `rereads`-th without news since the last
- * heartbeat's place (0: it found news). Returns the time, and whether it is a re-read or the next heartbeat's place.
+ * Returns the time of the next poll, and whether it is a re-read or waits for the next heartbeat.
+ * @param sent when the last poll was sent, in monotonic ms
+ * @param rereads how many polls for the current heartbeat have found nothing new
  */
 export function nextLook(
   phase: Phase,

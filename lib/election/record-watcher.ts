@@ -1,6 +1,6 @@
 /**
- * Looking at the record: one read, what it shows, since when it has shown that, and when to look again. Shared by the
- * standby and the observer; the decisions are in `heartbeat-rhythm.ts` and `takeover-plan.ts`.
+ * Polls the record, and tracks how long its version has been unchanged and when to poll next. Standbys and observers
+ * both use it. The decisions are in `poll-schedule.ts` and `takeover-plan.ts`.
  */
 
 import type { Instant } from '../base/clock.js';
@@ -22,7 +22,7 @@ export interface Sighting {
 export class RecordWatcher {
   #sighting: Sighting | undefined;
   #phase: Phase | undefined;
-  /** The last look that did not show the present version yet: monotonic ms. */
+  /** When the previous poll was sent, in monotonic ms. */
   #unchangedAt: number | undefined;
   #next: { at: number; reread: boolean } = { at: 0, reread: false };
   #rereads = 0;
@@ -31,29 +31,29 @@ export class RecordWatcher {
 
   constructor(private readonly context: Context) {}
 
-  /** The version last seen and its record (undefined: there was none); undefined before the first look. */
+  /** The last observation; undefined before the first poll. */
   get sighting(): Sighting | undefined {
     return this.#sighting;
   }
 
-  /** When to look next without any other reason: monotonic ms. */
+  /** When the next poll is due, in monotonic ms. */
   get nextAt(): number {
     return this.#next.at;
   }
 
-  /** Why the last look showed nothing; undefined if it did. */
+  /** Why the last poll failed, if it did. */
   get failure(): TenureError | undefined {
     return this.#failure;
   }
 
-  /** Looks now. Undefined if nothing could be seen: an `error` event says why, and `nextAt` backs off. */
+  /** Polls now. On failure, emits `error`, backs off `nextAt` and returns undefined. */
   async look({ eventual = false } = {}): Promise<Sighting | undefined> {
     const { clock, chance, timings, view, emitter } = this.context;
     try {
       const { record, sent } = await this.#read(eventual && view.latest !== undefined);
       this.#failures = 0;
       this.#failure = undefined;
-      // The time of a sighting is taken after the read returned, and the place in the rhythm from when it was sent.
+      // For safety, expiry counts from after the read returned. The poll schedule uses the time it was sent.
       return this.#seen(record, sent, clock.now());
     } catch (cause) {
       this.#failures += 1;
@@ -64,14 +64,14 @@ export class RecordWatcher {
     }
   }
 
-  /** What a refused write showed is a look as well. */
+  /** Treats the record from a refused write as a poll. */
   refused(record: LeaseRecord | undefined): void {
     const now = this.context.clock.now();
     this.context.view.see(record);
     this.#seen(record, now, now);
   }
 
-  /** What was seen was seen by another process, of which this one is a copy: all of it is forgotten. */
+  /** Discards observations made by the process that this one was cloned from. */
   forget(): void {
     this.#sighting = undefined;
     this.#phase = undefined;
@@ -80,8 +80,8 @@ export class RecordWatcher {
   }
 
   /**
-   * What to do about the version last seen.
-   * @param standing how this candidate stands beside the others
+   * Decides whether to acquire the version last seen, or to wait.
+   * @param position this candidate's position relative to the others
    */
   plan(standing: Pick<Contender, 'place' | 'isWoken' | 'holdOffUntil'>): Plan | undefined {
     const sighting = this.#sighting;
@@ -95,8 +95,8 @@ export class RecordWatcher {
   }
 
   /**
-   * The vacancy that a datagram has named to this candidate, if it may be there. Its sender has judged whose turn it is.
-   * @param holdOffUntil until when vacancies are left to others: monotonic ms
+   * The released record that a datagram announced, if it is plausible. The sender has already decided who is next.
+   * @param holdOffUntil the end of this candidate's hold-off, in monotonic ms
    */
   named(version: Version, holdOffUntil: number): Sighting | undefined {
     const since = this.context.clock.now();
@@ -109,7 +109,7 @@ export class RecordWatcher {
     let sent = clock.now();
     const send = (eventual: boolean) =>
       call(this.context, 'read', (options, at) => {
-        sent = at; // of the try that is answered
+        sent = at; // of the try that gets the reply
         return store.read(eventual ? Object.assign(options, { eventual }) : options);
       });
     if (eventual) {
@@ -118,7 +118,7 @@ export class RecordWatcher {
         view.see(record);
         return { record, sent };
       }
-      // Stale, or rewound: only a strongly consistent read can tell (S8).
+      // Only a strongly consistent read can tell a stale replica from a restored table (monotonic observers).
     }
     const mark = view.mark();
     const record = await send(false);

@@ -1,4 +1,4 @@
-/** One request to the table: its turn among others, its limit, a second try, and what listeners hear of it. */
+/** Sends an election's requests, with a concurrency limit, a timeout, retries and a `request` event for each try. */
 
 import type { CallOptions } from '../base/call-options.js';
 import type { Instant } from '../base/clock.js';
@@ -10,7 +10,9 @@ import type { Reply } from '../lease/store.js';
 import type { Context } from './context.js';
 import type { Operation } from './events.js';
 
-/** What a request is: whose turn it takes, and how often it is tried. What has a loop of its own is tried once. */
+/**
+ * The limiter priority and the number of tries for each operation. Operations with their own retry loop get one try.
+ */
 const OPERATIONS: Readonly<
   Record<Operation, { readonly kind: 'read' | 'write'; readonly turn: 'leader' | 'other'; readonly tries: 1 | 2 }>
 > = {
@@ -31,11 +33,10 @@ const OPERATIONS: Readonly<
 };
 
 /**
- * Sends one request. A try that outlives its limit is cut off and counts as unknown, whatever becomes of it: so does an
- * answer that comes later.
+ * Sends one request. A try that times out is aborted and its outcome counts as unknown, even if a reply comes later.
  *
- * @param send sends one try; `sent` is the moment just before, from which a lease may count
- * @param limitMs of one try; default: half of `requestTimeoutMs`
+ * @param send sends one try. `sent` is the time just before, from which a lease may count
+ * @param limitMs the timeout of one try. Default: half of `requestTimeoutMs`
  * @throws TenureError the failure of the last try
  */
 export function call<T>(
@@ -92,11 +93,11 @@ export function call<T>(
 const unanswered = (operation: Operation, limitMs: number) =>
   new TenureError(
     'RequestFailed',
-    `No answer to \`${operation}\` within ${Math.round(limitMs)} ms: its outcome is unknown.`,
+    `No reply to \`${operation}\` within ${Math.round(limitMs)} ms: its outcome is unknown.`,
     { details: { operation, limitMs } },
   );
 
-/** The end of a try, as an `AbortSignal` too for implementations that want one: made when it is asked for. */
+/** The timeout of one try. The `AbortSignal` is created on demand, because not every store needs one. */
 class CutOff extends Latch implements CallOptions {
   readonly cutOff = this;
   #signal: AbortSignal | undefined;
@@ -112,7 +113,7 @@ class CutOff extends Latch implements CallOptions {
 
 const isRefused = (answer: unknown): boolean => (answer as Partial<Reply> | null | undefined)?.applied === false;
 
-/** One strongly consistent read of the record, shown to the view. */
+/** Reads the record with strong consistency, and updates the view. */
 export async function readNow(context: Context): Promise<LeaseRecord | undefined> {
   const { store, view } = context;
   const mark = view.mark();
@@ -121,7 +122,7 @@ export async function readNow(context: Context): Promise<LeaseRecord | undefined
   return record;
 }
 
-/** Any failure as a `TenureError`. */
+/** Wraps any failure in a `TenureError`. */
 export function asTenureError(cause: unknown, doing: string): TenureError {
   if (isTenureError(cause)) return cause;
   const message = cause instanceof Error ? `${cause.name}: ${cause.message}` : show(cause);

@@ -1,36 +1,35 @@
 /**
- * Whether an office may be taken, and when (section 6): vacancies that are free, versions that have expired, and the courtesy
- * among candidates before they write. Pure.
+ * Decides when a candidate may acquire: whether the lease is free or has expired, and how long the stagger delay is.
  */
 import type { Instant } from '../base/clock.js';
 import type { LeaseRecord, Version } from '../lease/record.js';
 import { judgeWatch, waitMs } from '../lease/timing.js';
 import { endingOf } from '../names/reasons.js';
 
-/** The longest random part of the courtesy at a vacancy: spreads the candidates, so that one write meets no other. */
+/** The maximum random part of the stagger delay. It keeps standbys from writing at the same moment. */
 const JITTER_MS = 50;
-/** Nobody waits for more than so many others: the first in line may all be gone. */
+/** The limit on stagger steps, because the candidates ahead may all be gone. */
 export const MOST_STEPS = 5;
 
-/** What a candidate brings to a vacancy. */
+/** The candidate's side of the decision. */
 export interface Contender {
   readonly id: string;
   readonly priority: number;
   readonly staggerMs: number;
-  /** How many come before it in the line of succession; undefined without a line. */
+  /** The number of candidates ahead of this one; undefined without `succession`. */
   readonly place: number | undefined;
-  /** It was woken in its turn: no chance need part it from the others. */
+  /** Wake-ups are already staggered, so a woken candidate needs no jitter. */
   readonly isWoken?: boolean;
   readonly drift: number;
-  /** Until when it leaves vacancies to others: monotonic ms. */
+  /** The end of this candidate's hold-off, in monotonic ms. */
   readonly holdOffUntil: number;
 }
 
-/** Contend now, after this much courtesy; or wait, and decide anew at `until` (monotonic ms). */
+/** Acquire after a stagger delay, or wait and decide again at `until` (monotonic ms). */
 export type Plan = { do: 'contend'; courtesyMs: number } | { do: 'wait'; until: number };
 
 /**
- * What to do about a record that was first seen at `since` and unchanged since then.
+ * Decides what to do about a record that has been unchanged since it was first seen at `since`.
  * @param unit a random number in [0, 1) for the jitter
  */
 export function plan(record: LeaseRecord | undefined, since: Instant, now: Instant, me: Contender, unit: number): Plan {
@@ -52,14 +51,14 @@ function contendableFrom(record: LeaseRecord | undefined, since: Instant, now: I
   return Math.max(freeFrom, since.mono + reserved, me.holdOffUntil);
 }
 
-/** A vacancy that nobody need wait out (section 3): its last holder is known to lead no more. */
+/** Whether the lease can be acquired without waiting, because its last holder is known to have stopped. */
 export function isFree(record: LeaseRecord): boolean {
   return record.holder === undefined && endingOf(record).isFree;
 }
 
 /**
- * The vacancy that a datagram has named, as the record will show it if that is true. Undefined unless it is of the term in
- * office, and later than what was seen of that.
+ * Predicts the released record that a datagram announced. Returns undefined unless the version is a later one of the
+ * currently held term.
  */
 export function namedVacancy(seen: LeaseRecord | undefined, { term, beat }: Version): LeaseRecord | undefined {
   if (seen?.holder === undefined || seen.term !== term || seen.beat >= beat) return undefined;
@@ -67,7 +66,7 @@ export function namedVacancy(seen: LeaseRecord | undefined, { term, beat }: Vers
   return { ...kept, beat, previous: holder, reason: 'resigned' };
 }
 
-/** The start of a watch, moved to `now` if the clocks since then cannot be trusted (section 4). */
+/** Returns `since`, or `now` if the local clocks have been unreliable since then, which restarts the wait. */
 export function trustedSince(record: LeaseRecord, since: Instant, now: Instant, drift: number): Instant {
   return judgeWatch(since, now, record.leaseMs, drift) === 'restart' ? now : since;
 }

@@ -1,6 +1,6 @@
 /**
- * What this process knows of the office. Everything that shows the record (reads, replies of writes) passes through
- * here, in any order, and only what is newer is an event (S8).
+ * The latest record that this process knows. All reads and write replies pass through here, in any order, and only
+ * newer versions are emitted (monotonic observers).
  */
 import type { Clock } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
@@ -9,7 +9,9 @@ import { compareVersions, type LeaseRecord, sameVersion } from '../lease/record.
 import type { Emitter } from './events.js';
 import { officeOf, sameOffice } from './leader-status.js';
 
-/** Marks the moment before a strongly consistent read was sent: what it returns is no older than all seen by then. */
+/**
+ * A token taken just before a strongly consistent read. The read cannot return anything older than was seen by then.
+ */
 export type Mark = number;
 
 export class View {
@@ -24,12 +26,12 @@ export class View {
     private readonly emitter: Emitter,
   ) {}
 
-  /** The newest record seen; undefined if none was seen, or if the record does not exist. */
+  /** The newest record seen; undefined before the first read, or if there is no record. */
   get latest(): LeaseRecord | undefined {
     return this.#latest;
   }
 
-  /** How many offices were seen so far: 0 until the first sighting. */
+  /** How many changes of leadership have been seen, counting the first read. */
   get offices(): number {
     return this.#offices;
   }
@@ -38,15 +40,15 @@ export class View {
     return this.#sightings;
   }
 
-  /** True if this record is older than one seen before: a stale read, or a rewound table. */
+  /** Whether this record is older than one seen before, because of a stale read or a restored table. */
   isOlder(record: LeaseRecord | undefined): boolean {
     if (this.#latest === undefined) return false;
     return record === undefined || compareVersions(record, this.#latest) < 0;
   }
 
   /**
-   * Takes in a sighting. `strong` is the mark of the strongly consistent read that brought it; without one, an older
-   * version is only an answer that came late.
+   * Records an observation. `strong` is the token of a strongly consistent read. Without one, an older version is just
+   * a late reply and is ignored.
    */
   see(record: LeaseRecord | undefined, strong?: Mark): void {
     const was = this.#latest;
@@ -55,7 +57,7 @@ export class View {
       this.#rewound(was!, record);
     }
     if (this.#offices > 0 && record !== undefined && sameVersion(record, was)) {
-      this.#latest = record; // the same version: only its challenger may be new
+      this.#latest = record; // same version, but the challenger may have changed
       return;
     }
     this.#latest = record;
@@ -68,7 +70,7 @@ export class View {
     changed.set();
   }
 
-  /** Set when another office was seen. */
+  /** Set at the next change of leadership. */
   get changed(): Once {
     return this.#changed;
   }

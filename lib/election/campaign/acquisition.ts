@@ -1,6 +1,6 @@
 /**
- * From standby to office (section 6). A standby polls; at a vacancy or an expiry it waits by courtesy, then reads, then
- * writes. Winning is a write of one's own that was applied, nothing else.
+ * The standby's loop: poll the record, and when the lease is free or has expired, acquire it with one conditional
+ * write. A candidate wins only through a write that it sent itself.
  */
 import { type Clock, type Instant, sleep } from '../../base/clock.js';
 import { isTenureError, type TenureError } from '../../base/errors.js';
@@ -20,15 +20,15 @@ import { type Bid, type Claim, Claims, mayStillLand, newAttempt, type Won } from
 import type { HoldOff } from './hold-off.js';
 import { type Considered, isTaken, judgeWoken, type Woken } from './try-run.js';
 
-/** How often a candidate that leaves looks for claims whose answer was lost. */
+/** How many times a leaving candidate reads the record to resolve claims whose reply was lost. */
 const LAST_LOOKS = 3;
 
-/** How long to stand for office. */
+/** The conditions that end a campaign. */
 export interface Standing {
   readonly stop: Once;
-  /** Go on after a permanent failure too: an operator may repair it. */
+  /** Retry permanent failures too, because an operator may fix them. */
   readonly keepTrying: boolean;
-  /** For a candidate that was woken: it leaves when others have done something with the office since this version. */
+  /** For `tryRun`: give up if another candidate has taken the lease since this version. */
   readonly since?: { readonly key: string; readonly reservedMs: number | undefined };
 }
 
@@ -36,7 +36,7 @@ export class Acquisition {
   readonly #watcher: RecordWatcher;
   readonly #claims = new Claims();
   readonly challenges: Challenges;
-  /** The version for which the courtesy is over. */
+  /** The version for which the stagger delay has already elapsed. */
   #courteousFor: string | undefined;
   readonly #pause: Pause;
   /** Failed writes in a row. */
@@ -50,7 +50,7 @@ export class Acquisition {
     private readonly roster: Roster | undefined,
     private readonly holdOff: HoldOff,
     private readonly tell: (state: 'standby' | 'contending') => void,
-    /** A copy of this process goes on in its name: it draws a new id, and forgets what is the copy's. */
+    /** Called when a clone of this process turns out to lead under its id. */
     private readonly isCloned: () => void,
   ) {
     this.#watcher = new RecordWatcher(context);
@@ -59,34 +59,34 @@ export class Acquisition {
     this.#value = context.value;
   }
 
-  /** The last failure since a read and a write went through. */
+  /** The most recent failure, unless a later request has succeeded. */
   get failure(): TenureError | undefined {
     return this.#watcher.failure ?? this.#lastFailure;
   }
 
-  /** What has failed before is not why this time nothing was won. */
+  /** Keeps a failure of an earlier campaign from being reported for this one. */
   forgetFailure(): void {
     this.#lastFailure = undefined;
   }
 
-  /** Look now instead of at the next heartbeat's place; for the version that a datagram has named, if one did. */
+  /** Polls now instead of at the next heartbeat. `named` is the version from a wake-up datagram, if there was one. */
   wake(named?: Version): void {
     this.#pause.end(named);
   }
 
-  /** A fence was found at this term: the next acquisition goes above it. */
+  /** Makes the next acquisition choose a term above that of a fence that was found. */
   fenceSeenAt(term: number): void {
     this.#fenceTerm = Math.max(this.#fenceTerm, term);
   }
 
-  /** What was claimed and seen belongs to the process of which this one is a copy. */
+  /** Discards all claims and observations, which belong to the process that this one was cloned from. */
   forget(): void {
     this.#claims.clear();
     this.#watcher.forget();
     this.wake();
   }
 
-  /** One look, for a candidate that was woken: whether it is worth while to stand. Undefined if nothing could be seen. */
+  /** Reads once and decides whether `tryRun` should campaign. Returns undefined if the read failed. */
   async consider(me: Pick<Woken, 'relayAfterMs' | 'reservedMs'>): Promise<Considered | undefined> {
     const before = this.#watcher.sighting;
     const sighting = await this.#watcher.look();
@@ -99,19 +99,21 @@ export class Acquisition {
   }
 
   /**
-   * Stands until the office is won. Undefined if `stop` is set first, or another has taken the office since.
-   * @throws TenureError a permanent failure, unless it is to keep trying
+   * Campaigns until the lease is won. Returns undefined if `stop` is set first, or if another candidate has taken the
+   * lease after `since`.
+   * @throws TenureError a permanent failure, unless `keepTrying` is set
    */
   async win({ stop, keepTrying, since }: Standing): Promise<Won | undefined> {
     this.#courteousFor = undefined;
     this.tell('standby');
     let fatal: TenureError | undefined;
     while (!stop.isSet && fatal === undefined) {
-      // 0. What a datagram has named is not read first: the table says whether it is there.
+      // 1. Fast path: a wake-up datagram named a released version. Try to acquire it without reading.
       const named = this.#pause.named();
       const unread = named && (await this.#takeUnread(named, stop));
       if (unread !== undefined) return unread;
-      // 1. At a vacancy or an expiry, wait by courtesy; then look, so that one write meets no other.
+      // 2. Read the record. If the lease looked free, wait for our stagger delay first, so that standbys do not all
+      //    write at once.
       await this.#beCourteous(stop);
       if (stop.isSet) break;
       const seen = await this.#pause.unlessNamed(this.#watcher.look());
@@ -120,18 +122,18 @@ export class Acquisition {
         if (fatal === undefined) await this.#pause.until(this.#watcher.nextAt, stop);
         continue;
       }
-      // 2. A claim whose answer was lost, or that the leader has granted, has won already.
+      // 3. We may have won already: through a write whose reply was lost, or through a hand-over.
       const won = this.#recognise(seen.record);
       if (won !== undefined) return won;
-      // 3. A candidate that would rather not run leaves when somebody leads.
+      // 4. `tryRun` gives up once another candidate leads.
       if (since !== undefined && this.#isTaken(seen, since)) {
         this.#lastFailure = undefined;
         break;
       }
-      // 4. Free, or expired: the electing write.
+      // 5. The lease is free or has expired: try to acquire it.
       const plan = this.#plan();
       if (plan?.do === 'contend') {
-        if (plan.courtesyMs === 0) this.#courteousFor = seen.key; // it is its turn, and it has just looked
+        if (plan.courtesyMs === 0) this.#courteousFor = seen.key; // we are next, and the read is fresh
         if (this.#courteousFor !== seen.key || stop.isSet) continue;
         this.tell('contending');
         const taken = await this.#acquire(seen, stop);
@@ -139,7 +141,7 @@ export class Acquisition {
         fatal = this.#fatal(keepTrying);
         continue;
       }
-      // 5. Held: ask for it by priority, and look again at the next heartbeat's place.
+      // 6. The lease is held. Challenge a leader of lower priority, then sleep until the next poll.
       this.tell('standby');
       this.#lastFailure = undefined;
       const outranks = seen.record !== undefined && this.context.priority > seen.record.priority;
@@ -152,8 +154,8 @@ export class Acquisition {
   }
 
   /**
-   * The electing write: one conditional update of the version that was just read.
-   * @param freeAfter for one that was named, and not read: see {@link AcquireWrite}
+   * The electing write: one conditional update on the version in `seen`, or the creation of the first record.
+   * @param freeAfter given if the version was named by a datagram and not read; see {@link AcquireWrite}
    */
   async #acquire(seen: Sighting, stop: Once, freeAfter?: readonly string[]): Promise<Won | undefined> {
     const { context } = this;
@@ -181,15 +183,15 @@ export class Acquisition {
       if (won !== undefined) return won;
       if (!mayStillLand(claim, reply.record)) this.#claims.drop(claim);
     } catch (cause) {
-      if (bid !== undefined && !sentBefore && wasNotApplied(cause)) this.#claims.drop(bid); // nothing to look for
-      // Better a leader that proclaims nothing than none.
+      if (bid !== undefined && !sentBefore && wasNotApplied(cause)) this.#claims.drop(bid); // it cannot land later
+      // If the table rejects the value, lead without one.
       if (isTenureError(cause, 'RequestInvalid')) this.#value = undefined;
       await this.#backOff(asTenureError(cause, `Acquiring election "${context.election}"`), stop);
     }
     return undefined;
   }
 
-  /** A vacancy that a datagram has named, or an office that this candidate has asked for and is being handed. */
+  /** Takes the version that a datagram named without reading it: a released lease, or a hand-over that we asked for. */
   async #takeUnread(named: Version, stop: Once): Promise<Won | undefined> {
     const { context } = this;
     const asked = this.#claims.grantedBy(named);
@@ -206,7 +208,7 @@ export class Acquisition {
       });
       return this.#answered(reply, id, asked);
     } catch (cause) {
-      await this.#backOff(asTenureError(cause, `Taking up election "${context.election}"`), stop);
+      await this.#backOff(asTenureError(cause, `Accepting the hand-over of election "${context.election}"`), stop);
       return undefined;
     }
   }
@@ -230,10 +232,10 @@ export class Acquisition {
     };
   }
 
-  /** What the answer to a claim means. A refusal is a look as well. */
+  /** Interprets the reply to a claim. A refusal returns the current record, so it also counts as a read. */
   #answered({ applied, record }: Reply, id: string, { attempt, stamp }: Claim): Won | undefined {
     const { context } = this;
-    if (context.id !== id) return undefined; // this process turned out to be a clone: what it has sent is forgotten
+    if (context.id !== id) return undefined; // this process was found to be a clone while the write was in flight
     if (record !== undefined && (applied || showsMine(record, id, attempt))) {
       context.view.see(record);
       return applied ? this.#won({ record, stamp, handedOver: false }) : this.#recognise(record);
@@ -244,7 +246,7 @@ export class Acquisition {
     return undefined;
   }
 
-  /** Where a fence survived its record, terms go on above it: a fencing token is never given twice. */
+  /** A fence can outlive a deleted record. Terms continue above it, so that no fencing token is issued twice. */
   async #survivingFence(): Promise<number> {
     const { store } = this.context;
     const fence = await call(this.context, 'readFence', (options) => store.readFence(options));
@@ -258,7 +260,7 @@ export class Acquisition {
       const isUsed = record!.beat > 0 && !marks.includes(record!.mark!);
       if (!isUsed)
         return this.#won({ record: record!, stamp: undefined, handedOver: claim.kind === 'challenge', marks });
-      this.isCloned(); // it was this process's claim, too, and has been renewed by another memory
+      this.isCloned(); // the claim is ours, but a clone has renewed it
       return undefined;
     }
     this.#claims.prune(record);
@@ -275,8 +277,8 @@ export class Acquisition {
   }
 
   /**
-   * On the way out nothing is left behind: challenges are withdrawn, and what has won is returned, to be given back. A claim
-   * whose answer was lost is looked for a few times; a table that does not answer is not asked for long.
+   * Cleans up before the candidate leaves: withdraws its challenges, and returns a claim that has won so that the
+   * caller can release it. The reads are bounded in number and time, because the table may be unreachable.
    */
   async #leave(): Promise<Won | undefined> {
     const { clock, timings } = this.context;
@@ -331,7 +333,7 @@ export class Acquisition {
     this.#failures = 0;
   }
 
-  /** A permanent failure ends the standing, or is said once where nobody listens. */
+  /** Returns a permanent failure that ends the campaign. With `keepTrying`, only warns about it. */
   #fatal(keepTrying: boolean): TenureError | undefined {
     const { failure } = this;
     if (failure?.permanent !== true) return undefined;
@@ -350,14 +352,14 @@ class Pause {
 
   constructor(private readonly clock: Clock) {}
 
-  /** The last one ended because the candidate was woken, not because it was time to look. */
+  /** Whether the last pause ended because the candidate was woken. */
   get isWoken(): boolean {
     return this.#isWoken;
   }
 
   /**
-   * Ends this one, or the next.
-   * @param named the version that a datagram has named, if one did
+   * Ends the current pause, or the next one if there is none.
+   * @param named the version from a wake-up datagram, if there was one
    */
   end(named?: Version): void {
     this.#named = named ?? this.#named;
@@ -365,7 +367,7 @@ class Pause {
     this.#wake.set();
   }
 
-  /** The version that was named since this was last asked. */
+  /** Returns and clears the version that a datagram has named. */
   named(): Version | undefined {
     const named = this.#named;
     this.#named = undefined;
@@ -373,12 +375,12 @@ class Pause {
     return named;
   }
 
-  /** What a look shows. Undefined if a datagram names a version before: that need not wait for the answer. */
+  /** Resolves with the result of the read, or with undefined as soon as a datagram names a version. */
   unlessNamed<T>(look: Promise<T>): Promise<T | undefined> {
     return Promise.race([look, anySet(this.#isNamed).then(() => undefined)]);
   }
 
-  /** @param mono monotonic ms */
+  /** @param mono the end of the pause, in monotonic ms */
   async until(mono: number, stop: Once): Promise<void> {
     await sleep(this.clock, mono - this.clock.now().mono, stop, this.#wake);
     this.#isWoken = this.#wake.isSet;

@@ -1,6 +1,6 @@
 /**
- * The one loop of a candidate (section 6): standby -> contending -> leading -> stepping down -> standby, until stopped.
- * It never throws out of the background, and a lost term ends the work, not the candidate.
+ * The candidate's main loop: standby -> contending -> leading -> stepping down -> standby, until it is stopped. Losing
+ * a term stops the work, not the candidate. Background failures become `error` events.
  */
 
 import { sleep } from '../../base/clock.js';
@@ -27,7 +27,7 @@ import type { Won } from './claims.js';
 import { HoldOff } from './hold-off.js';
 import { type Considered, patienceMs, type Trying, type Woken } from './try-run.js';
 
-/** What came of it: the term that was led, or why none was, and the last failure if requests have failed. */
+/** The outcome of `tryRun`: the term that was led, or why none was, with the last failed request as `cause`. */
 export type Tried = { readonly term: Term } | { readonly why: string; readonly cause?: TenureError | undefined };
 
 const FIRST_LOOKS = 3;
@@ -37,7 +37,7 @@ export class Candidate {
   readonly #holdOff: HoldOff;
   #state: CandidateState = 'idle';
   #term: Term | undefined;
-  /** Why the fence of the last term that was won could not be raised. */
+  /** Why the fence could not be raised for the last term that was won. */
   #fenceFailure: TenureError | undefined;
 
   constructor(
@@ -58,12 +58,12 @@ export class Candidate {
     return this.#state;
   }
 
-  /** The term being led, from its acquisition to its end. */
+  /** The current term, from its acquisition to its end. */
   get term(): Term | undefined {
     return this.#term;
   }
 
-  /** Why nothing was won so far, if requests have failed. */
+  /** The request failure that has kept this candidate from winning, if any. */
   get failure(): TenureError | undefined {
     return this.#acquisition.failure ?? this.#fenceFailure;
   }
@@ -72,24 +72,26 @@ export class Candidate {
     this.#acquisition.wake(named);
   }
 
-  /** @param to the candidate that the office is asked for. Default: this one if it stands, else any */
+  /** @param to the intended successor. Default: this candidate if it is campaigning, otherwise any */
   challenge(seen: LeaseRecord, rank: number, why: string, to?: string): Promise<Reply> {
     const mayStand = to === undefined || to === this.context.id;
     const stands = mayStand && (this.#state === 'standby' || this.#state === 'contending');
     return this.#acquisition.challenges.ask(seen, rank, { why, stands, ...(!stands && to !== undefined && { to }) });
   }
 
-  /** Stands for office until `stop` is set; every term that is won runs the work once. Never two works at a time. */
+  /** Campaigns until `stop` is set, and runs `work` once for each term that is won. Runs of `work` never overlap. */
   async run(work: Work, stop: Once): Promise<void> {
     while (!stop.isSet) {
+      // 1. Wait as a standby until we are elected.
       const led = await this.elect({ stop, keepTrying: true });
       if (led === undefined) break;
+      // 2. Run the work until it returns or the term ends, then release the lease.
       await serve(this.context, led.term, led.leadership, work, stop, { reason: 'closed', timed: true });
     }
     this.idle();
   }
 
-  /** Leads one term, if nobody is seen to lead (section 8); for a candidate that would rather not run at all. */
+  /** Leads one term, unless another candidate appears to be leading. */
   async tryRun(work: Work, stop: Once, { successor, keepTrying, ...trying }: Trying): Promise<Tried> {
     const found = await this.#consider(trying, stop, keepTrying);
     if (found === undefined) throw this.#nothingSeen();
@@ -106,8 +108,9 @@ export class Candidate {
   }
 
   /**
-   * Stands until a leadership has begun. Undefined if `stop` or `enough` was set first, or another has taken the office.
-   * @throws TenureError a permanent failure, unless it is to keep trying
+   * Campaigns until a leadership has started. Returns undefined if `stop` or `deadline` is set first, or if another
+   * candidate has taken the lease after `since`.
+   * @throws TenureError a permanent failure, unless `keepTrying` is set
    */
   async elect(
     standing: Standing,
@@ -118,8 +121,10 @@ export class Candidate {
     this.#acquisition.forgetFailure();
     try {
       for (;;) {
+        // 1. Win the record.
         const won = await this.#acquisition.win({ ...standing, stop: until });
         if (won === undefined) break;
+        // 2. Raise the fence and start leading. If that fails, go back to being a standby.
         const leadership = await this.#begin(won, standing);
         if (leadership !== undefined) return { term: this.#term!, leadership };
         this.#term = undefined;
@@ -135,17 +140,17 @@ export class Candidate {
     return undefined;
   }
 
-  /** Gives the present term back, in the place of its next heartbeat. Resolves when it is over. */
+  /** Releases the current term when its next heartbeat is due. Resolves when the term is over. */
   async close(): Promise<void> {
     await this.#term?.quit({ reason: 'closed', timed: true });
   }
 
-  /** Nobody stands any more. */
+  /** Marks the end of a campaign. */
   idle(state: 'idle' | 'closed' = 'idle'): void {
     if (this.#state !== 'closed') this.#setState(state);
   }
 
-  /** This process turned out to be a copy, or may be one: what it held and claimed is not its own. */
+  /** Takes a new id because this process is, or may be, a clone. Its term and its claims belong to the original. */
   becomeAnother(): void {
     this.context.id = freshId(this.context.id, this.context.chance);
     this.#term?.end('cloned');
@@ -153,12 +158,13 @@ export class Candidate {
     this.roster?.enterAnew();
   }
 
-  /** From the acquisition to the beginning of the work: the fence is raised, and enough of the lease is left. */
+  /** Prepares a term that was just won. Returns undefined, with the term ended, if the work cannot start. */
   async #begin(won: Won, { stop, keepTrying }: Standing): Promise<Leadership | undefined> {
     const { context } = this;
     const term = new Term(context, won);
     this.#term = term;
     this.#setState('contending');
+    // 1. Raise the fence, so that writes of earlier terms are rejected before our work starts.
     if (!stop.isSet) {
       const raised = await raiseFence(context, term, stop);
       this.#fenceFailure = raised.is === 'given up' ? raised.failure : undefined;
@@ -170,6 +176,7 @@ export class Candidate {
         if (raised.failure?.permanent && !keepTrying) throw raised.failure;
       }
     }
+    // 2. Renew if too little of the lease is left, then announce the leadership.
     if (term.over === undefined && !stop.isSet && (await term.secured(stop)) && !stop.isSet) {
       const announce = () => {
         this.#setState('leading');
@@ -177,6 +184,7 @@ export class Candidate {
       };
       if (term.begin(announce)) return this.#leadershipOf(term);
     }
+    // 3. We cannot lead. Release the lease if we still hold it.
     if (term.over === undefined) await term.quit({ reason: 'resigned' });
     else if (term.over === 'cloned') this.#isCloned(term);
     return undefined;
@@ -192,8 +200,8 @@ export class Candidate {
   }
 
   /**
-   * The fence is at a later term, or at this one under another attempt. If the record is this candidate's all the same
-   * (it was restored, the fence was not), the office is acquired again above the fence; else it is another's.
+   * Handles a fence that is at a later term, or at this term under another owner token. If we still hold the record, it
+   * was restored without the fence, and we acquire again above the fence. Otherwise we have been superseded.
    */
   async #fenceIsAhead(term: Term, fenceTerm: number): Promise<void> {
     this.#acquisition.fenceSeenAt(fenceTerm);
@@ -202,16 +210,16 @@ export class Candidate {
       if (!(await term.stillHeld())) return term.end('superseded', true);
       const message =
         `The fence of election "${election}" is at term ${fenceTerm}, but its record was behind: term ${term.term} was ` +
-        'just acquired. The record was restored or edited; the office is acquired again above the fence.';
+        'just acquired. The record was restored or edited; the lease will be acquired again above the fence.';
       emitter.emit('error', new TenureError('TermFell', message, { details: { fenceTerm, term: term.term } }));
     } catch (cause) {
-      // Not known to be held: giving it back changes nothing unless it is.
+      // We may still hold the lease. Releasing it is harmless if we do not.
       emitter.emit('error', asTenureError(cause, `Reading the record of election "${election}"`));
     }
     await term.quit({ reason: 'resigned', to: this.context.id });
   }
 
-  /** What goes on beside the work, for as long as the term does. */
+  /** Starts the health check and subscribes to the end of the term. */
   #follow(term: Term): void {
     const { clock } = this.context;
     const began = clock.now().mono;
@@ -225,12 +233,15 @@ export class Candidate {
     });
   }
 
-  /** Another process runs with a copy of this one's memory, and was quicker: this one goes on under a name of its own. */
+  /** A clone of this process wrote first, so this process continues under a new id. */
   #isCloned(term: Term): void {
     if (term.office.holder === this.context.id) this.becomeAnother();
   }
 
-  /** The first look; again where it fails, for a process that begins is slow; for as long as it would stand, if asked to. */
+  /**
+   * The first read of `tryRun`. It is retried because cold starts are slow: a few times, or with `keepTrying` until the
+   * campaign would time out.
+   */
   async #consider(me: Pick<Woken, 'relayAfterMs' | 'reservedMs'>, stop: Once, keepTrying: boolean) {
     const { clock, timings, chance } = this.context;
     const until = clock.now().mono + patienceMs(timings.leaseMs, timings);
@@ -263,7 +274,7 @@ export class Candidate {
     try {
       await this.#acquisition.challenges.ask(record, RELAY_RANK, { why, stands: true });
     } catch (cause) {
-      // It may have landed all the same: the challenge is looked for, and the office taken if it is handed over.
+      // The challenge may have landed anyway. It remains a claim, so a hand-over will still be accepted.
       this.context.emitter.emit('error', asTenureError(cause, 'Asking the earlier invocation to hand over'));
     }
   }
@@ -280,8 +291,8 @@ export class Candidate {
     const record = this.context.view.latest;
     if (record?.holder !== undefined) return `${record.holder} leads term ${record.term}`;
     if (record?.successor !== undefined && record.successor !== this.context.id)
-      return `the office is reserved for ${record.successor}`;
-    return 'the office was not won in time';
+      return `the lease is reserved for ${record.successor}`;
+    return 'the lease was not acquired in time';
   }
 
   #setState(state: CandidateState): void {

@@ -1,14 +1,14 @@
-/** Which challengers may ask a leader to hand over, and whether it does (section 6, Challenge). Pure. */
+/** The ranks of challengers, and the rule that decides whether a leader yields to one. */
 import type { Challenger } from '../../lease/record.js';
 import type { YieldTo } from '../options.js';
 
 /** The rank of an operator's challenge: every leader yields to it. */
 export const OPERATOR_RANK = 1_000_000_000;
-/** The rank of a relay, a newer runner of the same candidate. No priority reaches it. */
+/** The rank of a relay: a newer process with the same candidate id. It is above every priority. */
 export const RELAY_RANK = 100_000_000;
-/** A challenger that stands looks this often. */
+/** The poll interval of a candidate whose challenge is pending. */
 export const STANDING_MS = 100;
-/** After so many heartbeats that left a challenge unanswered, it is refused. */
+/** A challenge counts as refused after this many heartbeats without a hand-over. */
 export const REFUSED_AFTER_BEATS = 2;
 
 /** Whether the leader hands over to this challenger. */

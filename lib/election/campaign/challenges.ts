@@ -1,4 +1,4 @@
-/** Asking the leader to hand over (section 6, Challenge): by priority, as a relay, or as an operator. */
+/** Sends and withdraws challenges: requests that the leader hand over to a higher priority, a relay or an operator. */
 import { isTenureError } from '../../base/errors.js';
 import type { Challenger, LeaseRecord } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
@@ -9,16 +9,16 @@ import { Health } from '../term/health.js';
 import { OPERATOR_RANK, STANDING_MS } from './challenge-rules.js';
 import { type Claims, newAttempt } from './claims.js';
 
-/** What a challenger says about itself. */
+/** The fields of a challenge that the caller chooses. */
 export type Asking = Pick<Challenger, 'why' | 'stands' | 'to'>;
 
 export class Challenges {
   readonly health: Health;
-  /** The last term that was challenged, and from which of its beats on that may be repeated. */
+  /** The term that was last challenged, and the heartbeat from which the challenge may be repeated. */
   #challenged = { term: 0, againAt: 0 };
   readonly #underWay = new Set<Promise<unknown>>();
 
-  /** @param wake lets the candidate look now */
+  /** @param wake makes the candidate poll now */
   constructor(
     private readonly context: Context,
     private readonly claims: Claims,
@@ -27,12 +27,12 @@ export class Challenges {
     this.health = new Health(context);
   }
 
-  /** A challenger that stands looks more often: monotonic ms. */
+  /** When to poll for the result of a pending challenge, in monotonic ms. */
   get nextLookAt(): number {
     return this.claims.isPending ? this.context.clock.now().mono + STANDING_MS : Number.POSITIVE_INFINITY;
   }
 
-  /** Asks the leader to hand over. `rank` above the candidate's own is for operators and relays. */
+  /** Asks the leader to hand over. Only operators and relays pass a `rank` above the candidate's priority. */
   ask(seen: LeaseRecord, rank: number, asking: Asking): Promise<Reply> {
     const asked = this.#ask(seen, rank, asking);
     const settled: Promise<unknown> = asked.then(
@@ -62,7 +62,7 @@ export class Challenges {
     const applied = reply.applied || reply.record?.challenger?.attempt === attempt;
     if (claim !== undefined) claim.unsure = tries > 1;
     if (claim !== undefined && applied) {
-      claim.beat = reply.record!.beat; // a heartbeat that landed before the challenge leaves nothing unanswered
+      claim.beat = reply.record!.beat; // heartbeats before the challenge do not count as refusals
       this.wake();
     } else if (claim !== undefined) {
       claim.pending = reply.record?.attempt === attempt;
@@ -70,7 +70,7 @@ export class Challenges {
     return { applied, record: reply.record };
   }
 
-  /** For a standby of strictly higher priority: it challenges the leader, while it is well. Once per term, unless that fails. */
+  /** Challenges a leader of lower priority, if this candidate is healthy. Once per term, unless the request fails. */
   async byPriority(record: LeaseRecord, mayChallenge: boolean): Promise<void> {
     const { emitter, priority } = this.context;
     const { term, againAt } = this.#challenged;
@@ -81,15 +81,15 @@ export class Challenges {
     try {
       await this.ask(record, priority, { why: 'priority', stands: true });
     } catch (cause) {
-      // It may not have arrived. Each such claim is kept until the term ends, so the pauses double.
+      // The challenge may not have arrived. Every try remains a claim until the term ends, so back off exponentially.
       this.#challenged = { term: record.term, againAt: record.beat + 4 * 2 ** this.claims.challenges.length };
       emitter.emit('error', asTenureError(cause, 'Challenging the leader'));
     }
   }
 
   /**
-   * Takes back every challenge, once those under way have been answered, or not. One that was granted meanwhile, or of which
-   * a try had no answer, stays a claim: look for it, and withdraw it again.
+   * Waits for challenges in flight, then withdraws them all. A challenge that was granted meanwhile, or that had a try
+   * without a reply, remains a claim: the caller must read the record and withdraw again.
    */
   async withdraw(): Promise<void> {
     const { context } = this;
@@ -104,7 +104,7 @@ export class Challenges {
       try {
         const { applied, record } = await call(context, 'withdraw', (options) => withdraw({ attempt }, options));
         const granted = record?.attempt === attempt;
-        // Refused, with an answer to each try: it was replaced, or the term is over, and it cannot come back.
+        // Every try got a reply, and the challenge is withdrawn, replaced or of an old term. It cannot land later.
         if (!claim.unsure && (applied || !granted)) this.claims.drop(claim);
       } catch (cause) {
         if (isTenureError(cause) && cause.permanent) this.claims.drop(claim);

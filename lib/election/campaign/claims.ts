@@ -1,8 +1,7 @@
 /**
- * The claims of one candidate: acquisitions and challenges that it has sent, any of which may still give it the office. A
- * record that shows a claim's attempt and this candidate is won. A claim whose answer was
- * lost is kept until a record shows that it can bring nothing any more, or the candidate has left. A second claim changes
- * nothing about what the first may bring.
+ * A candidate's claims: the acquisitions and challenges that it has sent and that may still make it the leader. A claim
+ * has won when the record shows its owner token and this candidate's id. If the reply was lost, the claim is kept until
+ * a record proves that it can no longer win, or until the candidate leaves. A new claim never replaces an earlier one.
  */
 import type { Instant } from '../../base/clock.js';
 import type { Chance } from '../../base/random.js';
@@ -10,21 +9,21 @@ import { showsMine } from '../../lease/outcome.js';
 import { type LeaseRecord, type Version, versionKey } from '../../lease/record.js';
 import { REFUSED_AFTER_BEATS } from './challenge-rules.js';
 
-/** A candidate makes one or two. But a false datagram can name a vacancy that never comes, again and again. */
+/** One or two bids are normal. The limit guards against forged datagrams that keep naming versions that never come. */
 const MOST_BIDS = 50;
 
 /** A claim to the term after `term`. */
 export interface Claim {
   readonly attempt: string;
-  /** The term that the record showed when it was made. */
+  /** The term in the record when the claim was made. */
   readonly term: number;
-  /** When what may win the office by it was first sent: an acquisition, or the first renewal of what is handed over. */
+  /** When the write that may win was first sent: the acquisition, or the first renewal after a hand-over. */
   stamp: Instant | undefined;
-  /** Of each sending: any of them may be the one that lands. */
+  /** The write nonce of each try. Any of the tries may be the one that lands. */
   readonly marks: string[];
 }
 
-/** An acquisition of one version. Whatever is sent again for it keeps the attempt. */
+/** An acquisition of one version. Retries keep its owner token. */
 export interface Bid extends Claim {
   readonly kind: 'bid';
   readonly key: string;
@@ -36,11 +35,11 @@ export interface Challenge extends Claim {
   readonly kind: 'challenge';
   readonly holder: string;
   readonly rank: number;
-  /** The leader's, when the challenge landed as far as is known. */
+  /** The leader's heartbeat counter when the challenge landed, as far as is known. */
   beat: number;
-  /** A try of it had no answer: that one may land late, even after the challenge was withdrawn. */
+  /** A try got no reply, so it may land late, even after the challenge was withdrawn. */
   unsure: boolean;
-  /** It may still be granted: the candidate looks more often. */
+  /** The challenge may still be granted, so the candidate polls more often. */
   pending: boolean;
 }
 
@@ -48,13 +47,13 @@ export interface Challenge extends Claim {
 export interface Won {
   readonly record: LeaseRecord;
   /**
-   * When the write that won it was sent. Undefined where no answer says so (the record shows a claim whose answer was lost,
-   * or an office that was handed over): then it gives no lease by itself, and the first renewal does.
+   * When the winning write was sent. Undefined if the win was only discovered in the record, after a lost reply or a
+   * hand-over. Such a win grants no lease time: the lease starts with the first renewal.
    */
   readonly stamp: Instant | undefined;
-  /** It was handed over: the record still shows what the old leader had declared. */
+  /** The term was handed over, so the record still has the timings and priority of the previous leader. */
   readonly handedOver: boolean;
-  /** Of what was sent for it and may still land. */
+  /** The nonces of writes for this term that may still land. */
   readonly marks?: readonly string[];
 }
 
@@ -69,12 +68,12 @@ export class Claims {
     return this.#claims.filter((claim) => claim.kind === 'challenge');
   }
 
-  /** A challenge that may still be granted. */
+  /** Whether a challenge may still be granted. */
   get isPending(): boolean {
     return this.#claims.some((claim) => claim.kind === 'challenge' && claim.pending);
   }
 
-  /** The bid for this version: a new one, unless there is one already. */
+  /** Returns the bid for this version, creating it if there is none. */
   bid(seen: LeaseRecord | undefined, attempt: () => string): Bid {
     const key = versionKey(seen);
     const known = this.#claims.find((claim) => claim.kind === 'bid' && claim.key === key) as Bid | undefined;
@@ -100,17 +99,17 @@ export class Claims {
     return challenge;
   }
 
-  /** The last challenge that this version would grant. */
+  /** The latest challenge that this version would grant. */
   grantedBy({ term, beat }: Version): Challenge | undefined {
     return beat === 0 ? this.challenges.findLast((claim) => claim.term + 1 === term) : undefined;
   }
 
-  /** The claim that has won, by what the record shows. One's own name proves nothing: an attempt that was sent does. */
+  /** The claim that has won according to the record. The id alone proves nothing; the owner token must match too. */
   wonBy(record: LeaseRecord | undefined, id: string): Bid | Challenge | undefined {
     return this.#claims.find(({ attempt }) => showsMine(record, id, attempt));
   }
 
-  /** Forgets what can bring nothing any more: all claims to terms up to the one that the record shows. */
+  /** Drops the claims that can no longer win: those to terms up to the record's. */
   prune(record: LeaseRecord | undefined): void {
     if (record === undefined || this.#claims.length === 0) return;
     this.#claims = this.#claims.filter(({ term }) => record.term <= term);
@@ -124,12 +123,12 @@ export class Claims {
     this.#claims = [];
   }
 
-  /** Drops the bids that this record refuses for ever. */
+  /** Drops the bids whose condition can never hold again. */
   dropDeadBids(record: LeaseRecord | undefined): void {
     this.#claims = this.#claims.filter((claim) => claim.kind === 'challenge' || mayStillLand(claim, record));
   }
 
-  /** Decides whether to go on looking for the office that was asked for; it is still taken if it is handed over later. */
+  /** Updates which challenges are worth polling for. A hand-over that comes later is still accepted. */
   judgePending(record: LeaseRecord | undefined): void {
     for (const claim of this.#claims) {
       if (claim.kind === 'challenge' && claim.pending) claim.pending = mayBeGranted(claim, record);
@@ -137,13 +136,13 @@ export class Claims {
   }
 }
 
-/** Whether a bid may go through later: its version stands there, or is still to come. None comes twice. */
+/** Whether a bid can still be applied: its version is current or yet to come. Versions never repeat. */
 export function mayStillLand({ key, term, beat }: Bid, record: LeaseRecord | undefined): boolean {
   return versionKey(record) === key || (record !== undefined && record.term === term && record.beat < beat);
 }
 
 function mayBeGranted(mine: Challenge, record: LeaseRecord | undefined): boolean {
-  // A look that was under way when the challenge landed shows none, or the weaker one before it: that is no refusal.
+  // A read that raced with the challenge shows no challenger, or the weaker one before it. That is not a refusal.
   const other = record?.challenger;
   const isReplaced = other !== undefined && other.attempt !== mine.attempt && other.rank >= mine.rank;
   return (
@@ -155,19 +154,19 @@ function mayBeGranted(mine: Challenge, record: LeaseRecord | undefined): boolean
   );
 }
 
-/** Separates an attempt from the build that made it: no base64url text holds one. */
+/** Separates an owner token from its build suffix. It does not occur in base64url. */
 const MARK = '.';
 
-/** An attempt that tells which build of the program made it: nothing else in the record has room or reason to. */
+/** Appends the program's build to an owner token, which saves an attribute in the record. */
 export function withBuild(attempt: string, build: string | undefined): string {
   return build === undefined ? attempt : `${attempt}${MARK}${build}`;
 }
 
-/** A fresh attempt of this candidate. */
+/** A new owner token for this candidate. */
 export const newAttempt = ({ chance, build }: { chance: Chance; build: string | undefined }): string =>
   withBuild(chance.attempt(), build);
 
-/** The build that made an attempt; undefined if it does not say. */
+/** The build suffix of an owner token, if it has one. */
 export function buildOf(attempt: string): string | undefined {
   const at = attempt.lastIndexOf(MARK);
   return at < 0 ? undefined : attempt.slice(at + 1);

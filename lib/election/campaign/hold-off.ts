@@ -1,8 +1,8 @@
-/** A candidate that resigned leaves vacancies to others for one lease, doubling while that repeats (section 6). */
+/** After resigning, a candidate lets others acquire first for one lease duration. Repeated resignations double that. */
 import type { Clock } from '../../base/clock.js';
 import type { LeaseRecord } from '../../lease/record.js';
 
-/** It doubles up to this many leases; a term of as many leases takes it back to one. */
+/** The longest hold-off, in leases. Leading for as long resets the hold-off to one lease. */
 const MOST_LEASES = 10;
 
 export class HoldOff {
@@ -16,7 +16,10 @@ export class HoldOff {
     private readonly leaseMs: number,
   ) {}
 
-  /** Begins after this term. Challenges wait for all of it; vacancies only until a later term is seen. */
+  /**
+   * Starts a hold-off after `term`. It blocks challenges until it ends, and acquisitions only until a later term is
+   * seen.
+   */
   begin(term: number): void {
     this.#until = this.clock.now().mono + this.#leases * this.leaseMs;
     this.#challengesFrom = this.#until;
@@ -24,7 +27,7 @@ export class HoldOff {
     this.#leases = Math.min(MOST_LEASES, this.#leases * 2);
   }
 
-  /** Until when vacancies are left to others: monotonic ms. */
+  /** The time before which this candidate does not acquire, in monotonic ms. */
   untilFor(record: LeaseRecord | undefined): number {
     if (record !== undefined && record.term > this.#term) this.lift();
     return this.#until;
@@ -34,12 +37,12 @@ export class HoldOff {
     return this.clock.now().mono >= this.#challengesFrom;
   }
 
-  /** The office was won all the same. */
+  /** Allows acquisitions again. */
   lift(): void {
     this.#until = 0;
   }
 
-  /** A term has ended that was led for so long. */
+  /** Records the length of a term that has ended. */
   led(ms: number): void {
     if (ms >= MOST_LEASES * this.leaseMs) this.#leases = 1;
   }

@@ -1,28 +1,33 @@
-/** The one guardian of this process, for all of its elections: started when it is needed, and again if it was killed. */
+/**
+ * Manages the guardian process that all elections in this process share. It starts on demand, and again if it is
+ * killed.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { SignedRequest } from '../../dynamo/signed-request.js';
 import { GUARDIAN_PROGRAM, SEES_NO_PARENT } from './guardian-program.js';
 
-/** What it is given for an office: what to send at this process's death, and for how long that is of use without another. */
+/**
+ * The guardian's instructions for one election: the request to send if this process dies, and how long it stays useful.
+ */
 interface LastWill {
   readonly request: SignedRequest;
   readonly leaseMs: number;
-  /** Where the other candidates hear that it was sent. */
+  /** The candidates to wake after sending the request. */
   readonly wake: {
     readonly election: string;
     readonly to: readonly { readonly host: string; readonly port: number }[];
   };
 }
 
-/** Why no guardian can be of use here, as far as that can be known before one is started. */
+/** Why a guardian cannot work here, as far as is known before starting one. */
 function whyNone(): string | undefined {
-  if (process.platform === 'win32') return 'Windows does not say when a parent process has ended';
-  if (process.pid === 1) return 'this process is the first of its container, and all others end with it';
+  if (process.platform === 'win32') return 'Windows does not report when a parent process has ended';
+  if (process.pid === 1) return 'this process is PID 1 of its container, so all others end with it';
   if (process.env.AWS_LAMBDA_FUNCTION_NAME) return 'a Lambda function is frozen with all of its processes';
   if (/^node/.test(basename(process.execPath))) return undefined;
-  return `this program is run by ${process.execPath}, which is not Node`; // started again, it might be this very program
+  return `this program is run by ${process.execPath}, which is not Node`; // spawning it might start this program again
 }
 
 class GuardianProcess {
@@ -33,12 +38,15 @@ class GuardianProcess {
   #offices = 0;
   #group = '{}\n';
 
-  /** Undefined while there is none. */
+  /** The guardian's process id; undefined while it is not running. */
   get pid(): number | undefined {
     return this.#child?.pid;
   }
 
-  /** For one more election: its number. @param failed called once, if there can be no guardian */
+  /**
+   * Registers an election and returns its key.
+   * @param failed called once if a guardian cannot run
+   */
   enter(failed: (why: string) => void): number {
     this.#offices += 1;
     this.#onFailure.set(this.#offices, failed);
@@ -47,7 +55,7 @@ class GuardianProcess {
     return this.#offices;
   }
 
-  /** The last one to leave ends the guardian. */
+  /** Unregisters an election. The guardian exits after the last one. */
   leave(office: number): void {
     this.bequeath(office, undefined);
     this.#onFailure.delete(office);
@@ -56,7 +64,7 @@ class GuardianProcess {
     this.#child = undefined;
   }
 
-  /** What is to be sent for this office if this process dies from now on; undefined: nothing. */
+  /** Sets the request to send for this election if this process dies. Undefined clears it. */
   bequeath(office: number, will: LastWill | undefined): void {
     const line = `${JSON.stringify({ office, ...will })}\n`;
     if (will === undefined) this.#wills.delete(office);
@@ -65,7 +73,7 @@ class GuardianProcess {
     else if (will !== undefined) this.#start();
   }
 
-  /** A process group that works for this process's offices: it is killed before they are vacated. Undefined: it has ended. */
+  /** Sets a process group that the guardian must kill before it releases any lease. Undefined clears it. */
   killFirst(group: number | undefined): void {
     this.#group = `${JSON.stringify({ group })}\n`;
     this.#child?.stdin?.write(this.#group);
@@ -80,14 +88,14 @@ class GuardianProcess {
     }
     try {
       const child = spawn(process.execPath, ['-e', GUARDIAN_PROGRAM, `${process.pid}`, namespaceOfPids()], {
-        detached: true, // a session of its own: what is sent to this process's group does not reach it
+        detached: true, // its own session, so that signals to our process group do not reach it
         cwd: '/',
         stdio: ['pipe', 'ignore', 'ignore'],
-        // What the application has Node load or measure is no business of the guardian's.
+        // The guardian must not inherit the application's preloads or coverage settings.
         env: { ...process.env, NODE_OPTIONS: '', NODE_V8_COVERAGE: '' },
       });
       this.#child = child;
-      // The next heartbeat starts another one, unless that would end in the same way.
+      // The next heartbeat starts a new guardian, unless that would fail in the same way.
       const isGone = () => {
         if (this.#child === child) this.#child = undefined;
       };
@@ -102,7 +110,7 @@ class GuardianProcess {
       (child.stdin as unknown as { unref(): void }).unref();
       for (const line of [this.#group, ...this.#wills.values()]) child.stdin.write(line);
     } catch (error) {
-      this.#fail((error as Error).message); // the permission model allows no child processes
+      this.#fail((error as Error).message); // for example, Node's permission model forbids child processes
     }
   }
 
@@ -112,7 +120,7 @@ class GuardianProcess {
   }
 }
 
-/** Empty where there are none. */
+/** The PID namespace of this process; empty on systems without namespaces. */
 function namespaceOfPids(): string {
   try {
     return readlinkSync('/proc/self/ns/pid');
@@ -121,10 +129,10 @@ function namespaceOfPids(): string {
   }
 }
 
-/** Undefined if another one may do better: it was killed, or its input was closed. */
+/** Why the guardian failed. Undefined if a restart may help, because it was killed or its input was closed. */
 function whyEnded(code: number | null): string | undefined {
   if (code === null || code === 0) return undefined;
-  if (code === SEES_NO_PARENT) return 'it was started in another namespace of process ids, and cannot see this process';
+  if (code === SEES_NO_PARENT) return 'it was started in another PID namespace, and cannot see this process';
   return `it ended with exit code ${code}`;
 }
 

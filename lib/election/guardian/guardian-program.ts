@@ -1,27 +1,29 @@
 /**
- * What the guardian runs: a small process beside the candidates of one process, which it outlives by seconds at most. It is
- * given requests that are signed already, and sends them when its parent has died.
+ * The source of the guardian process. It receives presigned requests, sends them when its parent dies, and exits within
+ * seconds.
  *
- * It is text, and imports nothing but Node: a program that users bundle into one file has no other file beside it, and what
- * bundlers and minifiers make of a function need not run by itself. For the same reason it reads the clock and sets timers itself, and not by
- * `lease/clock.ts`. Simulated worlds have a guardian of their own; tests and the nemesis run this one.
+ * It is a string that imports only Node's modules, because a bundled application has no other file to run, and a
+ * function that has been through a bundler may not run on its own. For the same reason it does not use `base/clock.ts`.
+ * Simulations use a model of it; integration tests and the nemesis run this code.
  */
 
-/** It cannot see its parent: it was started in another namespace of process ids. */
+/** The exit code of a guardian that was started in another PID namespace and cannot see its parent. */
 export const SEES_NO_PARENT = 3;
 
 /**
- * Its arguments are the pid of its parent, and the namespace of that. Each line of its input is `{office, request, leaseMs}`: what to send for that office, in
- * place of the last; without a request, nothing. Or it is `{group}`: a process group that has to be dead before anything is sent.
+ * The arguments are the parent's pid and PID namespace. Each input line is one of:
  *
- * **The proof of death is that the kernel has given this process another parent.** It does so when the last thread of the
- * parent has ended, and for no other reason: not for a stopped or traced process, nor for one that closes its files or
- * becomes another program. The end of the input proves nothing, and says when to look.
+ * - `{office, request, leaseMs, wake}`: replaces the request for that election. Without `request`, clears it.
+ * - `{group}`: a process group to kill before sending anything.
+ *
+ * **Only reparenting proves that the parent is dead.** The kernel reparents when the parent's last thread has ended,
+ * and never for a process that is stopped, is traced, closes its files or calls exec. The end of the input proves
+ * nothing; it only triggers a check.
  */
 export const GUARDIAN_PROGRAM = String.raw`
 'use strict';
-const LOOK_EVERY_MS = 250;
-/** A table that cannot be reached is not tried for longer: then the lease runs out. */
+const CHECK_EVERY_MS = 250;
+/** After this long without reaching the table, give up and let the lease expire. */
 const GIVE_UP_MS = 5000;
 const TRY_MS = 1000;
 
@@ -31,7 +33,7 @@ let group;
 let inputEnded = false;
 let timer;
 
-// Another parent from the beginning: this one has died in the meantime, unless its pid is of another namespace.
+// A different parent at startup means that ours has already died, unless we are in another PID namespace.
 if (process.ppid !== parent && process.platform === 'linux') {
   let namespace;
   try {
@@ -39,7 +41,7 @@ if (process.ppid !== parent && process.platform === 'linux') {
   } catch {}
   if (namespace === undefined || namespace !== process.argv[2]) process.exit(${SEES_NO_PARENT});
 }
-// It has to outlive what ends its parent. It cannot linger: it looks after its parent all the time.
+// Survive the signals that kill the parent. The guardian cannot linger, because it keeps checking the parent.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, () => {});
 
 let text = '';
@@ -57,29 +59,29 @@ process.stdin.on('data', (chunk) => {
 process.stdin.on('error', () => {});
 process.stdin.on('close', () => {
   inputEnded = true;
-  look(1);
+  checkParent(1);
 });
 
-function look(againMs) {
+function checkParent(againMs) {
   clearTimeout(timer);
   if (process.ppid !== parent) {
-    // What it wrote last comes first. Right after a start the timer may be over before anything was read: that is done before the next immediate.
-    if (inputEnded) void bury();
-    else timer = setTimeout(setImmediate, 20, bury);
+    // Read the parent's last lines first. At startup the timer can fire before any I/O, so also wait for an immediate.
+    if (inputEnded) void releaseAll();
+    else timer = setTimeout(setImmediate, 20, releaseAll);
     return;
   }
   if (inputEnded) {
-    // The parent lives, and renews no more by this pipe: after a lease there is nothing left to give back.
+    // The parent is alive but has closed the pipe. After one lease, its requests are obsolete.
     for (const [office, { usefulUntil }] of requests) if (performance.now() > usefulUntil) requests.delete(office);
     if (requests.size === 0) process.exit();
   }
-  timer = setTimeout(look, againMs, Math.min(LOOK_EVERY_MS, 2 * againMs));
+  timer = setTimeout(checkParent, againMs, Math.min(CHECK_EVERY_MS, 2 * againMs));
 }
-look(LOOK_EVERY_MS);
+checkParent(CHECK_EVERY_MS);
 
-async function bury() {
-  setTimeout(() => process.exit(), GIVE_UP_MS); // whatever comes to no end: the lease runs out
-  while (group && isThere(group)) await pause(5);
+async function releaseAll() {
+  setTimeout(() => process.exit(), GIVE_UP_MS); // if anything hangs, let the lease expire
+  while (group && killGroup(group)) await pause(5);
   await Promise.all([...requests.values()].map(deliver));
   process.exit();
 }
@@ -88,8 +90,8 @@ function pause(ms) {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/** Kills a process group, and says whether anything of it is left. */
-function isThere(group) {
+/** Kills a process group, and returns whether any of it is left. */
+function killGroup(group) {
   try {
     return process.kill(-group, 'SIGKILL');
   } catch (error) {
@@ -99,15 +101,15 @@ function isThere(group) {
 
 async function deliver(request) {
   for (let pauseMs = 25; ; pauseMs *= 2) {
-    // By a clock of its own: of a connection that is reset, Node may report neither an error nor a timeout.
+    // Use our own timer: after a connection reset, Node may report neither an error nor a timeout.
     const answer = await Promise.race([send(request).catch(() => undefined), pause(TRY_MS)]);
-    if (answer?.status === 200) await wakeOthers(request.wake, JSON.parse(answer.said).Attributes);
-    if (answer !== undefined) return; // refused: the office is another's, or was given back
+    if (answer?.status === 200) await wakeOthers(request.wake, JSON.parse(answer.responseBody).Attributes);
+    if (answer !== undefined) return; // applied, or refused because the term is already over
     await pause(pauseMs);
   }
 }
 
-/** Resolves with what the table says, or undefined if it is worth another try. */
+/** Resolves with the response, or with undefined after a transient failure. */
 async function send({ protocol, hostname, port, path, headers, body, tls, proxy }) {
   const secure = protocol === 'https:';
   const { request } = require(secure ? 'node:https' : 'node:http');
@@ -116,26 +118,26 @@ async function send({ protocol, hostname, port, path, headers, body, tls, proxy 
   return new Promise((resolve, reject) => {
     const options = { method: 'POST', protocol, hostname, port, path, headers, ...tls };
     const sent = request({ ...options, ...(connected && { agent: false, createConnection: () => connected }) }, (answer) => {
-      let said = '';
-      answer.setEncoding('utf8').on('data', (chunk) => (said += chunk)).on('error', reject);
+      let responseBody = '';
+      answer.setEncoding('utf8').on('data', (chunk) => (responseBody += chunk)).on('error', reject);
       answer.on('end', () => {
-        const mayPass = answer.statusCode >= 500 || /Throttl|Exceeded|Conflict|InProgress/.test(said.slice(0, 300));
-        resolve(mayPass ? undefined : { status: answer.statusCode, said });
+        const isTransient = answer.statusCode >= 500 || /Throttl|Exceeded|Conflict|InProgress/.test(responseBody.slice(0, 300));
+        resolve(isTransient ? undefined : { status: answer.statusCode, responseBody });
       });
     });
     sent.on('error', reject).end(body);
   });
 }
 
-/** As lib/election/wake/hint.ts has it. */
+/** The format is that of lib/election/wake/hint.ts. */
 async function wakeOthers({ election, to }, { term, beat }) {
-  const tell = ({ host, port }, turn) =>
+  const wakeOne = ({ host, port }, turn) =>
     new Promise((sent) => {
       const socket = require('node:dgram').createSocket(host.includes(':') ? 'udp6' : 'udp4');
       const text = ['tenure-wake', election, term.N, beat.N, turn].join(' ');
       socket.on('error', sent).send(text, port, host, sent);
     });
-  await Promise.all(to.map(tell));
+  await Promise.all(to.map(wakeOne));
 }
 
 /** A connection through the client's proxy. */

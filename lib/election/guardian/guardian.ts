@@ -1,6 +1,6 @@
 /**
- * Proof of death from the kernel (section 8): a small process beside this one vacates the office when this one has died.
- * What it is to write is laid down, and signed, with each write that begins or extends the lease.
+ * Release on crash through the guardian process. With each write that starts or extends the lease, the leader signs the
+ * release that the guardian sends if the leader dies.
  */
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
@@ -14,30 +14,32 @@ import type { Emitter } from '../events.js';
 import type { Listener } from '../wake/datagrams.js';
 import { guardianProcess as ofThisProcess } from './guardian-process.js';
 
-/** Set in the bundles of Tenure's functions alone (lib/cloud/shared/function.ts): they carry nothing that a function cannot use. */
+/**
+ * Defined only in the bundles of Tenure's Lambda functions (lib/cloud/shared/function.ts), to drop the guardian's code.
+ */
 declare const TENURE_IN_FUNCTION: true | undefined;
 const guardianProcess = typeof TENURE_IN_FUNCTION === 'undefined' ? ofThisProcess : undefined;
 
-/** Vacates the office of one candidate if its process dies. */
+/** Releases one candidate's lease if its process dies. */
 export interface Guardian {
-  /** The candidate begins to stand: the guardian has to be there before it is needed. */
+  /** Called when a campaign starts, so that the guardian is running before it is needed. */
   start(): void;
-  /** What to write if the process dies from now on, in place of what it was given before. */
+  /** Replaces the write to send if the process dies. */
   keep(write: BuryWrite): void;
-  /** The standbys to wake after that write, in their order, in place of those it was given before. */
+  /** Replaces the standbys to wake after that write, in order. */
   regroup(standbys: readonly Listener[]): void;
-  /** The term is over: nothing is to be written. */
+  /** Clears the write, because the term is over. */
   forget(): void;
-  /** The election is closed. */
+  /** Called when the election closes. */
   close(): void;
 }
 
-/** Which office, and how to reach it. */
+/** The election to guard, and how to reach its table. */
 interface Place {
   readonly election: string;
   readonly tableName: string;
   readonly leaseMs: number;
-  /** The SDK's client; a stand-in signs nothing. */
+  /** The SDK client that signs requests; undefined for a custom client. */
   readonly client: DynamoDBClient | undefined;
   readonly emitter: Emitter;
 }
@@ -45,17 +47,17 @@ interface Place {
 export class ProcessGuardian implements Guardian {
   #office: number | undefined;
   #kept = 0;
-  /** What was signed by now, or is of no use any more. */
+  /** The number of the latest write that was signed or has become obsolete. */
   #settled = 0;
   #failed = false;
   #standbys: readonly Listener[] = [];
-  /** What it was given last; undefined while there is no term. */
+  /** The latest signed request; undefined outside a term. */
   #request: SignedRequest | undefined;
 
   constructor(private readonly place: Place) {}
 
   start(): void {
-    if (this.place.client === undefined) this.#fail('`client` is not of the AWS SDK');
+    if (this.place.client === undefined) this.#fail('`client` is not an AWS SDK client');
     else if (guardianProcess === undefined) this.#fail('a Lambda function is frozen with all of its processes');
     else this.#office ??= guardianProcess.enter((why) => this.#fail(why));
   }
@@ -86,7 +88,8 @@ export class ProcessGuardian implements Guardian {
 
   async #sign(write: BuryWrite, number: number): Promise<void> {
     const { client, tableName, election } = this.place;
-    // Nobody leads before the electing write has landed: it goes out first. Heartbeats land when their orders are there.
+    // Let the electing write go out before signing: nobody leads until it lands. For heartbeats, sign at once, so that
+    // the guardian knows the nonce before the write lands.
     if (this.#request === undefined) await new Promise(setImmediate);
     try {
       const request = await signedRequest(client!, (by) =>
@@ -97,7 +100,7 @@ export class ProcessGuardian implements Guardian {
       this.#request = request;
       this.#bequeath(request);
     } catch (error) {
-      // What has no credentials now may have them at the next heartbeat; that one says what is wrong.
+      // Other failures, such as missing credentials, may be transient, and the heartbeat reports them.
       if (error instanceof TenureError && error.code === 'BadOption') this.#fail(error.message);
     }
   }
@@ -114,7 +117,7 @@ export class ProcessGuardian implements Guardian {
     this.#failed = true;
     const { emitter, election } = this.place;
     const message =
-      `Election "${election}" has no guardian: ${why}. If this process dies, its lease has to run out before another ` +
+      `Election "${election}" has no guardian: ${why}. If this process dies, its lease must expire before another ` +
       'candidate leads.';
     const error = new TenureError('GuardianFailed', message);
     emitter.emit('error', error);

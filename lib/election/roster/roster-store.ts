@@ -1,7 +1,6 @@
 /**
- * The roster of an election: a small item for each candidate that stands, beside the record (section 6). It says which candidate
- * comes next, and is courtesy alone: no decision of safety reads it. Its partition is not the record's, so that a role
- * that may remove what a dead candidate left behind can never remove a record.
+ * The roster: one small item for each candidate. It only orders takeovers; safety never depends on it. It has its own
+ * partition, so that a role that may delete stale entries cannot delete the lease record.
  */
 
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
@@ -17,39 +16,39 @@ import { any } from '../../lease/attributes.js';
 import { FORMAT, MAX_ID_BYTES } from '../../lease/record.js';
 import { ORDERS, type Order } from '../../names/succession.js';
 
-/** One candidate that stands, as it says itself. */
+/** A candidate's roster entry. */
 export interface Member {
   /** The candidate's id. */
   readonly id: string;
-  /** Its place in the order of coming: drawn when it began to stand, and anew when a term of its own has ended. */
+  /** The seniority number, assigned when the candidate joins and again after each of its terms. */
   readonly seq: number;
-  /** Rises with every sign of life. */
+  /** Increases with every roster heartbeat. */
   readonly beat: number;
-  /** Its rank, higher first. */
+  /** The candidate's priority, highest first. */
   readonly priority: number;
-  /** By which order it stands back; by none, if it is listed for its address alone. */
+  /** The candidate's `succession` option; undefined if it is listed only for `wake`. */
   readonly order?: Order | undefined;
-  /** Where it hears of vacancies: host and port. */
+  /** The host and port for wake-up datagrams. */
   readonly wakeAt?: string | undefined;
-  /** How often it gives a sign of life, in ms. */
+  /** The interval of its roster heartbeats, in ms. */
   readonly everyMs: number;
-  /** Since when it stands: its own wall clock, epoch ms, for people. */
+  /** When it joined, in epoch ms by its own clock. For display only. */
   readonly joinedAt: number;
-  /** Its last sign of life: its own wall clock, epoch ms, for people and for a first guess at which candidates are gone. */
+  /** Its last roster heartbeat, in epoch ms by its own clock. For display, and for a first guess whether it is gone. */
   readonly aliveAt: number;
-  /** What it would proclaim as leader: its address, its version. */
+  /** The value that it would proclaim as leader. */
   readonly value?: unknown;
 }
 
-/** The roster of one election in one table. What cannot be reached or read rejects with a `TenureError`, as `LeaseStore`. */
+/** The storage of one election's roster. Like `LeaseStore`, it rejects with a `TenureError` on failure. */
 export interface RosterStore {
-  /** The next number in the order of coming: never given twice. */
+  /** Returns the next seniority number. Numbers are never reused. */
   draw(options?: CallOptions): Promise<number>;
-  /** A sign of life. */
+  /** Writes a roster heartbeat. */
   keep(member: Member, options?: CallOptions): Promise<void>;
   /** All members, and an error for each malformed item. */
   list(options?: CallOptions): Promise<{ members: readonly Member[]; malformed: readonly TenureError[] }>;
-  /** Removes a member, unless it has given another sign of life (or, with `left`, unless another came by that id). */
+  /** Removes an entry unless it has had another heartbeat. With `left`, removes it unless it has a new `seq`. */
   remove(member: Member, options?: CallOptions & { readonly left?: boolean }): Promise<void>;
 }
 
@@ -75,7 +74,7 @@ export class DynamoRosterStore implements RosterStore {
       ReturnValues: 'UPDATED_NEW',
     });
     const { Attributes = {} } = await this.#sent(() => this.client.send(command, { abortSignal: signal }));
-    const what = `order of coming of election ${show(this.election)}`;
+    const what = `seniority counter of election ${show(this.election)}`;
     return parse(what, { last: must(whole(1)) }, Attributes).last as number;
   }
 

@@ -1,6 +1,6 @@
 /**
- * A candidate's place on the roster: gives a sign of life now and then, sees which others do, and knows its place in the
- * line of succession (section 6). What fails here is an `error` event, and costs courtesy alone.
+ * A candidate's roster membership: it sends heartbeats, reads the other entries, and computes its position in the order
+ * of succession. Failures emit `error` and affect only that order.
  */
 import type { CallOptions } from '../../base/call-options.js';
 import { sleep } from '../../base/clock.js';
@@ -24,30 +24,30 @@ import {
   succession,
 } from './succession.js';
 
-/** A candidate without a sign of life for so many times what makes it gone is struck off, by the leader. */
+/** The leader deletes an entry that has been silent for this multiple of its timeout. */
 const STRUCK_OFF_AFTER = 3;
 
-/** A leader that has resigned leaves the table to the next one for so long. */
+/** The delay before a former leader rejoins, so that its requests do not compete with the next leader's. */
 const REJOIN_MS = 200;
 
-/** A newcomer is known after so long at the latest. */
+/** The longest delay before a requested refresh, and so before a new candidate is noticed. */
 const MOST_REFRESH_PAUSE_MS = 1_000;
 
 export class Roster {
   #self: Member | undefined;
-  /** It is to draw a number again. */
+  /** Whether the next heartbeat must get a new seniority number. */
   #anew = false;
   #seen = new Map<string, Seen>();
-  /** The last other leader, as it stood on the roster while it led. */
+  /** The roster entry of the last other leader, as it was during that leader's term. */
   #predecessor: Member | undefined;
   #announced: ReadonlySet<string> = new Set();
   #again = new Latch();
   #kept: Promise<void> = Promise.resolve();
   #leads = false;
   #lookedAt = Number.NEGATIVE_INFINITY;
-  /** Calls off the refresh that is due soon; undefined if none is. */
+  /** Cancels the scheduled refresh; undefined if there is none. */
   #callOff: (() => void) | undefined;
-  /** With `wake`: begins to listen for datagrams. */
+  /** Starts listening for datagrams. Set only with the option `wake`. */
   listen: (() => () => void) | undefined;
 
   constructor(
@@ -57,13 +57,13 @@ export class Roster {
   ) {
     context.emitter.on('state', ({ state }) => {
       this.#leads = state === 'leading';
-      // A leader has to know whom to wake. A newcomer may have said that it is there before there was a leader to hear it.
+      // A leader must know whom to wake, and may have missed announcements sent before it was elected.
       if (this.#leads && this.listen !== undefined) this.refresh();
     });
     context.emitter.on('office', () => this.#noteLeader());
   }
 
-  /** Stands on the roster from now on; the way to get off it again. */
+  /** Joins the roster. Returns a function that leaves it. */
   enter(): () => void {
     const stop = new Latch();
     const listenNoMore = this.listen?.();
@@ -80,17 +80,17 @@ export class Roster {
     return this.#leads;
   }
 
-  /** Something is new: looks now, and gives a sign of life. */
+  /** Sends a heartbeat and reads the roster now. */
   refresh(): void {
     this.#again.set();
   }
 
-  /** It listens from now on, and its item has to say so; one that is still to be written will. */
+  /** Publishes the wake-up address once the socket is bound, unless the first heartbeat is still to come. */
   reachable(): void {
     if (this.#self !== undefined && this.#self.wakeAt !== this.context.datagrams.address) this.refresh();
   }
 
-  /** The same, once in a while: anybody may send what asks for it. */
+  /** A rate-limited {@link refresh}, because anyone can send the datagram that triggers it. */
   refreshSoon(leastMs = 0): void {
     if (this.#callOff !== undefined) return;
     const { clock, timings } = this.context;
@@ -101,26 +101,26 @@ export class Roster {
     });
   }
 
-  /** This candidate goes on under another id: its old place belongs to the process that it was copied from. */
+  /** Joins again under a new id. The old entry belongs to the process that this one was cloned from. */
   enterAnew(): void {
     this.#self = undefined;
     this.rejoin();
   }
 
-  /** Resolves when what was left has left. */
+  /** Resolves when the candidate has finished leaving the roster. */
   left(): Promise<void> {
     return this.#kept;
   }
 
-  /** Goes back to the end of the line: a term of one's own has ended. */
+  /** Moves to the back of the order after a term has ended. */
   rejoin(): void {
     this.#anew = true;
     this.refreshSoon(REJOIN_MS);
   }
 
   /**
-   * How many candidates come before this one after that record's leader; while the roster was not seen, all that may. Undefined
-   * without an order.
+   * The number of candidates ahead of this one as successors of the record's leader. It is the maximum until this
+   * candidate has seen itself on the roster, and undefined without `succession`.
    */
   placeAfter(record: LeaseRecord | undefined): number | undefined {
     if (this.order === undefined) return undefined;
@@ -139,9 +139,9 @@ export class Roster {
         failures = 0;
       } catch (cause) {
         failures += 1;
-        emitter.emit('error', asTenureError(cause, `Standing on the roster of election "${election}"`));
+        emitter.emit('error', asTenureError(cause, `Updating the roster of election "${election}"`));
       }
-      // Not all at the same time, for ever.
+      // Jitter keeps the candidates from staying synchronized.
       const pause = failures > 0 ? backoffMs(failures, rosterMs, unit) : rosterMs * (0.9 + unit / 10);
       await sleep(clock, pause, stop, this.#again);
       if (this.#again.isSet) this.#again = new Latch();
@@ -182,7 +182,7 @@ export class Roster {
     standbys.listening = others.flatMap(({ id, wakeAt }) => (wakeAt === undefined ? [] : [{ id, wakeAt }]));
     standbys.allListen = others.length > 0 && standbys.listening.length === others.length;
     if (JSON.stringify(standbys.listening) !== before) guardian?.regroup(standbys.listening);
-    // So that the leader knows of this one before its next look at the roster.
+    // Announce this candidate, so that the leader need not wait for its next roster read.
     if (isNew && this.listen !== undefined) {
       const all = standbys.listening.map(({ wakeAt }) => wakeAt);
       datagrams.send({ election, term: view.latest?.term ?? 0, beat: 0 }, all);
@@ -196,8 +196,8 @@ export class Roster {
   }
 
   /**
-   * A leader that was lost would stay first in the line, and each later vacancy would wait for its turn to pass. If it lives, or
-   * has started again, it draws another number: that item is not removed.
+   * Removes the entry of a leader that was lost. Otherwise it would stay at the front and delay every later takeover.
+   * If that candidate is alive or has restarted, it gets a new `seq`, and its new entry is not removed.
    */
   async #strikeOffPredecessor(): Promise<void> {
     const predecessor = this.#predecessor;
@@ -205,7 +205,7 @@ export class Roster {
     if (predecessor !== undefined && endingOf(this.context.view.latest ?? {}).isLoss) await this.#remove(predecessor);
   }
 
-  /** Removes the item while it has this member's number, whatever signs of life it has given since. */
+  /** Removes the entry if it still has this `seq`, regardless of later heartbeats. */
   #remove(member: Member): Promise<void> {
     return this.#call((o) => this.store.remove(member, Object.assign(o, { left: true })));
   }
@@ -225,7 +225,7 @@ export class Roster {
     try {
       await this.#remove(self);
     } catch {
-      // It will be seen that it gives no sign of life.
+      // The entry will time out.
     }
   }
 
@@ -250,7 +250,7 @@ export class Roster {
   }
 }
 
-/** The candidates that stand, for people: read now. */
+/** Reads the roster for `Election.roster`. */
 export async function listRoster(context: Context): Promise<RosterMember[]> {
   const { rosterStore: store, emitter, clock } = context;
   if (store === undefined) return [];

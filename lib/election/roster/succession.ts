@@ -1,30 +1,29 @@
 /**
- * The line of succession (section 6): which candidate comes next, and which are still there. Pure. All of this is courtesy:
- * an acquisition out of turn is valid.
+ * Computes which candidates are alive and which is next. The order is advisory: an acquisition out of order is valid.
  */
 import type { LeaseRecord } from '../../lease/record.js';
 import type { Order } from '../../names/succession.js';
 import type { Member } from './roster-store.js';
 
-/** So many periods without a sign of life, and a candidate is taken to be gone. */
+/** A candidate that misses this many roster heartbeats is considered gone. */
 const MISSED = 3;
-/** No period that an item may declare counts for more. */
+/** The cap on the heartbeat interval that an entry declares. */
 const MAX_PERIOD_MS = 900_000;
 
-/** A member, and since when (monotonic ms) it has given no other sign of life. */
+/** A roster entry, and since when (monotonic ms) it has been unchanged. */
 export interface Seen {
   readonly member: Member;
   readonly since: number;
-  /** It looked long gone at its first sight already. */
+  /** The entry already looked abandoned when it was first read. */
   readonly stale: boolean;
 }
 
-/** After so long without a sign of life, a member is taken to be gone. */
+/** How long an entry may stay unchanged before its candidate is considered gone. */
 export const goneAfterMs = ({ everyMs }: Member): number => MISSED * Math.min(everyMs, MAX_PERIOD_MS);
 
 /**
- * What is known after another look at the roster. A sign of life is a change that this process has seen; at first sight,
- * whose last one lags behind the newest of all by too much is taken to be gone (a hint by wall clocks, until it moves).
+ * Merges a new read of the roster. A candidate is alive if this process has seen its entry change recently. A newly
+ * seen entry whose `aliveAt` is far behind the newest one is considered gone until it changes.
  */
 export function look(known: ReadonlyMap<string, Seen>, members: readonly Member[], now: number): Map<string, Seen> {
   const newest = Math.max(0, ...members.map(({ aliveAt }) => aliveAt));
@@ -45,9 +44,8 @@ export function isPresent({ member, since, stale }: Seen, now: number): boolean 
 }
 
 /**
- * Those members in the order in which they come to office after `last`, which comes last: it is dead, or it has just
- * given the office back.
- * @param order undefined: the quickest may come first, and waits for those of higher priority
+ * Sorts the members in order of succession. `last` goes to the back, because it is dead or has just released the lease.
+ * @param order undefined sorts by priority, which approximates the race between candidates without `succession`
  */
 export function succession(members: readonly Member[], order: Order | undefined, last: string | undefined): Member[] {
   const inLine = [...members].sort(COMPARE[order ?? 'priority']);
@@ -58,28 +56,32 @@ export function succession(members: readonly Member[], order: Order | undefined,
   return [...inLine.filter(({ id }) => id !== last), ...inLine.filter(({ id }) => id === last)];
 }
 
-/** The candidate after which the office passes on: the present or the last holder. */
+/** The current holder, or else the previous one. */
 export const lastLeader = (record: LeaseRecord | undefined): string | undefined => record?.holder ?? record?.previous;
 
-/** A candidate that stands, as {@link Election.roster} shows it. */
+/** A candidate, as listed by {@link Election.roster}. */
 export interface RosterMember {
   /** The candidate's id. */
   readonly id: string;
-  /** It holds the office by the record. */
+  /** Whether the record names it as the leader. */
   readonly leads: boolean;
-  /** It has given a sign of life within three of its periods, by the clock of the asking process: a hint. */
+  /**
+   * Whether its last roster heartbeat is at most three intervals old. Only an estimate, because it compares two clocks.
+   */
   readonly present: boolean;
-  /** Its rank, higher first. */
+  /** The candidate's priority, highest first. */
   readonly priority: number;
-  /** Since when it has stood, or since its last term ended: its own wall clock, epoch ms. */
+  /** When it joined or its last term ended, in epoch ms by its own clock. */
   readonly joinedAt: number;
-  /** Its last sign of life: its own wall clock, epoch ms. */
+  /** Its last roster heartbeat, in epoch ms by its own clock. */
   readonly aliveAt: number;
-  /** What it would proclaim as leader. */
+  /** The value that it would proclaim as leader. */
   readonly value?: unknown;
 }
 
-/** The leader, then the line of succession, then those that seem to be gone. For people: by wall clocks. */
+/**
+ * Sorts for display, using wall clocks: the leader, then the order of succession, then those that appear to be gone.
+ */
 export function rosterOf(members: readonly Member[], record: LeaseRecord | undefined, wall: number): RosterMember[] {
   const shown = ({ id, priority, joinedAt, aliveAt, value, ...rest }: Member): RosterMember => ({
     id,

@@ -1,4 +1,4 @@
-/** Raising the fence to a new term, before its work begins (section 6). */
+/** Raises the fence item to a new term before the term's work starts. */
 import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import type { Once } from '../../base/latch.js';
@@ -7,12 +7,14 @@ import type { Context } from '../context.js';
 import { asTenureError, call } from '../request.js';
 import type { Term } from './term.js';
 
-/** Between two tries: doubles from here. */
+/** The first delay between tries. It doubles. */
 const FIRST_PAUSE_MS = 25;
 
 /**
- * `raised`: it stands at this term, by a write of this process. `ahead`: it is at a later term, or at this one under another
- * attempt. `cloned`: a copy of this process has raised it to this very term. `given up`: stopped, over, or a lease has passed.
+ * - `raised`: this process has raised the fence to its term.
+ * - `ahead`: the fence is at a later term, or at this term under another owner token.
+ * - `cloned`: a clone of this process has raised it to this term.
+ * - `given up`: the candidate stopped, the term ended, the failure is permanent, or one lease has passed.
  */
 export type Raised =
   | { readonly is: 'raised' }
@@ -46,15 +48,15 @@ export async function raiseFence(context: Context, { office, ended }: Term, stop
   }
   if (!ended.isSet && !stop.isSet) {
     const why = failure?.permanent ? failure.message : 'one lease has passed.';
-    const message = `The fence could not be raised to term ${term}, and the office is vacated: ${why}`;
+    const message = `The fence could not be raised to term ${term}, so the lease is released: ${why}`;
     emitter.emit('error', new TenureError('FenceBlocked', message, { cause: failure, details: { term } }));
   }
   return { is: 'given up', failure };
 }
 
-/** What a fence says that refused to be raised. */
+/** Interprets the fence that a refused write returned. */
 function judge(fence: FenceRecord, { term, attempt }: Term['office'], marks: ReadonlySet<string>): Raised {
   if (fence.term !== term || fence.attempt !== attempt) return { is: 'ahead', term: fence.term };
-  // An earlier try of this process has landed, unless a clone of it was quicker.
+  // The fence is ours. The nonce tells an earlier try of this process from a clone's write.
   return fence.mark === undefined || marks.has(fence.mark) ? { is: 'raised' } : { is: 'cloned' };
 }

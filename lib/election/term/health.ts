@@ -1,6 +1,6 @@
 /**
- * The health check of the leader's own work (section 6): run again and again while it leads, and before it challenges
- * another. It is user code, which may hang: so it runs beside the candidate's loop, which reads its latest verdict.
+ * Runs the user's health check: periodically while leading, and before challenging a leader. User code may hang, so the
+ * check runs in the background and the candidate's loop only reads its latest result.
  */
 import { sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
@@ -14,13 +14,13 @@ export class Health {
   constructor(private readonly context: Context) {}
 
   /**
-   * Whether the last check passed, if that was recently. Otherwise false, and a check begins beside the caller.
-   * @param whenWell called when that check has passed
+   * Returns the result of a recent check. Without one, starts a check in the background and returns false.
+   * @param onHealthy called if that check passes
    */
   isWell(whenWell: () => void): boolean {
     const { healthCheck, clock, timings } = this.context;
     if (healthCheck === undefined) return true;
-    // A verdict has to outlast the read between `whenWell` and the next call.
+    // A result must stay fresh during the read between `onHealthy` and the next call.
     const freshMs = Math.max(healthCheck.periodMs, timings.requestTimeoutMs);
     const isFresh = this.#latest !== undefined && clock.now().mono - this.#latest.at < freshMs;
     if (isFresh) return this.#latest!.well;
@@ -35,7 +35,7 @@ export class Health {
     return false;
   }
 
-  /** Checks again and again until `until` is set. A check that fails is an `error` event, and ends the watching. */
+  /** Checks periodically until `until` is set. The first failure emits `error` and ends the loop. */
   async watch(until: Once, sick: () => void): Promise<void> {
     const { healthCheck, clock, emitter } = this.context;
     if (healthCheck === undefined) return;
@@ -51,7 +51,7 @@ export class Health {
     }
   }
 
-  /** Runs the check once. Resolves with what was wrong; undefined if it passed. */
+  /** Runs the check once. Resolves with the failure, or with undefined if it passed. */
   async #check(): Promise<TenureError | undefined> {
     const { clock, election } = this.context;
     const { check, timeoutMs } = this.context.healthCheck!;

@@ -1,4 +1,4 @@
-/** What the leader's work is given: the right to lead one term, for as long as it lasts. */
+/** The leader's handle on its term. */
 
 import { warnOfUnknownKeys } from '../../base/option-checks.js';
 import { checkId } from '../candidate-id.js';
@@ -7,8 +7,9 @@ import type { Released } from './release.js';
 import type { Term } from './term.js';
 
 /**
- * One term in office, from the moment the fence was raised. It proves nothing to others: what this
- * leader does to the world goes through {@link Leadership.fence}, or carries {@link Leadership.term}.
+ * The right to lead for one term. The fence has already been raised when you receive it. A paused process can hold a
+ * stale `Leadership`, so protect writes with {@link Leadership.fence}, or send {@link Leadership.term} with them as a
+ * fencing token.
  *
  * @example
  * await election.run(async (leadership) => {
@@ -19,14 +20,14 @@ import type { Term } from './term.js';
  */
 export class Leadership implements AsyncDisposable {
   readonly #term: Term;
-  /** The term: a number that only rises from one leader to the next. The fencing token. */
+  /** The term, which increases with every new leader. Use it as the fencing token. */
   readonly term: number;
   /** The candidate's id. */
   readonly id: string;
   /** Fenced writes for DynamoDB. */
   readonly fence: Fence;
 
-  /** @internal Made by the election alone. */
+  /** @internal Only the election creates it. */
   constructor(term: Term, fence: Fence) {
     this.#term = term;
     this.term = term.term;
@@ -35,39 +36,37 @@ export class Leadership implements AsyncDisposable {
   }
 
   /**
-   * Aborts `stepDownMs` before the lease ends, or as soon as the office is
-   * lost, given back or handed over: stop then. Its `reason` is a `TenureError` `LeadershipLost`. Reading it looks at
-   * the clock, so that it is right even in the turn that blocked the event loop.
+   * Aborts when the work must stop: `stepDownMs` before the lease ends, or as soon as the lease is lost, released or
+   * handed over. Its `reason` is a `TenureError` with the code `LeadershipLost`. The getter checks the clock, so it is
+   * accurate even right after the event loop was blocked.
    */
   get signal(): AbortSignal {
     return this.#term.signal;
   }
 
-  /**
-   * How long this leader may still lead without another heartbeat, in ms; 0 once it may not, and never more again.
-   */
+  /** The time left on the lease without another heartbeat, in ms. Once it is 0, it stays 0. */
   remainingMs(): number {
     return this.#term.remainingMs();
   }
 
   /**
-   * Passes while this leader holds its lease, by both local clocks. A pause may still come right after it:
-   * writes are made safe by {@link fence}, not by asking first.
+   * Throws unless this leader holds its lease according to both the monotonic and the wall clock. The process can still
+   * be paused right after the call, so only the {@link fence} makes writes safe.
    * @throws TenureError `LeadershipLost`, with the reason in `details.reason`
    * @example
-   * leadership.assertHeld(); // before what no fence protects, and with no promise for what comes after
+   * leadership.assertHeld(); // best effort, before an effect that cannot be fenced
    */
   assertHeld(): void {
     if (this.#term.remainingMs() <= 0) throw this.#term.lostError('assertHeld() failed');
   }
 
   /**
-   * Proclaims a value (an address, a version); followers see it in `office.value`. It is sent at once, and with each
-   * heartbeat until one has landed. Resolves once this value, or one that was proclaimed later, has landed.
+   * Publishes a value, such as an address or a version, which observers see as `LeaderStatus.value`. The value is sent
+   * at once, and again with each heartbeat until it is stored. Resolves when this value or a later one is stored.
    *
-   * @param value anything DynamoDB can hold, at most 400 bytes; it is copied. `undefined` takes the last one back
-   * @throws TenureError `BadOption` or `RecordTooLarge` for a value that cannot be written, `RequestInvalid` if DynamoDB
-   *   refuses it all the same (the leadership goes on), or `LeadershipLost` if the leadership ended first
+   * @param value any DynamoDB value of at most 400 bytes; it is copied. `undefined` removes the current value
+   * @throws TenureError `BadOption` or `RecordTooLarge` if the value cannot be written; `RequestInvalid` if DynamoDB
+   * rejects it (the leadership continues); `LeadershipLost` if the leadership ends first
    * @example
    * await leadership.proclaim({ address: '10.0.0.7:8080' });
    */
@@ -76,14 +75,15 @@ export class Leadership implements AsyncDisposable {
   }
 
   /**
-   * Gives the office back. Called from within the work, it says that the work has ended: the signal aborts, and the office
-   * is vacated as soon as a heartbeat under way has been answered. This candidate then leaves vacancies to others for a
-   * while. A second call joins the first.
+   * Releases the lease. Calling it declares that the work has stopped: the signal aborts, and the release is written as
+   * soon as any heartbeat in flight has finished. This candidate then lets others acquire first for at least one lease.
+   * A second call joins the first.
    *
-   * @param options.to the candidate that the vacancy is reserved for, for two heartbeats
-   * @returns `released: true` once the vacancy, or a later term, was seen; `false` if the table could not be reached
-   *   until the lease ran out: then it costs the others at most one lease. Either way this term never leads again
-   * @throws TenureError `BadOption` if `to` is no id
+   * @param options.to reserves the lease for this candidate, for two heartbeats
+   * @returns `released: true` if the release or a later term was seen in the record; `false` if the table was
+   * unreachable until the lease expired, which delays the next leader by at most one lease. Either way, the term is
+   * over for good
+   * @throws TenureError `BadOption` if `to` is not a valid id
    * @example
    * const { released } = await leadership.resign({ to: 'worker-2' });
    */

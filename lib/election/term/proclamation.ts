@@ -1,6 +1,6 @@
 /**
- * What a leader proclaims, as desired state: each heartbeat carries the latest wanted value until one has landed with it.
- * So an older value never lands over a newer one, and a value that the table refuses costs no heartbeat.
+ * The leader's proclaimed value, treated as desired state: every heartbeat carries the latest value until it is stored.
+ * So an older value never overwrites a newer one, and an invalid value does not stop the heartbeats.
  */
 
 interface Waiting {
@@ -9,7 +9,7 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** A value on its way. */
+/** A value that is not yet stored. */
 export interface Wanted {
   readonly serial: number;
   readonly value: unknown;
@@ -20,12 +20,12 @@ export class Proclamation {
   #wanted: Wanted | undefined;
   #waiting: Waiting[] = [];
 
-  /** What the next heartbeat is to carry; undefined where the record shows the latest value. */
+  /** The value for the next heartbeat; undefined if the record already has the latest one. */
   get wanted(): Wanted | undefined {
     return this.#wanted;
   }
 
-  /** Wants this value from now on. Resolves once it, or a later one, has landed. */
+  /** Sets the desired value. Resolves when it, or a later one, is stored. */
   want(value: unknown): Promise<void> {
     this.#serial += 1;
     const serial = this.#serial;
@@ -38,13 +38,13 @@ export class Proclamation {
     this.#settle(serial, ({ resolve }) => resolve());
   }
 
-  /** The table finds this value invalid: it is dropped, unless a later one is wanted by now. */
+  /** Drops a value that the table rejected as invalid. A later value stays pending. */
   refused({ serial }: Wanted, error: unknown): void {
     if (this.#wanted?.serial === serial) this.#wanted = undefined;
     this.#settle(serial, ({ reject }) => reject(error));
   }
 
-  /** The term is over: nothing lands any more. */
+  /** Rejects all pending calls because the term is over. */
   end(error: () => unknown): void {
     this.#wanted = undefined;
     if (this.#waiting.length === 0) return;

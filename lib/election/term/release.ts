@@ -1,4 +1,4 @@
-/** Giving an office back (section 6, the end of work): to any candidate, to a successor, or to a challenger in one write. */
+/** Releases a lease: to any candidate, to a named successor, or directly to a challenger. */
 
 import { sleep } from '../../base/clock.js';
 import type { Once } from '../../base/latch.js';
@@ -9,36 +9,36 @@ import type { Challenger, Version } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import type { TermWrites } from './term-writes.js';
 
-/** Why a term is to be given back. */
+/** Why and how a term is released. */
 export interface Quit {
   readonly reason: 'resigned' | 'yielded' | 'closed';
-  /** Reserve the vacancy for this candidate. */
+  /** Reserve the lease for this candidate. */
   readonly to?: string | undefined;
-  /** Hand the office to this challenger, if it stands. */
+  /** Hand over to this challenger, if it is campaigning. */
   readonly challenger?: Challenger | undefined;
-  /** A close without hurry: stop and vacate where the next heartbeat would have been. */
+  /** Stop and release when the next heartbeat is due, which is when standbys poll. */
   readonly timed?: boolean;
-  /** No heartbeat has landed in time, as in an outage: the record is to say so. */
+  /** No heartbeat succeeded in time, so record the reason `expired`. */
   readonly expired?: boolean;
 }
 
-/** How giving back ended. */
+/** The result of resigning. */
 export interface Released {
-  /** `false` if nothing was seen to confirm it before the lease ran out. */
+  /** `false` if the release was not confirmed before the lease expired. */
   readonly released: boolean;
 }
 
-/** The candidate that comes next hears of this version while it is being written, and need not wait for the answer (section 6). */
+/** Sends the new version to the next candidate while the release is still in flight, which saves a round trip. */
 function wakeNext({ datagrams, standbys, election }: Context, version: Version, to: string | undefined): void {
   const next = standbys.listening.find(({ id }) => to === undefined || id === to);
   if (next !== undefined) datagrams.send({ election, ...version }, [next.wakeAt]);
 }
 
 /**
- * Vacates or hands over, again and again until that is seen to have landed, or the lease has run out.
- * @param quit why; it may change meanwhile, when an operator corrects a challenge or a successor is named
- * @param until the end of the lease: monotonic ms
- * @param ended set when this process turned out to be a clone: it writes no more
+ * Releases or hands over, retrying until the write is confirmed or the lease has expired.
+ * @param quit read before each try, because an operator may correct a challenge or a successor may be named
+ * @param until the end of the lease, in monotonic ms
+ * @param ended stops the retries; set when this process turns out to be a clone
  */
 export async function releaseOffice(
   context: Context,
@@ -62,7 +62,7 @@ export async function releaseOffice(
     const { fate, record } = await released;
     if (record !== undefined) {
       view.see(record);
-      challenger = record.challenger; // a stronger one, or a correction, may have come between: then that one decides
+      challenger = record.challenger; // a stronger or corrected challenge takes precedence
     }
     if (fate.is !== 'unclear' || clock.now().mono >= until || ended.isSet) return fate;
     if (record === undefined || !yields || challenger?.attempt === asked?.attempt) {
@@ -73,7 +73,10 @@ export async function releaseOffice(
   }
 }
 
-/** A hand-over binds nobody, nor does a close; nor a vacancy that is reserved for oneself, which the plan knows. */
+/**
+ * Whether the release starts a hold-off. A close or a hand-over does not. A reservation for oneself overrides the
+ * hold-off in `planTakeover`.
+ */
 export function leavesToOthers(quit: Quit | undefined): boolean {
   if (quit === undefined || quit.reason === 'closed') return false;
   return quit.reason === 'resigned' || !quit.challenger?.stands;

@@ -1,6 +1,6 @@
 /**
- * The heartbeats of one term (sections 4 to 6). One loop sends them all, one at a time, on a grid of fixed places; one that
- * gets no answer is sent again before its next place, until one lands or the lease is over.
+ * The heartbeat loop of one term. Heartbeats are sent one at a time on a fixed schedule. One that gets no reply is
+ * retried without waiting for the next, until a try succeeds or the lease is over.
  */
 
 import type { Instant } from '../../base/clock.js';
@@ -14,38 +14,38 @@ import type { Context } from '../context.js';
 import type { Proclamation } from './proclamation.js';
 import type { TermWrites } from './term-writes.js';
 
-/** Between two tries of a heartbeat: the first comes at once, the second after this, and so on, doubling. */
+/** The first retry is immediate. The second waits this long, and later delays double. */
 const FIRST_PAUSE_MS = 50;
-/** The shortest of the pauses, for leases under a second. */
+/** The lower bound on the maximum retry delay, for leases under a second. */
 const LEAST_PAUSE_MS = 25;
-/** A timer that rings so much too early has rung for its place. */
+/** A timer that fires at most this early counts as on time. */
 const TIMER_ERROR_MS = 1;
 
-/** What the heartbeats are for. */
+/** The term, as the heartbeat loop sees it. */
 export interface Renewed {
-  /** Set when no heartbeat is wanted any more. */
+  /** Set when heartbeats should stop. */
   readonly stopped: Once;
-  /** Looks at the clock first: false once no heartbeat may be sent. */
+  /** Checks the clock, and returns whether a heartbeat may still be sent. */
   mayRenew(): boolean;
   readonly begun: boolean;
-  /** What is left of the lease, in ms. */
+  /** The time left on the lease, in ms. */
   leftMs(): number;
-  /** False if the answer came too late. */
+  /** Reports a successful heartbeat. Returns false if the reply came too late. */
   landed(record: LeaseRecord, sent: Instant, leftMs: number): boolean;
   refused(reason: LostReason, record: LeaseRecord | undefined): void;
 }
 
 export class Renewals {
-  /** The next place of the grid: monotonic ms. */
+  /** When the next scheduled heartbeat is due, in monotonic ms. */
   #place: number;
   #failures = 0;
   #retryAt = 0;
   #asked = new Latch();
   #settled = new Latch();
-  /** Resolves when none is under way, and none will be sent. */
+  /** Resolves when the loop has stopped and no heartbeat is in flight. */
   readonly ended: Promise<void>;
 
-  /** @param firstAt where the first one is due: monotonic ms */
+  /** @param firstAt when the first heartbeat is due, in monotonic ms */
   constructor(
     private readonly context: Context,
     private readonly writes: TermWrites,
@@ -57,12 +57,12 @@ export class Renewals {
     this.ended = this.#run();
   }
 
-  /** When the next heartbeat is due: monotonic ms. */
+  /** When the next heartbeat is due, in monotonic ms. */
   get place(): number {
     return this.#place;
   }
 
-  /** Sends one out of turn, unless one that failed is being sent again already. Resolves when the next one is answered, or not. */
+  /** Sends an extra heartbeat now, unless one is being retried. The result is set when the next try has finished. */
   ask(): Once {
     this.#asked.set();
     return this.#settled;
@@ -104,7 +104,7 @@ export class Renewals {
       this.#retryAt = clock.now().mono;
     } else {
       this.#failures += 1;
-      // A record that cannot be read is mended by hand, if at all: no hurry.
+      // An unreadable record needs a manual fix, so fast retries would not help.
       this.#retryAt = isUnreadable(failure) ? this.#place : clock.now().mono + this.#pauseMs();
     }
     const settled = this.#settled;
@@ -112,7 +112,9 @@ export class Renewals {
     settled.set();
   }
 
-  /** The grid stays where it is, whatever is sent beside it: standbys have learned its places. */
+  /**
+   * Skips the scheduled times that have passed. Extra heartbeats never shift the schedule, which standbys have learned.
+   */
   #passPlaces(): void {
     const { clock, timings } = this.context;
     const late = clock.now().mono - this.#place;
@@ -120,7 +122,7 @@ export class Renewals {
     this.#place += timings.renewMs * (Math.floor(Math.max(0, late) / timings.renewMs) + 1);
   }
 
-  /** Nothing before the first try again; then longer each time, but short enough to meet the end of an outage soon. */
+  /** Exponential backoff with a low cap, so that the leader renews soon after an outage ends. */
   #pauseMs(): number {
     if (this.#failures === 1) return 0;
     const { timings, chance } = this.context;

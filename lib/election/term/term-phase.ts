@@ -1,10 +1,12 @@
-/** The life of one term, as its holder sees it: a phase, and the transitions between phases in a table. */
+/** The state machine of one term, from the holder's point of view. */
 import { Latch, type Once } from '../../base/latch.js';
 
 /**
- * `acquired`: the record is this candidate's, the work has not begun (the fence is being raised). `leading`: the work runs.
- * `stopping`: the work was asked to stop, and may still end its last step while the lease lasts. `releasing`: the office is
- * being given back; the lease is not used any more, and no answer restores it. `over`: for good, whatever the record shows.
+ * - `acquired`: the record names this candidate, and the fence is being raised.
+ * - `leading`: the work runs.
+ * - `stopping`: the work has been asked to stop. It may finish its last step while the lease lasts.
+ * - `releasing`: the lease is being released. It is no longer used, and no late reply restores it.
+ * - `over`: final, whatever the record shows.
  */
 export type Phase = 'acquired' | 'leading' | 'stopping' | 'releasing' | 'over';
 
@@ -30,7 +32,7 @@ export class TermPhase {
     return this.#now === phase || this.#now === or;
   }
 
-  /** Goes on to `next`. False, and nothing happens, where the table has no such transition. */
+  /** Moves to `next`. Returns false, and changes nothing, if the transition is not allowed. */
   enter(next: Phase): boolean {
     if (!TRANSITIONS[this.#now].includes(next)) return false;
     this.#now = next;
@@ -38,7 +40,7 @@ export class TermPhase {
     return true;
   }
 
-  /** Set once this phase, or one behind it, was entered. */
+  /** Set once this phase or a later one has been entered. */
   reached(phase: Phase): Once {
     return this.#reached.get(phase)!;
   }

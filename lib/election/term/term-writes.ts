@@ -1,6 +1,6 @@
 /**
- * The writes of one term's holder (section 3): each with a beat above all it has sent in this term, and with a mark of its
- * own. What their answers mean for the term is decided in `term.ts` and `renewals.ts`.
+ * The holder's writes within one term. Each has a fresh nonce, and a heartbeat counter above all that were sent before.
+ * `term.ts` and `renewals.ts` decide how the replies affect the term.
  */
 import type { CallOptions } from '../../base/call-options.js';
 import type { Instant } from '../../base/clock.js';
@@ -18,47 +18,47 @@ import type { Declaration, Marks, Reply, Tenancy } from '../../lease/store.js';
 import type { Context } from '../context.js';
 import { asTenureError, call, readNow } from '../request.js';
 
-/** So many marks at most are named in one condition. What is older and has landed is found out by a refusal. */
+/** The limit on nonces in one condition. If an older write has landed, the refusal reveals it. */
 export const MARKS_NAMED = 20;
-/** So many are remembered: a table that was restored within the term shows one that was seen long ago. */
+/** The limit on remembered nonces. A table that is restored during the term can show an old one. */
 const MARKS_KEPT = 200;
 
-/** What became of a write; a lost answer says nothing. */
+/** The result of one write. Without a reply, the outcome is `unclear`. */
 export interface Written {
   readonly fate: Fate;
-  /** When it was sent: a lease counts from there. */
+  /** When the write was sent. The lease counts from then. */
   readonly sent: Instant;
-  /** The record as the answer showed it. */
+  /** The record in the reply. */
   readonly record: LeaseRecord | undefined;
-  /** Why there was no answer. */
+  /** Why there was no reply. */
   readonly failure?: unknown;
 }
 
-/** One write of the holder, and how its answer is read. */
+/** One write, and how to interpret its reply. */
 interface Sending {
   readonly operation: 'renew' | 'proclaim' | 'resign' | 'handOver';
   readonly doing: string;
   readonly limitMs: number;
-  /** Draws the mark that the write leaves, and mails its notice if there is one. */
+  /** Generates the write's nonce, and sends its expiry timer if it has one. */
   readonly mark: () => string;
   readonly send: (marks: Marks, at: number, options: CallOptions) => Promise<Reply>;
   readonly judge: (marks: Marks, reply: Reply) => Fate;
-  /** The attempt of the challenge that it is vacated for. */
+  /** The owner token of the challenge that this release responds to. */
   readonly answers?: string | undefined;
 }
 
 export class TermWrites {
   #beat: number;
   #declare: Declaration | undefined;
-  /** The mark last seen in the record. */
+  /** The nonce last seen in the record. */
   #seen: string | undefined;
-  /** Those of this term's writes, the newest last. What was sent after the one that was seen may still land. */
+  /** The nonces of this term's writes, oldest first. Writes sent after the one last seen may still land. */
   #sent: string[];
 
   /**
-   * @param record as it showed this term first
-   * @param declare what a newcomer in a handed office declares with its first renewal
-   * @param sent the marks of what this process has sent for this term before
+   * @param record the first record that showed this term
+   * @param declare the timings, priority and value to write with the first renewal after a hand-over
+   * @param sent the nonces of writes that this process has already sent for this term
    */
   constructor(
     private readonly context: Context,
@@ -73,12 +73,12 @@ export class TermWrites {
     this.#declare = declare;
   }
 
-  /** One heartbeat, with what is proclaimed if there is something new. */
+  /** Sends one heartbeat, with the proclaimed value if there is a new one. */
   async renew(limitMs: number, proclaim: { value: unknown } | undefined): Promise<Written> {
     const { store, notices, guardian } = this.context;
     const { office } = this;
     const declare = this.#declare;
-    const value = proclaim && { value: proclaim.value }; // and nothing else of it: what is here is set in the record
+    const value = proclaim && { value: proclaim.value }; // only the value: every field here is written to the record
     this.#beat += 1;
     const beat = this.#beat;
     const written = await this.#send({
@@ -97,9 +97,9 @@ export class TermWrites {
   }
 
   /**
-   * Gives the office back: to `heir` in one write if there is one, else to any candidate, or to `successor` first.
-   * @param expired no heartbeat has landed in time: the record is to say so
-   * @param answers the attempt of the challenge that it is vacated for
+   * Hands over to `challenger` if there is one. Otherwise releases the lease, reserved for `successor` if given.
+   * @param expired record the reason `expired`, because no heartbeat succeeded in time
+   * @param answers the owner token of the challenge that this release responds to
    */
   async release(
     limitMs: number,
@@ -112,7 +112,7 @@ export class TermWrites {
     const beat = this.#beat;
     return this.#send({
       operation: heir === undefined ? 'resign' : 'handOver',
-      doing: `Giving back term ${office.term}`,
+      doing: `Releasing term ${office.term}`,
       limitMs,
       mark: () =>
         heir === undefined ? chance.attempt() : notices.mail({ term: office.term + 1, beat: 0, attempt: heir.attempt }),
@@ -125,19 +125,19 @@ export class TermWrites {
     });
   }
 
-  /** What the release that was sent last leaves in the record. */
+  /** The version that the latest release writes. */
   released(heir: Challenger | undefined): Version {
     const { term } = this.office;
     return heir === undefined ? { term, beat: this.#beat } : { term: term + 1, beat: 0 };
   }
 
-  /** True if the record still shows this term in office. */
+  /** Reads the record, and returns whether it still shows this term as held. */
   async stillHeld(): Promise<boolean> {
     const record = await readNow(this.context);
     return record !== undefined && endOf(this.office, record, this.#isMine) === undefined;
   }
 
-  /** The marks of a write that leaves `next`. */
+  /** Records the nonce `next`, and returns it with the nonces that its write accepts in the record. */
   #marks(next: string): Marks {
     const underWay = this.#sent.slice(this.#sent.indexOf(this.#seen ?? '') + 1);
     this.#sent.push(next);
@@ -145,7 +145,7 @@ export class TermWrites {
     return { known: [this.#seen, ...underWay.slice(-MARKS_NAMED)], next };
   }
 
-  /** Absent: an older version of tenure, or an operator, has written the record; no clone of this process has. */
+  /** A missing nonce means that an older release or an operator wrote the record, not a clone. */
   #isMine = (mark: string | undefined): boolean =>
     mark === undefined || mark === this.#seen || this.#sent.includes(mark);
 
@@ -163,14 +163,14 @@ export class TermWrites {
         operation,
         (options, at) => {
           sent = at;
-          marks = this.#marks(mark()); // now, and not before: a clone of this process draws another one
+          marks = this.#marks(mark()); // generated at send time, so that a clone gets a different one
           return send(marks, Math.round(at.wall), options);
         },
         limitMs,
       );
       const fate = judge(marks, reply);
       const { record } = reply;
-      // A renewal that was overtaken by the answer to a later one, or whose mark was not named, is no surprise.
+      // A refusal is expected if a later write overtook this one, or if the record's nonce was not in the condition.
       const isSurprise = fate.is === 'unclear' && record !== undefined && marks.known.includes(record.mark);
       const isCorrected = answers !== undefined && (record?.challenger?.attempt ?? answers) !== answers;
       if (isSurprise && !isCorrected && record.beat < this.#beat)
@@ -179,7 +179,7 @@ export class TermWrites {
       return { fate, sent, record };
     } catch (failure) {
       if (wasNotApplied(failure)) this.#sent = this.#sent.filter((one) => one !== marks.next);
-      // A value that the table does not take must not keep a newcomer from its office.
+      // An invalid value must not keep a new leader from renewing after a hand-over.
       if (isTenureError(failure, 'RequestInvalid') && this.#declare !== undefined) {
         this.#declare = { ...this.#declare, value: undefined };
       }

@@ -1,6 +1,6 @@
 /**
- * One term, from its holder's side (sections 4 to 6): the lease counted from the stamp, the work that is asked to stop, and
- * the end. It is demoted by the clock and by refused writes, never by silence of the table; once it is over, it is for good.
+ * One term from the holder's side: counting down the lease, stopping the work, and releasing. Only the clock or a
+ * refused write demotes the holder; an unreachable table by itself does not. The end of a term is final.
  */
 
 import { setMaxListeners } from 'node:events';
@@ -23,7 +23,7 @@ import { Renewals, type Renewed } from './renewals.js';
 import { TermPhase } from './term-phase.js';
 import { TermWrites } from './term-writes.js';
 
-/** How long before the heartbeat's place a timed close asks the work to stop (section 6). */
+/** How long before the next heartbeat a timed close asks the work to stop. */
 const TIMED_CLOSE_MS = 250;
 
 const REASONS: Readonly<Record<LostReason, ReasonText>> = LOST_REASONS;
@@ -42,14 +42,16 @@ export class Term implements Renewed {
   #stamp: Instant | undefined;
   #latest: LeaseRecord;
   #begun = false;
-  /** While listeners hear of the beginning, nothing ends: they would hear of it in the wrong order. */
+  /**
+   * Defers the end of the term while `elected` is being emitted, so that every listener sees `elected` before `lost`.
+   */
   #announcing = false;
   #endedMeanwhile: LostReason | undefined;
   #quit: Quit | undefined;
   #released: Promise<Released> | undefined;
-  /** Why it is over, or why it will be: the reason of what came first. */
+  /** Why the term ended, or why it is ending. */
   #reason: LostReason | undefined;
-  /** The end was seen in the record: nothing is left to release. */
+  /** The record has confirmed the end, so there is nothing left to release. */
   #endSeen = false;
   #cancelAlarm = () => {};
 
@@ -72,30 +74,33 @@ export class Term implements Renewed {
     return this.office.term;
   }
 
-  /** Why it is over; undefined while it is not. */
+  /** Why the term ended; undefined while it lasts. */
   get over(): LostReason | undefined {
     this.#look();
     return this.#phase.is('over') ? this.#reason : undefined;
   }
 
-  /** Why it was given back, if it was. */
+  /** The request to release, if there was one. */
   get quitting(): Quit | undefined {
     return this.#quit;
   }
 
-  /** Aborts when the work must stop; looks at the clock itself, so that a blocked loop cannot hide the deadline (S9). */
+  /**
+   * Aborts when the work must stop. Checks the clock, so that a blocked event loop cannot hide the deadline (timely
+   * step-down).
+   */
   get signal(): AbortSignal {
     this.#look();
     if (this.#abort === undefined) {
       const abort = new AbortController();
       setMaxListeners(0, abort.signal); // the work may pass it to any number of requests
       this.#abort = abort;
-      this.stopped.onceSet(() => abort.abort(this.lostError('The work has to stop')));
+      this.stopped.onceSet(() => abort.abort(this.lostError('The work must stop')));
     }
     return this.#abort.signal;
   }
 
-  /** Set when the work must stop, and no heartbeat is sent any more. */
+  /** Set when the work must stop and heartbeats have ceased. */
   get stopped(): Once {
     return this.#phase.reached('stopping');
   }
@@ -105,15 +110,15 @@ export class Term implements Renewed {
     return this.#phase.reached('over');
   }
 
-  /** What is left of the lease, in ms; 0 from its end on, and from just before the first sending of a release on. */
+  /** The time left on the lease, in ms. It is 0 once the lease has expired or a release is about to be sent. */
   remainingMs(): number {
     this.#look();
     return this.#phase.is('leading', 'stopping') ? Math.max(0, this.leftMs()) : 0;
   }
 
   /**
-   * Resolves true once enough of the lease is left to begin. A term that was recognised in the record has none yet: it
-   * renews first. False if that took longer than a lease, or the term is over.
+   * Resolves true once enough of the lease is left to start the work. A term that was discovered in the record must
+   * renew first. Resolves false if that takes longer than a lease, or if the term ends.
    */
   async secured(stop: Once): Promise<boolean> {
     const until = this.#now().mono + this.context.timings.leaseMs;
@@ -124,7 +129,7 @@ export class Term implements Renewed {
     return false;
   }
 
-  /** Begins the leadership, if enough is left to lead at all. It is announced first, so that its end comes after (S9). */
+  /** Starts leading, if enough of the lease is left. Calls `announce` before any end is reported (timely step-down). */
   begin(announce: () => void): boolean {
     if (!this.#phase.is('acquired') || !this.#isEnough()) return false;
     this.#begun = this.#phase.enter('leading');
@@ -138,39 +143,39 @@ export class Term implements Renewed {
   }
 
   /**
-   * Proclaims a value with the next write. Resolves once it, or a later one, has landed.
+   * Proclaims a value with an immediate heartbeat. Resolves when it, or a later one, is stored.
    * @throws TenureError `BadOption`, `RecordTooLarge`, `RequestInvalid`, or `LeadershipLost`
    */
   async proclaim(value: unknown): Promise<void> {
     const copy = copyValue(value);
     checkFits(this.context.place, { ...this.#latest, value: copy });
-    if (!this.mayRenew()) throw this.lostError('proclaim() found the leadership over');
+    if (!this.mayRenew()) throw this.lostError('proclaim() failed');
     const landed = this.#proclamation.want(copy);
     this.#renewals.ask();
     await landed;
   }
 
-  /** The work says that it has ended. */
+  /** Records that the work has finished. */
   workEnded(): void {
     this.#workEnded.set();
   }
 
-  /** Gives the term back without waiting for a heartbeat's place. */
+  /** Releases the term now, without waiting until the next heartbeat is due. */
   resign(to?: string): Promise<Released> {
     this.#workEnded.set();
     this.#hurry.set();
     return this.quit({ reason: 'resigned', to });
   }
 
-  /** Stops the work, and gives the term back once it has ended. A second call joins the first, and may name a successor. */
+  /** Stops the work, then releases the term. A second call joins the first, and may name a successor. */
   quit(why: Quit): Promise<Released> {
     const first = this.#quit;
     this.#quit = first === undefined ? why : { ...first, to: why.to ?? first.to };
     if (first === undefined) this.#released = this.#giveBack(why);
-    return this.#released ?? Promise.resolve().then(() => this.#released!); // a listener calls within the first call
+    return this.#released ?? Promise.resolve().then(() => this.#released!); // a listener re-entered the first call
   }
 
-  /** Ends the term for this holder: by what the record showed (`seen`), or by the clock. */
+  /** Ends the term locally. `seen` is true if the record confirmed the end. */
   end(reason: LostReason, seen = false): void {
     if (this.#phase.is('over')) return;
     if (this.#announcing) {
@@ -181,12 +186,12 @@ export class Term implements Renewed {
     this.#enter('over', reason);
   }
 
-  /** True if the record still shows this term in office. */
+  /** Reads the record, and returns whether it still shows this term as held. */
   stillHeld(): Promise<boolean> {
     return this.#writes.stillHeld();
   }
 
-  /** The error for a use of this leadership after its end. */
+  /** The error for using this leadership after its end. */
   lostError(what: string): TenureError {
     const { election } = this.context;
     const { term } = this;
@@ -199,19 +204,19 @@ export class Term implements Renewed {
     );
   }
 
-  /** A heartbeat may be sent: the work has not been asked to stop. */
+  /** Whether a heartbeat may be sent, which is until the work is asked to stop. */
   mayRenew(): boolean {
     this.#look();
     return this.#phase.is('acquired', 'leading');
   }
 
-  /** The work has begun: an answer that comes after the deadline is of no use. */
+  /** Whether the work has started. From then on, a reply that comes after the deadline is useless. */
   get begun(): boolean {
     return this.#begun;
   }
 
   landed(record: LeaseRecord, sent: Instant, leftMs: number): boolean {
-    this.#look(); // an answer that comes after the deadline restores nothing
+    this.#look(); // a reply after the deadline must not restore the lease
     if (this.#phase.is('releasing', 'over')) return false;
     const { view, emitter } = this.context;
     this.#stamp = sent;
@@ -243,7 +248,7 @@ export class Term implements Renewed {
     return this.leftMs() > this.context.timings.stepDownMs;
   }
 
-  /** Looks at the clock and draws the consequences. Every use of the leadership comes through here. */
+  /** Advances the phase if a deadline has passed. Every use of the leadership calls this first. */
   #look(): void {
     if (this.#announcing || !this.#phase.is('leading', 'stopping')) return;
     const leftMs = this.leftMs();
@@ -251,14 +256,14 @@ export class Term implements Renewed {
     else if (this.#phase.is('leading') && leftMs <= this.context.timings.stepDownMs) this.#enter('stopping', 'expired');
   }
 
-  /** Demotes first; listeners come after, and can stop nothing. The first reason stands. */
+  /** Changes the phase before notifying listeners, so that they cannot delay the demotion. */
   #enter(next: 'stopping' | 'releasing' | 'over', reason: LostReason): void {
     const wasSaid = !this.#begun || this.#phase.is('releasing', 'over');
     this.#reason = next === 'over' || this.#reason === undefined ? reason : this.#reason;
     this.#phase.enter(next);
     if (next === 'over') this.context.guardian?.forget();
     this.#armAlarm();
-    this.#proclamation.end(() => this.lostError('proclaim() found the leadership over'));
+    this.#proclamation.end(() => this.lostError('proclaim() failed'));
     if (!wasSaid && next !== 'stopping') {
       this.context.emitter.emit('lost', { term: this.term, id: this.office.holder, reason });
     }
@@ -268,14 +273,14 @@ export class Term implements Renewed {
     this.#cancelAlarm();
     if (!this.#phase.is('leading', 'stopping')) return;
     const until = this.#phase.is('stopping') ? 0 : this.context.timings.stepDownMs;
-    // Whole milliseconds: a rounding error left over would ring at once, again and again.
+    // Round up, or a leftover fraction of a millisecond would make the timer fire in a tight loop.
     this.#cancelAlarm = this.context.clock.after(Math.ceil(this.leftMs() - until), () => {
       this.#look();
       this.#armAlarm();
     });
   }
 
-  /** Judges each challenge once, and yields if it must. */
+  /** Evaluates each challenge once, and yields if the rules require it. */
   #considerChallenge(challenger: Challenger | undefined): void {
     if (challenger === undefined || !this.#begun || this.#judged.has(challenger.attempt)) return;
     this.#judged.add(challenger.attempt);
@@ -284,23 +289,26 @@ export class Term implements Renewed {
     emitter.emit('challenged', { term: this.term, challenger: shownChallenger(challenger), yields });
     if (!yields) return;
     if (this.#quit?.reason === 'yielded')
-      this.#quit = { ...this.#quit, challenger }; // a later one corrects it
-    // Where nobody stands to be handed the office, it becomes vacant where all standbys look.
+      this.#quit = { ...this.#quit, challenger }; // a later challenge corrects the first
+    // Without a campaigning challenger to hand over to, release when the standbys poll.
     else void this.quit({ reason: 'yielded', challenger, timed: !challenger.stands });
   }
 
   async #giveBack({ timed = false, reason }: Quit): Promise<Released> {
     const { clock, standbys } = this.context;
-    // Standbys that listen look at once, whenever it is.
+    // No need to wait for the next heartbeat if all standbys can be woken by datagram.
     const place = timed && this.#begun && !standbys.allListen ? this.#renewals.place : undefined;
     const reach = (at: number, ...or: Once[]) => sleep(clock, at - clock.now().mono, this.#hurry, this.ended, ...or);
+    // 1. Tell the work to stop: now, or for a timed close just before the next heartbeat is due.
     if (place !== undefined) await reach(place - TIMED_CLOSE_MS, this.stopped);
     this.#look();
     const expiring = this.#phase.is('stopping');
     if (this.#phase.is('leading')) this.#enter('stopping', reason);
+    // 2. Wait until it has stopped. If it never does, the lease expires instead.
     if (this.#begun) await anySet(this.#workEnded, this.ended);
     if (place !== undefined) await reach(place);
     this.#look();
+    // 3. Stop using the lease, let any heartbeat in flight finish, and write the release.
     if (!this.#phase.is('over')) this.#enter('releasing', expiring ? 'expired' : reason);
     if (!this.#phase.is('over')) await this.#renewals.ended;
     if (!this.#phase.is('over')) await this.#release(expiring ? 'expired' : reason);
@@ -317,7 +325,7 @@ export class Term implements Renewed {
   }
 }
 
-/** The record is not there any more, under a leader. */
+/** The error for a record that was deleted during a term. */
 const vanishedError = (election: string, term: number): TenureError =>
   new TenureError(
     'RecordVanished',

@@ -1,4 +1,4 @@
-/** Running the work of one term: from its beginning to the end of the term, whichever way it ends. */
+/** Runs the user's work for one term. */
 import { sleep } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
 import { anySet, Latch, type Once } from '../../base/latch.js';
@@ -8,14 +8,14 @@ import type { Quit } from './release.js';
 import type { Term } from './term.js';
 
 /**
- * What a leader does for a term. It must stop when `leadership.signal` aborts; when it returns, or its promise settles, the
- * office is given back. What it throws becomes an `error` event (`WorkFailed`).
+ * The function that a leader runs for one term. It must stop when `leadership.signal` aborts. When it returns or its
+ * promise settles, the lease is released. If it throws, the election emits `error` with the code `WorkFailed`.
  */
 export type Work = (leadership: Leadership) => unknown;
 
 /**
- * Runs the work to its end, and gives the term back once it has ended.
- * @param stopped how it is given back when the candidate is stopped; its successor is that of work that ends by itself, too
+ * Runs the work to completion, then releases the term.
+ * @param stopped how to release if the candidate is stopped. Its successor also applies when the work ends by itself
  */
 export async function serve(
   context: Context,
@@ -38,15 +38,18 @@ export async function serve(
   letGo();
 }
 
-/** Reports work that goes on after its lease has ended. Resolves only when nobody waits for that work any more. */
+/**
+ * Reports work that outlives its lease. Resolves when the work ends, or when the term is over and the candidate is
+ * stopped.
+ */
 async function overrun(context: Context, term: Term, stop: Once, done: Once): Promise<void> {
   const { clock, timings, emitter, election } = context;
   await anySet(term.ended, done);
   await sleep(clock, timings.stepDownMs, done);
   if (!done.isSet) {
     const message =
-      `The work of term ${term.term} of election "${election}" goes on after its lease has ended: it did not stop ` +
-      'when `leadership.signal` aborted. Others may lead meanwhile; this candidate stands again when it has ended.';
+      `The work of term ${term.term} of election "${election}" is still running after its lease ended: it did not stop ` +
+      'when `leadership.signal` aborted. Other candidates may lead meanwhile; this one campaigns again when the work ends.';
     emitter.emit('error', new TenureError('WorkOverran', message, { details: { term: term.term } }));
   }
   await anySet(stop, done);
@@ -54,8 +57,8 @@ async function overrun(context: Context, term: Term, stop: Once, done: Once): Pr
 
 function workThrew({ emitter, election }: Context, term: Term, cause: unknown): void {
   const aborts = isTenureError(cause, 'LeadershipLost') || (cause instanceof Error && cause.name === 'AbortError');
-  if (aborts && term.signal.aborted) return; // the work has stopped because it had to
-  const message = `The work of term ${term.term} of election "${election}" failed, and the office is resigned: `;
+  if (aborts && term.signal.aborted) return; // the work stopped as asked
+  const message = `The work of term ${term.term} of election "${election}" failed, so the leader resigns: `;
   const what = cause instanceof Error ? `${cause.name}: ${cause.message}` : show(cause);
   emitter.emit('error', new TenureError('WorkFailed', message + what, { cause, details: { term: term.term } }));
 }

@@ -1,16 +1,16 @@
-/** The queue of post-dated notices on SQS. Its client is loaded with the first notice: most users need none. */
+/** Sends expiry timers through SQS. The client is loaded on first use, because most users do not need it. */
 import type { SQSClient } from '@aws-sdk/client-sqs';
 import { TenureError } from '../../base/errors.js';
 import type { ExpiryTimer, ExpiryTimerSender } from './expiry-timer.js';
 
-/** A notice that takes longer comes too late to be worth waiting for. */
+/** The timeout of one try. A slower timer would be too late to help. */
 const ATTEMPT_MS = 1_000;
 
 type Sqs = typeof import('@aws-sdk/client-sqs');
 
 let shared: Promise<{ sqs: Sqs; client: SQSClient }> | undefined;
 
-/** Mails notices to this queue. All elections of a process share one client. */
+/** Returns a sender for this queue. All elections in a process share one client. */
 export function sqsPost(queueUrl: string): ExpiryTimerSender {
   return async (notice: ExpiryTimer, delayS: number) => {
     shared ??= load();
@@ -22,7 +22,7 @@ export function sqsPost(queueUrl: string): ExpiryTimerSender {
 }
 
 async function load(): Promise<{ sqs: Sqs; client: SQSClient }> {
-  // The write that elects is sent in this turn. It must not wait for a client to be loaded, which takes a small function long.
+  // Let the electing write go out first. Loading the client is slow in a small Lambda function.
   await new Promise(setImmediate);
   let sqs: Sqs;
   try {
@@ -30,14 +30,14 @@ async function load(): Promise<{ sqs: Sqs; client: SQSClient }> {
   } catch (cause) {
     throw new TenureError(
       'NoticeFailed',
-      'The option `noticeQueueUrl` needs the package @aws-sdk/client-sqs, which could not be loaded: install it beside ' +
-        'tenure, or leave the option out.',
+      'The option `noticeQueueUrl` needs the package @aws-sdk/client-sqs, which could not be loaded: install it next to ' +
+        'tenure, or remove the option.',
       { cause },
     );
   }
   const client = new sqs.SQSClient({
     maxAttempts: 2,
-    retryMode: 'standard', // whatever the environment says: a rate limiter would hold notices back for minutes
+    retryMode: 'standard', // overrides the environment: adaptive mode could delay timers for minutes
     requestHandler: { connectionTimeout: 500, requestTimeout: ATTEMPT_MS, throwOnRequestTimeout: true },
   });
   return { sqs, client };

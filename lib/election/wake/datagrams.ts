@@ -1,4 +1,4 @@
-/** The UDP sockets of this process: one for each port, whatever the number of its elections. */
+/** The UDP transport for wake-up hints. All elections in a process share one socket for each address. */
 
 import type { Socket } from 'node:dgram';
 import { processWide } from '../../base/process-wide.js';
@@ -6,19 +6,22 @@ import { advertisedAddress, bindEndpoint, sendDatagram, socketFor } from '../../
 import type { WakeOptions } from '../options.js';
 import { type Hint, hintText, parseHint } from './hint.js';
 
-/** A candidate that hears hints, and where. */
+/** A candidate that listens for hints, and its address. */
 export interface Listener {
   readonly id: string;
   readonly wakeAt: string;
 }
 
-/** Sends hints, and hears those for one election. */
+/** Sends and receives the wake-up hints of one election. */
 export interface Datagrams {
-  /** Where others reach this candidate; undefined while it does not listen. */
+  /** The address that others send to; undefined while not listening. */
   readonly address: string | undefined;
-  /** @param listening called when it has an address @param failed why it cannot listen; it sends all the same */
+  /**
+   * @param listening called once `address` is known
+   * @param failed called if listening fails; sending still works
+   */
   listen(heard: (hint: Hint) => void, listening: () => void, failed: (cause: Error) => void): void;
-  /** To each of these addresses, once; their order is that of their turns. Whether one arrives is not known. */
+  /** Sends one datagram to each address, with its index as `turn`. Delivery is not guaranteed. */
   send(vacated: Omit<Hint, 'turn'>, to: readonly string[]): void;
   close(): void;
 }
@@ -62,7 +65,7 @@ export class UdpDatagrams implements Datagrams {
       listening();
     };
     socket.on('error', (cause) => {
-      sockets.delete(key); // the next election of this process tries again
+      sockets.delete(key); // so that the next election in this process tries again
       if (this.#shared === shared) failed(cause);
     });
     try {

@@ -1,6 +1,6 @@
 /**
- * Standbys that hear of a vacancy look at once (section 6, wake). A datagram is a hint: lost, it costs what polling costs;
- * forged, it causes a look, and fewer and fewer of them while nothing comes of it (S11, S12).
+ * Sends wake-up datagrams after a release, and polls when one arrives. A lost datagram falls back to normal polling.
+ * Forged ones cause polls with exponential backoff (hints are harmless; bounded traffic).
  */
 import { TenureError } from '../../base/errors.js';
 import { compareVersions, type Version, versionKey } from '../../lease/record.js';
@@ -9,24 +9,24 @@ import type { Roster } from '../roster/roster.js';
 import type { Listener } from './datagrams.js';
 import type { Hint } from './hint.js';
 
-/** A leader sends two to the candidate that comes next: when it begins to give the office back, and when it is done. */
+/** The leader sends the next candidate two datagrams: one when the release starts, and one when it is done. */
 const LOOKS_AT_ONCE = 2;
-/** After them, no two looks that hints have caused are closer than this. */
+/** The minimum delay between further polls caused by hints. It doubles. */
 const LEAST_PAUSE_MS = 50;
-/** Time for those that come before to take the office. A candidate that polls later finds it taken, and delays nobody. */
+/** The head start of each earlier candidate. Later ones then find the lease taken, and do not compete for it. */
 const TURN_MS = 25;
 const MOST_TURNS = 5;
 
 export class Waker {
-  /** How many looks hints have caused since the version that is known was first seen. */
+  /** The number of polls that hints have caused since the current version was first seen. */
   #looks = 0;
   #lookedAt = Number.NEGATIVE_INFINITY;
-  /** The version that was known when a hint last caused a look. */
+  /** The version that was current when a hint last caused a poll. */
   #knew: string | undefined;
-  /** Calls off the look that a hint has caused; undefined if none is planned. */
+  /** Cancels the poll that a hint has scheduled; undefined if there is none. */
   #callOff: (() => void) | undefined;
 
-  /** @param look looks at the record now, for the version that was named if this candidate comes next */
+  /** @param wake polls now. It gets the announced version if this candidate is next */
   constructor(
     private readonly context: Context,
     private readonly roster: Roster,
@@ -36,7 +36,7 @@ export class Waker {
     emitter.on('released', ({ released }) => {
       const record = view.latest;
       if (!released || record === undefined) return;
-      // The candidate that it was handed to, or is reserved for, comes first.
+      // The new holder or the named successor goes first.
       const isMeant = ({ id }: Listener) => id === (record.holder ?? record.successor);
       const others = [...standbys.listening].sort((a, b) => Number(isMeant(b)) - Number(isMeant(a)));
       const addresses = others.map(({ wakeAt }) => wakeAt);
@@ -44,7 +44,7 @@ export class Waker {
     });
   }
 
-  /** Listens from now on, until the way to stop it is called. */
+  /** Starts listening. Returns a function that stops. */
   listen(): () => void {
     const { datagrams, emitter, election } = this.context;
     datagrams.listen(
@@ -52,8 +52,8 @@ export class Waker {
       () => this.roster.reachable(),
       (cause) => {
         const message =
-          `Candidate ${this.context.id} of election "${election}" cannot listen for wake datagrams: ${cause.message}. It polls, ` +
-          'as without them. Give `wake` a port that is free.';
+          `Candidate ${this.context.id} of election "${election}" cannot listen for wake datagrams: ${cause.message}. It falls ` +
+          'back to polling. Give `wake` a free port.';
         emitter.emit('error', new TenureError('WakeFailed', message, { cause }));
       },
     );
@@ -66,7 +66,7 @@ export class Waker {
 
   #heard(hint: Hint): void {
     const { view, clock, timings } = this.context;
-    if (this.roster.leads) this.roster.refreshSoon(); // a newcomer says that it is there
+    if (this.roster.leads) this.roster.refreshSoon(); // a new candidate is announcing itself
     const isKnown = view.latest !== undefined && compareVersions(view.latest, hint) >= 0;
     if (this.roster.leads || isKnown || this.#callOff !== undefined) return;
     if (versionKey(view.latest) !== this.#knew) this.#looks = 0;

@@ -1,4 +1,4 @@
-/** Known-bad variants of the candidate: claims and acquisitions, the fence, challenges, and how it leaves. */
+/** Mutants of the candidate: claims, acquisition, the fence, challenges and leaving. */
 import { at, type Mutant, seeds } from './mutant.js';
 
 const candidate = at('lib/election/campaign/candidate.ts');
@@ -9,7 +9,7 @@ const fence = at('lib/election/term/fence-raising.ts');
 const health = at('lib/election/term/health.ts');
 const succession = at('lib/election/roster/succession.ts');
 
-/** A claim that was recognised gives no lease by itself: section 4. */
+/** A win that is only discovered in the record must grant no lease time. */
 const RECOGNISED = 'return this.#won({ record: record!, stamp: undefined,';
 const recognisedFromNow = (kind: 'bid' | 'challenge') =>
   acquisition(
@@ -34,7 +34,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 17,
-    name: 'a restarted process trusts its own name in the record',
+    name: 'a restarted process trusts its own id in the record',
     breaks: 'S2',
     patches: [
       acquisition(
@@ -46,14 +46,14 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 26,
-    name: 'a resigned node re-adopts its own version',
+    name: 'a candidate re-adopts a term that it has resigned',
     breaks: 'S10',
     patches: [acquisition('    this.#claims.clear(); // all of them were for terms up to this one\n', '')],
     by: { scenario: 'a read that overtakes a release' },
   },
   {
     number: 33,
-    name: 'fence raised after the work began',
+    name: 'the fence is raised after the work has started',
     breaks: 'S9',
     patches: [
       candidate(
@@ -65,28 +65,28 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 40,
-    name: 'a second attempt after an unknown acquire, and the first is forgotten',
+    name: 'a retried acquisition gets a new owner token, and the first is forgotten',
     breaks: 'L4',
     patches: [claims('if (known !== undefined) return known;', 'if (known !== undefined) this.drop(known);')],
     by: { scenario: 'an acquire that lands beside its second sending' },
   },
   {
     number: 49,
-    name: "a handed office counts the newcomer's own lease",
+    name: 'after a hand-over the lease counts from the read, without a renewal',
     breaks: 'S2',
     patches: [recognisedFromNow('challenge')],
     by: seeds(500),
   },
   {
     number: 51,
-    name: 'the fence at my term counts as mine without the attempt',
+    name: 'a fence at our term counts as ours without comparing the owner token',
     breaks: 'to which it never raised the fence',
     patches: [fence('if (fence.term !== term || fence.attempt !== attempt) return', 'if (fence.term !== term) return')],
     by: { scenario: 'a fence that another attempt has raised' },
   },
   {
     number: 54,
-    name: 'a leader does not go to the end of the line after its term',
+    name: 'a former leader does not move to the back of the order of succession',
     breaks: 'seniority gave',
     patches: [
       succession(
@@ -98,23 +98,24 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     by: { scenario: 'the line of succession: seniority' },
   },
   {
-    // What is left behind costs others a lease, and the worlds ask only that somebody leads in the end.
+    // An abandoned claim costs the others one lease, and random simulations only check that a leader appears
+    // eventually.
     number: 80,
-    name: 'a candidate that leaves does not look after its claims',
+    name: 'a leaving candidate does not resolve its claims',
     breaks: 'what was won is given back',
     patches: [acquisition('const taken = await this.#leave();', 'const taken = undefined as Won | undefined;')],
     by: { scenario: 'an acquisition whose answer is lost, of a candidate that leaves' },
   },
   {
     number: 81,
-    name: 'a candidate that leaves does not withdraw its challenge',
+    name: 'a leaving candidate does not withdraw its challenge',
     breaks: 'a gave way to one that had left',
     patches: [acquisition('      await this.challenges.withdraw();\n', '')],
     by: { scenario: 'a challenger that leaves before it is heard' },
   },
   {
     number: 82,
-    name: 'a second challenge takes the place of the first, and its refusal drops both',
+    name: 'a second challenge replaces the first, and its refusal drops both',
     breaks: 'b does not know the office that it asked for and was given',
     patches: [
       claims(
@@ -139,7 +140,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 84,
-    name: 'the loop of a standby waits for its health check',
+    name: 'the standby loop waits for the health check',
     breaks: 'L1',
     patches: [
       health('  isWell(whenWell: () => void): boolean {', '  async isWell(whenWell: () => void): Promise<boolean> {'),
@@ -150,7 +151,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 85,
-    name: 'a candidate that is stopped during its last look acquires all the same',
+    name: 'a candidate that is stopped during its last read still acquires',
     breaks: 'b took an office after it was stopped',
     patches: [
       acquisition(
@@ -163,7 +164,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 86,
-    name: 'a candidate that is stopped while its acquisition is under way begins to work',
+    name: 'a candidate that is stopped while its acquisition is in flight starts its work',
     breaks: 'b began to work after it was stopped',
     patches: [
       candidate(
@@ -176,9 +177,9 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     by: { scenario: 'a candidate that is stopped while its acquisition is under way' },
   },
   {
-    // The simulated table refuses nothing but what the protocol says.
+    // The simulated table refuses only what the protocol's conditions refuse.
     number: 87,
-    name: 'an acquisition that is refused by an unchanged version is sent again at once',
+    name: 'an acquisition that an unchanged version refuses is retried at once',
     breaks: 'S12',
     patches: [
       acquisition(
@@ -204,7 +205,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 91,
-    name: 'a failed acquisition is tried again without a pause',
+    name: 'a failed acquisition is retried without backoff',
     breaks: 'S12',
     patches: [acquisition('    if (!isLost) await sleep(', '    if (isLost && !isLost) await sleep(')],
     by: { scenario: 'an acquisition that the table refuses though nothing has changed' },

@@ -1,4 +1,4 @@
-/** Known-bad variants of the guardian, of what it writes, and of the datagrams that wake standbys. */
+/** Mutants of the guardian, its write, and the datagrams that wake standbys. */
 import { at, type Mutant } from './mutant.js';
 
 const guardian = at('lib/simulation/election/guardian.ts');
@@ -14,21 +14,21 @@ const HANDED_LATE = 'a hand-over that comes after the renewal that takes it up, 
 export const GUARDIAN_MUTANTS: readonly Mutant[] = [
   {
     number: 131,
-    name: 'a guardian writes when its pipe is closed, whether its process lives or not',
+    name: 'a guardian writes when its pipe closes, even if its parent is alive',
     breaks: 'S2',
     patches: [guardian(LOOK, '')],
     by: { scenario: 'a guardian whose process stands still, or has closed its pipe' },
   },
   {
     number: 132,
-    name: 'a guardian takes a stopped process for a dead one',
+    name: 'a guardian treats a stopped process as dead',
     breaks: 'S2',
     patches: [guardian(LOOK, 'if (this.parent.alive && !this.parent.frozen) return;')],
     by: { scenario: 'a guardian whose process stands still, or has closed its pipe' },
   },
   {
     number: 133,
-    name: 'a guardian compares term and holder, and not the attempt',
+    name: 'a guardian compares term and holder, but not the owner token',
     breaks: 'S2',
     patches: [
       table(BURY, BURY.replace('mine(r, office, marks)', 'r?.term === office.term && r.holder === office.holder')),
@@ -37,7 +37,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 134,
-    name: 'a guardian compares the attempt, and not the marks, which a copy does not know',
+    name: 'a guardian compares the owner token, but not the nonces, which differ between clones',
     breaks: 'L3',
     patches: [
       table(
@@ -49,7 +49,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 135,
-    name: 'the write of a guardian, as it is sent, compares term and holder alone',
+    name: "the guardian's DynamoDB condition compares only term and holder",
     breaks: 'simulated',
     patches: [
       writes(
@@ -61,7 +61,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 136,
-    name: 'a candidate that was woken takes the office for vacant',
+    name: 'a woken candidate assumes that the lease is free',
     breaks: 'S2',
     patches: [
       at('lib/election/takeover-plan.ts')(
@@ -73,21 +73,21 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 137,
-    name: 'every datagram causes a look',
+    name: 'every datagram causes a poll',
     breaks: 'S12',
     patches: [at('lib/election/wake/waker.ts')('if (pauseMs > 0) this.#callOff', 'if (pauseMs < 0) this.#callOff')],
     by: { scenario: 'datagrams that anybody may send' },
   },
   {
     number: 270,
-    name: 'a vacancy that was named is taken, whoever holds the office',
+    name: 'an announced version is acquired even if it is held',
     breaks: 'S2',
     patches: [table('const isFree = r.holder === undefined && ', 'const isFree = ')],
     by: { scenario: 'a datagram that names a heartbeat' },
   },
   {
     number: 271,
-    name: 'a vacancy that was named is taken, whomever it is reserved for',
+    name: 'an announced version is acquired even if it is reserved for another candidate',
     breaks: 'b took a vacancy that was reserved for c',
     patches: [
       table(
@@ -99,77 +99,77 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 272,
-    name: 'a vacancy that was named is taken, though its last holder may still lead',
+    name: 'an announced version is acquired although its last holder may still lead',
     breaks: 'S2',
     patches: [table("!(isFree && freeAfter.includes(r.reason ?? ''))", '!isFree')],
     by: { scenario: 'a vacancy that is revoked, and named as free' },
   },
   {
     number: 273,
-    name: 'the write that takes a vacancy unread, as it is sent, compares the version alone',
+    name: 'the DynamoDB condition of an unread acquisition compares only the version',
     breaks: 'simulated',
     patches: [writes('...(freeAfter ? freeTo(office.holder, freeAfter) : []), ', '')],
     by: { engine: true },
   },
   {
     number: 274,
-    name: 'the claim of a write that came before its vacancy is forgotten, though the network may deliver it again',
+    name: 'a bid that arrived before the release is forgotten, although the network may deliver it again',
     breaks: 'b leads',
     patches: [acquisition('if (!mayStillLand(claim, reply.record)) this.#claims', 'this.#claims')],
     by: { scenario: 'a vacancy that comes after the write that takes it, which is delivered twice' },
   },
   {
     number: 275,
-    name: 'a vacancy that was named is read before it is taken',
+    name: 'an announced release is read before it is acquired',
     breaks: 'b leads before a has its answer',
     patches: [acquisition('const named = this.#pause.named();', 'const named = this.#pause.named() && undefined;')],
     by: { scenario: 'a vacancy that the next candidate takes unread' },
   },
   {
     number: 276,
-    name: 'a leader that gives its office back says so when it has its answer, and not before',
+    name: 'a leader announces its release only after the reply',
     breaks: 'b leads before a has its answer',
     patches: [at('lib/election/term/release.ts')('if (tries === 1) wakeNext', 'if (tries < 1) wakeNext')],
     by: { scenario: 'a vacancy that the next candidate takes unread' },
   },
   {
     number: 277,
-    name: 'an office that was handed over is renewed unread, though it was renewed before',
+    name: 'an unread renewal succeeds although the handed-over term was already renewed',
     breaks: 'S3',
     patches: [table('ofTerm(r, office) && r.beat === 0', 'ofTerm(r, office)')],
     by: { scenario: HANDED_LATE },
   },
   {
     number: 278,
-    name: 'the write that renews an office unread, as it is sent, does not compare the beat',
+    name: 'the DynamoDB condition of an unread renewal does not compare the heartbeat counter',
     breaks: 'simulated',
     patches: [writes("[...ofTerm(office), is('beat', 0)]", 'ofTerm(office)')],
     by: { engine: true },
   },
   {
     number: 279,
-    name: "a challenger takes its own renewal for a copy's, because it has not heard that it landed",
+    name: "a challenger mistakes its own unacknowledged renewal for a clone's",
     breaks: 'b leads',
     patches: [acquisition(' && !marks.includes(record!.mark!)', '')],
     by: { scenario: HANDED_LATE },
   },
   {
     number: 280,
-    name: 'a new leader does not know the marks of what it sent before it knew that it leads',
+    name: 'a new leader forgets the nonces that it sent before it knew that it leads',
     breaks: 'b leads',
     patches: [at('lib/election/term/term-writes.ts')('this.#sent = [...sent];', 'this.#sent = [];')],
     by: { scenario: 'the same, when the challenger has just seen that the office is its own' },
   },
   {
     number: 281,
-    name: 'an office that is handed over is read before it is renewed',
+    name: 'a handed-over term is read before it is renewed',
     breaks: 'to take the office up, b sent',
     patches: [acquisition('this.#claims.grantedBy(named);', "undefined as ReturnType<Claims['grantedBy']>;")],
     by: { scenario: 'an office that is handed over, and taken up unread' },
   },
   {
     number: 282,
-    name: 'a challenger believes a datagram that says that the office is its own',
+    name: 'a challenger trusts a datagram that announces a hand-over',
     breaks: 'S11',
     patches: [
       acquisition(
@@ -181,15 +181,15 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 283,
-    name: 'a challenger waits for the answer of its look before it heeds a datagram',
+    name: 'a challenger waits for its read to finish before it acts on a datagram',
     breaks: 'b leads at once',
     patches: [acquisition('await this.#pause.unlessNamed(this.#watcher.look())', 'await this.#watcher.look()')],
     by: { scenario: 'an office that is handed over while the challenger waits for the answer of a look' },
   },
   {
-    // Seeds ask that somebody leads again, not whether a turn of 25 ms was lost.
+    // Random simulations check that a leader appears again, not whether 25 ms were lost.
     number: 284,
-    name: 'a leader that has crashed keeps its turn among those that are woken',
+    name: 'a crashed leader keeps its position in the wake-up order',
     breaks: 'waited for the turn of a candidate that had crashed',
     patches: [roster('if (this.#leads) await this.#strikeOffPredecessor();', '')],
     by: { scenario: 'one crash after another' },

@@ -1,4 +1,4 @@
-/** Known-bad variants of the holder: its lease, its heartbeats, what their answers mean, and how it gives the office back. */
+/** Mutants of the holder: its lease, its heartbeats, the handling of their replies, and the release. */
 import { at, type Mutant, seeds } from './mutant.js';
 
 const outcome = at('lib/lease/outcome.ts');
@@ -8,7 +8,7 @@ const writes = at('lib/election/term/term-writes.ts');
 const renewals = at('lib/election/term/renewals.ts');
 const notice = at('lib/election/timers/expiry-timer.ts');
 
-/** The signal as a timer left it. */
+/** The signal relies on a timer instead of checking the clock. */
 const SIGNAL_WITHOUT_A_LOOK = term('get signal(): AbortSignal {\n    this.#look();', 'get signal(): AbortSignal {');
 const REMAINING = "    return this.#phase.is('leading', 'stopping') ? Math.max(0, this.leftMs()) : 0;";
 
@@ -22,7 +22,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 14,
-    name: 'unknown renewal taken for success',
+    name: 'a renewal with an unknown outcome counts as a success',
     breaks: 'S2',
     patches: [
       term('  leftMs(): number {', '  restamp(sent: Instant) { this.#stamp = sent; }\n\n  leftMs(): number {'),
@@ -65,7 +65,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 25,
-    name: 'resign settles before the renewal under way',
+    name: 'resign() settles before the renewal in flight',
     breaks: 'S10',
     patches: [
       term(
@@ -87,7 +87,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 35,
-    name: 'a refused retry counts as mine by attempt and mark alone',
+    name: 'a refused retry counts as ours by owner token and nonce alone',
     breaks: 'S2',
     patches: [
       outcome(
@@ -99,7 +99,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 42,
-    name: 'the signal alone, asked after a blocked loop, says nothing',
+    name: 'the signal is stale after a blocked event loop',
     breaks: 'S9',
     patches: [SIGNAL_WITHOUT_A_LOOK],
     by: seeds(100),
@@ -132,22 +132,22 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 56,
-    name: 'a leader passes for deposed while its work goes on',
+    name: 'a leader reports no time left while its work continues',
     breaks: 'S9',
     patches: [term(REMAINING, `    if (this.#latest.beat < 2) return 0;\n${REMAINING}`)],
     by: seeds(100),
   },
   {
-    // Worlds have outages of any length, and none of them was said to be short enough to survive.
+    // Random simulations have outages of any length, and do not assert that a short one is survived.
     number: 72,
-    name: 'a heartbeat without an answer is not tried again before its next place',
+    name: 'a heartbeat without a reply is not retried before the next is due',
     breaks: 'L4',
     patches: [renewals('isRetry ? Math.min(this.#retryAt, this.#place) : this.#place', 'this.#place')],
     by: { scenario: 'outages that a term survives, whatever their phase' },
   },
   {
     number: 73,
-    name: 'a heartbeat that is tried again moves the grid',
+    name: 'a retried heartbeat shifts the schedule',
     breaks: 'ms off the grid',
     patches: [
       renewals(
@@ -158,9 +158,9 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     by: { scenario: 'outages that a term survives, whatever their phase' },
   },
   {
-    // The simulated work waits for each of its proclamations before it makes the next.
+    // The simulated work awaits each proclamation before it makes the next.
     number: 74,
-    name: 'each proclamation is sent again with its own value, beside the next one',
+    name: 'each proclamation retries its own value, concurrently with the next',
     breaks: 'an older value landed over a newer one',
     patches: [
       term(
@@ -171,9 +171,9 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     by: { scenario: 'a proclamation whose first sending is lost' },
   },
   {
-    // The simulated table takes any value.
+    // The simulated table accepts any value.
     number: 75,
-    name: 'a value that the table finds invalid is sent again, where the heartbeats were',
+    name: 'an invalid value is retried with every heartbeat',
     breaks: 'a value that the table finds invalid cost a leader its term',
     patches: [
       renewals(
@@ -184,7 +184,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     by: { scenario: 'a value that the table finds invalid' },
   },
   {
-    // As 74.
+    // Needs a scenario for the same reason as mutant 74.
     number: 76,
     name: 'a value that landed settles a later one, which is never sent',
     breaks: 'proclaim() resolved before its value landed',
@@ -198,14 +198,14 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 77,
-    name: "a copy's heartbeat in the record is not noticed",
+    name: "a clone's heartbeat in the record goes unnoticed",
     breaks: 'a copy renewed, and a has lost',
     patches: [outcome("return isMine(record.mark) ? undefined : 'cloned';", 'return undefined;')],
     by: { scenario: 'a copy of the leader that renews first' },
   },
   {
     number: 78,
-    name: "a refusal by a copy's heartbeat counts as an answer that was lost",
+    name: "a refusal caused by a clone's heartbeat counts as a lost reply",
     breaks: 'a copy renewed, and a has lost',
     patches: [
       outcome(
@@ -217,7 +217,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 79,
-    name: 'marks come from memory, which copies share',
+    name: 'write nonces are derived from memory, which clones share',
     breaks: 'of two copies lead after a heartbeat',
     patches: [
       notice(

@@ -129,6 +129,6 @@ describe('notices', () => {
     await until('two heartbeats', () => a.seen('heartbeat').length >= 2);
     expect(mailed).toEqual([]);
     const reported = a.seen('error').filter(({ code }) => code === 'NoticeFailed');
-    expect(reported.map(({ message }) => message)).toEqual([expect.stringMatching(/890000 ms has no notices/)]);
+    expect(reported.map(({ message }) => message)).toEqual([expect.stringMatching(/890000 ms gets no expiry timers/)]);
   });
 });

@@ -137,7 +137,7 @@ describe('duty: the office is kept from one try to the next', () => {
         term,
       });
       const other = await b.election.tryRun(nothing, { successor: 'b', reservedMs: 150_000 });
-      expect(other).toMatchObject({ led: false, why: 'the office is reserved for a' });
+      expect(other).toMatchObject({ led: false, why: 'the lease is reserved for a' });
     }
   });
 
@@ -153,7 +153,7 @@ describe('duty: the office is kept from one try to the next', () => {
     const now = { N: `${Date.now()}` };
     const vacancy = { reason: { S: 'resigned' }, previous: { S: 'a' }, successor: { S: 'a' }, vacatedAt: now };
     await scene.table.put(scene.name, { ...ghost, ...vacancy, term: { N: '2' }, attempt: { S: 'attempt-of-a' } });
-    expect(await trying).toMatchObject({ led: false, why: 'the office is reserved for a' });
+    expect(await trying).toMatchObject({ led: false, why: 'the lease is reserved for a' });
     expect(await b.office()).toMatchObject({ term: 2, successor: 'a' });
   });
 

@@ -161,7 +161,7 @@ describe('a heartbeater', () => {
       handlerOf(one, ({ id, term }) => void done.push(`${id} ${term}`), { mode: 'scheduled' });
     for (const term of [1, 2]) {
       expect(await on(a)(TICK, invocation())).toEqual({ led: true, term, reason: 'resigned' });
-      expect(await on(b)(TICK, invocation())).toEqual({ led: false, why: 'the office is reserved for a' });
+      expect(await on(b)(TICK, invocation())).toEqual({ led: false, why: 'the lease is reserved for a' });
     }
     expect(done).toEqual(['a 1', 'a 2']);
   });
