@@ -6,10 +6,8 @@ import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { test } from '../../support/scene.js';
 
-// Caught: a client that is never destroyed, a timer or a listener that is left: the process would not end by itself.
-test('elections share a client of their own, and after the last close the process ends by itself', async ({
-  scene,
-}) => {
+// A leaked client, timer or listener would keep the process alive.
+test('elections share one client, and the process exits by itself after the last close', async ({ scene }) => {
   const program = built('test/support/shared-client.ts');
   const child = new Subprocess(process.execPath, [program, scene.table.tableName, scene.name], {
     env: { ...process.env, ...engineEnv(scene.table.endpoint) },

@@ -1,4 +1,4 @@
-/** Fenced writes on a real engine: no effect of an old term comes after one of a later term (S5, S6). */
+/** Fenced writes on a real engine: a write of an old term never follows one of a later term (no late write). */
 import { randomBytes } from 'node:crypto';
 import {
   DeleteCommand,
@@ -55,7 +55,7 @@ const update = (fence: Fence, UpdateExpression = 'SET balance = :b', values: obj
 const remove = (fence: Fence) => documents.send(new DeleteCommand(fence.stamp({ TableName, Key }, { delete: true })));
 
 describe('stamp()', () => {
-  test('lets a term write as often as it likes, and shuts out the terms before it', async () => {
+  test('lets a term write repeatedly, and rejects earlier terms', async () => {
     const [old, young] = [fenceOf(1), fenceOf(2)];
     await put(old, 1);
     await update(old);
@@ -85,14 +85,14 @@ describe('stamp()', () => {
     ['REMOVE gone[0]SET balance = :b', { ':b': 7 }, { balance: 7 }],
     ['ADD balance :b REMOVE gone', { ':b': 7 }, { balance: 8 }],
     ['SET balance = :b ADD hits :b', { ':b': 7 }, { balance: 7, hits: 7 }],
-  ])('goes with the update %j', async (expression, values, after) => {
+  ])('works with the update %j', async (expression, values, after) => {
     await documents.send(new PutCommand({ TableName, Item: { ...Key, balance: 1, gone: [1] } }));
     await update(fenceOf(4), expression, values);
     expect(await item()).toMatchObject({ ...after, [`fence:${stage.name}`]: 4 });
     await expect(update(fenceOf(3), expression, values)).rejects.toThrow(refused);
   });
 
-  test("a user's condition with OR cannot open the fence (known-bad variant 38)", async () => {
+  test("a user's condition with OR cannot bypass the fence (mutant 38)", async () => {
     const deposit = (fence: Fence) =>
       documents.send(
         new UpdateCommand(
@@ -108,11 +108,11 @@ describe('stamp()', () => {
     await deposit(fenceOf(2));
     await expect(deposit(fenceOf(1))).rejects.toThrow(refused);
     await documents.send(new PutCommand({ TableName, Item: { ...Key } }));
-    await expect(deposit(fenceOf(3))).rejects.toThrow(refused); // and the user's condition counts as before
+    await expect(deposit(fenceOf(3))).rejects.toThrow(refused); // the user's condition still applies
   });
 
   test.each(['(balance < :most)', '(balance < :most) OR (balance > :most)', 'attribute_exists(balance)'])(
-    'DynamoDB takes the condition %j beside the stamp',
+    'DynamoDB accepts the condition %j together with the stamp',
     async (condition) => {
       await put(fenceOf(1), 1);
       const input = { TableName, Key, UpdateExpression: 'SET balance = :most', ConditionExpression: condition };
@@ -122,7 +122,7 @@ describe('stamp()', () => {
     },
   );
 
-  test('two elections on one item do not shut each other out', async () => {
+  test('two elections on one item do not block each other', async () => {
     const billing = (term: number) => fenceOf(term, 'x', 'billing');
     const reports = (term: number) => fenceOf(term, 'x', 'reports');
     await put(billing(50), 1);
@@ -141,7 +141,7 @@ describe('stamp()', () => {
     await expect(put(fenceOf(4), 1, { attribute: 'epoch' })).rejects.toThrow(refused);
   });
 
-  test('goes into transactions too', async () => {
+  test('works in transactions too', async () => {
     const write = (fence: Fence) =>
       documents.send(
         new TransactWriteCommand({
@@ -172,13 +172,13 @@ describe('check()', () => {
       }),
     );
 
-  test('commits while the fence is at its term and attempt', async () => {
+  test('commits while the fence has its term and owner token', async () => {
     await stage.store.raise({ term: 7, attempt: 'attempt-7', mark: 'm' });
     await pay(fenceOf(7));
     expect(await item()).toMatchObject({ by: 7 });
   });
 
-  test('never commits after a later term has raised the fence, and shows that one', async () => {
+  test('never commits after a later term has raised the fence, and returns that fence', async () => {
     await stage.store.raise({ term: 9, attempt: 'attempt-9', mark: 'm' });
     await stage.store.raise({ term: 10, attempt: 'attempt-10', mark: 'm' });
     const error = await pay(fenceOf(9)).catch((cause) => cause);
@@ -190,7 +190,7 @@ describe('check()', () => {
   test.each([
     ['before the fence was raised at all', undefined, fenceOf.bind(null, 1)],
     ['before it was raised to this term', 3, fenceOf.bind(null, 4)],
-    ['under another attempt of the same term', 4, fenceOf.bind(null, 4, 'other')],
+    ['under another owner token of the same term', 4, fenceOf.bind(null, 4, 'other')],
   ] as const)('does not commit %s', async (_, raised, fence) => {
     if (raised !== undefined) await stage.store.raise({ term: raised, attempt: `attempt-${raised}`, mark: 'm' });
     await expect(pay((fence as () => Fence)())).rejects.toThrow(cancelled('ConditionalCheckFailed', 'None'));
@@ -198,7 +198,7 @@ describe('check()', () => {
 });
 
 describe('refused()', () => {
-  /** What a write is refused with; a fence that reports it. */
+  /** Helpers that capture a write's error and the fence's reports. */
   const watched = (term: number, attempt = `attempt-${term}`) => {
     const refusals: number[] = [];
     const scope = { tableName: TableName, election: stage.name, term, attempt, multiRegion: false };
@@ -206,8 +206,8 @@ describe('refused()', () => {
   };
   const errorOf = (writing: Promise<unknown>) => writing.then(() => undefined).catch((error: unknown) => error);
 
-  // Caught: terms compared as text; the raw item of the error taken for a plain one.
-  test('knows a stamped write that a later term has shut out, by every command, and reports the later term', async () => {
+  // Terms must be compared as numbers, and the error's item is not unmarshalled.
+  test('detects a stamped write that a later term rejected, for every command, and reports that term', async () => {
     await put(fenceOf(10), 1);
     const { fence, refusals } = watched(9);
     expect(fence.refused(await errorOf(put(fence, 2)))).toBe(true);
@@ -216,7 +216,7 @@ describe('refused()', () => {
     expect(refusals).toEqual([10, 10, 10]);
   });
 
-  test('with an attribute of its own', async () => {
+  test('with a custom attribute', async () => {
     await put(fenceOf(3), 1, { attribute: 'guard' });
     const { fence } = watched(2);
     const error = await errorOf(put(fence, 2, { attribute: 'guard' }));
@@ -225,7 +225,7 @@ describe('refused()', () => {
     expect(() => fence.refused(error, { attribute: '' })).toThrow(/name of an attribute/);
   });
 
-  test('knows a transaction that the fence has cancelled, by check() and by stamp()', async () => {
+  test('detects a transaction that check() or stamp() cancelled', async () => {
     await stage.store.raise({ term: 5, attempt: 'attempt-5', mark: 'm' });
     const { fence, refusals } = watched(4);
     const Put = { TableName, Item: { ...Key, balance: 1 } };
@@ -237,7 +237,7 @@ describe('refused()', () => {
     expect(refusals).toEqual([5, 6]);
   });
 
-  // Caught: every failed condition taken for the fence's, so that a bug of the user's own looks like a deposed leader.
+  // Otherwise a bug in the user's condition would look like a deposed leader.
   test("is false for the user's own condition, for another election's stamp, and for any other error", async () => {
     await put(fenceOf(2), 1);
     const { fence, refusals } = watched(2);

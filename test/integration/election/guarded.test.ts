@@ -1,4 +1,4 @@
-/** The side of the guarded process: that its guardian is there when it is needed, and where there can be none, and why. */
+/** The guarded process: its guardian runs when needed, and it reports why if none can. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { afterEach, describe, expect, test as plain, vi } from 'vitest';
 import { guardiansOf } from '../../support/guardians.js';
@@ -9,12 +9,12 @@ const mine = () => guardiansOf(new Set([process.pid]));
 const guarded = (scene: Scene, client?: DynamoDBClient) =>
   scene.candidate({ guardian: true, ...(client && { client }) });
 
-describe.skipIf(process.platform !== 'linux').concurrent('elections that are guarded (these tests read /proc)', () => {
+describe.skipIf(process.platform !== 'linux').concurrent('guarded elections (these tests read /proc)', () => {
   test('share one process, which is replaced if it is killed, and ends with the last of them', async ({ scene }) => {
     const [a, b] = [guarded(scene), guarded(scene)];
     await a.lead();
     const standby = b.lead();
-    standby.catch(() => {}); // it is closed while it stands by
+    standby.catch(() => {}); // it is closed while it is a standby
     const first = await until('a guardian', () => mine()[0]);
     expect(mine()).toEqual([first]);
     process.kill(first, 'SIGKILL');
@@ -26,7 +26,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('elections that are gua
     expect([...a.troubles(), ...b.troubles()]).toEqual([]);
   });
 
-  test('by a client that is not of the SDK have none, say so once, and lead', async ({ scene }) => {
+  test('with a custom client have no guardian, report that once, and still lead', async ({ scene }) => {
     const real = scene.client();
     const standIn = { send: real.send.bind(real) } as Partial<DynamoDBClient> as DynamoDBClient;
     const a = guarded(scene, standIn);
@@ -37,7 +37,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('elections that are gua
   });
 });
 
-describe('no guardian can be of use', () => {
+describe('a guardian cannot run', () => {
   const { platform, execPath } = process;
   afterEach(() => {
     vi.unstubAllEnvs();
@@ -48,19 +48,15 @@ describe('no guardian can be of use', () => {
   plain.each<[string, RegExp, () => void]>([
     ['in a Lambda function', /Lambda/, () => vi.stubEnv('AWS_LAMBDA_FUNCTION_NAME', 'billing')],
     ['on Windows', /Windows/, () => Object.defineProperty(process, 'platform', { value: 'win32' })],
-    [
-      'to a program that has Node in itself',
-      /not Node/,
-      () => Object.assign(process, { execPath: '/opt/app/billing' }),
-    ],
+    ['in an executable that embeds Node', /not Node/, () => Object.assign(process, { execPath: '/opt/app/billing' })],
     ['where Node cannot be started', /ENOENT/, () => Object.assign(process, { execPath: '/nowhere/node' })],
-  ])('%s, and each election hears why', async (_, expected, arrange) => {
+  ])('%s, and each election is told why', async (_, expected, arrange) => {
     arrange();
     vi.resetModules();
     const { guardianProcess } = await import('../../../lib/election/guardian/guardian-process.js');
     const heard: string[] = [];
     guardianProcess.enter((why) => heard.push(why));
-    await until('it is said', () => heard.length === 1);
+    await until('the error', () => heard.length === 1);
     guardianProcess.enter((why) => heard.push(why));
     expect(heard[1]).toBe(heard[0]);
     expect(heard[0]).toMatch(expected);

@@ -1,6 +1,6 @@
 /**
- * A guardian vacates the office of a process that has died, and of no other. Real processes, each with a lease of a minute: no
- * vacancy here is of a lease that ran out.
+ * A guardian releases the lease of a dead process, and of no other. The processes are real and have one-minute leases,
+ * so no lease here ends by expiring.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, readlinkSync } from 'node:fs';
@@ -24,7 +24,10 @@ interface Guarded {
   suffer(trouble: Trouble): void;
 }
 
-/** A process that leads. @param before what starts it, e.g. in a namespace of its own */
+/**
+ * Starts a process that leads.
+ * @param before a command prefix, for example to start it in its own namespace
+ */
 async function leader(scene: Scene, { before = [] as string[], inThread = false } = {}): Promise<Guarded> {
   const task: GuardedTask = { name: scene.name, tableName: scene.table.tableName };
   const [command, ...args] = [...before, process.execPath, PROGRAM, JSON.stringify(task)];
@@ -42,7 +45,7 @@ async function leader(scene: Scene, { before = [] as string[], inThread = false 
   return { child, news, guardian, suffer: (trouble) => child.send(trouble, () => {}) };
 }
 
-/** The guardian that has followed the first one, once it has its task: the process names it before it gives it that. */
+/** Waits for a replacement guardian and for its first request, which it gets after the process has reported its pid. */
 async function nextGuardian({ news }: Guarded): Promise<number> {
   const guardians = () => news.flatMap((one) => (typeof one === 'object' && 'guardian' in one ? [one.guardian] : []));
   const next = await until('another guardian', () => guardians()[1]);
@@ -53,7 +56,7 @@ async function nextGuardian({ news }: Guarded): Promise<number> {
 
 const reasonOf = async (scene: Scene) => (await scene.item())?.reason?.S;
 const isHeld = async (scene: Scene) => (await scene.item())?.holder !== undefined;
-const buried = (scene: Scene) => until('the office is vacated', async () => (await reasonOf(scene)) === 'crashed');
+const buried = (scene: Scene) => until('the lease is released', async () => (await reasonOf(scene)) === 'crashed');
 
 const stat = (pid: number) => {
   try {
@@ -64,36 +67,33 @@ const stat = (pid: number) => {
 };
 const gone = (pid: number) => until(`process ${pid} is gone`, () => stat(pid) === undefined);
 
-/** How often a process has waited: a guardian that has waited some times more has looked after its parent meanwhile. */
+/** Counts a process's waits. A guardian whose count has increased has checked its parent meanwhile. */
 const waits = (pid: number) => Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(stat(pid) ?? '')?.[1]);
 async function looked({ guardian }: Guarded): Promise<void> {
   const before = waits(guardian);
-  await until('its guardian has looked', () => waits(guardian) >= before + 6);
+  await until('its guardian has checked', () => waits(guardian) >= before + 6);
 }
 
 describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these tests read /proc)', () => {
-  test.for(['abort', 'throw', 'exit'] as const)(
-    'a process that ends by itself loses its office: %s',
-    async (how, { scene }) => {
-      const one = await leader(scene);
-      one.suffer(how);
-      await buried(scene);
-      expect(await scene.item()).toMatchObject({ dead: { BOOL: true }, transition: { S: 'revoked' } });
-      await gone(one.guardian);
-    },
-  );
+  test.for(['abort', 'throw', 'exit'] as const)('a process that dies loses its lease: %s', async (how, { scene }) => {
+    const one = await leader(scene);
+    one.suffer(how);
+    await buried(scene);
+    expect(await scene.item()).toMatchObject({ dead: { BOOL: true }, transition: { S: 'revoked' } });
+    await gone(one.guardian);
+  });
 
   test('a standby leads at once, under the next term', async ({ scene }) => {
     const one = await leader(scene);
     const standby = scene.candidate();
     const next = standby.lead();
-    await until('it stands by', () => standby.election.state === 'standby');
+    await until('it is a standby', () => standby.election.state === 'standby');
     one.child.kill('SIGKILL');
     expect((await next).term).toBe(2);
     expect(await reasonOf(scene)).toBe('crashed'); // released by the guardian, not by the lease
   });
 
-  test('a stopped process keeps its office, and loses it when it is killed', async ({ scene }) => {
+  test('a stopped process keeps its lease until it is killed', async ({ scene }) => {
     const one = await leader(scene);
     one.child.kill('SIGSTOP');
     await looked(one);
@@ -112,7 +112,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     await buried(scene);
   });
 
-  test('a process whose pipe was closed keeps its office, and gets another guardian', async ({ scene }) => {
+  test('a process whose pipe was closed keeps its lease, and gets another guardian', async ({ scene }) => {
     const one = await leader(scene);
     one.suffer('close the pipe');
     await looked(one);
@@ -123,7 +123,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     await Promise.all([gone(one.guardian), gone(next)]);
   });
 
-  test('a pipe that others hold open hides no death', async ({ scene }) => {
+  test('a death is detected even if other processes hold the pipe open', async ({ scene }) => {
     const one = await leader(scene);
     one.suffer('lend the pipe');
     await until('it is lent', () => one.news.includes('done'));
@@ -141,15 +141,15 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     await buried(scene);
   });
 
-  // Caught: its timer ran out while it was still starting, before it had read what it was to send. Then nothing was sent.
-  test('a guardian whose parent dies while it is starting reads what it was given, however slow the machine', async () => {
+  // Regression: its timer fired during startup, before it had read its request, so nothing was sent.
+  test('a guardian whose parent dies during startup still reads its input, however slow the machine', async () => {
     await sendsAndEnds(
       `${GUARDIAN_PROGRAM}\nfor (const until = performance.now() + 100; performance.now() < until; );`,
     );
   });
 
-  // Caught: it waited for a request that was never answered, refused or timed out, and stayed behind.
-  test('a guardian tries again, and ends, when a request comes to no end at all', async () => {
+  // Regression: it waited forever for a request that neither completed, failed nor timed out.
+  test('a guardian retries and exits if a request never completes', async () => {
     const silentOnce = `
       const http = require('node:http');
       const { request } = http;
@@ -160,7 +160,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     await sendsAndEnds(`${silentOnce}\n${GUARDIAN_PROGRAM}`);
   });
 
-  test('a thread that ends while it leads is no death: the lease runs out', async ({ scene }) => {
+  test('the end of a leading worker thread is not a crash, so the lease must expire', async ({ scene }) => {
     const one = await leader(scene, { inThread: true });
     one.suffer('end the thread');
     await until('the thread has ended', () => one.news.includes('done'));
@@ -168,7 +168,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     expect(await isHeld(scene)).toBe(true);
   });
 
-  test('a process whose own parent has died keeps its office', async ({ scene }) => {
+  test('a process whose own parent has died keeps its lease', async ({ scene }) => {
     // The shell starts it in the background and ends.
     const one = await leader(scene, { before: ['sh', '-c', '"$@" &', 'sh'] });
     await until('its parent is gone', () => one.child.exitCode !== null);
@@ -180,7 +180,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     await buried(scene);
   });
 
-  test('an orderly end leaves no guardian and no crash', async ({ scene }) => {
+  test('a clean exit leaves no guardian and records no crash', async ({ scene }) => {
     const one = await leader(scene);
     one.suffer('resign');
     await until('it has closed', () => one.news.includes('done'));
@@ -188,7 +188,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     expect(await reasonOf(scene)).toBe('resigned');
   });
 
-  test('the first process of a container says that it has none', async ({ scene }) => {
+  test('PID 1 of a container reports that it has no guardian', async ({ scene }) => {
     const one = await leader(scene, { before: ['unshare', '--user', '--pid', '--fork', '--kill-child'] });
     const said = one.news.flatMap((news) => (typeof news === 'object' && 'error' in news ? [news.error] : []));
     expect(said.filter((error) => error.startsWith('GuardianFailed'))).toHaveLength(1);
@@ -196,7 +196,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
   });
 });
 
-/** Runs a guardian whose parent is dead: what it was given has to be sent, and then it has to end. */
+/** Runs a guardian whose parent is dead. It must send its request and exit. */
 async function sendsAndEnds(program: string): Promise<void> {
   const server = createServer((_, response) => response.writeHead(400).end());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

@@ -1,4 +1,7 @@
-/** Real processes and real signals: what no simulated clock can promise. All share one monotonic clock, so claims are compared exactly. */
+/**
+ * Real processes and real signals. They share one monotonic clock, so their leadership intervals can be compared
+ * exactly.
+ */
 
 import { type DynamoDBDocumentClient, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect } from 'vitest';
@@ -21,7 +24,7 @@ interface Member {
 
 const nowMs = () => Number(process.hrtime.bigint()) / 1e6;
 
-/** A cluster of one test; every claim of every process that ever was in it is kept. */
+/** The processes of one test, with every leadership interval that any of them has reported. */
 class Cluster {
   readonly members: Member[] = [];
 
@@ -47,7 +50,7 @@ class Cluster {
     return member;
   }
 
-  /** Waits until they have seen the office, and one of them leads. */
+  /** Waits until all have read the record and one of them leads. */
   async ready(): Promise<Member> {
     await until('all watch', () => this.members.every((member) => member.of('watching').length > 0));
     return this.leaderAfter(0);
@@ -60,7 +63,7 @@ class Cluster {
     );
   }
 
-  /** Waits until it has claimed its term, and written under it. */
+  /** Waits until it has reported its term and written under it. */
   async leads(member: Member): Promise<void> {
     const term = latestTerm(member);
     await until('it claims and writes', () => {
@@ -69,7 +72,7 @@ class Cluster {
     });
   }
 
-  /** No two claims of different processes overlap, and no term was led by two. */
+  /** Asserts that leadership intervals of different processes never overlap, and that no term had two leaders. */
   checkClaims(): void {
     const claims = this.members
       .flatMap((member) => member.of('held').map((held) => ({ ...held, member })))
@@ -93,7 +96,7 @@ class Cluster {
     }
   }
 
-  /** The terms of all that was written under the fence, in the order in which the entries were begun. */
+  /** The terms of all fenced writes, in the order in which they were started. */
   async checkJournal(): Promise<number[]> {
     const { tableName, name } = { tableName: this.scene.table.tableName, name: this.scene.name };
     const documents: DynamoDBDocumentClient = this.scene.documents();
@@ -101,7 +104,7 @@ class Cluster {
       new GetCommand({ TableName: tableName, Key: { pk: `account#${name}`, sk: 'balance' }, ConsistentRead: true }),
     );
     const stamped: number[] = Item?.terms ?? [];
-    expect(stamped).toEqual([...stamped].sort((a, b) => a - b)); // S6: the order in which they were committed
+    expect(stamped).toEqual([...stamped].sort((a, b) => a - b)); // no late write: the order in which they were committed
     const { Items = [] } = await documents.send(
       new QueryCommand({
         TableName: tableName,
@@ -120,7 +123,7 @@ class Cluster {
 const latestTerm = (member: Member): number => member.of('elected').at(-1)?.term ?? 0;
 
 describe.concurrent('processes', () => {
-  // Caught: a leader that goes on from where it was stopped: two leaders, and writes of an old term.
+  // A leader that simply continued after a pause would cause split brain and stale writes.
   test('SIGSTOP of the leader until another leads, then SIGCONT: never two at once, and its fenced writes are refused', async ({
     scene,
   }) => {
@@ -147,13 +150,12 @@ describe.concurrent('processes', () => {
       ),
     );
     const beats = second.of('wrote').length;
-    await until('the next one goes on', () => second.of('wrote').length >= beats + 10);
+    await until('the next one continues', () => second.of('wrote').length >= beats + 10);
     expect(second.of('lost')).toEqual([]);
     cluster.checkClaims();
     await cluster.checkJournal();
   });
 
-  // Caught: a process that does not end, or ends with the office still in its hands.
   test('SIGTERM: a timed close, exit code 0, and the next leads without waiting out a lease', async ({ scene }) => {
     const cluster = new Cluster(scene);
     for (const id of ['a', 'b']) cluster.start(id);
@@ -172,7 +174,7 @@ describe.concurrent('processes', () => {
     await cluster.checkJournal();
   });
 
-  // Caught: a candidate that recognises itself by its name; terms that restart; a takeover before the lease has run out.
+  // The id must not identify the holder, terms must not restart, and a takeover must wait for the lease.
   test('pitfall 24, two processes under one id: they never lead together, across kill and restart', async ({
     scene,
   }) => {
@@ -191,7 +193,7 @@ describe.concurrent('processes', () => {
       cluster.start('twin');
       leader = await cluster.leaderAfter(term);
       const electedAt = leader.of('elected').find((elected) => elected.term > term)!.at;
-      // The last heartbeat may have been sent up to a period and a call's limit before.
+      // The last heartbeat may have been sent up to one period and one request timeout earlier.
       expect(electedAt - killedAt).toBeGreaterThan(WAIT_MS - TIMINGS.renewMs - TIMINGS.requestTimeoutMs - 100);
     }
     await cluster.leads(leader);

@@ -10,13 +10,11 @@ async function heartbeats(candidate: Candidate, more: number): Promise<void> {
   await until(`${more} more heartbeats`, () => candidate.seen('heartbeat').length >= from + more);
 }
 
-describe.concurrent('pitfall 2, no request time-out', () => {
-  // Caught: a call without a limit of its own: with this client a hung heartbeat hangs for ever, and the lease with it.
-  test('pitfall 2, no request time-out: a heartbeat that hangs is given up in time for the next one, and the term goes on', async ({
-    scene,
-  }) => {
+describe.concurrent('pitfall 2, no request timeout', () => {
+  // This client has no timeout, so without our own a heartbeat would hang forever.
+  test('a hung heartbeat is aborted in time for the next one, and the term continues', async ({ scene }) => {
     const proxy = await scene.proxy();
-    const patient = scene.table.clientAt(proxy.endpoint, { maxAttempts: 1 }); // the SDK's defaults: no time-out at all
+    const patient = scene.table.clientAt(proxy.endpoint, { maxAttempts: 1 }); // the SDK's defaults: no timeout at all
     scene.afterwards(() => patient.destroy());
     const a = scene.candidate({ client: patient, ...longer(2) });
     const leadership = await a.lead();
@@ -24,13 +22,12 @@ describe.concurrent('pitfall 2, no request time-out', () => {
     await heartbeats(a, 2);
     leadership.assertHeld();
     expect(a.seen('lost')).toEqual([]);
-    // On a busy machine, other requests run into their limits too.
+    // On a busy machine, other requests time out too.
     const hung = a.requests.find(({ operation, outcome }) => operation === 'renew' && outcome === 'unknown');
     expect(hung?.latencyMs).toBeLessThan(HOLD_MS);
   });
 
-  // Caught: the same at a standby's read, at the acquire, at the fence: the election would stand still.
-  test('pitfall 2, no request time-out: reads, the acquire and the fence are given up as well', async ({ scene }) => {
+  test('hung reads, acquisitions and fence writes are aborted too', async ({ scene }) => {
     const proxy = await scene.proxy();
     const patient = scene.table.clientAt(proxy.endpoint, { maxAttempts: 1 });
     scene.afterwards(() => patient.destroy());
@@ -45,7 +42,7 @@ describe.concurrent('pitfall 2, no request time-out', () => {
   });
 });
 
-// Caught: an error that is taken for a loss, or ends the loop.
+// An error must neither count as a lost term nor end the loop.
 test.concurrent('throttles, errors applied and not applied, resets: the leader keeps its term', async ({ scene }) => {
   const proxy = await scene.proxy();
   const a = scene.candidate({ via: proxy });

@@ -1,4 +1,4 @@
-/** Standbys that hear of a vacancy by a datagram look at once. The next heartbeat's place is minutes away in these tests. */
+/** Standbys that receive a wake-up datagram act at once. In these tests, the next regular poll is minutes away. */
 
 import { createSocket } from 'node:dgram';
 import { describe, expect, onTestFinished, test as plain } from 'vitest';
@@ -9,7 +9,7 @@ import { type Hint, hintText, parseHint } from '../../../lib/election/wake/hint.
 import { type Scene, test, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 
-/** A standby that polls finds nothing for longer than a test waits. */
+/** Heartbeats are so rare that polling alone cannot pass a test. */
 const SLOW = { leaseMs: 600_000, renewMs: 180_000, stepDownMs: 1_000, requestTimeoutMs: 10_000 };
 
 /** A leader and a standby that know of each other. */
@@ -21,7 +21,7 @@ async function pair(scene: Scene) {
   });
   const leadership = await a.lead();
   const next = b.lead();
-  next.catch(() => {}); // a test may end while it stands by
+  next.catch(() => {}); // a test may end while it is a standby
   await until('the leader knows of the standby', () => line.includes('b'));
   await until('the standby has seen the leader', () => b.seen('office').some(({ holder }) => holder === 'a'));
   return { a, b, leadership, next };
@@ -33,7 +33,7 @@ describe.concurrent('standbys that listen', () => {
     const before = b.requests.length;
     await leadership.resign();
     expect((await next).term).toBe(2);
-    // It does not read the vacancy first.
+    // It acquires without reading first.
     const [first] = b.requests.slice(before).filter(({ operation }) => !/roster/i.test(operation));
     expect(first?.operation).toBe('acquire');
   });
@@ -54,7 +54,7 @@ describe.concurrent('standbys that listen', () => {
     expect((await terms[1 - leader]!).term).toBe(2);
   });
 
-  test('a close need not wait for the heartbeat that standbys look after', async ({ scene }) => {
+  test('a close does not wait until the next heartbeat is due', async ({ scene }) => {
     const [a, b] = [scene.candidate({ ...SLOW, wake: {} }), scene.candidate({ ...SLOW, wake: {} })];
     const known = new Promise((resolve) => a.election.on('roster', ({ line }) => line.includes('b') && resolve(line)));
     const running = a.election.run(untilAborted);
@@ -66,14 +66,14 @@ describe.concurrent('standbys that listen', () => {
     expect((await next).term).toBe(2);
   });
 
-  test('an operator with proof of death wakes the standby', async ({ scene }) => {
+  test('a revoke with `dead` wakes the standby', async ({ scene }) => {
     const { a, next } = await pair(scene);
     const operator = scene.candidate({ id: 'operator' });
     await operator.election.revoke({ term: 1, holder: a.election.id, dead: true });
     expect((await next).term).toBe(2);
   });
 
-  test('whatever anybody sends there costs a look, and no office', async ({ scene }) => {
+  test('arbitrary datagrams cost a poll, but never the lease', async ({ scene }) => {
     const { a, b, leadership } = await pair(scene);
     const socket = createSocket('udp4');
     scene.afterwards(() => socket.close());
@@ -90,7 +90,7 @@ describe.concurrent('standbys that listen', () => {
     leadership.assertHeld();
   });
 
-  test('a port that is taken costs the datagrams alone', async ({ scene }) => {
+  test('a port that is in use only disables wake-ups', async ({ scene }) => {
     const socket = createSocket('udp4');
     scene.afterwards(() => socket.close());
     await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve));
@@ -101,7 +101,7 @@ describe.concurrent('standbys that listen', () => {
 });
 
 describe('a hint', () => {
-  plain('is read as it was written', () => {
+  plain('round-trips', () => {
     const hint = { election: 'billing', term: 41, beat: 7, turn: 2 };
     expect(parseHint(hintText(hint))).toEqual(hint);
   });
@@ -113,7 +113,7 @@ describe('a hint', () => {
     'tenure-wake billing -1 2 0',
     'tenure-wake a/b 1 2 0',
     'tenure-wake billing 1 2 0\n3',
-  ])('is nothing else: %j', (text) => expect(parseHint(text)).toBeUndefined());
+  ])('rejects %j', (text) => expect(parseHint(text)).toBeUndefined());
 
   plain.each([
     ['10.0.1.7:7655', { host: '10.0.1.7', port: 7655 }],
@@ -125,7 +125,7 @@ describe('a hint', () => {
 });
 
 describe('the datagrams of a process', () => {
-  /** One that listens, and what it hears. */
+  /** A listener, and the hints that it receives. */
   async function listener(election: string, options: WakeOptions = {}) {
     const datagrams = new UdpDatagrams(election, options);
     onTestFinished(() => datagrams.close());
@@ -135,7 +135,7 @@ describe('the datagrams of a process', () => {
   }
   const hint = (election: string) => ({ election, term: 1, beat: 2 });
 
-  plain('reach each of its elections by one port, and only the one that they name', async () => {
+  plain('share one port, and reach only the election that they name', async () => {
     const [a, b] = [await listener('a'), await listener('b')];
     expect(b.address).toBe(a.address);
     a.datagrams.send(hint('b'), ['no address', a.address]);
@@ -156,14 +156,14 @@ describe('the datagrams of a process', () => {
     ['on all addresses', { host: '0.0.0.0' }, /^(?!0\.0\.0\.0)\d+\.\d+\.\d+\.\d+:\d+$/],
     ['by IPv6', { host: '::1' }, /^\[::1\]:\d+$/],
     ['by another name', { advertise: 'localhost' }, /^localhost:\d+$/],
-  ])('are sent to the address that is advertised: %s', async (_, options, address) => {
+  ])('are sent to the advertised address: %s', async (_, options, address) => {
     const a = await listener('a', options);
     expect(a.address).toMatch(address);
     new UdpDatagrams('a', {}).send(hint('a'), [a.address]);
     await until('a hears it', () => a.heard.length > 0);
   });
 
-  plain('go to a port of their own behind a translation of addresses', async () => {
+  plain('can be advertised with a different port behind NAT', async () => {
     expect((await listener('a', { advertise: '203.0.113.7:7655' })).address).toBe('203.0.113.7:7655');
   });
 });

@@ -1,4 +1,6 @@
-/** Challenges: which ones make a leader hand over, how one is corrected, and how a candidate that leaves withdraws its own. */
+/**
+ * Challenges: which ones make a leader hand over, how they are corrected, and how a leaving candidate withdraws them.
+ */
 import { describe, expect } from 'vitest';
 import { judge, OPERATOR_RANK, RELAY_RANK } from '../../../lib/election/campaign/challenge-rules.js';
 import { isChallenge } from '../../support/requests.js';
@@ -11,22 +13,22 @@ const challenger = (rank: number, id = 'c') => ({ id, attempt: 'x', rank, why: '
 test.each([
   ['an operator', OPERATOR_RANK, 'c', 'operator', true],
   ['an operator above all others', OPERATOR_RANK + 1, 'c', 'priority', true],
-  ['a newer runner of the same candidate', RELAY_RANK, 'me', 'operator', true],
+  ['a newer process of the same candidate', RELAY_RANK, 'me', 'operator', true],
   ['a relay of another candidate', RELAY_RANK, 'c', 'priority', false],
-  ['a higher priority, where that is the rule', 6, 'c', 'priority', true],
-  ['a higher priority, where it is not', 6, 'c', 'operator', false],
+  ['a higher priority, if the leader yields to priority', 6, 'c', 'priority', true],
+  ['a higher priority, if it does not', 6, 'c', 'operator', false],
   ['the same priority', 5, 'c', 'priority', false],
   ['a lower priority', 4, 'c', 'priority', false],
-  ['the highest priority there is', 1_000_000, 'c', 'priority', true],
+  ['the highest possible priority', 1_000_000, 'c', 'priority', true],
 ] as const)('%s', (_, rank, id, yieldTo, yields) => {
   expect(judge(challenger(rank, id), { id: 'me', priority: 5, yieldTo })).toBe(yields);
 });
 
 const SLOW = { leaseMs: 6_000, renewMs: 1_800, stepDownMs: 300, requestTimeoutMs: 900 };
 
-describe('a challenge to which nobody stands', () => {
-  // Caught: a leader that has seen the first challenge vacates a whole period later, for the candidate that it named.
-  test('may be corrected until the office is vacated', async ({ scene }) => {
+describe('a challenge by a process that is not campaigning', () => {
+  // Regression: the leader released a period later, to the successor that the first challenge had named.
+  test('can be corrected until the lease is released', async ({ scene }) => {
     const a = scene.candidate(SLOW);
     const operator = scene.candidate(SLOW);
     const leading = a.election.run(untilAborted);
@@ -34,7 +36,7 @@ describe('a challenge to which nobody stands', () => {
     await operator.election.challenge({ to: 'wrong' });
     await until('a has seen it', () => a.seen('challenged').length === 1, { everyMs: 2 });
     expect(await operator.election.challenge({ to: 'right' })).toMatchObject({ challenged: true });
-    const office = await until('a vacancy', async () => {
+    const office = await until('the release', async () => {
       const found = await operator.election.leader();
       return found.holder === undefined && found;
     });
@@ -44,14 +46,14 @@ describe('a challenge to which nobody stands', () => {
     await leading;
   });
 
-  // Caught: hundreds of refused writes, one at once after the other, until the lease had run out.
-  test('and a vacancy that is refused again and again: it is tried less and less often', async ({ scene }) => {
+  // Regression: hundreds of refused writes in a tight loop, until the lease expired.
+  test('backs off if the release keeps being refused', async ({ scene }) => {
     const client = scene.client();
     const send = client.send.bind(client) as (command: object, options: object) => Promise<unknown>;
     const stand = async (command: { input: Record<string, unknown> }, options: object) => {
       const isVacating = /#vacatedAt/.test(String(command.input.UpdateExpression));
       const refused = { ConditionExpression: `#holder = #beat AND ${command.input.ConditionExpression}` };
-      if (isVacating) Object.assign(command.input, refused); // something in the item stands against it
+      if (isVacating) Object.assign(command.input, refused); // another attribute fails the condition
       return send(command, options);
     };
     const a = scene.candidate({ client: Object.assign(client, { send: stand }) });
@@ -59,7 +61,7 @@ describe('a challenge to which nobody stands', () => {
     const leading = a.election.run(untilAborted);
     await until('a leads', () => a.election.state === 'leading');
     await operator.election.challenge();
-    await until('the lease has run out', () => a.seen('released').length > 0);
+    await until('the lease has expired', () => a.seen('released').length > 0);
     expect(a.seen('released')[0]).toEqual({ term: 1, released: false });
     expect(a.requests.filter(({ operation }) => operation === 'resign').length).toBeLessThan(15);
     expect(a.troubles()).toContain('RefusedUnchanged');
@@ -68,18 +70,18 @@ describe('a challenge to which nobody stands', () => {
   });
 });
 
-/** Long enough for a heartbeat not to come between: then the challenge would be granted before anyone can leave. */
+/** Long enough that no heartbeat grants the challenge before the candidate can leave. */
 const RARE_HEARTBEATS = { leaseMs: 20_000, renewMs: 6_000, stepDownMs: 1_000, requestTimeoutMs: 2_000 };
 
 describe('a candidate that leaves', () => {
-  // Caught: a challenge that was still under way when its candidate had looked for it three times, and landed after that.
-  test('while its challenge is under way: it waits for the answer, and withdraws', async ({ scene }) => {
+  // Regression: a challenge was still in flight after the candidate's three final reads, and landed afterwards.
+  test('waits for a challenge in flight, then withdraws it', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate(RARE_HEARTBEATS);
     const leadership = await a.lead();
     const b = scene.candidate({ via: proxy, ...RARE_HEARTBEATS });
     const standing = b.election.run(untilAborted);
-    await until('b stands', () => b.election.state === 'standby');
+    await until('b is a standby', () => b.election.state === 'standby');
     const late = proxy.next(isChallenge, { kind: 'delay', beforeMs: 800 });
     const challenging = b.election.challenge();
     await late.happened;
@@ -92,10 +94,8 @@ describe('a candidate that leaves', () => {
     expect(a.seen('challenged')).toEqual([]);
   });
 
-  // Caught: a challenge that was withdrawn once, and came back with its first try, which landed late.
-  test('after a try of its challenge had no answer: it looks for it again, and withdraws it again', async ({
-    scene,
-  }) => {
+  // Regression: a withdrawn challenge came back when its first try landed late.
+  test('withdraws again if a try of its challenge got no reply', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ ...RARE_HEARTBEATS, yieldTo: 'priority' });
     const leadership = await a.lead();
@@ -103,7 +103,7 @@ describe('a candidate that leaves', () => {
     const late = proxy.next(isChallenge, { kind: 'hold', release: first.release });
     const b = scene.candidate({ via: proxy, priority: 1, ...RARE_HEARTBEATS });
     const standing = b.election.run(untilAborted);
-    await late.happened; // and a second try follows, which is answered
+    await late.happened; // the second try gets a reply
     await until('the second try', () => proxy.log.filter(isChallenge).length === 2);
     await Promise.all(proxy.log.filter((one) => isChallenge(one) && !one.fault).map(({ landed }) => landed));
     const closing = b.election.close();
@@ -118,15 +118,15 @@ describe('a candidate that leaves', () => {
   });
 });
 
-describe('a table that does not answer', () => {
-  // Caught: three rounds of looks, each with all of its tries: 11 s at the default timings, longer than a function has.
-  test('is not asked for long by a candidate that leaves', async ({ scene }) => {
+describe('an unresponsive table', () => {
+  // Regression: three reads with all their retries took 11 s at the default timings, longer than a function has.
+  test('does not delay a leaving candidate for long', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate(RARE_HEARTBEATS);
     const leadership = await a.lead();
     const b = scene.candidate({ via: proxy, priority: 1, ...RARE_HEARTBEATS });
     const standing = b.election.run(untilAborted);
-    await until('it has asked', () => proxy.log.some(isChallenge));
+    await until('it has challenged', () => proxy.log.some(isChallenge));
     proxy.on(() => ({ kind: 'hang' }));
     await b.election.close();
     await standing;

@@ -1,6 +1,6 @@
 /**
- * Clones: another process writes with a copy of this one's memory. A memory cannot be copied here, so the other process is
- * played by hand: what it would write is put into the table. Two candidates of one memory are in the simulation.
+ * Clones: another process writes with a copy of this one's memory. These tests put the clone's writes into the table
+ * directly. The simulation runs real pairs of clones.
  */
 import { describe, expect } from 'vitest';
 import { realChance } from '../../../lib/base/random.js';
@@ -9,7 +9,7 @@ import { gate, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-/** What a clone of the holder writes with its first heartbeat. */
+/** Writes the first heartbeat of a clone of the holder. */
 async function cloneRenews(scene: Scene): Promise<void> {
   const item = (await scene.item())!;
   await scene.table.set(scene.name, 'beat', { N: `${Number(item.beat?.N) + 1}` });
@@ -17,9 +17,7 @@ async function cloneRenews(scene: Scene): Promise<void> {
 }
 
 describe('of two clones of a leader', () => {
-  test('the second to renew ends with `cloned`, writes nothing more, and stands again under a new id', async ({
-    scene,
-  }) => {
+  test('the second to renew ends with `cloned`, stops writing, and campaigns under a new id', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ id: 'a', via: proxy });
     const stop = new AbortController();
@@ -31,7 +29,7 @@ describe('of two clones of a leader', () => {
     const from = proxy.log.length;
     expect(a.election.id).toMatch(/^a~[\w-]{8}$/);
     expect(await scene.item()).toMatchObject({ holder: { S: 'a' }, mark: { S: 'of the clone' } });
-    // The clone is silent from here on: its lease runs out, and the one with the new id takes over.
+    // The clone sends nothing more: its lease expires, and the candidate with the new id takes over.
     await until('it leads again', () => a.seen('elected').length === 2);
     expect(a.seen('elected')[1]).toEqual({ term: 2, id: a.election.id });
     expect(await scene.item()).toMatchObject({ holder: { S: a.election.id }, previous: { S: 'a' } });
@@ -40,7 +38,7 @@ describe('of two clones of a leader', () => {
     await running;
   });
 
-  test('the second to give it back gives nothing back: the office stays with the clone', async ({ scene }) => {
+  test('the second cannot release the lease, which stays with the clone', async ({ scene }) => {
     const a = scene.candidate({ id: 'a', leaseMs: 20_000, renewMs: 6_000, requestTimeoutMs: 6_000 });
     const leadership = await a.election.campaign();
     await cloneRenews(scene);
@@ -49,7 +47,7 @@ describe('of two clones of a leader', () => {
     await until('it has a new id', () => a.election.id !== 'a');
   });
 
-  test('a suffix is replaced, not added to, and the id stays within its limit', async ({ scene }) => {
+  test('a new suffix replaces the old one, and the id stays within its limit', async ({ scene }) => {
     const long = 'é'.repeat(64);
     const a = scene.candidate({ id: long });
     for (const _ of [1, 2]) a.election.resumed();
@@ -59,7 +57,7 @@ describe('of two clones of a leader', () => {
 });
 
 describe('of two clones of a standby', () => {
-  test('the second to raise the fence begins no work, although the record shows its attempt and its name', async ({
+  test('the second to raise the fence starts no work, although the record shows its owner token and id', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -68,21 +66,21 @@ describe('of two clones of a standby', () => {
     const held = proxy.next(isRaise, { kind: 'hold', release: late.release });
     const stop = new AbortController();
     const running = a.election.run(untilAborted, { signal: stop.signal });
-    // While its raise is on the way, the clone has raised the fence: to the same term, by the same attempt.
+    // While the write is in flight, the clone raises the fence to the same term with the same owner token.
     await held.happened;
     const { attempt } = (await scene.item())!;
     await scene.table.put(scene.name, { term: { N: '1' }, attempt: attempt!, mark: { S: 'of the clone' } }, 'fence');
     late.open();
     await until('it has a new id', () => a.election.id !== 'a');
     expect([a.seen('elected'), a.seen('lost')]).toEqual([[], []]);
-    expect(await scene.item()).toMatchObject({ term: { N: '1' }, holder: { S: 'a' } }); // the clone's: it leads
+    expect(await scene.item()).toMatchObject({ term: { N: '1' }, holder: { S: 'a' } }); // the clone leads
     stop.abort();
     await running;
   });
 });
 
 describe('resumed()', () => {
-  test('ends what was held, writes nothing, and stands again under a new id', async ({ scene }) => {
+  test('ends the leadership without a write, and campaigns under a new id', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ id: 'a', via: proxy });
     const stop = new AbortController();
@@ -100,7 +98,7 @@ describe('resumed()', () => {
     await running;
   });
 
-  test('in any other state draws a new id, and is no error', async ({ scene }) => {
+  test('only changes the id in any other state', async ({ scene }) => {
     const a = scene.candidate({ id: 'a' });
     a.election.resumed();
     expect(a.election.id).not.toBe('a');
@@ -113,7 +111,7 @@ describe('resumed()', () => {
   });
 });
 
-test('every write of a holder carries a mark of its own', async ({ scene }) => {
+test('every write of a holder has a new nonce', async ({ scene }) => {
   const drawn: string[] = [];
   const chance = {
     unit: realChance.unit,
@@ -134,12 +132,12 @@ test('every write of a holder carries a mark of its own', async ({ scene }) => {
 });
 
 describe('resumed() during another operation', () => {
-  // Caught: a candidate that leads under its new id a record that shows the old one.
-  test('while an acquisition is under way: its answer wins nothing', async ({ scene }) => {
+  // Regression: the candidate led under its new id while the record showed the old one.
+  test('during an acquisition: the reply wins nothing', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const late = gate();
-    // Answered, but later than the hook was called.
+    // The reply arrives after the hook was called.
     const held = proxy.next(isCreate, { kind: 'hold', release: late.release });
     const leading = a.lead();
     await held.happened;
@@ -152,24 +150,24 @@ describe('resumed() during another operation', () => {
     expect(a.seen('elected').map(({ id }) => id)).toEqual([a.election.id]);
   });
 
-  // Caught: tries of a resignation that went on, under the marks of the process that this one is a copy of.
-  test('while the office is being given back: nothing more is written for that term', async ({ scene }) => {
+  // Regression: a release kept retrying with the nonces of the original process.
+  test('during a release: nothing more is written for that term', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const leadership = await a.lead();
     proxy.on((request) => (isResign(request) ? { kind: 'drop-request' } : undefined));
     const resigning = leadership.resign();
-    await until('a resignation is under way', () => proxy.log.some(isResign), { everyMs: 1 });
+    await until('a release is in flight', () => proxy.log.some(isResign), { everyMs: 1 });
     a.election.resumed();
     expect(await resigning).toEqual({ released: false });
     const sent = proxy.log.filter(isResign).length;
-    expect(sent).toBeLessThanOrEqual(2); // the one under way, and its answer may have come just before
+    expect(sent).toBeLessThanOrEqual(2); // the write in flight, whose reply may have come just before
     await a.election.close();
     expect(proxy.log.filter(isResign)).toHaveLength(sent);
   });
 
-  // Caught: `lost` before `elected`, and `elected` under the id of another candidate.
-  test('in a listener of the beginning: the end is heard of after it', async ({ scene }) => {
+  // Regression: `lost` came before `elected`, and `elected` had another candidate's id.
+  test('in a listener at the start of a term: `lost` still follows `elected`', async ({ scene }) => {
     const a = scene.candidate();
     const off = a.election.on('state', ({ state }) => {
       if (state !== 'leading') return;

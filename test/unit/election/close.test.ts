@@ -7,7 +7,7 @@ import { gate, longer, OUTSIDE, type Scene, untilAborted } from '../../support/s
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-/** A leader whose first heartbeat has just landed, on a clock that the test moves. */
+/** A leader whose first heartbeat has just landed, on a virtual clock. */
 async function leaderOf(scene: Scene, work: Work) {
   const proxy = await scene.proxy();
   const { clock, pass } = manualClock();
@@ -17,7 +17,7 @@ async function leaderOf(scene: Scene, work: Work) {
   await until('a leads', () => pass(5).then(() => a.election.state === 'leading'));
   await pass((await a.office()).acquiredAt! + OUTSIDE.renewMs - clock.now().wall);
   await until('a heartbeat', () => a.seen('heartbeat').length === 1);
-  /** When the vacancy was sent, in ms after that heartbeat. */
+  /** When the release was sent, in ms after that heartbeat. */
   const vacatedAfterMs = async () => {
     await running;
     expect(proxy.log.filter(isHeartbeat)).toHaveLength(1);
@@ -28,11 +28,9 @@ async function leaderOf(scene: Scene, work: Work) {
 }
 
 describe('a timed close', () => {
-  // Caught: a vacancy written at once, half a period before anybody looks; work that is stopped that much too early; a
-  // heartbeat sent beside it.
-  test("the work goes on, is stopped 250 ms before the heartbeat's place, and the vacancy lands in that place", async ({
-    scene,
-  }) => {
+  // Guards against releasing half a period before any standby polls, stopping the work that early, or also sending a
+  // heartbeat.
+  test('stops the work 250 ms before the next heartbeat is due, and releases when it is due', async ({ scene }) => {
     const stopped = vi.fn();
     const { a, stop, pass, vacatedAfterMs } = await leaderOf(scene, (led) => untilAborted(led).then(stopped));
     stop.abort();
@@ -42,19 +40,18 @@ describe('a timed close', () => {
       stops.push(stopped.mock.calls.length);
     }
     expect(stops).toEqual([0, 0, 1, 1, 1]);
-    expect(await vacatedAfterMs()).toBe(OUTSIDE.renewMs); // where every phase-locked standby looks
+    expect(await vacatedAfterMs()).toBe(OUTSIDE.renewMs); // when every phase-locked standby polls
     expect(a.seen('lost').map(({ reason }) => reason)).toEqual(['closed']);
   });
 
-  // Caught: a standby that looks half a period later; a leader that is gone before.
-  test('with a standby, nobody leads for a small part of a period only', async ({ scene }) => {
+  test('leaves a gap of only a fraction of a period if there is a standby', async ({ scene }) => {
     const period = longer(2.5);
     const a = scene.candidate(period);
     const b = scene.candidate(period);
     const leadership = a.election.run(untilAborted);
     await until('a leads', () => a.seen('elected').length === 1);
     const next = b.lead();
-    await until('b is in step', () => a.seen('heartbeat').length >= 3);
+    await until('b is phase-locked', () => a.seen('heartbeat').length >= 3);
     await a.election.close();
     await leadership;
     await next;
@@ -63,7 +60,7 @@ describe('a timed close', () => {
     expect(leaderlessMs).toBeLessThan(period.renewMs / 2);
   });
 
-  test('asked for with less than 250 ms to go, the work has to stop at once', async ({ scene }) => {
+  test('stops the work at once if less than 250 ms remain', async ({ scene }) => {
     const stopped = vi.fn();
     const { a, pass, vacatedAfterMs } = await leaderOf(scene, (led) => untilAborted(led).then(stopped));
     await pass(OUTSIDE.renewMs - 200);
@@ -73,17 +70,17 @@ describe('a timed close', () => {
     expect(await vacatedAfterMs()).toBe(OUTSIDE.renewMs);
   });
 
-  test('resign() from within cuts it short', async ({ scene }) => {
+  test('resign() from within the work releases without waiting', async ({ scene }) => {
     const a = scene.candidate({ ...OUTSIDE, leaseMs: 900_000, renewMs: 300_000 });
     const byHand = await a.lead();
     const closing = a.election.close();
     const resigned = byHand.resign();
-    await until("the vacancy, long before the heartbeat's place", () => a.seen('released').length === 1);
+    await until('the release, long before the next heartbeat is due', () => a.seen('released').length === 1);
     expect(await resigned).toEqual({ released: true });
     await closing;
   });
 
-  test('work that ends early does not: the vacancy keeps its place', async ({ scene }) => {
+  test('work that ends early does not move the release forward', async ({ scene }) => {
     const end = gate();
     const { a, pass, vacatedAfterMs } = await leaderOf(scene, () => end.release);
     void a.election.close();
@@ -92,8 +89,7 @@ describe('a timed close', () => {
     expect(await vacatedAfterMs()).toBe(OUTSIDE.renewMs);
   });
 
-  // Caught: a close that waits for the table for ever.
-  test('without a table it ends with the lease', async ({ scene }) => {
+  test('ends with the lease if the table is unreachable', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const running = a.election.run(untilAborted);
@@ -106,10 +102,7 @@ describe('a timed close', () => {
     expect(a.election.state).toBe('closed');
   });
 
-  // Caught: work that never ends and holds the close for ever.
-  test('with work that does not end, it resolves when the lease has run out, and that is reported', async ({
-    scene,
-  }) => {
+  test('resolves when the lease expires if the work never ends, and reports that', async ({ scene }) => {
     const a = scene.candidate();
     const running = a.election.run(() => new Promise(() => {}));
     await until('a leads', () => a.election.state === 'leading');
@@ -117,6 +110,6 @@ describe('a timed close', () => {
     await running;
     expect(a.troubles()).toEqual(['WorkOverran']);
     expect(a.seen('lost')).toHaveLength(1);
-    expect((await scene.item())?.holder).toEqual({ S: 'a' }); // not released while its work goes on
+    expect((await scene.item())?.holder).toEqual({ S: 'a' }); // not released while the work continues
   });
 });

@@ -1,4 +1,4 @@
-/** An election as the environment describes it: what `connect()` sets, and what a person may get wrong. */
+/** Options from the environment: the variables that `connect()` sets, and invalid values. */
 import { describe, expect, test, vi } from 'vitest';
 import { optionsFromEnvironment } from '../../../lib/election/environment.js';
 import { Election } from '../../../lib/index.js';
@@ -7,7 +7,7 @@ import { ENVIRONMENT } from '../../../lib/names/environment.js';
 const BASE = { TENURE_ELECTION: 'billing', TENURE_TABLE: 'leases' };
 const METADATA = 'http://169.254.170.2/v4/3eb5301983c54a0e8c2ee4f3bb6a4e4f-2531612879';
 
-test('all that it may say, as options', () => {
+test('maps every variable to its option', () => {
   const env = {
     ...BASE,
     TENURE_CANDIDATE: 'a',
@@ -37,7 +37,7 @@ test('all that it may say, as options', () => {
   });
 });
 
-test('what is not set, or empty, is left to the defaults; overrides win', () => {
+test('uses defaults for unset or empty variables, and overrides take precedence', () => {
   const election = Election.fromEnvironment(
     { id: 'mine' },
     { ...BASE, TENURE_CANDIDATE: 'theirs', TENURE_LEASE_MS: '' },
@@ -47,13 +47,13 @@ test('what is not set, or empty, is left to the defaults; overrides win', () => 
 });
 
 describe('on Fargate', () => {
-  test('the id names the task, and each process of it is a candidate of its own', () => {
+  test('the id contains the task id, and differs for each process in the task', () => {
     const ids = [1, 2].map(() => optionsFromEnvironment({ ...BASE, ECS_CONTAINER_METADATA_URI_V4: METADATA }).id);
     for (const id of ids) expect(id).toMatch(/^task-3eb5301983c54a0e8c2ee4f3bb6a4e4f-[0-9a-f]{8}$/);
     expect(ids[0]).not.toBe(ids[1]);
   });
 
-  test('a name that was given wins; nothing is read from an address of another form', () => {
+  test('an explicit id takes precedence, and other metadata URLs are ignored', () => {
     const given = { ...BASE, TENURE_CANDIDATE: 'a', ECS_CONTAINER_METADATA_URI_V4: METADATA };
     expect(optionsFromEnvironment(given).id).toBe('a');
     const onEc2 = { ...BASE, ECS_CONTAINER_METADATA_URI_V4: `http://169.254.170.2/v4/${'a'.repeat(64)}` };
@@ -70,7 +70,7 @@ test.each([
   [{ ...BASE, TENURE_MULTI_REGION: 'yes' }, /TENURE_MULTI_REGION must be `true` or `false`, but is "yes"/],
   [{ ...BASE, TENURE_NOTICE_QUEUE_URL: 'notices' }, /noticeQueueUrl.*URL of an SQS queue/],
   [{ ...BASE, TENURE_LEASE_MS: '10000', TENURE_RENEW_MS: '9000' }, /cannot survive one lost heartbeat/],
-])('%j is refused by name', (env, message) => {
+])('%j is rejected, naming the variable', (env, message) => {
   expect(() => Election.fromEnvironment({}, env)).toThrow(message);
 });
 
@@ -78,7 +78,7 @@ test('overrides that are not an object are refused', () => {
   expect(() => Election.fromEnvironment(null as never, BASE)).toThrow('`overrides` must be an object');
 });
 
-test('every variable has a name of its own', () => {
+test('variable names are unique', () => {
   const names = Object.values(ENVIRONMENT);
   expect(new Set(names).size).toBe(names.length);
 });

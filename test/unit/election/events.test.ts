@@ -1,4 +1,4 @@
-/** Events: emitted in order, and nothing that a listener does can stop their emitter. */
+/** Events are emitted in order, and no listener can break the emitter. */
 import { describe, expect, test, vi } from 'vitest';
 import { TenureError } from '../../../lib/base/errors.js';
 import { Emitter } from '../../../lib/election/events.js';
@@ -15,12 +15,12 @@ test('listeners are called in the order in which they were added, until they are
   emitter.emit('elected', ELECTED);
   off();
   emitter.emit('elected', ELECTED);
-  emitter.off('elected', first); // not there any more
-  emitter.off('heartbeat', () => {}); // nobody ever was
+  emitter.off('elected', first); // already removed
+  emitter.off('heartbeat', () => {}); // never added
   expect(reported).toEqual(['first', 'second 1', 'second 1']);
 });
 
-test('a listener that takes others off, or adds some, does not disturb the round', () => {
+test('a listener that adds or removes listeners does not affect the current event', () => {
   const emitter = new Emitter();
   const reported: string[] = [];
   emitter.on('elected', () => {
@@ -78,7 +78,7 @@ describe('the error event', () => {
     expect(() => new Emitter().emit('error', error)).not.toThrow();
   });
 
-  test('whose own listener fails is not emitted again: it would never end', async () => {
+  test('is not emitted again if its own listener fails, which would recurse forever', async () => {
     const emitter = new Emitter();
     const throwing = vi.fn(() => {
       throw new Error('again');

@@ -1,4 +1,4 @@
-/** Fenced writes as expressions (section 7): what check() and stamp() add to the user's own, and what they refuse. */
+/** The expressions that check() and stamp() add to the user's input, and the inputs that they reject. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { PutCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect, test } from 'vitest';
@@ -9,7 +9,7 @@ const fenceOf = (change = {}) =>
 const fence = fenceOf();
 const FREE = '(attribute_not_exists(#fence) OR #fence <= :fence)';
 
-test('check() is a ConditionCheck of term and attempt on the fence item', () => {
+test('check() is a ConditionCheck of term and owner token on the fence item', () => {
   expect(fence.check()).toEqual({
     ConditionCheck: {
       TableName: 'tenure',
@@ -23,7 +23,7 @@ test('check() is a ConditionCheck of term and attempt on the fence item', () => 
   expect(fence.term).toBe(10);
 });
 
-test('check() throws on a table that has no transactions, and says what to use; stamp() goes on', () => {
+test('check() throws on a table without transactions and suggests stamp(), which works', () => {
   const there = fenceOf({ multiRegion: true });
   expect(() => there.check()).toThrow(
     expect.objectContaining({ code: 'FenceUnsupported', message: expect.stringMatching(/"tenure".*fence\.stamp/) }),
@@ -44,7 +44,7 @@ describe('stamp()', () => {
     });
   });
 
-  test('of a Delete: the condition alone', () => {
+  test('of a Delete: only the condition', () => {
     expect(fence.stamp({ TableName: 't', Key: { id: 'i' } }, { delete: true })).toEqual({
       TableName: 't',
       Key: { id: 'i' },
@@ -78,12 +78,12 @@ describe('stamp()', () => {
     ['attribute_exists(a)', '(attribute_exists(a))'],
     ['NOT (a = :a)', '(NOT (a = :a))'],
     ['((a = :a) OR b = :b) AND size(c) < :d', '(((a = :a) OR b = :b) AND size(c) < :d)'],
-  ])('a condition of %j is an operand as %j: DynamoDB refuses two pairs around one', (condition, operand) => {
+  ])('a condition of %j becomes %j, because DynamoDB rejects redundant parentheses', (condition, operand) => {
     const { ConditionExpression } = fence.stamp({ Key: { id: 'i' }, ConditionExpression: condition }, { delete: true });
     expect(ConditionExpression).toBe(`${operand} AND ${FREE}`);
   });
 
-  test("the user's condition is put in parentheses, so that its OR cannot pass the fence (known-bad variant 38)", () => {
+  test("parenthesizes the user's condition, so that its OR cannot bypass the fence (mutant 38)", () => {
     const { ConditionExpression } = fence.stamp(
       { Key: { id: 'i' }, ConditionExpression: 'a = :a OR b = :b' },
       { delete: true },
@@ -91,7 +91,7 @@ describe('stamp()', () => {
     expect(ConditionExpression).toBe(`(a = :a OR b = :b) AND ${FREE}`);
   });
 
-  test('keeps names and values of the user, and takes placeholders that are not in use', () => {
+  test("keeps the user's names and values, and picks unused placeholders", () => {
     const stamped = fence.stamp({
       Key: { id: 'i' },
       UpdateExpression: 'SET #fence = :fence',
@@ -106,7 +106,7 @@ describe('stamp()', () => {
     expect(stamped.UpdateExpression?.replace(/ +/g, ' ')).toBe('SET #fence2 = :fence1, #fence = :fence');
   });
 
-  test('for two elections on one item keeps two stamps, which do not shut each other out', () => {
+  test('keeps independent stamps for two elections on one item', () => {
     const other = fenceOf({ election: 'reports', term: 3 });
     const stamped = other.stamp(fence.stamp({ Item: { id: 'i' } }));
     expect(stamped.Item).toEqual({ id: 'i', 'fence:billing': 10, 'fence:reports': 3 });
@@ -114,12 +114,12 @@ describe('stamp()', () => {
     expect(stamped.ExpressionAttributeValues).toEqual({ ':fence': 10, ':fence1': 3 });
   });
 
-  test('keeps the term where its options say', () => {
+  test('stores the term in the attribute from its options', () => {
     const { Item, ExpressionAttributeNames } = fence.stamp({ Item: { id: 1 } }, { attribute: 'epoch' });
     expect([Item, ExpressionAttributeNames]).toEqual([{ id: 1, epoch: 10 }, { '#fence': 'epoch' }]);
   });
 
-  test('an input that was stamped, and then given another item or update, writes the term again', () => {
+  test('writes the term again if the item or update of a stamped input was replaced', () => {
     const put = fence.stamp({ Item: { id: 'i' } });
     expect(fence.stamp({ ...put, Item: { id: 'j' } }).Item).toEqual({ ...put.Item, id: 'j' });
     const update = fence.stamp({ Key: { id: 'i' }, UpdateExpression: 'REMOVE a' });
@@ -132,7 +132,7 @@ describe('stamp()', () => {
     expect(() => fence.stamp({ ...update, UpdateExpression: 7 as never })).toThrow('7 as UpdateExpression');
   });
 
-  test('of an input that it has stamped: the same input, also once it was copied', () => {
+  test('returns an already stamped input unchanged, even a copy of it', () => {
     const once = fence.stamp({ TableName: 't', Key: { id: 'i' }, UpdateExpression: 'SET a = :a' });
     expect(fence.stamp(once)).toEqual(once);
     expect(fence.stamp({ ...once })).toEqual(once);
@@ -147,7 +147,7 @@ describe('stamp()', () => {
     expect(() => fence.stamp({ Item: {} }, options as never)).toThrow(expect.objectContaining({ code: 'BadOption' }));
   });
 
-  test('changes nothing of its input', () => {
+  test('does not modify its input', () => {
     const freeze = <T extends object>(value: T): T => {
       for (const part of Object.values(value)) if (typeof part === 'object' && part !== null) freeze(part);
       return Object.freeze(value);

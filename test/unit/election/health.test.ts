@@ -1,4 +1,6 @@
-/** The health check: what counts as sick, how long it may take, that nobody waits for it, and that sickness is reported once. */
+/**
+ * The health check: what counts as a failure, its timeout, that it runs in the background, and that it reports once.
+ */
 import { describe, expect, test, vi } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
 import { Latch } from '../../../lib/base/latch.js';
@@ -19,7 +21,7 @@ function setUp(check: HealthCheck['check'] | undefined) {
   return { context, pass, timers, errors };
 }
 
-/** The error of one check, as the watching reports it. */
+/** The error that `watch` reports for one check. */
 async function failureOf(check: HealthCheck['check']): Promise<TenureError | undefined> {
   const { context, pass, timers, errors } = setUp(check);
   const over = new Latch();
@@ -32,7 +34,7 @@ async function failureOf(check: HealthCheck['check']): Promise<TenureError | und
 }
 
 describe('one check', () => {
-  test.each([true, undefined, null, 0, '', 'fine'])('that answers %o has passed', async (answer) => {
+  test.each([true, undefined, null, 0, '', 'fine'])('that returns %o passes', async (answer) => {
     for (const check of [() => answer, async () => answer]) expect(await failureOf(check)).toBeUndefined();
   });
 
@@ -49,14 +51,14 @@ describe('one check', () => {
       cause,
     ],
     ['rejects', () => Promise.reject(cause), 'threw: database gone', cause],
-    ['rejects with what cannot be shown', () => Promise.reject(Object.create(null)), 'threw: {}', {}],
+    ['rejects with an unprintable value', () => Promise.reject(Object.create(null)), 'threw: {}', {}],
   ])('that %s has failed', async (_, check, words, because) => {
     const error = await failureOf(check);
     expect(error).toMatchObject({ code: 'HealthCheckFailed', message: expect.stringContaining(`"billing" ${words}`) });
     expect(error?.cause).toEqual(because);
   });
 
-  test('that takes too long has failed, and its signal says so; what it answers later is nothing', async () => {
+  test('that times out fails and aborts its signal, and a late result is ignored', async () => {
     let answer = (_: boolean) => {};
     let signal: AbortSignal | undefined;
     const { context, pass, errors } = setUp((given) => {
@@ -79,7 +81,7 @@ describe('one check', () => {
 });
 
 describe('asking', () => {
-  test('never waits: the check runs beside, and says when it has passed', async () => {
+  test('never waits: the check runs in the background and calls back when it passes', async () => {
     let answer = (_: boolean) => {};
     const check = vi.fn(
       () =>
@@ -96,11 +98,11 @@ describe('asking', () => {
     answer(true);
     await pass(0);
     expect([whenWell.mock.calls.length, health.isWell(whenWell), check.mock.calls.length]).toEqual([1, true, 1]);
-    await pass(3_000); // the verdict is a period old
+    await pass(3_000); // the result is a period old
     expect([health.isWell(whenWell), check.mock.calls.length]).toEqual([false, 2]);
   });
 
-  test('is not well after a check that failed or hangs, and asks again after a period', async () => {
+  test('is false after a check fails or hangs, and checks again after a period', async () => {
     const check = vi.fn(() => false as unknown);
     const { context, pass } = setUp(check);
     const health = new Health(context);
@@ -115,13 +117,13 @@ describe('asking', () => {
     expect([health.isWell(whenWell), check.mock.calls.length, whenWell.mock.calls.length]).toEqual([false, 2, 0]);
   });
 
-  test('is well where there is no check', () => {
+  test('is true if there is no check', () => {
     expect(new Health(setUp(undefined).context).isWell(() => {})).toBe(true);
   });
 });
 
 describe('watching', () => {
-  test('checks a period after the last check has ended, until it fails; then reports it, once', async () => {
+  test('checks a period after the previous check ended, and reports the first failure once', async () => {
     const answers = [true, true, false, false];
     const check = vi.fn(() => answers.shift());
     const { context, pass, errors } = setUp(check);
@@ -138,7 +140,7 @@ describe('watching', () => {
     expect(errors).toEqual([expect.objectContaining({ code: 'HealthCheckFailed' })]);
   });
 
-  test('ends when the leadership does, even in the middle of a check, and reports nothing', async () => {
+  test('ends silently with the leadership, even during a check', async () => {
     let fail = () => {};
     const { context, pass, errors, timers } = setUp(
       () =>
@@ -152,7 +154,7 @@ describe('watching', () => {
     await pass(3_000);
     over.set();
     fail();
-    await pass(0); // it has seen the failure, and that nobody asks any more
+    await pass(0); // the failure arrived after the watch had stopped
     await watching;
     expect([sick.mock.calls.length, errors, timers.size]).toEqual([0, [], 0]);
   });
@@ -167,7 +169,7 @@ describe('watching', () => {
     expect([check.mock.calls.length, timers.size]).toEqual([0, 0]);
   });
 
-  test('of nothing ends at once', async () => {
+  test('ends at once if there is no check', async () => {
     await new Health(setUp(undefined).context).watch(new Latch(), () => {});
   });
 });

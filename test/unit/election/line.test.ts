@@ -1,4 +1,4 @@
-/** The line of succession: its order, which candidates are in it, and how long each of them stands back. Pure. */
+/** The order of succession: sorting, liveness, and stagger delays. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Member } from '../../../lib/election/roster/roster-store.js';
@@ -45,9 +45,9 @@ describe('the order', () => {
     ['ring', 'a', 'b c a'],
     ['ring', 'b', 'c a b'],
     ['ring', 'c', 'a b c'],
-    // Without an order, those of higher priority are waited for.
+    // Without an order, higher priorities go first.
     [undefined, 'c', 'a b c'],
-    // The last leader need not be on the roster any more.
+    // The last leader may have left the roster.
     ['ring', 'bb', 'c a b'],
     ['ring', 'z', 'a b c'],
     ['seniority', 'gone', 'b c a'],
@@ -56,7 +56,7 @@ describe('the order', () => {
     expect(ids(succession([c, b, a], order, last))).toBe(expected);
   });
 
-  test('is the same for all that see the same, and leaves nobody out', () => {
+  test('is the same for all candidates with the same roster, and includes every member', () => {
     const members = fc.uniqueArray(
       fc.record({ id: fc.string({ minLength: 1, maxLength: 3 }), seq: fc.nat(3), priority: fc.nat(3) }),
       { selector: ({ id }) => id, maxLength: 8 },
@@ -72,12 +72,12 @@ describe('the order', () => {
   });
 });
 
-describe('in the line', () => {
+describe('liveness', () => {
   const seen = (known: ReadonlyMap<string, Seen>, members: Member[], now: number) => look(known, members, now);
   const present = (known: ReadonlyMap<string, Seen>, now: number) =>
     [...known.values()].filter((one) => isPresent(one, now)).map((one) => one.member.id);
 
-  test('is a candidate that gave a sign of life within three of its own periods, by the reader’s clock', () => {
+  test('a candidate is alive if it sent a heartbeat within three of its intervals, by the reader’s clock', () => {
     const first = seen(new Map(), [member('a'), member('b')], 0);
     expect(present(first, 3_000)).toEqual(['a', 'b']);
     const later = seen(first, [member('a', { beat: 2 }), member('b')], 2_000);
@@ -85,26 +85,26 @@ describe('in the line', () => {
     expect(present(later, 5_001)).toEqual([]);
   });
 
-  test('is a candidate that comes back, and another process under its id', () => {
+  test('a candidate that returns is alive, and so is another process with its id', () => {
     const gone = seen(seen(new Map(), [member('a')], 0), [member('a')], 60_000);
     expect(present(gone, 60_000)).toEqual([]);
     expect(present(seen(gone, [member('a', { beat: 2 })], 60_000), 60_000)).toEqual(['a']);
     expect(present(seen(gone, [member('a', { seq: 2 })], 60_000), 60_000)).toEqual(['a']);
   });
 
-  test('is not a candidate that looks long gone at first sight, until it moves', () => {
+  test('an entry that looks abandoned at first is not alive until it changes', () => {
     const ghost = member('ghost', { aliveAt: NOW - 3_001 });
     const first = seen(new Map(), [member('a'), ghost], 0);
     expect(present(first, 0)).toEqual(['a']);
     expect(present(seen(first, [member('a'), { ...ghost, beat: 2 }], 10), 10)).toEqual(['a', 'ghost']);
   });
 
-  test('an absurd period keeps nobody in the line for ever', () => {
+  test('an absurd interval does not keep a candidate alive forever', () => {
     expect(goneAfterMs(member('a', { everyMs: 1e15 }))).toBe(2_700_000);
   });
 });
 
-describe('standing back', () => {
+describe('the stagger delay', () => {
   const held: LeaseRecord = {
     ...{ term: 1, beat: 0, holder: 'x', attempt: 'x', leaseMs: 1_000, renewMs: 300, priority: 9 },
     ...{ acquiredAt: 0, renewedAt: 0 },
@@ -116,13 +116,13 @@ describe('standing back', () => {
     return decided.courtesyMs;
   };
 
-  test('depends on the place in the line, for five places at most; without a line on the priority', () => {
+  test('depends on the position, up to five, or on the priority if there is no order', () => {
     expect([0, 1, 4, 5, 60, undefined].map((place) => courtesy(place))).toEqual([0, 100, 400, 500, 500, 100]);
     expect(courtesy(0, held, 0.999)).toBeLessThan(50);
-    expect(courtesy(0, held, 0.999, true)).toBe(0); // woken in its turn
+    expect(courtesy(0, held, 0.999, true)).toBe(0); // woken by a datagram
   });
 
-  test('nobody stands back where there is no record, or for a vacancy of its own', () => {
+  test('is zero if there is no record, or if the lease is reserved for the candidate', () => {
     expect(plan(undefined, { mono: 0, wall: 0 }, { mono: 0, wall: 0 }, { ...me(4) }, 0)).toMatchObject({
       courtesyMs: 0,
     });
@@ -133,10 +133,10 @@ describe('standing back', () => {
   const me = (place: number) => ({ id: 'me', priority: 0, staggerMs: 100, drift: 0.01, holdOffUntil: 0, place });
 });
 
-describe('as it is shown', () => {
+describe('the displayed roster', () => {
   const record = { holder: 'c', previous: 'b' } as LeaseRecord;
 
-  test('the leader, the line, then those that seem to be gone', () => {
+  test('lists the leader, the standbys in order, then those that appear to be gone', () => {
     const gone = member('d', { seq: 0, aliveAt: NOW - 3_001 });
     const shown = rosterOf([a, b, c, gone], record, NOW);
     expect(shown.map(({ id, leads, present }) => [id, leads, present])).toEqual([
@@ -149,7 +149,7 @@ describe('as it is shown', () => {
     expect(rosterOf([member('e', { value: { port: 1 } })], undefined, NOW)[0]?.value).toEqual({ port: 1 });
   });
 
-  test('in the order set by the candidate with the latest sign of life', () => {
+  test('uses the order of the candidate with the latest heartbeat', () => {
     const ring = [a, b, c].map((one) => ({ ...one, order: 'ring' as const }));
     expect(ids(rosterOf([{ ...ring[0]!, aliveAt: NOW + 1 }, b, c], { previous: 'a' } as LeaseRecord, NOW))).toBe(
       'b c a',

@@ -1,4 +1,4 @@
-/** What the network can do to an election: late landings, throttles, errors, partitions, outages (section 5, L4 to L6). */
+/** Network faults: delayed writes, throttling, errors, partitions and outages. */
 import { describe, expect } from 'vitest';
 import { type Clock, realClock } from '../../../lib/base/clock.js';
 import type { FaultProxy, SeenRequest } from '../../support/fault-proxy.js';
@@ -7,7 +7,7 @@ import { gate, HOLD_MS, type Scene, TIMINGS, untilAborted, WAIT_MS } from '../..
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-/** Holds all such requests from now on, until it is opened; then waits until all of them have landed. */
+/** Holds matching requests until the gate is opened, then waits until all have landed. */
 function holdAll(proxy: FaultProxy, matches: (request: SeenRequest) => boolean) {
   const { release, open } = gate();
   const off = proxy.on((request) => (matches(request) ? { kind: 'hold', release } : undefined));
@@ -15,7 +15,7 @@ function holdAll(proxy: FaultProxy, matches: (request: SeenRequest) => boolean) 
   return {
     held,
     off,
-    /** The statuses of what landed. */
+    /** The statuses of the requests that landed. */
     async open() {
       off();
       open();
@@ -32,9 +32,9 @@ const version = async (scene: Scene) => {
   return `${item?.term?.N}.${item?.beat?.N}`;
 };
 
-describe('late landings', () => {
-  // Caught: a heartbeat without `beat < next` in its condition: the beat would fall, and an old version come back.
-  test('a heartbeat that lands after later ones changes nothing: the beat never goes back', async ({ scene }) => {
+describe('delayed writes', () => {
+  // Without `beat < next` in the condition, the counter would decrease and an old version would come back.
+  test('a heartbeat that lands after later ones changes nothing', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, leaseMs: 20_000 });
     const leadership = await a.lead();
@@ -53,8 +53,10 @@ describe('late landings', () => {
     expect(a.seen('lost')).toEqual([]);
   });
 
-  // Caught: a heartbeat whose condition compares the holder's name alone.
-  test("a heartbeat that lands after the next leader's acquire is refused, under one id as well", async ({ scene }) => {
+  // The condition must compare more than the holder's id.
+  test("a heartbeat that lands after the next leader's acquisition is refused, even with the same id", async ({
+    scene,
+  }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, id: 'same' });
     await a.lead();
@@ -70,14 +72,14 @@ describe('late landings', () => {
     expect(b.seen('lost')).toEqual([]);
   });
 
-  // Caught: a campaign that forgets the acquire it has sent: the office would be held by nobody for a whole lease.
-  test('an acquire that lands while its campaign is given up is given back', async ({ scene }) => {
+  // If the campaign forgot its write, there would be no leader for a whole lease.
+  test('an acquisition that lands while its campaign is aborted is released', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const late = holdAll(proxy, isCreate);
     const stop = new AbortController();
     const campaign = a.election.campaign({ signal: stop.signal }).catch((error: unknown) => error);
-    await until('the create is on its way', () => late.held().length > 0, { everyMs: 2 });
+    await until('the create is in flight', () => late.held().length > 0, { everyMs: 2 });
     stop.abort(new Error('enough'));
     expect(applied(await late.open())).toBe(1);
     expect(await campaign).toMatchObject({ message: 'enough' });
@@ -88,7 +90,7 @@ describe('late landings', () => {
     expect((await scene.candidate().lead()).term).toBe(2);
   });
 
-  test('an acquire whose answers are lost, of a campaign that is given up meanwhile, is looked for and given back', async ({
+  test('an acquisition whose replies are lost is found and released when its campaign is aborted', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -99,39 +101,41 @@ describe('late landings', () => {
     await until('it is applied', () => scene.item());
     stop.abort(new Error('enough'));
     await lost.happened;
-    expect(await campaign).toEqual(new Error('enough')); // no failure is why: the office was won, and given back
+    expect(await campaign).toEqual(new Error('enough')); // no failure is reported: the lease was won, then released
     expect(await a.office()).toMatchObject({ term: 1, holder: undefined, reason: 'resigned' });
     expect(a.seen('elected')).toEqual([]);
   });
 
-  // Caught: a candidate that leads by an acquire of a campaign long over; an election that is wedged by its ghost.
-  test('an acquire that lands long after its campaign was given up leads nobody, and costs the others one lease', async ({
+  // The orphaned write must neither start a leadership nor block the election.
+  test('an acquisition that lands long after its campaign was aborted elects nobody, and costs one lease', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const late = holdAll(proxy, isCreate);
     const stop = new AbortController();
-    // The reason of the signal, and why nothing was won until then.
+    // The error has the signal's reason and the last failure.
     const givenUp = expect(a.election.campaign({ signal: stop.signal })).rejects.toMatchObject({
       code: 'RequestFailed',
       message: expect.stringContaining('TimeoutError'),
       details: { reason: expect.objectContaining({ name: 'TimeoutError' }) },
     });
-    await until('a try without an answer', () =>
+    await until('a try without a reply', () =>
       a.requests.some(({ operation, outcome }) => operation === 'create' && outcome === 'unknown'),
     );
     stop.abort(new DOMException('It has taken too long.', 'TimeoutError'));
     await givenUp;
     expect(applied(await late.open())).toBe(1);
     expect(await version(scene)).toBe('1.0');
-    const leadership = await a.lead(); // the same candidate: it waits its ghost out, like anybody
+    const leadership = await a.lead(); // the same candidate also waits out its orphaned term
     expect(leadership.term).toBe(2);
     expect(a.seen('elected').map(({ term }) => term)).toEqual([2]);
   });
 
-  // Caught: a second attempt after an unknown acquire; or the lease of the first counted from the second.
-  test('an acquire of unknown fate that lands later is still its own: same term, same attempt', async ({ scene }) => {
+  // A retry must keep the owner token, and the lease must count from the first try.
+  test('an acquisition with an unknown outcome that lands later is recognised, with the same term and owner token', async ({
+    scene,
+  }) => {
     const proxy = await scene.proxy();
     const first = scene.candidate();
     await (await first.lead()).resign();
@@ -153,8 +157,8 @@ describe('late landings', () => {
     expect(a.seen('lost')).toEqual([]);
   });
 
-  // Caught: a candidate that takes a refused write for a won one, or tries the version that it lost again and again.
-  test('an acquire that comes second is refused, reported as no loss, and the candidate goes on from what it was shown', async ({
+  // A refusal must not count as a win, and the lost version must not be retried.
+  test('an acquisition that loses the race emits no loss, and the candidate continues from the returned record', async ({
     scene,
   }) => {
     await (await scene.candidate().lead()).resign();
@@ -163,8 +167,8 @@ describe('late landings', () => {
     const late = holdAll(proxy, isAcquire);
     const leading = b.lead();
     await until('a refused acquire', async () => {
-      await until('an acquire on its way', () => late.held().length > 0, { everyMs: 1 });
-      await scene.table.set(scene.name, 'beat', { N: '99' }); // somebody else's write came first
+      await until('an acquisition in flight', () => late.held().length > 0, { everyMs: 1 });
+      await scene.table.set(scene.name, 'beat', { N: '99' }); // another candidate's write came first
       await late.open();
       return b.requests.some(({ operation, outcome }) => operation === 'acquire' && outcome === 'refused');
     });
@@ -173,8 +177,10 @@ describe('late landings', () => {
     expect(b.troubles()).toEqual([]);
   });
 
-  // Caught: work that begins with what is left of an old lease: it would have to stop at once, or work beyond it.
-  test('too little left when the fence is raised: it renews first, and then begins', async ({ scene }) => {
+  // Work that started on the remainder of a lease would have to stop at once, or would overrun it.
+  test('renews before starting the work if too little of the lease is left after raising the fence', async ({
+    scene,
+  }) => {
     let frozenMs = 0;
     const clock: Clock = {
       now: () => ({ mono: realClock.now().mono, wall: realClock.now().wall + frozenMs }),
@@ -195,7 +201,7 @@ describe('late landings', () => {
     expect(leadership.term).toBe(1);
   });
 
-  test('an acquire that is doubled takes one term', async ({ scene }) => {
+  test('a duplicated acquisition takes one term', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const again = gate();
@@ -208,8 +214,7 @@ describe('late landings', () => {
     expect(await a.office()).toMatchObject({ term: 1, holder: 'a' });
   });
 
-  // Caught: `released: true` without having seen it, or a resignation that never settles.
-  test('a resignation that finds the table unreachable settles false by the deadline, and may still land', async ({
+  test('resign() resolves false by the deadline if the table is unreachable, and its write may still land', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -220,15 +225,15 @@ describe('late landings', () => {
     const began = performance.now();
     expect(await leadership.resign()).toEqual({ released: false });
     expect(performance.now() - began).toBeLessThanOrEqual(left + WAIT_MS);
-    expect(await late.open()).toContain(200); // S10: the last ones may still land
+    expect(await late.open()).toContain(200); // the last tries may still land, but resignation is final
     expect(await a.office()).toMatchObject({ term: 1, holder: undefined, reason: 'resigned' });
     expect(() => leadership.assertHeld()).toThrow();
     expect(a.seen('lost')).toHaveLength(1);
   });
 });
 
-describe('throttles and errors of the service', () => {
-  test('throttles and errors at every step to the office only delay it', async ({ scene }) => {
+describe('throttling and service errors', () => {
+  test('failures at every step of an acquisition only delay it', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const faults = [
@@ -242,8 +247,8 @@ describe('throttles and errors of the service', () => {
     expect(await scene.item('fence')).toMatchObject({ term: { N: '1' } });
   });
 
-  // Caught: an office that is held for ever by a leader that cannot begin to work.
-  test('a fence that cannot be raised within a lease: FenceBlocked is reported, the office vacated, and others may try', async ({
+  // Otherwise a leader that cannot start its work would hold the lease forever.
+  test('if the fence cannot be raised within a lease, FenceBlocked is reported and the lease is released', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -251,7 +256,7 @@ describe('throttles and errors of the service', () => {
     proxy.on((request) => (isRaise(request) ? { kind: 'throttle' } : undefined));
     const stop = new AbortController();
     const campaign = a.election.campaign({ signal: stop.signal }).catch((error: unknown) => error);
-    await until('the office is vacated', () => a.seen('released').length === 1);
+    await until('the lease is released', () => a.seen('released').length === 1);
     expect(a.seen('error').map(({ code }) => code)).toContain('FenceBlocked');
     expect(a.seen('elected')).toEqual([]);
     expect(a.seen('lost')).toEqual([]);
@@ -262,8 +267,8 @@ describe('throttles and errors of the service', () => {
 });
 
 describe('partitions and outages', () => {
-  // Caught: a leader that believes the table's silence, or one that steps down at the first failed heartbeat (L6).
-  test('an isolated leader works to its own deadline, not shorter, not longer, and only then another leads', async ({
+  // A leader must neither outlast its lease nor step down at the first failed heartbeat.
+  test('an isolated leader works exactly until its own deadline, and only then does another lead', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -291,8 +296,7 @@ describe('partitions and outages', () => {
     expect(a.seen('lost')[0]?.reason).toBe('expired');
   });
 
-  // Caught: anything that ends, wedges or storms while there is no table (L5).
-  test('an outage longer than a lease: nobody leads, nobody storms, and afterwards somebody does, without a restart', async ({
+  test('during an outage longer than a lease nobody leads and requests back off, and a leader is elected afterwards', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -314,10 +318,10 @@ describe('partitions and outages', () => {
     const from = proxy.log.length;
     const began = performance.now();
     await until('the loss', () => a.seen('lost').length + b.seen('lost').length === 1);
-    await until('both stand', () => [a, b].every(({ election }) => election.state !== 'stepping down'));
+    await until('both are standbys', () => [a, b].every(({ election }) => election.state !== 'stepping down'));
     await until('errors of both', () => [a, b].every(({ seen }) => seen('error').length >= 3));
     const seconds = (performance.now() - began) / 1000;
-    expect(proxy.log.length - from).toBeLessThan(60 + seconds * 20); // S12: back off
+    expect(proxy.log.length - from).toBeLessThan(60 + seconds * 20); // bounded traffic
     expect(terms).toEqual([1]);
     proxy.partition(false);
     await until('the next leader', () => terms.length === 2);
@@ -326,7 +330,7 @@ describe('partitions and outages', () => {
     await Promise.all(running);
   });
 
-  test('an outage shorter than a lease costs nothing at all', async ({ scene }) => {
+  test('an outage shorter than a lease has no effect', async ({ scene }) => {
     const proxy = await scene.proxy();
     const long = { leaseMs: 6_000, renewMs: 1_000, stepDownMs: 200, requestTimeoutMs: 500 };
     const a = scene.candidate({ via: proxy, ...long });

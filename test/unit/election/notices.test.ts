@@ -1,4 +1,4 @@
-/** Post-dated notices (section 8): which writes mail one, when, and that no write ever waits for one. */
+/** Expiry timers: which writes send one, when, and that no write waits for one. */
 import { describe, expect } from 'vitest';
 import { noticeDelayS, sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import type { ExpiryTimer, ExpiryTimerSender } from '../../../lib/index.js';
@@ -9,7 +9,7 @@ import { test } from '../../support/virtual-scene.js';
 
 type Mailed = ExpiryTimer & { delayS: number; at: number };
 
-/** A queue that notes what it is sent. */
+/** A queue that records its messages. */
 function mailbox(then: () => Promise<void> = async () => {}): { mailed: Mailed[]; post: ExpiryTimerSender } {
   const mailed: Mailed[] = [];
   const post: ExpiryTimerSender = async (notice, delayS) => {
@@ -19,7 +19,7 @@ function mailbox(then: () => Promise<void> = async () => {}): { mailed: Mailed[]
   return { mailed, post };
 }
 
-/** The notices that carry the key of the version that stands in the table. */
+/** The timers whose key matches the record's current version. */
 async function provedBy(mailed: readonly Mailed[], scene: Scene): Promise<readonly Mailed[]> {
   const { term, beat, mark } = (await scene.item())!;
   return mailed.filter(({ key }) => sealOf(key, { term: Number(term?.N), beat: Number(beat?.N) }) === mark?.S);
@@ -36,8 +36,8 @@ test.each([
 });
 
 describe('notices', () => {
-  // Caught: a leader that dies before its first heartbeat, and no notice says so.
-  test('every write that begins or extends a lease mails the notice of its version', async ({ scene }) => {
+  // The acquisition needs one too, because a leader can die before its first heartbeat.
+  test('every write that starts or extends a lease sends a timer for its version', async ({ scene }) => {
     const proxy = await scene.proxy();
     const { mailed, post } = mailbox();
     const a = scene.candidate({ via: proxy, effects: { post } });
@@ -52,16 +52,16 @@ describe('notices', () => {
     expect(await provedBy(mailed, scene)).toHaveLength(1);
     await until('a heartbeat', () => a.seen('heartbeat').length >= 2);
     await leadership.resign();
-    expect(await provedBy(mailed, scene)).toEqual([]); // nobody's lease
+    expect(await provedBy(mailed, scene)).toEqual([]); // a release extends no lease
     expect(mailed[0]).toEqual({ election: scene.name, key: expect.any(String), delayS: 4, at: expect.any(Number) });
-    // Each left together with its write: before the write was answered, and not long before it was sent.
+    // Each timer was sent together with its write: before the reply, and not long before the request.
     const writes = proxy.log.filter((request) => isCreate(request) || isHeartbeat(request));
     expect(mailed.length).toBeGreaterThanOrEqual(writes.length);
     expect(new Set(mailed.map(({ key }) => key)).size).toBe(mailed.length);
   });
 
-  // Caught: a heartbeat that waits for its queue (and so a dead queue that costs the lease).
-  test('a queue that never answers delays nothing', async ({ scene }) => {
+  // Otherwise an unavailable queue would cost the lease.
+  test('an unresponsive queue delays nothing', async ({ scene }) => {
     const { mailed, post } = mailbox(() => new Promise(() => {}));
     const a = scene.candidate({ effects: { post } });
     await a.lead();
@@ -70,7 +70,7 @@ describe('notices', () => {
     expect(a.seen('lost')).toEqual([]);
   });
 
-  test('a queue that fails is reported, and the lease is not touched by it', async ({ scene }) => {
+  test('a failing queue is reported, and does not affect the lease', async ({ scene }) => {
     const { post } = mailbox(async () => {
       throw new Error('no such queue');
     });
@@ -82,7 +82,7 @@ describe('notices', () => {
     expect(a.seen('lost')).toEqual([]);
   });
 
-  test('a hand over mails the notice of the office that it hands over', async ({ scene }) => {
+  test('a hand-over sends a timer for the new term', async ({ scene }) => {
     const { mailed, post } = mailbox();
     const a = scene.candidate({ effects: { post } });
     const newcomer = await scene.proxy();
@@ -92,7 +92,7 @@ describe('notices', () => {
     const running = a.election.run(untilAborted);
     await until('a leads', () => a.seen('elected').length === 1);
     const next = b.lead();
-    await until('b stands', () => b.election.state === 'standby');
+    await until('b is a standby', () => b.election.state === 'standby');
     await b.election.challenge();
     await first.happened;
     expect(await scene.item()).toMatchObject({ term: { N: '2' }, holder: { S: b.election.id } });
@@ -103,9 +103,7 @@ describe('notices', () => {
     await running;
   });
 
-  test('tryRun() resolves when no notice is under way any more: a function that has returned is frozen', async ({
-    scene,
-  }) => {
+  test('tryRun() waits for timers in flight, because Lambda freezes a handler that has returned', async ({ scene }) => {
     const held = gate();
     const { mailed, post } = mailbox(() => held.release);
     const a = scene.candidate({ effects: { post } });
@@ -115,14 +113,14 @@ describe('notices', () => {
       .then(() => {
         done = true;
       });
-    await until('the office is given back', () => a.seen('released').length === 1);
+    await until('the lease is released', () => a.seen('released').length === 1);
     expect(mailed.length).toBeGreaterThan(0);
     expect(done).toBe(false);
     held.open();
     await trying;
   });
 
-  test('a lease too long for any delay has none, and says so once', async ({ scene }) => {
+  test('a lease longer than the maximum delay gets no timers, and that is reported once', async ({ scene }) => {
     const { mailed, post } = mailbox();
     const a = scene.candidate({ leaseMs: 890_000, effects: { post } });
     await a.lead();

@@ -1,4 +1,4 @@
-/** observe(), leader(), proclaim() and wake(): what an election looks like from outside (S8). */
+/** The election as seen from outside: observe(), leader(), proclaim() and wake(). */
 import { describe, expect } from 'vitest';
 import type { LeaderStatus } from '../../../lib/index.js';
 import { isHeartbeat, isRead } from '../../support/requests.js';
@@ -24,7 +24,7 @@ function observe({ election }: Candidate) {
 }
 
 describe('leader()', () => {
-  test('before the first election, under a leader, and in a vacancy', async ({ scene }) => {
+  test('before the first election, during a term, and after a release', async ({ scene }) => {
     const outside = scene.candidate();
     expect(await outside.office()).toMatchObject({ election: scene.name, term: 0, holder: undefined });
     const a = scene.candidate({ value: { host: '10.0.0.7' }, priority: 4 });
@@ -43,20 +43,20 @@ describe('leader()', () => {
     expect(vacancy.vacatedAt).toBeGreaterThanOrEqual(vacancy.acquiredAt!);
   });
 
-  test('says what is wrong where there is no table', async ({ scene }) => {
+  test('reports a missing table', async ({ scene }) => {
     const a = scene.candidate({ tableName: 'no-such-table', ...OUTSIDE });
     await expect(a.election.leader()).rejects.toMatchObject({ code: 'TableMissing' });
   });
 });
 
 describe('observe()', () => {
-  test('yields the present state first, then each change in order, and ends when its signal aborts', async ({
+  test('yields the current status first, then each change in order, and ends when its signal aborts', async ({
     scene,
   }) => {
     const a = scene.candidate();
     const outside = scene.candidate();
     const watching = observe(outside);
-    await until('the beginning', () => watching.reported.length === 1);
+    await until('the first status', () => watching.reported.length === 1);
     expect(watching.reported[0]).toMatchObject({ term: 0, holder: undefined });
     for (const term of [1, 2]) {
       const candidate = term === 1 ? a : scene.candidate();
@@ -66,21 +66,20 @@ describe('observe()', () => {
       await until('the value', () => watching.reported.at(-1)?.value !== undefined);
       expect(watching.reported.at(-1)).toMatchObject({ term, value: { term }, holder: candidate.election.id });
       await leadership.resign();
-      await until('the vacancy', () => watching.reported.at(-1)?.holder === undefined);
+      await until('the release', () => watching.reported.at(-1)?.holder === undefined);
     }
     await watching.stop();
     const versions = watching.reported.map(({ term, beat }) => term * 1_000 + beat);
     expect(versions).toEqual([...versions].sort((x, y) => x - y));
     const reported = watching.reported.length;
     const later = observe(outside);
-    await until('the present state', () => later.reported.length === 1);
+    await until('the current status', () => later.reported.length === 1);
     expect(later.reported[0]).toMatchObject({ term: 2, holder: undefined, reason: 'resigned' });
     await later.stop();
     expect(watching.reported.length).toBe(reported);
   });
 
-  // Caught: a reader for each observer; a slow consumer that is fed every step of the past.
-  test('several observers share one reader, and a slow one gets the latest state alone', async ({ scene }) => {
+  test('observers share one reader, and a slow consumer gets only the latest status', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate();
     const outside = scene.candidate({ via: proxy });
@@ -109,31 +108,31 @@ describe('observe()', () => {
     await a.lead();
     const outside = scene.candidate({ via: proxy });
     const one = observe(outside);
-    await until('the present state', () => one.reported.length === 1);
+    await until('the current status', () => one.reported.length === 1);
     await one.stop();
     const reads = proxy.log.length;
     const from = a.seen('heartbeat').length;
     await until('heartbeats', () => a.seen('heartbeat').length >= from + 3);
-    expect(proxy.log.length).toBeLessThanOrEqual(reads + 1); // one that was under way
+    expect(proxy.log.length).toBeLessThanOrEqual(reads + 1); // one read was in flight
     const two = observe(outside);
-    await until('the present state', () => two.reported.length === 1);
+    await until('the current status', () => two.reported.length === 1);
     await outside.election.close();
     await two.done;
   });
 
-  test('goes on while its own candidate leads, steps down and stands', async ({ scene }) => {
+  test('continues while its own candidate leads, steps down and stands by', async ({ scene }) => {
     const a = scene.candidate();
     const b = scene.candidate();
     const watching = observe(a);
     const first = await a.lead();
     await until('itself', () => watching.reported.at(-1)?.holder === 'a');
     await first.resign();
-    await until('its own vacancy', () => watching.reported.at(-1)?.reason === 'resigned');
+    await until('its own release', () => watching.reported.at(-1)?.reason === 'resigned');
     const second = await b.lead();
     await until('the other', () => watching.reported.at(-1)?.term === second.term);
     const stop = new AbortController();
     const standing = a.election.campaign({ signal: stop.signal }).catch(() => {});
-    await until('it stands', () => a.election.state === 'standby');
+    await until('it is a standby', () => a.election.state === 'standby');
     await second.proclaim('seen by a standby');
     await until('the value', () => watching.reported.at(-1)?.value === 'seen by a standby');
     stop.abort();
@@ -143,7 +142,7 @@ describe('observe()', () => {
     await watching.stop();
   });
 
-  test('errors are reported, and reading goes on', async ({ scene }) => {
+  test('reports errors and keeps reading', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate();
     const outside = scene.candidate({ via: proxy });
@@ -161,7 +160,7 @@ describe('observe()', () => {
 });
 
 describe('proclaim()', () => {
-  test('resolves once the value is in the record, survives lost replies, and can be taken back', async ({ scene }) => {
+  test('resolves once the value is in the record, survives lost replies, and can be removed', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const outside = scene.candidate();
@@ -179,7 +178,7 @@ describe('proclaim()', () => {
     expect(a.seen('lost')).toEqual([]);
   });
 
-  test('refuses what is too large or cannot be held, and the term goes on', async ({ scene }) => {
+  test('rejects values that are too large or unsupported, and the term continues', async ({ scene }) => {
     const a = scene.candidate();
     const leadership = await a.lead();
     await expect(leadership.proclaim('x'.repeat(401))).rejects.toMatchObject({ code: 'RecordTooLarge' });
@@ -204,7 +203,7 @@ describe('proclaim()', () => {
     expect(await scene.item()).toEqual(before);
   });
 
-  test('found out by a proclamation: the office was revoked', async ({ scene }) => {
+  test('a proclamation discovers that the term was revoked', async ({ scene }) => {
     const a = scene.candidate();
     const leadership = await a.lead();
     await scene.candidate().election.revoke({ term: 1, holder: 'a' });
@@ -217,8 +216,7 @@ describe('proclaim()', () => {
 });
 
 describe('wake()', () => {
-  // Caught: a wake-up that nobody hears: the vacancy is found at the next heartbeat's place, seconds later.
-  test('a standby and an observer that hear of a vacancy look at once', async ({ scene }) => {
+  test('makes a standby and an observer poll at once', async ({ scene }) => {
     const slow = { leaseMs: 60_000, renewMs: 20_000, stepDownMs: 500, requestTimeoutMs: 5_000 };
     const a = scene.candidate(slow);
     const b = scene.candidate(slow);

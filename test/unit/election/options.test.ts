@@ -1,4 +1,4 @@
-/** The options of an election: each kind of bad value is refused by name, and what is left out has its default. */
+/** The options of an election: defaults, and errors that name the invalid option. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { describe, expect, test } from 'vitest';
@@ -18,7 +18,7 @@ const refuse = (options: object, named: string, shown?: string) => {
   }
 };
 
-test('what is left out, or undefined, has its default', () => {
+test('missing or undefined options get their defaults', () => {
   const { id, ...settings } = resolveOptions(LEAST);
   expect(settings).toEqual({
     ...LEAST,
@@ -57,7 +57,7 @@ test('what is left out, or undefined, has its default', () => {
   expect(resolve(Object.fromEntries([...names, 'id'].map((name) => [name, undefined])))).toMatchObject(settings);
 });
 
-test('what is given is taken', () => {
+test('given options are used', () => {
   const client = new DynamoDBClient({ region: 'eu-west-1' });
   const documents = DynamoDBDocumentClient.from(client);
   const check = () => true;
@@ -84,7 +84,7 @@ describe('refused', () => {
     expect(() => resolveOptions(options as never)).toThrow(expect.objectContaining({ code: 'BadOption' }));
   });
 
-  test('unknown options, with all that are known', () => {
+  test('unknown options, listing the known ones', () => {
     refuse(
       { leaseMS: 5_000 },
       'Unknown option `leaseMS`',
@@ -136,11 +136,11 @@ describe('refused', () => {
     [{ client: { region: 'x' } }, '{"region":"x"}'],
     [{ drift: 0.3 }, 'from 0.0001 to 0.25'],
     [{ leaseMs: 5_000, renewMs: 4_000 }, '2 * 4000 + 2000 + 500 = 10500'],
-  ])('and shows what came, and what was expected: %o', (options, shown) => {
+  ])('and shows the actual and the expected value: %o', (options, shown) => {
     refuse(options, shown);
   });
 
-  test('a value that is too large for the record, by its own code', () => {
+  test('a value that is too large for the record, with its own error code', () => {
     expect(() => resolve({ value: 'v'.repeat(401) })).toThrow(expect.objectContaining({ code: 'RecordTooLarge' }));
   });
 });

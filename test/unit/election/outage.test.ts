@@ -1,6 +1,6 @@
 /**
- * The promise of section 5: an outage of the table that is shorter than `leaseMs - stepDownMs - renewMs - requestTimeoutMs`
- * loses no term, whatever its phase. In virtual time, for outages in which requests hang and such in which they fail at once.
+ * A leader survives any outage shorter than `leaseMs - stepDownMs - renewMs - requestTimeoutMs`, whenever it starts.
+ * The outages run in virtual time, with requests that either hang or fail at once.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -20,7 +20,7 @@ const TIMINGS = [
 ];
 const PHASES = 30;
 
-/** A leader that meets one outage: the reasons for which it lost its term, and when its heartbeats landed. */
+/** Runs a leader through one outage. Returns why it lost its term, if it did, and when its heartbeats landed. */
 async function outageOf(
   timings: (typeof TIMINGS)[number],
   ms: number,
@@ -57,7 +57,7 @@ const promised = ({ leaseMs, renewMs, stepDownMs, requestTimeoutMs }: (typeof TI
 
 describe.each(TIMINGS)('with $leaseMs / $renewMs ms', (timings) => {
   test.each(['hangs', 'fails'] as const)(
-    'a table that %s for just less than is promised costs no term, in any phase',
+    'a table that %s for just under the limit costs no term, whenever the outage starts',
     async (how) => {
       for (let phase = 0; phase < PHASES; phase += 1) {
         const { lost, landed, endsAt } = await outageOf(timings, promised(timings) - 1, phase, how);
@@ -67,11 +67,11 @@ describe.each(TIMINGS)('with $leaseMs / $renewMs ms', (timings) => {
     },
   );
 
-  test('one that lasts as long as a lease costs the term: the promise is not empty', async () => {
+  test('an outage as long as a lease does cost the term', async () => {
     expect((await outageOf(timings, timings.leaseMs, 0, 'hangs')).lost).toEqual(['expired']);
   });
 
-  test('a leader that can still give the office back says in the record that its term has expired', async () => {
+  test('a leader that can still release after an outage records the reason `expired`', async () => {
     const { leaseMs, renewMs, stepDownMs } = timings;
     const untilItSteppedDown = leaseMs * 0.99 - stepDownMs / 2 - renewMs / 2;
     const work = ({ signal }: Leadership) =>
@@ -81,7 +81,7 @@ describe.each(TIMINGS)('with $leaseMs / $renewMs ms', (timings) => {
     expect(endings[0]).toBe('expired');
   });
 
-  test('heartbeats go on in their places after it: what standbys have learned stays true', async () => {
+  test('heartbeats keep their schedule after an outage', async () => {
     const { landed, endsAt } = await outageOf(timings, promised(timings) - 1, 7, 'fails');
     const places = landed.map((at) => at % timings.renewMs);
     const after = places.filter((_, n) => landed[n]! > endsAt + timings.renewMs);

@@ -1,6 +1,6 @@
 /**
- * The standby's phase lock (section 6, S12), simulated with the real Watcher: about one read per heartbeat, and a lag of
- * a round trip or two, whatever the clocks say. Each figure is of 20 seeds with 300 heartbeats each.
+ * The standby's poll schedule, simulated with the real RecordWatcher: about one read per heartbeat, and a lag of one or
+ * two round trips, whatever the clock error. Each figure covers 20 seeds of 300 heartbeats.
  */
 import { describe, expect, test } from 'vitest';
 import { type Setting, watch, watchMany } from '../../support/phase-lock.js';
@@ -20,16 +20,16 @@ describe(`at most ${GOAL.mostReads} reads a heartbeat, a lag of ${GOAL.p50} ms (
     ['the leader is half a period behind', { leaderAheadMs: -1_500 }],
     ['the leader is 300 ms ahead', { leaderAheadMs: 300 }],
     ['the leader is 300 ms behind', { leaderAheadMs: -300 }],
-    ['the own clock is 1 % fast', { ownRate: 1.01 }],
-    ['the own clock is 1 % slow', { ownRate: 0.99 }],
-    ['the own clock is 1 % slow and an hour off', { ownRate: 0.99, leaderAheadMs: 3_600_000 }],
+    ['the local clock is 1 % fast', { ownRate: 1.01 }],
+    ['the local clock is 1 % slow', { ownRate: 0.99 }],
+    ['the local clock is 1 % slow and an hour off', { ownRate: 0.99, leaderAheadMs: 3_600_000 }],
     ["the leader's wall clock is set ahead by an hour, twice", { steps: { ms: 3_600_000, everyBeats: 120 } }],
     ["the leader's wall clock is set back by an hour, twice", { steps: { ms: -3_600_000, everyBeats: 120 } }],
     ["the leader's wall clock is set ahead by 5 s, twice", { steps: { ms: 5_000, everyBeats: 120 } }],
     ["the leader's wall clock is set ahead by 300 ms, twice", { steps: { ms: 300, everyBeats: 120 } }],
     ["the leader's wall clock is set back by 300 ms, twice", { steps: { ms: -300, everyBeats: 120 } }],
     ["the leader's wall clock is set back by 2 s, once", { steps: { ms: -2_000, everyBeats: 160 } }],
-    ['heartbeats every 300 ms on a near network', { renewMs: 300, delayMs: 5 }],
+    ['heartbeats every 300 ms on a fast network', { renewMs: 300, delayMs: 5 }],
   ])('%s', async (_, setting) => {
     const figures = await watchMany(setting, SEEDS);
     const shown = JSON.stringify(figures);
@@ -42,7 +42,7 @@ describe(`at most ${GOAL.mostReads} reads a heartbeat, a lag of ${GOAL.p50} ms (
 
 test.each<Case>([
   ['clocks agree', { lost: 0.05 }],
-  ['the own clock is 1 % fast', { lost: 0.05, ownRate: 1.01 }],
+  ['the local clock is 1 % fast', { lost: 0.05, ownRate: 1.01 }],
   ['the leader is 10 s behind', { lost: 0.05, leaderAheadMs: -10_000 }],
 ])('with 5 %% of heartbeats lost, at most 1.5 reads a heartbeat and no more lag: %s', async (_, setting) => {
   const figures = await watchMany(setting, SEEDS);
@@ -52,12 +52,12 @@ test.each<Case>([
   expect(figures.p99, shown).toBeLessThanOrEqual(GOAL.p99);
 });
 
-test('a proclamation between heartbeats leaves their places where they are, and the standby looks there', async () => {
+test("a proclamation between heartbeats shifts neither their schedule nor the standby's polls", async () => {
   const figures = await watchMany({ proclaims: { everyBeats: 10, afterMs: 1_000 } }, SEEDS);
   const shown = JSON.stringify(figures);
   expect(figures.meanReads, shown).toBeLessThanOrEqual(GOAL.mostReads);
   expect(figures.p50, shown).toBeLessThanOrEqual(GOAL.p50);
-  expect(figures.max, shown).toBeLessThanOrEqual(2_500); // what is proclaimed is seen at the next heartbeat's place
+  expect(figures.max, shown).toBeLessThanOrEqual(2_500); // the value is seen at the next scheduled poll
 });
 
 test('a seed gives the same run twice', async () => {

@@ -1,4 +1,4 @@
-/** Calls that come at an awkward moment: within a listener, or while a request is under way. In virtual time. */
+/** Calls made from a listener or while a request is in flight, in virtual time. */
 
 import { expect, test, vi } from 'vitest';
 import { sleep } from '../../../lib/base/clock.js';
@@ -30,7 +30,7 @@ function setUp() {
   return { table, candidate, pass: (ms: number) => world.runUntil(world.now + ms, () => {}) };
 }
 
-test('resign() within the abort listener joins the first: one write, and no term that has expired', async () => {
+test('resign() in the abort listener joins the first call: one write, and the term does not expire', async () => {
   const { table, candidate, pass } = setUp();
   const a = candidate({ id: 'a' });
   const leading = a.election.campaign();
@@ -57,7 +57,7 @@ test('a candidate that wins while challenge() reads does not challenge itself', 
   expect(await challenging).toMatchObject({ challenged: false, office: { holder: 'a' } });
 });
 
-test('a relay that is stopped during its first look asks nobody to hand over', async () => {
+test('a relay that is stopped during its first read sends no challenge', async () => {
   const { candidate, pass } = setUp();
   void candidate({ id: 'a' }).election.campaign();
   await pass(1_000);
@@ -69,7 +69,7 @@ test('a relay that is stopped during its first look asks nobody to hand over', a
   expect(await trying).toMatchObject({ led: false, why: 'a leads term 1' });
 });
 
-test('an observer stops reading when its signal aborts, even if nobody asks for the next office', async () => {
+test('an observer stops reading when its signal aborts, even if its iterator is abandoned', async () => {
   const { candidate, pass } = setUp();
   const { election, requests } = candidate({});
   const stop = new AbortController();
@@ -80,7 +80,7 @@ test('an observer stops reading when its signal aborts, even if nobody asks for 
   expect(requests).toEqual(['read']);
 });
 
-test('a standby whose health is checked more often than a read takes challenges, and then reads no faster', async () => {
+test('a standby whose health check interval is shorter than a read still challenges, and does not poll faster', async () => {
   const { candidate, pass } = setUp();
   void candidate({ id: 'a' }).election.campaign();
   await pass(1_000);
@@ -102,7 +102,7 @@ test("any number of listeners may wait on a leadership's signal", async () => {
   expect(warn).not.toHaveBeenCalled();
 });
 
-test('a challenge by priority that never arrives is repeated, less and less often, until it does', async () => {
+test('a priority challenge that never arrives is retried with backoff', async () => {
   const { table, candidate, pass } = setUp();
   void candidate({ id: 'a', yieldTo: 'priority' }).election.run(({ signal }) => anySet(signal));
   await pass(1_000);

@@ -1,4 +1,4 @@
-/** Records that no candidate would write: malformed, of a newer format, deleted, rewound. None wedges an election (L5). */
+/** Malformed, newer-format, deleted and restored records. None of them stalls an election permanently. */
 
 import { inspect } from 'node:util';
 import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
@@ -19,15 +19,14 @@ const remove = (scene: Scene, sk: 'leader' | 'fence' = 'leader') =>
 
 describe('a record that cannot be read', () => {
   for (const [what, bad, code] of [
-    ['a text where a number belongs', { term: { S: 'seven' } }, 'MalformedRecord'],
+    ['a string where a number belongs', { term: { S: 'seven' } }, 'MalformedRecord'],
     ['a negative term', { term: { N: '-3' } }, 'MalformedRecord'],
     ['a holder that is a number', { holder: { N: '4' } }, 'MalformedRecord'],
     ['an absurd lease', { leaseMs: { N: '0' } }, 'MalformedRecord'],
     ['a challenger of another shape', { challenger: { S: 'me' } }, 'MalformedRecord'],
     ['a newer format', { format: { N: '2' }, term: { S: 'of-2' } }, 'NewerFormat'],
   ] as const) {
-    // Caught: a record that is overwritten because it cannot be read, a loop that ends, an election that needs a restart.
-    test(`${what}: reported again and again, never overwritten, and once it is mended the election goes on by itself`, async ({
+    test(`${what}: reported repeatedly and never overwritten, and the election resumes once it is fixed`, async ({
       scene,
     }) => {
       await scene.dead(bad);
@@ -47,8 +46,7 @@ describe('a record that cannot be read', () => {
     });
   }
 
-  // Caught: a leader that writes over what it does not understand, or that forgets its own deadline.
-  test('spoilt under a leader: it leads to its own deadline, writes nothing, and the election goes on once it is mended', async ({
+  test('corrupted during a term: the leader stops at its deadline without overwriting it, and the election resumes once it is fixed', async ({
     scene,
   }) => {
     const a = scene.candidate();
@@ -67,7 +65,7 @@ describe('a record that cannot be read', () => {
     await stop();
   });
 
-  test('a table that is not there ends a campaign at once, unless it is to keep trying: then it goes on once there is one', async ({
+  test('a missing table ends a campaign at once, but with keepTrying it resumes when the table is created', async ({
     scene,
   }) => {
     const { createTable } = await import('../../../lib/index.js');
@@ -82,21 +80,19 @@ describe('a record that cannot be read', () => {
   });
 });
 
-describe('a record that is gone, or went back', () => {
-  // Caught: terms that start again at 1 although the fence says how far they had come.
-  test('deleted by hand while nobody leads: terms go on above the fence that survived', async ({ scene }) => {
+describe('a deleted or restored record', () => {
+  test('deleted while nobody leads: terms continue above the surviving fence', async ({ scene }) => {
     await (await scene.candidate().lead()).resign();
     await (await scene.candidate().lead()).resign();
     await remove(scene);
     expect(await scene.item('fence')).toMatchObject({ term: { N: '2' } });
     const next = scene.candidate();
     expect((await next.lead()).term).toBe(3);
-    // At the first try: no term at or below the fence is ever taken, not even to be given back.
+    // On the first try: no term at or below the fence is ever acquired, even briefly.
     expect(next.requests.map(({ operation }) => operation)).not.toContain('resign');
   });
 
-  // Caught: a leader that goes on without a record; a standby that never notices.
-  test('deleted by hand under a leader: it is reported, and the next term is above the fence', async ({ scene }) => {
+  test('deleted during a term: it is reported, and the next term is above the fence', async ({ scene }) => {
     const a = scene.candidate();
     const b = scene.candidate();
     const leadership = await a.lead();
@@ -111,8 +107,8 @@ describe('a record that is gone, or went back', () => {
     expect([...a.seen('error'), ...b.seen('error')].map(({ code }) => code)).toContain('RecordVanished');
   });
 
-  // Caught: a term that is given a second time after a restore: two leaders with one fencing token.
-  test('a table that was restored to an earlier state: TermFell is reported, and the office is acquired above the fence', async ({
+  // Reusing a term after a restore would give two leaders the same fencing token.
+  test('restored to an earlier state: TermFell is reported, and the next term is above the fence', async ({
     scene,
   }) => {
     const old = scene.candidate();
@@ -134,7 +130,7 @@ describe('a record that is gone, or went back', () => {
     expect(watching.seen('elected').map(({ term }) => term)).toEqual([4]);
   });
 
-  test('a table that is restored under a leader: it stops, and the next term is above it', async ({ scene }) => {
+  test('restored during a term: the leader stops, and the next term is above its own', async ({ scene }) => {
     await (await scene.candidate().lead()).resign();
     const { pk: _, sk: __, ...backup } = (await scene.item())!;
     const a = scene.candidate();
@@ -150,9 +146,9 @@ describe('a record that is gone, or went back', () => {
 });
 
 describe('a fence that is ahead', () => {
-  // Caught (seed 920430 of the simulator): a candidate that was suspended before it raised the fence said that the record
-  // had been restored, and that rings an alarm, because one read of it had failed.
-  test('does not count as a record that fell, where the record could not be read', async ({ scene }) => {
+  // Regression: a candidate was suspended before raising the fence. After one failed read, it reported a restored
+  // record, which fires an alarm.
+  test('is not reported as TermFell if the record could not be read', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const late = gate();
@@ -165,7 +161,7 @@ describe('a fence that is ahead', () => {
     const blind = proxy.on((request) => (isRead(request) ? { kind: 'drop-request' } : undefined));
     late.open();
     await until('it has tried to read', () => proxy.log.filter((one) => isRead(one) && one.fault).length >= 2);
-    await until('it stands again', () => a.seen('released').length > 0);
+    await until('it is a standby again', () => a.seen('released').length > 0);
     expect(a.troubles()).toEqual([]);
     expect(a.seen('elected')).toEqual([]);
     expect((await scene.item())?.holder).toEqual({ S: 'later' });

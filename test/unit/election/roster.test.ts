@@ -1,4 +1,4 @@
-/** Candidates on a roster (section 6): the line of succession in office after office, and candidates that come and go. */
+/** The roster: the order of succession over several terms, and candidates that join and leave. */
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { rosterKey } from '../../../lib/election/roster/roster-store.js';
@@ -14,7 +14,7 @@ type Reported = ElectionEvents['roster'];
 
 class Standing {
   readonly reported: Reported[] = [];
-  /** When it began to look at the roster, the last time that it was answered. */
+  /** When its last successful roster read started. */
   lookedAt = 0;
   readonly #stop = new AbortController();
   readonly #running: Promise<void>;
@@ -40,7 +40,7 @@ class Standing {
   }
 }
 
-/** Stands one after the other, each once the one before is on the roster: they are senior in this order. */
+/** Starts the candidates one at a time, so that their seniority is in this order. */
 async function standInOrder(scene: Scene, count: number, options: CandidateOptions = {}): Promise<Standing[]> {
   const standing: Standing[] = [];
   for (let n = 0; n < count; n += 1) {
@@ -56,7 +56,7 @@ async function standInOrder(scene: Scene, count: number, options: CandidateOptio
 const leader = async (scene: Scene) => (await scene.item())?.holder?.S;
 
 describe('seniority', () => {
-  test('the office passes down the line, and the leader that ended goes to its end', async ({ scene }) => {
+  test('leadership passes on in order, and the former leader moves to the back', async ({ scene }) => {
     const standing = await standInOrder(scene, 3);
     const outside = scene.candidate({ ...OUTSIDE, id: 'outside' });
     expect((await outside.election.roster()).map(({ id }) => id)).toEqual(['a', 'b', 'c']);
@@ -67,7 +67,7 @@ describe('seniority', () => {
       expect(challenged).toBe(true);
       await until('another leads', async () => ![from, undefined].includes(await leader(scene)));
       offices.push(await leader(scene));
-      // The last leader has drawn a number again, and each that stands has seen it.
+      // The last leader has a new seniority number, and every candidate has seen it.
       await until(
         'the last leader is last in the line',
         async () => (await outside.election.roster()).at(-1)?.id === from,
@@ -79,8 +79,8 @@ describe('seniority', () => {
     await Promise.all(standing.map((one) => one.stop()));
   });
 
-  // Caught: a line that the dead stand in for ever, so that each failover waits for all that were ever there.
-  test('a candidate that has died is skipped in the end, and struck off by the leader', async ({ scene }) => {
+  // Otherwise each failover would wait for every candidate that ever died.
+  test('a dead candidate is eventually skipped, and the leader removes its entry', async ({ scene }) => {
     const [a, b] = await standInOrder(scene, 2, { rosterMs: 1_000 });
     const outside = scene.candidate({ ...OUTSIDE, id: 'outside' });
     const aliveAt = Date.now() - 60_000;
@@ -93,13 +93,13 @@ describe('seniority', () => {
     await until('it is listed as gone', async () =>
       (await listed()).some(([id, present]) => id === 'gone' && !present),
     );
-    await until('it is struck off', async () => (await listed()).every(([id]) => id !== 'gone'));
+    await until('its entry is removed', async () => (await listed()).every(([id]) => id !== 'gone'));
     for (const { reported } of [a!, b!]) expect(reported.flatMap(({ line }) => line)).not.toContain('gone');
     await Promise.all([a!, b!].map((one) => one.stop()));
   });
 });
 
-describe('coming and going', () => {
+describe('joining and leaving', () => {
   test('a candidate that closes leaves the roster at once, and the others see it', async ({ scene }) => {
     const [a, b, c] = await standInOrder(scene, 3);
     const outside = scene.candidate({ ...OUTSIDE, id: 'outside' });
@@ -122,7 +122,7 @@ describe('coming and going', () => {
     await until('it is off the roster', async () => (await outside.election.roster()).length === 0);
   });
 
-  test('without `succession` nobody is listed, and nothing is asked', async ({ scene }) => {
+  test('without `succession`, nobody is listed and no roster requests are sent', async ({ scene }) => {
     const a = scene.candidate(OUTSIDE);
     await (await a.lead()).resign();
     expect(await a.election.roster()).toEqual([]);
@@ -130,9 +130,9 @@ describe('coming and going', () => {
   });
 });
 
-describe('what fails on the roster', () => {
-  // Caught: a candidate that may not write the roster and so does not stand at all.
-  test('is reported again and again, and costs nobody the office', async ({ scene }) => {
+describe('a roster failure', () => {
+  // A candidate that may not write the roster must still campaign.
+  test('is reported repeatedly, and does not prevent an election', async ({ scene }) => {
     const refuse = () => Promise.reject(new Error('not allowed'));
     const roster = { draw: refuse, keep: refuse, list: refuse, remove: refuse };
     const a = scene.candidate({ ...LINE, rosterMs: 100, effects: { roster } });
@@ -143,7 +143,7 @@ describe('what fails on the roster', () => {
     await standing.stop();
   });
 
-  test('an item that is not a member is reported, and the others stand in line', async ({ scene }) => {
+  test('a malformed entry is reported, and the other entries are still used', async ({ scene }) => {
     const key = { pk: { S: rosterKey(scene.name) }, sk: { S: 'candidate#spoiled' } };
     await scene.table.client.send(new PutItemCommand({ TableName: scene.table.tableName, Item: key }));
     const [a, b] = await standInOrder(scene, 2);

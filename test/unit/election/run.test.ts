@@ -1,4 +1,4 @@
-/** run() and campaign(): what users call, and what becomes of the work in all its ways to end. */
+/** run() and campaign(), and every way in which the work can end. */
 import { describe, expect } from 'vitest';
 import type { Leadership, TenureError } from '../../../lib/index.js';
 import { isResign } from '../../support/requests.js';
@@ -38,16 +38,14 @@ describe('run', () => {
     expect(a.troubles()).toEqual([]);
   });
 
-  test('stopped before it began: stands for nothing', async ({ scene }) => {
+  test('does not campaign if its signal is already aborted', async ({ scene }) => {
     const a = scene.candidate();
     await a.election.run(() => expect.unreachable(), { signal: AbortSignal.abort() });
     expect(await scene.item()).toBeUndefined();
     expect(a.requests).toEqual([]);
   });
 
-  test('work that returns resigns; the candidate leaves the next vacancies to others for a lease, then stands again', async ({
-    scene,
-  }) => {
+  test('work that returns resigns, and the candidate holds off for one lease', async ({ scene }) => {
     const a = scene.candidate();
     const b = scene.candidate();
     const terms: number[] = [];
@@ -87,7 +85,7 @@ describe('run', () => {
     await running;
   });
 
-  test('work that throws because it had to stop is no error', async ({ scene }) => {
+  test('work that throws because it was aborted is not an error', async ({ scene }) => {
     const a = scene.candidate();
     const stop = new AbortController();
     const running = a.election.run(
@@ -103,8 +101,8 @@ describe('run', () => {
     expect(a.troubles()).toEqual([]);
   });
 
-  // Caught: a candidate that stands again while its old work goes on, and works twice at a time.
-  test('work that overruns its lease: WorkOverran is reported, another leads, and the candidate stands again only when it has ended', async ({
+  // Otherwise two runs of the work could overlap.
+  test('work that overruns its lease: WorkOverran is reported, another leads, and the candidate campaigns again only after it ends', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -132,10 +130,10 @@ describe('run', () => {
     proxy.partition(false);
     await until('the report', () => a.troubles().includes('WorkOverran'));
     const reads = a.requests.length;
-    await until('b beats', () => b.seen('heartbeat').length >= 3);
+    await until('b renews', () => b.seen('heartbeat').length >= 3);
     await next.resign();
     expect(terms).toEqual([1]);
-    expect(a.requests.length).toBe(reads); // it does not even look
+    expect(a.requests.length).toBe(reads); // it does not even poll
     end.open();
     await until('a works again', () => terms.length === 2);
     expect(terms).toEqual([1, 3]);
@@ -144,11 +142,8 @@ describe('run', () => {
     await running;
   });
 
-  // Caught: a close that takes the moment between `elected` and the work for a time without work: the office would be
-  // vacated while the work that is just about to begin goes on (section 6, the end of work).
-  test('a close that is asked for while `elected` is emitted vacates only after the work, or lets none begin', async ({
-    scene,
-  }) => {
+  // Between `elected` and the start of the work, a close must not assume that there is no work to wait for.
+  test('a close during `elected` either releases after the work or does not start it', async ({ scene }) => {
     const a = scene.candidate();
     let closing: Promise<void> | undefined;
     let working = false;
@@ -162,7 +157,7 @@ describe('run', () => {
     await a.election.run(async (leadership) => {
       working = true;
       await untilAborted(leadership);
-      await new Promise((resolve) => setTimeout(resolve, 300)); // within stepDownMs or not, it has not ended
+      await new Promise((resolve) => setTimeout(resolve, 300)); // the work has not ended, regardless of stepDownMs
       working = false;
     });
     await closing;
@@ -170,7 +165,7 @@ describe('run', () => {
     expect(a.seen('lost')).toHaveLength(1);
   });
 
-  test('resign() from within the work says that the work has ended', async ({ scene }) => {
+  test('resign() from within the work declares that the work has ended', async ({ scene }) => {
     const a = scene.candidate();
     const stop = new AbortController();
     const results: unknown[] = [];
@@ -191,7 +186,7 @@ describe('run', () => {
 });
 
 describe('campaign', () => {
-  test('the signal ends the waiting alone, and rejects with its reason', async ({ scene }) => {
+  test('the signal ends only the wait, and rejects with its reason', async ({ scene }) => {
     const a = scene.candidate();
     const b = scene.candidate();
     const stop = new AbortController();
@@ -202,7 +197,7 @@ describe('campaign', () => {
     await expect(waiting).rejects.toThrow('waited enough');
     expect(b.election.state).toBe('idle');
     const from = a.seen('heartbeat').length;
-    await until('heartbeats go on', () => a.seen('heartbeat').length >= from + 2);
+    await until('heartbeats continue', () => a.seen('heartbeat').length >= from + 2);
     leadership.assertHeld();
     await leadership.resign();
     // A candidate that gave up leaves nothing behind.
@@ -210,7 +205,7 @@ describe('campaign', () => {
     expect(b.requests.filter(({ kind }) => kind === 'write')).toEqual([]);
   });
 
-  test('given up while the office is being won, it leaves no term behind', async ({ scene }) => {
+  test('aborted during the acquisition, it leaves no term held', async ({ scene }) => {
     for (let n = 0; n < 8; n += 1) {
       const a = scene.candidate();
       const stop = new AbortController();
@@ -225,7 +220,7 @@ describe('campaign', () => {
     }
   });
 
-  test('await using gives the office back', async ({ scene }) => {
+  test('await using releases the lease', async ({ scene }) => {
     const a = scene.candidate();
     {
       await using leadership = await a.election.campaign();
@@ -235,9 +230,7 @@ describe('campaign', () => {
     expect(a.election.state).toBe('idle');
   });
 
-  test('one candidacy at a time: a second run or campaign throws Busy, also while a leadership by hand goes on', async ({
-    scene,
-  }) => {
+  test('a second run or campaign throws Busy, also while a leadership from campaign() lasts', async ({ scene }) => {
     const a = scene.candidate();
     const busy = { code: 'Busy' };
     const stop = new AbortController();
@@ -249,14 +242,14 @@ describe('campaign', () => {
     stop.abort();
     await running;
     const leadership = await a.lead();
-    expect(leadership.term).toBe(2); // a close holds nobody off
+    expect(leadership.term).toBe(2); // a close starts no hold-off
     await expect(a.election.run(untilAborted)).rejects.toMatchObject(busy);
     await leadership.resign();
     const again = await a.lead();
     expect(again.term).toBe(3);
   });
 
-  test('arguments that make no sense are refused', async ({ scene }) => {
+  test('invalid arguments are rejected', async ({ scene }) => {
     const a = scene.candidate();
     const bad = { code: 'BadOption' };
     await expect(a.election.run(undefined as never)).rejects.toMatchObject(bad);
@@ -277,7 +270,7 @@ describe('campaign', () => {
 });
 
 describe('events and close', () => {
-  // Caught: a listener that stops the demotion; `elected` twice for a term, or `lost` without it (S9).
+  // Timely step-down: no listener can prevent or reorder a demotion.
   test('elected and lost alternate, whatever the listeners do', async ({ scene }) => {
     const a = scene.candidate();
     const operator = scene.candidate(OUTSIDE);
@@ -304,7 +297,7 @@ describe('events and close', () => {
     expect(a.troubles().filter((code) => code === 'ListenerFailed').length).toBe(8);
   });
 
-  test('an error without a listener is dropped, and off takes a listener off', async ({ scene }) => {
+  test('an error without a listener is dropped, and off() removes a listener', async ({ scene }) => {
     const proxy = await scene.proxy();
     const { Election } = await import('../../../lib/index.js');
     const lonely = new Election({
@@ -344,7 +337,7 @@ describe('events and close', () => {
     leadership.assertHeld();
   });
 
-  test('await using closes: the work is stopped, the office vacated', async ({ scene }) => {
+  test('await using closes: the work is stopped and the lease released', async ({ scene }) => {
     const proxy = await scene.proxy();
     let running: Promise<void> | undefined;
     {
@@ -357,7 +350,7 @@ describe('events and close', () => {
     expect((await scene.item())?.holder).toBeUndefined();
   });
 
-  test('close while a leadership by hand goes on: its signal is aborted, and the office is its owner’s to give back', async ({
+  test('close aborts the signal of a leadership from campaign(), and leaves the release to its owner', async ({
     scene,
   }) => {
     const a = scene.candidate();
@@ -376,7 +369,6 @@ describe('events and close', () => {
     expect(b.seen('released')).toEqual([{ term: 2, released: false }]);
   });
 
-  // Caught: a record, a fence or a client that two elections share.
   test('two elections on one table do not disturb each other', async ({ scene }) => {
     const one = scene.candidate({ name: `${scene.name}-one`, id: 'same' });
     const two = scene.candidate({ name: `${scene.name}-two`, id: 'same' });
@@ -391,7 +383,7 @@ describe('events and close', () => {
   });
 });
 
-describe('the health of the work', () => {
+describe('the health check', () => {
   const sick = (verdict: (signal: AbortSignal) => unknown) => {
     let ill = false;
     return {
@@ -413,7 +405,7 @@ describe('the health of the work', () => {
     ['rejects', () => Promise.reject(new Error('out of order'))],
     ['hangs', () => new Promise(() => {})],
   ] as const)(
-    'a health check that %s: the work is stopped, the office resigned, others lead',
+    'a health check that %s: the work is stopped, the leader resigns, and another leads',
     async ([, verdict], { scene }) => {
       const health = sick(verdict);
       const a = scene.candidate({ healthCheck: { check: health.check, periodMs: 50, timeoutMs: 100 } });
@@ -440,7 +432,7 @@ describe('the health of the work', () => {
     },
   );
 
-  test('a healthy one goes on, and its signal is there', async ({ scene }) => {
+  test('a passing check receives a signal, and the term continues', async ({ scene }) => {
     let checks = 0;
     const a = scene.candidate({
       healthCheck: (signal) => {

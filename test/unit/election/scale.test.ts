@@ -1,4 +1,4 @@
-/** At rest (S12), and many at once: how many requests an election costs, and a thousand of them in one process. */
+/** The number of requests in the steady state (bounded traffic), and a thousand elections in one process. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect } from 'vitest';
 import { Election } from '../../../lib/index.js';
@@ -10,9 +10,10 @@ import { MemoryTable } from '../../support/simulation/workforce/memory-table.js'
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-// Caught: a standby that polls, or that is locked on the wrong phase and reads again at each heartbeat; one that waits
-// by refused writes; a leader that renews twice.
-test('at rest there is one write per heartbeat, and at most 1.2 reads per heartbeat and standby', async ({ scene }) => {
+// Guards against a standby that re-reads on every heartbeat or waits by writing, and a leader that renews twice.
+test('the steady state has one write per heartbeat, and at most 1.2 reads per heartbeat and standby', async ({
+  scene,
+}) => {
   const toLeader = await scene.proxy();
   const toStandby = await scene.proxy();
   const timings = { leaseMs: 120_000, renewMs: 400, stepDownMs: 300, requestTimeoutMs: 400 };
@@ -38,8 +39,8 @@ test('at rest there is one write per heartbeat, and at most 1.2 reads per heartb
   await standing;
 });
 
-// Caught: heartbeats one after another (a slow one starves the rest); a mutex held over a request; a leak for each.
-test('a thousand elections in one process: all are elected, all beat, all are closed', async () => {
+// Guards against serialized heartbeats, a mutex held during a request, and a leak per election.
+test('a thousand elections in one process are all elected, renewed and closed', async () => {
   // `npm run bench -- --only scale` measures how many heartbeats a process sends per second, on a real engine.
   const { clock, pass, timers } = manualClock();
   const timings = { leaseMs: 900_000, renewMs: 200_000, stepDownMs: 1_000, requestTimeoutMs: 200_000 };

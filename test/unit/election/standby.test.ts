@@ -1,4 +1,4 @@
-/** When a standby contends (section 6): each kind of vacancy, courtesy, hold-off, expiry, and clocks that cannot be trusted. */
+/** When a standby tries to acquire: each kind of release, stagger delay, hold-off, expiry, and unreliable clocks. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Instant } from '../../../lib/base/clock.js';
@@ -29,33 +29,33 @@ const vacant = (change: Partial<LeaseRecord>): LeaseRecord => ({
   ...change,
 });
 const since = at(1_000);
-/** The moment from which `me` contends: found by asking. */
+/** Finds the earliest time at which `me` tries to acquire. */
 const from = (record: LeaseRecord | undefined, changes: Partial<Contender> = {}): number => {
   const answer = plan(record, since, since, { ...me, ...changes }, 0);
   if (answer.do === 'contend') return since.mono;
   const then = at(answer.until);
-  expect(plan(record, since, then, { ...me, ...changes }, 0).do, 'what was promised').toBe('contend');
+  expect(plan(record, since, then, { ...me, ...changes }, 0).do, 'at the predicted time').toBe('contend');
   expect(plan(record, since, at(answer.until - 1e-6), { ...me, ...changes }, 0).do, 'and not earlier').toBe('wait');
   return answer.until;
 };
 
-describe('from when a candidate contends', () => {
-  test('where there is no record, at once', () => {
+describe('when a candidate tries to acquire', () => {
+  test('no record: at once', () => {
     expect(plan(undefined, since, at(9_999), me, 0.5)).toEqual({ do: 'contend', courtesyMs: 25 });
   });
 
   test.each<[string, LeaseRecord, number]>([
     ['a held record: a whole lease with drift', held, 10_100],
     ["the record's own lease counts, not the reader's", { ...held, leaseMs: 500 }, 505],
-    ['a lease without end: the longest of the protocol', { ...held, leaseMs: 31_536_000_000 }, 909_000],
+    ["an infinite lease: capped at the protocol's maximum", { ...held, leaseMs: 31_536_000_000 }, 909_000],
     ['resigned: at once', vacant({ reason: 'resigned' }), 0],
     ['expired: at once', vacant({ reason: 'expired' }), 0],
-    ['revoked with proof of death: at once', vacant({ reason: 'revoked', dead: true }), 0],
-    ['revoked without: the old holder may not know', vacant({ reason: 'revoked' }), 10_100],
-    ['revoked with a false proof', vacant({ reason: 'revoked', dead: false }), 10_100],
-    ['a proof without revoke proves nothing', vacant({ reason: 'yielded', dead: true }), 10_100],
-    ['yielded, yet vacant', vacant({ reason: 'yielded' }), 10_100],
-    ['a reason of another version', vacant({ reason: 'abdicated' }), 10_100],
+    ['revoked as dead: at once', vacant({ reason: 'revoked', dead: true }), 0],
+    ['revoked, not dead: the old holder may still be working', vacant({ reason: 'revoked' }), 10_100],
+    ['revoked with `dead` false', vacant({ reason: 'revoked', dead: false }), 10_100],
+    ['`dead` without a revoke has no effect', vacant({ reason: 'yielded', dead: true }), 10_100],
+    ['yielded, but without a holder', vacant({ reason: 'yielded' }), 10_100],
+    ['a reason from another release', vacant({ reason: 'abdicated' }), 10_100],
     ['no reason', vacant({}), 10_100],
     ['reserved for another: two heartbeats', vacant({ reason: 'resigned', successor: 'other' }), 6_000],
     ['... never longer than a lease', vacant({ reason: 'resigned', successor: 'other', renewMs: 90_000 }), 10_100],
@@ -70,17 +70,17 @@ describe('from when a candidate contends', () => {
   });
 
   test.each<[string, LeaseRecord | undefined, number, number, boolean]>([
-    ['later than what was seen of the term', held, 4, 8, true],
+    ['a later version of the same term', held, 4, 8, true],
     ['the version that was seen', held, 4, 7, false],
     ['of another term', held, 5, 8, false],
-    ['where the vacancy was seen already', vacant({ reason: 'resigned' }), 4, 9, false],
-    ['where nothing was seen', undefined, 4, 8, false],
-  ])('a vacancy that a datagram names may be there: %s', (_, record, term, beat, may) => {
+    ['the release was already seen', vacant({ reason: 'resigned' }), 4, 9, false],
+    ['nothing was seen', undefined, 4, 8, false],
+  ])('whether an announced release is plausible: %s', (_, record, term, beat, may) => {
     const named = namedVacancy(record, { term, beat });
     expect(named && from(named)).toBe(may ? since.mono : undefined);
   });
 
-  test('the hold-off leaves vacancies to others, but not what is reserved for me, nor an expiry', () => {
+  test('the hold-off delays acquiring a released lease, but not one that is reserved for us or has expired', () => {
     const holdOffUntil = 60_000;
     expect(from(vacant({ reason: 'resigned' }), { holdOffUntil })).toBe(60_000);
     expect(from(vacant({ reason: 'revoked' }), { holdOffUntil: 5_000 })).toBe(11_100);
@@ -88,7 +88,7 @@ describe('from when a candidate contends', () => {
     expect(from(held, { holdOffUntil })).toBe(11_100);
   });
 
-  test('nobody contends for what may still be held', () => {
+  test('nobody tries to acquire a lease that may still be held', () => {
     const reason = fc.constantFrom(undefined, 'revoked', 'yielded', 'abdicated', 'resigned', 'expired');
     const arb = fc.record({
       reason,
@@ -122,21 +122,21 @@ describe('courtesy', () => {
     [5, 0, 1_250],
     [1_000_000, 0, 1_250],
     [0, 9, 0],
-  ])('to a leader of priority %d, %d waits %d ms', (theirs, mine, ms) => {
+  ])('after a leader of priority %d, priority %d waits %d ms', (theirs, mine, ms) => {
     const record = vacant({ reason: 'resigned', priority: theirs });
     expect(courtesy(record, { priority: mine })).toBe(ms);
     expect(courtesy(held && { ...held, priority: theirs }, { priority: mine })).toBe(ms);
   });
 
-  test('is spread by up to 50 ms of chance, and the successor has none', () => {
+  test('has up to 50 ms of jitter, except for the named successor', () => {
     expect(courtesy(vacant({ reason: 'expired' }), {}, 0.5)).toBe(25);
     expect(courtesy(vacant({ reason: 'resigned', successor: 'me', priority: 9 }), {}, 0.9)).toBe(0);
     expect(courtesy(held, { staggerMs: 0 }, 0.999)).toBeLessThan(50);
   });
 });
 
-describe('a watch', () => {
-  test('goes on while the clocks agree, and starts again where the monotonic clock ran ahead', () => {
+describe('waiting for expiry', () => {
+  test('continues while the clocks agree, and restarts if the monotonic clock ran ahead', () => {
     expect(trustedSince(held, since, at(9_000, 9_000), 0.01)).toBe(since);
     expect(trustedSince(held, since, at(9_000, 8_900), 0.01)).toBe(since);
     expect(trustedSince(held, since, at(9_000, 8_899), 0.01)).toEqual(at(9_000, 8_899));
@@ -144,12 +144,12 @@ describe('a watch', () => {
   });
 });
 
-describe('the next look', () => {
+describe('the next poll', () => {
   const look = (mono: number, change = {}) => ({ sent: at(mono), unchangedAt: undefined, reread: false, ...change });
   const seen = { ...held, renewedAt: WALL + 900 };
   const phase = advance(undefined, seen, look(1_000));
 
-  test('takes a first hint of the rhythm from renewedAt, if the looks allow it', () => {
+  test('uses renewedAt for a first estimate, if it is consistent with the polls', () => {
     expect(phase.anchor).toBe(900);
     expect(nextLook(phase, seen, 1_000, 0)).toEqual({ at: 3_900, reread: false });
     const ahead = { ...held, renewedAt: WALL + 99_000 };
@@ -158,12 +158,12 @@ describe('the next look', () => {
     expect(advance(undefined, ancient, look(1_000)).anchor).toBe(1_000);
   });
 
-  test('is the next place that is not past, however late one is', () => {
+  test('is the next scheduled time in the future, however late the poller is', () => {
     expect(nextLook(phase, seen, 3_900, 0).at).toBe(6_900);
     expect(nextLook(phase, seen, 33_000, 0).at).toBe(33_900);
   });
 
-  test('comes again after 50, 100, 200 ... ms, never past the next place', () => {
+  test('is repeated after 50, 100, 200 ... ms, but never past the next scheduled time', () => {
     const gaps: number[] = [];
     let sent = 3_900;
     for (let rereads = 1; ; rereads += 1) {
@@ -176,7 +176,7 @@ describe('the next look', () => {
     expect(sent).toBe(6_900);
   });
 
-  test('moves earlier while it finds what it came for, and to the middle of the gap when it came too early', () => {
+  test('moves earlier while it finds the heartbeat, and to the middle of the gap after it was too early', () => {
     const next = { ...held, beat: 8, renewedAt: WALL + 3_900 };
     const early = advance(phase, next, look(3_960, { unchangedAt: 3_910, reread: true }));
     expect(early.anchor).toBe(3_935);
@@ -184,12 +184,12 @@ describe('the next look', () => {
     expect(late.anchor).toBe(3_900 - phase.stepMs);
   });
 
-  test('a new leader has a rhythm of its own', () => {
+  test('a new leader has its own schedule', () => {
     const other = { ...held, term: 5, beat: 0, attempt: 'y', renewedAt: WALL + 5_000 };
     expect(advance(phase, other, look(5_100)).steps).toEqual([]);
   });
 
-  test('a heartbeat out of turn moves no place, and the one that the look was for is still to come', () => {
+  test('a stray heartbeat does not shift the schedule, and the scheduled one is still expected', () => {
     const second = { ...held, beat: 8, renewedAt: WALL + 3_900 };
     const usual = advance(phase, second, look(3_910, { unchangedAt: 1_000 }));
     const proclaimed = { ...held, beat: 9, renewedAt: WALL + 5_900 };
@@ -197,14 +197,14 @@ describe('the next look', () => {
     const stray = advance(usual, proclaimed, look(place, { unchangedAt: 3_910 }));
     expect(stray.anchor).toBe(usual.anchor);
     expect(isStillDue(stray, 3_000, place)).toBe(true);
-    expect(isStillDue(stray, 3_000, place - 100), 'before its place nothing is due').toBe(false);
+    expect(isStillDue(stray, 3_000, place - 100), 'nothing is expected before the scheduled time').toBe(false);
     const inTurn = { ...held, beat: 10, renewedAt: WALL + 6_900 };
     const back = advance(stray, inTurn, look(place + 50, { unchangedAt: place }));
     expect(Math.abs(back.anchor - 6_900)).toBeLessThan(100);
     expect(isStillDue(back, 3_000, place + 50)).toBe(false);
   });
 
-  test('a leader whose heartbeats have moved for good is followed', () => {
+  test('follows a leader whose schedule has changed permanently', () => {
     let rhythm = phase;
     for (const [index, landed] of [3_900, 6_900, 9_900, 14_400, 17_400, 20_400].entries()) {
       const next = { ...held, beat: 8 + index, renewedAt: WALL + landed };
@@ -213,7 +213,7 @@ describe('the next look', () => {
     expect(Math.abs(nextLook(rhythm, held, 20_420, 0).at - 23_400)).toBeLessThan(100);
   });
 
-  test('proclaims in a row make no rhythm of their own', () => {
+  test('a burst of proclamations is not taken for the schedule', () => {
     let rhythm = phase;
     for (const [index, ms] of [2, 4, 7].entries()) {
       const next = { ...held, beat: 8 + index, renewedAt: WALL + 900 + ms };
@@ -223,7 +223,7 @@ describe('the next look', () => {
     }
   });
 
-  test('whatever a record declares, looks are neither a storm nor rarer than two a lease', () => {
+  test('whatever a record declares, polls neither flood the table nor drop below two per lease', () => {
     const arb = fc.record({ leaseMs: fc.integer({ min: 1, max: 1e12 }), renewMs: fc.integer({ min: 1, max: 1e12 }) });
     fc.assert(
       fc.property(arb, (declared) => {
@@ -238,7 +238,7 @@ describe('the next look', () => {
   });
 });
 
-test('vacancies that are named and never come take no memory for ever', () => {
+test('announced releases that never happen use bounded memory', () => {
   const claims = new Claims();
   const bids = Array.from({ length: 1_000 }, (_, n) => claims.bid(vacant({ beat: n }), () => `bid ${n}`));
   const remembered = bids.filter(({ attempt }) => claims.wonBy({ ...held, holder: 'me', attempt }, 'me'));

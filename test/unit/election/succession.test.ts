@@ -1,11 +1,11 @@
-/** Which candidate comes next: successors, hold-off, priority, challenges and revokes (section 6). */
+/** Which candidate leads next: successors, hold-off, priority, challenges and revokes. */
 import { describe, expect } from 'vitest';
 import { isChallenge, isHandOver, isRevoke } from '../../support/requests.js';
 import { type Candidate, gate, longer, OUTSIDE, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-/** Stands by run, and gives back how to stop it. */
+/** Campaigns with run(), and returns the means to stop it. */
 function stand(candidate: Candidate): { stop(): Promise<void> } {
   const stop = new AbortController();
   const running = candidate.election.run(untilAborted, { signal: stop.signal });
@@ -22,8 +22,7 @@ const watches = (candidate: Candidate) =>
 const elected = (candidate: Candidate) => candidate.times('elected')[0] ?? Number.POSITIVE_INFINITY;
 
 describe('a successor', () => {
-  // Caught: a reservation that others do not honour: they take the vacancy at their next look.
-  test('is left the vacancy by all others', async ({ scene }) => {
+  test('gets the lease, because the other candidates honour the reservation', async ({ scene }) => {
     const [a, b, c, d] = [scene.candidate(), scene.candidate(), scene.candidate(), scene.candidate()];
     const leadership = await a.lead();
     const standing = [b, c, d].map(stand);
@@ -35,7 +34,7 @@ describe('a successor', () => {
     await Promise.all(standing.map((one) => one.stop()));
   });
 
-  // Caught: a reservation without an end: a dead successor would leave the office vacant for ever (L5).
+  // Otherwise a dead successor would stall the election forever.
   test('that is dead is skipped, but not before 2 * renewMs', async ({ scene }) => {
     const a = scene.candidate();
     const b = scene.candidate();
@@ -46,12 +45,12 @@ describe('a successor', () => {
     const vacantAt = performance.now();
     expect(await a.office()).toMatchObject({ holder: undefined, successor: 'nobody' });
     await until('b leads', () => b.seen('elected').length === 1);
-    // From b's own first sight, which may have come just before the answer to `a`.
+    // Counted from when b first saw the release, which may be just before `a` got its reply.
     expect(elected(b) - vacantAt).toBeGreaterThan(2 * TIMINGS.renewMs - 300);
     await standing.stop();
   });
 
-  test('of its own naming is not held off', async ({ scene }) => {
+  test('that named itself has no hold-off', async ({ scene }) => {
     const a = scene.candidate();
     const first = await a.lead();
     await first.resign({ to: 'a' });
@@ -62,8 +61,7 @@ describe('a successor', () => {
 });
 
 describe('an operator names the successor', () => {
-  // Caught: the vacancy is anybody's, and the first in the line takes it.
-  test('the vacancy is kept for it, and it leads next', async ({ scene }) => {
+  test('the lease is reserved for it, and it leads next', async ({ scene }) => {
     const slow = longer(2.5);
     const [a, operator] = [scene.candidate(slow), scene.candidate({ ...OUTSIDE, id: 'operator' })];
     const [b, c] = [scene.candidate({ ...slow, id: 'b' }), scene.candidate({ ...slow, id: 'c' })];
@@ -78,8 +76,8 @@ describe('an operator names the successor', () => {
     expect(a.seen('lost')[0]).toMatchObject({ term: 1, reason: 'yielded' });
     const vacancy = c.seen('office').find(({ holder, term }) => holder === undefined && term === 1)!;
     expect(vacancy).toMatchObject({ previous: 'a', successor: 'c' });
-    // Caught: a vacancy right after a heartbeat, where nobody looks for a whole period.
-    // Periods count from the term's beginning, because a heartbeat may be sent late; 20 ms are for rounding.
+    // The release must land when standbys poll, not right after a heartbeat. Periods count from the start of the term,
+    // because a heartbeat may be sent late; 20 ms allow for rounding.
     const { acquiredAt } = a.seen('office').find(({ holder }) => holder === 'a')!;
     const periodOf = (at: number) => Math.floor((at - acquiredAt! + 20) / slow.renewMs);
     expect(periodOf(vacancy.vacatedAt!)).toBeGreaterThan(periodOf(vacancy.renewedAt!));
@@ -87,8 +85,7 @@ describe('an operator names the successor', () => {
     await Promise.all(standing.map((one) => one.stop()));
   });
 
-  // Caught: an office that waits for ever for a candidate that does not come.
-  test('a successor that does not come is waited for no longer than two heartbeats', async ({ scene }) => {
+  test('an absent successor delays the others by at most two heartbeats', async ({ scene }) => {
     const [a, operator] = [scene.candidate(), scene.candidate({ ...OUTSIDE, id: 'operator' })];
     const b = scene.candidate({ id: 'b' });
     const first = stand(a);
@@ -104,8 +101,8 @@ describe('an operator names the successor', () => {
 });
 
 describe('hold-off', () => {
-  // Caught: a candidate that resigns and takes the office back at once, so that others never get it; or never comes back.
-  test('a candidate that resigned leaves vacancies to others for one lease, then two, if nobody else takes them', async ({
+  // The candidate must neither re-acquire at once nor hold off forever.
+  test('a candidate that resigned holds off for one lease, then for two, if nobody else acquires', async ({
     scene,
   }) => {
     const a = scene.candidate();
@@ -123,7 +120,7 @@ describe('hold-off', () => {
     expect(gaps[1]).toBeLessThan(9 * TIMINGS.leaseMs);
   });
 
-  test('ends at the first sight of a later term', async ({ scene }) => {
+  test('ends as soon as a later term is seen', async ({ scene }) => {
     const a = scene.candidate({ leaseMs: 20_000 });
     const b = scene.candidate({ leaseMs: 20_000 });
     await (await a.lead()).resign();
@@ -139,8 +136,7 @@ describe('hold-off', () => {
 });
 
 describe('priority', () => {
-  // Caught: a lower candidate that takes the vacancy before the higher one has had its time.
-  test('at a vacancy the lower one waits longer, one staggerMs for each step', async ({ scene }) => {
+  test('after a release, a lower priority waits one staggerMs for each level', async ({ scene }) => {
     const leader = scene.candidate({ priority: 3 });
     const high = scene.candidate({ priority: 3, staggerMs: 1_500 });
     const low = scene.candidate({ priority: 2, staggerMs: 1_500 });
@@ -156,7 +152,7 @@ describe('priority', () => {
     await Promise.all(standing.map((one) => one.stop()));
   });
 
-  test('alone, the lower one leads after its stagger', async ({ scene }) => {
+  test('a lower priority that is alone leads after its stagger delay', async ({ scene }) => {
     const leader = scene.candidate({ priority: 9 });
     const low = scene.candidate({ priority: 0, staggerMs: 100 });
     const leadership = await leader.lead();
@@ -169,10 +165,7 @@ describe('priority', () => {
     await standing.stop();
   });
 
-  // Caught: a hand over that leaves a gap, costs a lease, or goes to a candidate that did not ask.
-  test("a higher one challenges, and is handed the office in one write, by a leader that yields to 'priority'", async ({
-    scene,
-  }) => {
+  test("a leader that yields to 'priority' hands over to a higher priority in one write", async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, ...longer(2), yieldTo: 'priority', value: 'of a' });
     const b = scene.candidate({ priority: 2, value: 'of b', leaseMs: 6_000, renewMs: 1_400 });
@@ -183,21 +176,22 @@ describe('priority', () => {
     expect(a.seen('challenged')).toMatchObject([{ term: 1, yields: true, challenger: { id: 'b', rank: 2 } }]);
     expect(a.seen('lost')).toEqual([{ term: 1, id: 'a', reason: 'yielded' }]);
     expect(proxy.log.filter(isHandOver)).toHaveLength(1);
-    expect(b.seen('office').every(({ holder }) => holder !== undefined)).toBe(true); // no vacancy in between
+    expect(b.seen('office').every(({ holder }) => holder !== undefined)).toBe(true); // no release in between
     await until('b renews', () => b.seen('heartbeat').length > 0);
     expect(await a.office()).toMatchObject({
       ...{ term: 2, holder: 'b', previous: 'a', reason: 'yielded', value: 'of b' },
       ...{ leaseMs: 6_000, renewMs: 1_400, priority: 2, challenger: undefined },
     });
-    // a goes to the end of the line, and does not challenge a candidate that outranks it.
+    // a becomes a standby, and does not challenge a higher priority.
     await until('a watches', () => a.seen('office').at(-1)?.holder === 'b');
     await two.stop();
     await until('a leads again', () => a.seen('elected').length === 2);
     await one.stop();
   });
 
-  // Caught: a standby that challenges again and again; a leader that yields to any challenger.
-  test("a leader that yields to 'operator' alone refuses a higher one, which asks once per term", async ({ scene }) => {
+  test("a leader that yields only to 'operator' refuses a higher priority, which challenges once per term", async ({
+    scene,
+  }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate();
     const b = scene.candidate({ via: proxy, priority: 5 });
@@ -206,17 +200,17 @@ describe('priority', () => {
     await until('the challenge', () => a.seen('challenged').length === 1);
     expect(a.seen('challenged')[0]).toMatchObject({ yields: false });
     const from = a.seen('heartbeat').length;
-    await until('the term goes on', () => a.seen('heartbeat').length >= from + 5);
+    await until('the term continues', () => a.seen('heartbeat').length >= from + 5);
     leadership.assertHeld();
     expect(proxy.log.filter(isChallenge)).toHaveLength(1);
     expect(b.seen('elected')).toEqual([]);
-    expect(a.seen('challenged')).toHaveLength(1); // each is judged once
+    expect(a.seen('challenged')).toHaveLength(1); // each challenge is evaluated once
     await leadership.resign();
     await until('b leads', () => b.seen('elected').length === 1);
     await standing.stop();
   });
 
-  test('equal or lower ones, and those that are not well, do not challenge', async ({ scene }) => {
+  test('candidates that are unhealthy, or of equal or lower priority, do not challenge', async ({ scene }) => {
     const a = scene.candidate({ priority: 5, yieldTo: 'priority' });
     const equal = scene.candidate({ priority: 5 });
     const lower = scene.candidate({ priority: 4 });
@@ -232,8 +226,8 @@ describe('priority', () => {
     await Promise.all(standing.map((one) => one.stop()));
   });
 
-  // Caught: a hand over to the first challenger although the record names a stronger one: refused for ever.
-  test('a stronger challenger that comes while the work still stops is handed the office instead', async ({
+  // A hand-over to the first challenger would be refused forever, because the record names the stronger one.
+  test('a stronger challenger that arrives while the work is stopping gets the hand-over instead', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -248,7 +242,7 @@ describe('priority', () => {
     await until('a yields to b', () => a.seen('challenged').length === 1);
     const three = stand(c);
     await until('c challenges', async () => (await scene.item())?.challenger?.M?.id?.S === 'c', { everyMs: 5 });
-    stop.abort(); // it must not stand again
+    stop.abort(); // it must not campaign again
     end.open();
     await until('c leads', () => c.seen('elected').length === 1);
     expect(c.seen('elected')).toEqual([{ term: 2, id: 'c' }]);
@@ -260,8 +254,7 @@ describe('priority', () => {
     await Promise.all([two.stop(), three.stop()]);
   });
 
-  // Caught: a challenge without an answer that ends the standby, or is sent again and again.
-  test('a challenge that never arrives is an error, and the candidate goes on standing', async ({ scene }) => {
+  test('a challenge that never arrives is reported, and the candidate keeps campaigning', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ yieldTo: 'priority' });
     const b = scene.candidate({ via: proxy, priority: 3 });
@@ -271,15 +264,14 @@ describe('priority', () => {
     await until('the error', () => b.seen('error').length > 0);
     const from = a.seen('heartbeat').length;
     await until('heartbeats', () => a.seen('heartbeat').length >= from + 3);
-    expect(b.requests.filter(({ operation }) => operation === 'challenge')).toHaveLength(2); // two tries of one
+    expect(b.requests.filter(({ operation }) => operation === 'challenge')).toHaveLength(2); // two tries of one challenge
     leadership.assertHeld();
     await leadership.resign();
     await until('b leads', () => b.seen('elected').length === 1);
     await standing.stop();
   });
 
-  // Caught: a challenger that waits for ever for a leader that has died meanwhile.
-  test('a leader that dies with a challenge in its record: the challenger takes over after the lease', async ({
+  test('if the leader dies with a challenge in its record, the challenger takes over after the lease', async ({
     scene,
   }) => {
     await scene.dead();
@@ -293,7 +285,7 @@ describe('priority', () => {
 });
 
 describe('operators', () => {
-  test('with a candidate that stands get the office', async ({ scene }) => {
+  test('a challenger that is campaigning gets the lease', async ({ scene }) => {
     const a = scene.candidate();
     const b = scene.candidate(OUTSIDE);
     const leadership = await a.lead();
@@ -309,20 +301,18 @@ describe('operators', () => {
     expect(await a.office()).toMatchObject({ reason: 'yielded', previous: 'a' });
   });
 
-  test('a candidate that does not stand has the leader vacate, and that leaves the office to others', async ({
-    scene,
-  }) => {
+  test('a challenger that is not campaigning makes the leader release and hold off', async ({ scene }) => {
     const a = scene.candidate();
     const operator = scene.candidate(OUTSIDE);
     const standing = stand(a);
     await until('a leads', () => a.seen('elected').length === 1);
     expect(await operator.election.challenge()).toMatchObject({ challenged: true, office: { holder: 'a' } });
-    await until('the vacancy', () => a.seen('released').length === 1);
+    await until('the release', () => a.seen('released').length === 1);
     const vacantAt = performance.now();
     expect(a.seen('released')).toEqual([{ term: 1, released: true }]);
     expect(a.seen('lost')[0]?.reason).toBe('yielded');
     expect(await operator.election.challenge()).toMatchObject({ challenged: false, office: { holder: undefined } });
-    await until('a leads again, for nobody else came', () => a.seen('elected').length === 2);
+    await until('a leads again, because there is no other candidate', () => a.seen('elected').length === 2);
     expect(elected(a)).toBeLessThan(vacantAt);
     expect(a.times('elected')[1]! - vacantAt).toBeGreaterThan(TIMINGS.leaseMs - 300);
     await standing.stop();
@@ -332,8 +322,8 @@ describe('operators', () => {
     });
   });
 
-  // Caught: an office that is taken at once after a revoke without proof of death: the old leader may still lead.
-  test('revoke without proof: the leader stops at its next heartbeat, and nobody leads before a whole lease', async ({
+  // The old leader may still be working, so its lease must be waited out.
+  test('revoke without `dead`: the leader stops at its next heartbeat, and nobody leads for a whole lease', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -342,7 +332,7 @@ describe('operators', () => {
     const leadership = await a.lead();
     const standing = stand(b);
     await watches(b);
-    proxy.partition(true); // it cannot hear of its revocation
+    proxy.partition(true); // it cannot learn that it was revoked
     expect(await scene.candidate(OUTSIDE).election.revoke({ term: 1, holder: 'a' })).toMatchObject({
       revoked: true,
       office: { holder: undefined, reason: 'revoked', dead: false, previous: 'a' },
@@ -356,7 +346,7 @@ describe('operators', () => {
     await standing.stop();
   });
 
-  test('a revoke that does not arrive is tried again, and at last reported as failed', async ({ scene }) => {
+  test('a revoke that does not arrive is retried, and finally fails', async ({ scene }) => {
     await scene.dead();
     const proxy = await scene.proxy();
     const { election } = scene.candidate({ via: proxy, ...OUTSIDE });
@@ -367,7 +357,7 @@ describe('operators', () => {
     expect(await election.revoke({ term: 1, holder: 'ghost' })).toMatchObject({ revoked: true });
   });
 
-  test('revoke with proof of death frees the office at once; a proof that comes later is added', async ({ scene }) => {
+  test('revoke with `dead` frees the lease at once, and `dead` can be added later', async ({ scene }) => {
     await scene.dead({ leaseMs: { N: '60000' }, renewMs: { N: '10000' } });
     const a = scene.candidate();
     const { election } = scene.candidate(OUTSIDE);

@@ -1,4 +1,4 @@
-/** One try to lead, for a function that is woken and does not run on (section 8). */
+/** tryRun(): a single attempt to lead, for a function that exits afterwards. */
 import { describe, expect } from 'vitest';
 import type { Leadership } from '../../../lib/index.js';
 import { leaderOnly } from '../../../lib/serverless/index.js';
@@ -10,7 +10,7 @@ import { test } from '../../support/virtual-scene.js';
 const nothing = () => {};
 
 describe('tryRun()', () => {
-  test('leads one term where nobody does, and gives it back when the work is done', async ({ scene }) => {
+  test('leads one term if there is no leader, and releases it when the work is done', async ({ scene }) => {
     const a = scene.candidate();
     const terms: number[] = [];
     const tried = await a.election.tryRun(({ term }) => void terms.push(term));
@@ -20,8 +20,7 @@ describe('tryRun()', () => {
     expect(a.election.state).toBe('idle');
   });
 
-  // Caught: a standby that stays; a write that is tried against a fresh lease.
-  test('ends at once, after one read, where somebody leads', async ({ scene }) => {
+  test('returns after one read if there is a leader', async ({ scene }) => {
     const [a, b] = [scene.candidate(OUTSIDE), scene.candidate(OUTSIDE)];
     await a.lead();
     const tried = await b.election.tryRun(nothing);
@@ -29,8 +28,8 @@ describe('tryRun()', () => {
     expect(b.requests.map(({ operation }) => operation)).toEqual(['read']);
   });
 
-  // Caught: a lease taken by what its wall clock says; a watch that counts from the record instead of from its own sight.
-  test('watches a leader that looks silent for a whole lease by its own clock, and takes over', async ({ scene }) => {
+  // Expiry must count from this process's first read, never from the wall-clock time in the record.
+  test('watches an unresponsive leader for a whole lease on its own clock, then takes over', async ({ scene }) => {
     await scene.dead({ renewedAt: { N: `${Date.now() - 3_600_000}` } });
     const a = scene.candidate();
     const began = performance.now();
@@ -39,8 +38,8 @@ describe('tryRun()', () => {
     expect(a.seen('office')).toContainEqual(expect.objectContaining({ term: 2, holder: 'a', previous: 'ghost' }));
   });
 
-  // Caught: a standby function that goes on running because the leader's clock is wrong.
-  test('ends as soon as the leader that looked silent shows life', async ({ scene }) => {
+  // A leader with a wrong clock must not keep standby functions running.
+  test('returns as soon as a leader that looked unresponsive renews', async ({ scene }) => {
     const behind = { now: () => ({ mono: performance.now(), wall: Date.now() - 3_600_000 }), after: afterMs };
     const a = scene.candidate({ effects: { clock: behind } });
     await a.lead();
@@ -50,8 +49,8 @@ describe('tryRun()', () => {
     expect(b.requests.filter(({ kind }) => kind === 'write')).toEqual([]);
   });
 
-  // Caught: a second look that starts the watch again: then two ticks a minute apart would never see an expiry.
-  test('a version seen at an earlier try, and not changed since, is watched no second time', async ({ scene }) => {
+  // If every call restarted the wait, two ticks a minute apart would never see an expiry.
+  test('does not wait again for a version that is unchanged since an earlier call', async ({ scene }) => {
     await scene.dead({ renewedAt: { N: `${Date.now() + 5_000}` }, leaseMs: { N: '6000' } }); // looks fresh
     const a = scene.candidate();
     expect(await a.election.tryRun(nothing)).toMatchObject({ led: false });
@@ -62,35 +61,35 @@ describe('tryRun()', () => {
     expect(a.times('elected')[0]! - again).toBeLessThan(3_000);
   });
 
-  // Caught: an invocation that runs into its time-out because the table cannot be read.
-  test('does not wait for ever: two leases, and it leaves', async ({ scene }) => {
+  // Otherwise an unreadable table would run the invocation into its timeout.
+  test('gives up after two leases', async ({ scene }) => {
     const proxy = await scene.proxy();
     await scene.dead({ renewedAt: { N: '1' } });
     const a = scene.candidate({ via: proxy });
     const trying = a.election.tryRun(nothing);
-    await until('the first look', () => a.seen('state').some(({ state }) => state === 'standby'));
+    await until('the first read', () => a.seen('state').some(({ state }) => state === 'standby'));
     proxy.partition(true);
     expect(await trying).toMatchObject({ led: false, why: 'ghost leads term 1' });
     expect(a.seen('elected')).toEqual([]);
   });
 
-  // Caught: the first request of a cold function, which opens its connections, takes too long, and the tick is lost.
-  test('a first look without an answer is made again', async ({ scene }) => {
+  // A cold function's first request opens its connections and may time out. That must not lose the tick.
+  test('retries a first read that gets no reply', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
-    const { happened } = proxy.next(isRead, { kind: 'hang' }, { times: 2 }); // both tries of one look
+    const { happened } = proxy.next(isRead, { kind: 'hang' }, { times: 2 }); // both tries of one read
     expect(await a.election.tryRun(nothing)).toMatchObject({ led: true, term: 1 });
     await happened;
   });
 
-  test('a table that is not there is thrown as such, and nothing was tried', async ({ scene }) => {
+  test('throws TableMissing without trying to acquire', async ({ scene }) => {
     const a = scene.candidate({ ...OUTSIDE, tableName: 'no-such-table' });
     await expect(a.election.tryRun(nothing)).rejects.toMatchObject({ code: 'TableMissing' });
     expect(a.seen('error')[0]).toMatchObject({ code: 'TableMissing' });
     expect(a.requests.filter(({ kind }) => kind === 'write')).toEqual([]);
   });
 
-  test('its signal stops the work at once, and the office is vacated when the work has ended', async ({ scene }) => {
+  test('its signal stops the work at once, and the lease is released when the work has ended', async ({ scene }) => {
     const a = scene.candidate(OUTSIDE);
     const stop = new AbortController();
     const { release, open } = gate();
@@ -105,14 +104,14 @@ describe('tryRun()', () => {
     );
     await until('the work', () => given);
     stop.abort();
-    await until('the work has to stop', () => given!.signal.aborted);
+    await until('the work must stop', () => given!.signal.aborted);
     expect((await a.office()).holder).toBe('a');
     open();
     expect(await trying).toEqual({ led: true, term: 1, reason: 'closed' });
     expect(await a.office()).toMatchObject({ holder: undefined, reason: 'resigned' });
   });
 
-  test('bad options are refused by name, and nothing is sent', async ({ scene }) => {
+  test('rejects invalid options by name, without sending anything', async ({ scene }) => {
     const a = scene.candidate();
     for (const [options, name] of [
       [{ successor: '' }, 'successor'],
@@ -127,9 +126,9 @@ describe('tryRun()', () => {
   });
 });
 
-describe('duty: the office is kept from one try to the next', () => {
-  // Caught: the hold-off after a resignation keeps a candidate from its own reservation; another takes what is reserved.
-  test('for the same candidate, again and again', async ({ scene }) => {
+describe('scheduled mode: the lease is kept between calls', () => {
+  // The hold-off must not block a candidate's own reservation, and others must honour it.
+  test('by the same candidate, repeatedly', async ({ scene }) => {
     const [a, b] = [scene.candidate(), scene.candidate()];
     for (const term of [1, 2, 3]) {
       expect(await a.election.tryRun(nothing, { successor: 'a', reservedMs: 150_000 })).toMatchObject({
@@ -141,14 +140,14 @@ describe('duty: the office is kept from one try to the next', () => {
     }
   });
 
-  // Caught: a tick that wakes three, one of them late: it does not see the short term of another, waits two heartbeats for
-  // the successor, and does the minute's work a second time.
-  test('a candidate that stands when another has led and kept the office leaves it alone', async ({ scene }) => {
+  // Regression: one tick woke three candidates. The late one missed another's short term, waited out the reservation,
+  // and did that minute's work a second time.
+  test('a campaigning candidate gives up if another has led and reserved the lease meanwhile', async ({ scene }) => {
     await scene.dead({ renewedAt: { N: '1' } });
     const b = scene.candidate({ id: 'b' });
     const trying = b.election.tryRun(nothing, { successor: 'b', reservedMs: 150_000 });
-    await until('it stands', () => b.seen('state').some(({ state }) => state === 'standby'));
-    // Another was elected, worked, and gave the office back, all between two looks.
+    await until('it is a standby', () => b.seen('state').some(({ state }) => state === 'standby'));
+    // Another candidate was elected, worked and released, all between two polls.
     const { holder: _, ...ghost } = (await scene.item())!;
     const now = { N: `${Date.now()}` };
     const vacancy = { reason: { S: 'resigned' }, previous: { S: 'a' }, successor: { S: 'a' }, vacatedAt: now };
@@ -169,8 +168,8 @@ describe('duty: the office is kept from one try to the next', () => {
 describe('a relay', () => {
   const runner = (build?: string) => ({ id: 'relay', build, ...TIMINGS });
 
-  // Caught: a vacancy between two runners; a newcomer that leads before it has renewed; two works at a time.
-  test('is handed the office in one write by the earlier runner of the same candidate', async ({ scene }) => {
+  // There must be no gap between the processes, no leading before a renewal, and no overlapping work.
+  test('gets a hand-over in one write from the earlier process of the same candidate', async ({ scene }) => {
     const [first, second] = [scene.candidate(runner()), scene.candidate(runner())];
     const working: string[] = [];
     const work = (name: string) => async (leadership: Leadership) => {
@@ -189,21 +188,21 @@ describe('a relay', () => {
     expect(working).toEqual(['first begins 1', 'first ends 1', 'second begins 2']);
     stop.abort();
     await relieved;
-    // No office was seen vacant by either of them.
+    // Neither process ever saw the lease released.
     const offices = [...first.seen('office'), ...second.seen('office')].filter(
       ({ term, holder }) => term > 0 && !holder,
     );
     expect(offices.map(({ term }) => term)).toEqual([2]); // the end of the test
   });
 
-  test('a younger runner of the same build is left in office', async ({ scene }) => {
+  test('leaves a recent process of the same build leading', async ({ scene }) => {
     const [first, second] = [scene.candidate(runner('v1')), scene.candidate(runner('v1'))];
     await first.lead();
     const tried = await second.election.tryRun(nothing, { relayAfterMs: 60_000 });
     expect(tried).toMatchObject({ led: false, why: 'relay leads term 1 in an earlier invocation' });
   });
 
-  test('a runner of another build relieves it at once', async ({ scene }) => {
+  test('replaces a process of another build at once', async ({ scene }) => {
     const [first, second] = [scene.candidate(runner('v1')), scene.candidate(runner('v2'))];
     const led = first.election.tryRun(untilAborted, { relayAfterMs: 60_000 });
     await until('the first leads', () => first.seen('elected').length === 1);
@@ -212,17 +211,16 @@ describe('a relay', () => {
     expect(first.seen('challenged')[0]).toMatchObject({ yields: true, challenger: { why: 'newer code' } });
   });
 
-  // Caught: the relay's rank lets any candidate depose any other.
-  test('relieves nobody but its own earlier runner', async ({ scene }) => {
+  test('replaces only an earlier process of the same candidate', async ({ scene }) => {
     const [other, mine] = [scene.candidate({ id: 'other' }), scene.candidate(runner('v2'))];
     await other.lead();
     expect(await mine.election.tryRun(nothing, { relayAfterMs: 0 })).toMatchObject({ led: false });
     expect((await scene.item())?.challenger).toBeUndefined();
   });
 
-  // Caught: a newcomer that leaves while the earlier runner, that yielded to it, is frozen.
-  test('takes the office by watching, if the earlier runner dies with the challenge unanswered', async ({ scene }) => {
-    await scene.dead({ holder: { S: 'relay' }, acquiredAt: { N: '1' } }); // looks old, and fresh
+  // The relay must not give up while the earlier process is frozen.
+  test('takes over after the lease if the earlier process dies before handing over', async ({ scene }) => {
+    await scene.dead({ holder: { S: 'relay' }, acquiredAt: { N: '1' } }); // old enough to replace, with a fresh heartbeat
     const second = scene.candidate(runner());
     expect(await second.election.tryRun(nothing, { relayAfterMs: 60_000 })).toMatchObject({ led: true, term: 2 });
   });
@@ -235,9 +233,9 @@ function afterMs(ms: number, run: () => void): () => void {
 
 const LAMBDA = { getRemainingTimeInMillis: () => 60_000 };
 
-describe('a try', () => {
-  // Caught: "the office was not won in time", and not a word of why.
-  test('that was refused all the time says why, and so does an invocation', async ({ scene }) => {
+describe('a call', () => {
+  // Regression: the result said that the lease was not acquired in time, without the cause.
+  test('whose writes were all refused reports the cause, and so does an invocation', async ({ scene }) => {
     const proxy = await scene.proxy();
     proxy.on((request) => (isCreate(request) ? { kind: 'throttle' } : undefined));
     const [a, b] = [scene.candidate({ via: proxy }), scene.candidate({ via: proxy })];
@@ -250,7 +248,7 @@ describe('a try', () => {
     ]);
   });
 
-  test('that could not raise the fence in time says why', async ({ scene }) => {
+  test('that could not raise the fence in time reports the cause', async ({ scene }) => {
     const proxy = await scene.proxy();
     proxy.on((request) => (isRaise(request) ? { kind: 'throttle' } : undefined));
     const a = scene.candidate({ via: proxy });
@@ -264,7 +262,7 @@ describe('a try', () => {
     await campaign;
   });
 
-  test('that another was quicker than has no cause', async ({ scene }) => {
+  test('that lost the race has no cause', async ({ scene }) => {
     const a = scene.candidate();
     await a.lead();
     const tried = await scene.candidate().election.tryRun(() => {});
@@ -272,8 +270,8 @@ describe('a try', () => {
     expect(tried).not.toHaveProperty('cause');
   });
 
-  // Caught: an option that was heeded only once something had been seen.
-  test('with `keepTrying` goes on where the table cannot be read', async ({ scene }) => {
+  // Regression: the option took effect only after a first successful read.
+  test('with `keepTrying` continues while the table cannot be read', async ({ scene }) => {
     const a = scene.candidate({ tableName: 'no-such-table', ...longer(2) });
     const stop = new AbortController();
     const trying = a.election.tryRun(() => {}, { keepTrying: true, signal: stop.signal });
@@ -283,8 +281,8 @@ describe('a try', () => {
     await ended;
   });
 
-  // Caught: looks for a bid of which the answer said that it was not applied.
-  test('that may not write ends after one look', async ({ scene }) => {
+  // Regression: it kept reading to resolve a bid that was known not to have been applied.
+  test('that may not write ends without extra reads', async ({ scene }) => {
     const proxy = await scene.proxy();
     const client = scene.client(proxy);
     const send = client.send.bind(client) as (command: object, options: object) => Promise<unknown>;
@@ -294,12 +292,12 @@ describe('a try', () => {
         : send(command, options);
     const a = scene.candidate({ client: Object.assign(client, { send: stand }), ...OUTSIDE });
     await expect(a.election.campaign()).rejects.toMatchObject({ code: 'AccessDenied' });
-    expect(proxy.log.filter((one) => isRead(one)).length).toBeLessThanOrEqual(4); // two looks, and the fence
+    expect(proxy.log.filter((one) => isRead(one)).length).toBeLessThanOrEqual(4); // two reads of the record, and one of the fence
   });
 });
 
 describe('leaderOnly()', () => {
-  // Caught: `Busy`, out of an invocation that was only to find out that another is at work.
+  // Regression: an overlapping invocation threw `Busy`.
   test('in an invocation that overlaps with another calls `otherwise`', async ({ scene }) => {
     const a = scene.candidate();
     const { release, open } = gate();
@@ -315,8 +313,8 @@ describe('leaderOnly()', () => {
 });
 
 describe('an election', () => {
-  // Caught: a post that throws at once, in the middle of a heartbeat: none landed any more.
-  test('whose post throws leads on', async ({ scene }) => {
+  // Regression: a synchronous throw interrupted every heartbeat.
+  test('keeps leading if its timer sender throws', async ({ scene }) => {
     const proxy = await scene.proxy();
     const post = () => {
       throw new Error('no queue');

@@ -1,4 +1,4 @@
-/** What comes in from users, and reaches DynamoDB: values that an index refuses, bytes that change, half characters. */
+/** User input that reaches DynamoDB: values that an index rejects, mutable bytes, and lone surrogates. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test as plain } from 'vitest';
 import { checkId } from '../../../lib/election/candidate-id.js';
@@ -7,7 +7,7 @@ import { copyValue } from '../../../lib/lease/value.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-/** As DynamoDB answers where an index has `value` as its key: the engines for development do not look. */
+/** DynamoDB's error if an index has `value` as its key. The local engines do not check this. */
 function refusing(client: DynamoDBClient): DynamoDBClient {
   const send = client.send.bind(client) as (command: object, options: object) => Promise<unknown>;
   const stand = async (
@@ -23,9 +23,9 @@ function refusing(client: DynamoDBClient): DynamoDBClient {
 }
 
 describe('a table with an index on `value`', () => {
-  // Caught: an error that speaks of a key was taken for a table with another key; the value stayed wanted, no heartbeat landed
-  // without it, and a healthy leader lost its term.
-  test('refuses a value: the caller hears why, and the term goes on', async ({ scene }) => {
+  // Regression: the word "key" in the error was mistaken for a wrong table key. The value stayed in every heartbeat, so
+  // none landed, and a healthy leader lost its term.
+  test('rejects a value: the caller gets the error, and the term continues', async ({ scene }) => {
     const a = scene.candidate({ client: refusing(scene.client()) });
     const leadership = await a.lead();
     await expect(leadership.proclaim({ address: 'x' })).rejects.toMatchObject({
@@ -34,13 +34,13 @@ describe('a table with an index on `value`', () => {
     });
     await leadership.proclaim('10.0.0.7');
     const beats = a.seen('heartbeat').length;
-    await until('heartbeats go on', () => a.seen('heartbeat').length > beats + 1);
+    await until('heartbeats continue', () => a.seen('heartbeat').length > beats + 1);
     leadership.assertHeld();
     expect((await a.office()).value).toBe('10.0.0.7');
     expect(a.seen('lost')).toEqual([]);
   });
 
-  test('refuses what a candidate proclaims from the beginning: it leads without', async ({ scene }) => {
+  test("rejects a candidate's initial value: it leads without one", async ({ scene }) => {
     const a = scene.candidate({ client: refusing(scene.client()), value: { address: 'x' } });
     const leadership = await a.lead();
     leadership.assertHeld();
@@ -48,8 +48,8 @@ describe('a table with an index on `value`', () => {
   });
 });
 
-// Caught: bytes that were sent as they stood at the next heartbeat, and not as they were proclaimed.
-plain('bytes are copied, wherever they are', () => {
+// Regression: a buffer was sent with its contents at the next heartbeat, not as it was proclaimed.
+plain('bytes are copied at any depth', () => {
   const bytes = Buffer.from('abc');
   const copies = copyValue({ plain: bytes, list: [bytes], set: new Set([bytes]), map: { deep: bytes } });
   bytes.write('xyz');
@@ -57,8 +57,8 @@ plain('bytes are copied, wherever they are', () => {
   expect(copies).toEqual({ plain: abc, list: [abc], set: new Set([abc]), map: { deep: abc } });
 });
 
-// Caught: a candidate whose every request was refused, and said so only in `error` events.
-plain('half a character is refused in an id', () => {
+// Regression: every request of such a candidate failed, which showed only in `error` events.
+plain('a lone surrogate in an id is rejected', () => {
   expect(() => checkId('id', 'a\ud800')).toThrow(expect.objectContaining({ code: 'BadOption' }));
   expect(checkId('id', 'a🗳')).toBe('a🗳');
 });

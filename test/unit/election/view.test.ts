@@ -1,4 +1,4 @@
-/** What this process knows of the office (S8): only what is newer is reported, in whatever order answers come. */
+/** Monotonic observers: the view reports only newer versions, in whatever order replies arrive. */
 import fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
@@ -35,7 +35,7 @@ const at = (term: number, beat: number, change: Partial<LeaseRecord> = {}): Leas
 const reported = () => offices.map(({ term, beat, holder }) => [term, beat, holder]);
 
 describe('is reported', () => {
-  test('the first sighting, even of nothing', () => {
+  test('the first read, even if there is no record', () => {
     expect([view.offices, view.latest]).toEqual([0, undefined]);
     view.see(undefined);
     expect(offices).toEqual([
@@ -45,7 +45,7 @@ describe('is reported', () => {
     expect(view.offices).toBe(1);
   });
 
-  test('each change of office, with an age by the own wall clock', () => {
+  test('each change of leader, with its age by the local wall clock', () => {
     view.see(at(1, 0));
     view.see(at(1, 1, { holder: undefined, reason: 'resigned', previous: 'leader-1' }));
     view.see(at(2, 0, { previous: 'leader-1', reason: 'resigned' }));
@@ -63,7 +63,7 @@ describe('is reported', () => {
     });
   });
 
-  test('a new value, a proof of death, a successor; but no heartbeat and no challenge', () => {
+  test('a new value, `dead` or a successor, but not a heartbeat or a challenge', () => {
     const challenger = { id: 'c', attempt: 'y', rank: 3, why: '', stands: true };
     view.see(at(1, 0, { value: { url: 'a' } }));
     view.see(at(1, 1, { value: { url: 'a' } }));
@@ -76,15 +76,15 @@ describe('is reported', () => {
     expect(view.offices).toBe(4);
   });
 
-  test('the last of several quick changes: none is held back', () => {
+  test('the last of several rapid changes', () => {
     view.see(at(1, 0));
     view.see(at(5, 0));
     expect(reported().map(([term]) => term)).toEqual([1, 5]);
   });
 });
 
-describe('does not report what is older', () => {
-  test('an answer that came late', () => {
+describe('ignores older versions', () => {
+  test('a late reply', () => {
     view.see(at(3, 2));
     for (const late of [at(3, 1), at(2, 99), undefined]) view.see(late);
     expect([reported(), view.latest?.beat, errors]).toEqual([[[3, 2, 'leader-3']], 2, []]);
@@ -126,12 +126,12 @@ describe('does not report what is older', () => {
   });
 });
 
-describe('a table that was rewound', () => {
+describe('a table that was restored', () => {
   test.each([
     ['to an earlier term', at(2, 7), 'TermFell', 'it is at term 2, beat 7'],
     ['to an earlier beat', at(3, 1), 'TermFell', 'it is at term 3, beat 1'],
     ['to nothing', undefined, 'RecordVanished', 'there is none'],
-  ])('%s is an error, and observing starts again from there', (_, found, code, words) => {
+  ])('%s is an error, and observing continues from there', (_, found, code, words) => {
     view.see(at(3, 2));
     view.see(found, view.mark());
     expect(errors).toEqual([expect.objectContaining({ code, details: withoutSecrets({ was: at(3, 2), found }) })]);
@@ -144,7 +144,7 @@ describe('a table that was rewound', () => {
     expect(view.latest).toEqual(next);
   });
 
-  test('to the same numbers under another attempt is reported as another office', () => {
+  test('to the same version with another owner token is reported as a change', () => {
     view.see(at(3, 2));
     view.see(at(3, 2, { attempt: 'again', holder: 'other' }), view.mark());
     expect(reported().at(-1)).toEqual([3, 2, 'other']);
@@ -159,11 +159,11 @@ describe('waiting for a change', () => {
     expect([changed.isSet, view.changed]).toEqual([false, changed]);
     view.see(at(2, 0));
     expect(changed.isSet).toBe(true);
-    expect(view.changed.isSet).toBe(false); // the one after it has not come
+    expect(view.changed.isSet).toBe(false); // the next change has not happened
   });
 });
 
-test('offices are the same by what users decide on', () => {
+test('statuses are compared by the fields that users act on', () => {
   const base = at(1, 0, { value: { a: [1] } });
   expect(sameOffice(base, { ...at(1, 9, { value: { a: [1] } }), renewedAt: 9 })).toBe(true);
   for (const change of [

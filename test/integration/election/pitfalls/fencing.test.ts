@@ -1,4 +1,6 @@
-/** Pitfalls 14 and 21: a lease cannot stop a leader that pauses between its check and its write. A token can. */
+/**
+ * Pitfalls 14 and 21: a lease cannot stop a leader that pauses between its check and its write. A fencing token can.
+ */
 import { GetCommand, PutCommand, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect } from 'vitest';
 import { isRaise } from '../../../support/requests.js';
@@ -6,10 +8,8 @@ import { gate, test } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 
 describe.concurrent('pitfall 14, check, pause, write', () => {
-  // Caught: `if (isLeader()) write()`. The old leader's check passes; its write is on the way when the next one leads.
-  test("pitfall 14, check, pause, write: an old leader's writes that land after the next one began are refused, stamped or checked", async ({
-    scene,
-  }) => {
+  // With `if (isLeader()) write()`, the old leader's check passes, and its write is in flight when the next one leads.
+  test("an old leader's stamped or checked writes are rejected once the next leader has started", async ({ scene }) => {
     const { tableName } = scene.table;
     const toEngine = await scene.proxy();
     const ofTheLease = await scene.proxy();
@@ -65,10 +65,8 @@ describe.concurrent('pitfall 14, check, pause, write', () => {
     }
   });
 
-  // Caught: a fence that is raised after the work began: between the two, the old leader's transactions commit (S5).
-  test('pitfall 14, check, pause, write: the fence is raised before `elected` is emitted and before the work begins', async ({
-    scene,
-  }) => {
+  // If the work started first, the old leader's transactions could still commit until the fence is raised.
+  test('the fence is raised before `elected` is emitted and before the work starts', async ({ scene }) => {
     await scene.dead();
     await scene.table.put(scene.name, { term: { N: '1' }, attempt: { S: 'ghost-attempt' } }, 'fence');
     const proxy = await scene.proxy();
@@ -79,7 +77,7 @@ describe.concurrent('pitfall 14, check, pause, write', () => {
     const stop = new AbortController();
     const running = a.election.run(({ term }) => void terms.push(term), { signal: stop.signal });
     await until('the fence is being raised', () => proxy.log.some(({ fault }) => fault?.kind === 'hold'));
-    expect((await scene.item())?.term).toEqual({ N: '2' }); // the record is its own already
+    expect((await scene.item())?.term).toEqual({ N: '2' }); // it already holds the record
     expect(a.seen('elected')).toEqual([]);
     expect(terms).toEqual([]);
     const fences: unknown[] = [];
@@ -94,10 +92,8 @@ describe.concurrent('pitfall 14, check, pause, write', () => {
 });
 
 describe.concurrent('pitfall 21, tokens compared as strings', () => {
-  // Caught: "10" < "9": a record, a fence or a stamp that keeps terms as text.
-  test('pitfall 21, tokens compared as strings: term 10 comes after term 9, in the record, the fence and the stamps', async ({
-    scene,
-  }) => {
+  // As strings, "10" < "9".
+  test('term 10 comes after term 9 in the record, the fence and the stamps', async ({ scene }) => {
     const { tableName } = scene.table;
     const documents = scene.documents();
     await scene.dead({ term: { N: '8' } });

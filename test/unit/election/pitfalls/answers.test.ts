@@ -1,4 +1,4 @@
-/** Pitfalls 1, 3 and 27: what an answer that is lost, late, slow or doubled does to a leader. It must do nothing. */
+/** Pitfalls 1, 3 and 27: lost, late, slow or duplicated replies must not affect a leader. */
 import { describe, expect } from 'vitest';
 import type { LeaderStatus } from '../../../../lib/index.js';
 import type { FaultProxy, SeenRequest } from '../../../support/fault-proxy.js';
@@ -26,10 +26,8 @@ const statusesOf = async (proxy: FaultProxy, matches: (request: SeenRequest) => 
   (await Promise.all(proxy.log.filter(matches).map(({ landed }) => landed))).flat();
 
 describe('pitfall 1, lost acknowledgement', () => {
-  // Caught: retries that draw on a quota of the client: the 37th lost reply ended the term.
-  test('pitfall 1, lost acknowledgement: every second heartbeat is applied and its reply lost, sixty times, and the leader keeps its term', async ({
-    scene,
-  }) => {
+  // Regression: retries drew on the client's retry quota, and the 37th lost reply ended the term.
+  test('the leader keeps its term when the reply to every second heartbeat is lost, sixty times', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, leaseMs: 60_000, renewMs: 100, requestTimeoutMs: 100 });
     const leadership = await a.lead();
@@ -45,16 +43,14 @@ describe('pitfall 1, lost acknowledgement', () => {
     await until('sixty lost replies', () => lost === 60 || a.seen('lost').length > 0);
     await heartbeats(a, 2);
     leadership.assertHeld();
-    // A candidate's own write that was applied is not a stranger's: the next one goes through at once.
+    // The candidate recognises its own applied write, so the next one succeeds at once.
     expect(a.requests.filter(({ operation, outcome }) => operation === 'renew' && outcome === 'refused')).toEqual([]);
     expect(a.seen('lost')).toEqual([]);
     expect(await a.office()).toMatchObject({ term: 1, holder: a.election.id });
   });
 
-  // Caught: a leader that treats an unknown outcome as lost, or repeats the beat that may have landed.
-  test('pitfall 1, lost acknowledgement: no answer at all to a heartbeat, of any attempt, and the next one carries a higher beat', async ({
-    scene,
-  }) => {
+  // An unknown outcome is not a loss, and a counter that may have landed must not be reused.
+  test('after a heartbeat without any reply, the next one has a higher counter', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, leaseMs: 20_000 });
     const leadership = await a.lead();
@@ -68,10 +64,8 @@ describe('pitfall 1, lost acknowledgement', () => {
     expect(beats).toEqual([...new Set(beats)].sort((x, y) => x - y));
   });
 
-  // Caught: a candidate that reads its refused create or acquire as "another has won", and waits out its own ghost (L4).
-  test('pitfall 1, lost acknowledgement: an acquire that was applied comes back refused, and is recognised at once', async ({
-    scene,
-  }) => {
+  // Otherwise the candidate would think that another has won, and wait out its own lease.
+  test('an applied acquisition that is reported as refused is recognised at once', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const created = proxy.next(isCreate, { kind: 'lose-reply', by: 'reset' });
@@ -84,12 +78,12 @@ describe('pitfall 1, lost acknowledgement', () => {
     const acquired = proxy.next(isAcquire, { kind: 'lose-reply', by: 'reset' });
     const second = await b.lead();
     await acquired.happened;
-    expect(second.term).toBe(2); // a ghost waited out would have cost a term
+    expect(second.term).toBe(2); // waiting out its own lease would have cost a term
     expect(b.requests.filter(({ operation }) => operation === 'acquire')).toHaveLength(1);
   });
 
-  // Caught: a fresh attempt after an unknown acquire; a lease counted from the read that found it; two clones that both lead.
-  test('pitfall 1, lost acknowledgement: an acquire whose every answer is lost is read back as the same term and attempt, and renewed before it is used', async ({
+  // The owner token must not change, and the lease must not count from the read that found the win.
+  test('an acquisition whose replies are all lost is read back with the same term and owner token, and renewed before use', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -104,10 +98,7 @@ describe('pitfall 1, lost acknowledgement', () => {
     expect(a.seen('lost')).toEqual([]);
   });
 
-  // Caught: a fence whose refused retry is taken for another's.
-  test('pitfall 1, lost acknowledgement: the fence, raised with its reply lost, is recognised as raised', async ({
-    scene,
-  }) => {
+  test('a fence that was raised with a lost reply is recognised', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, ...OUTSIDE });
     const lost = proxy.next(isRaise, { kind: 'lose-reply', by: 'reset' });
@@ -117,10 +108,7 @@ describe('pitfall 1, lost acknowledgement', () => {
     expect(await statusesOf(proxy, isRaise)).toEqual([200, 400]);
   });
 
-  // Caught: `released: false` although the vacancy is there; or a resign that never ends.
-  test('pitfall 1, lost acknowledgement: a resignation whose reply is lost is known to be released', async ({
-    scene,
-  }) => {
+  test('a resignation whose reply is lost reports `released`', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, ...OUTSIDE });
     const leadership = await a.lead();
@@ -132,9 +120,7 @@ describe('pitfall 1, lost acknowledgement', () => {
     expect(await a.office()).toMatchObject({ term: 1, holder: undefined, reason: 'resigned' });
   });
 
-  test('pitfall 1, lost acknowledgement: a resignation of which no answer ever comes is sent again, and seen', async ({
-    scene,
-  }) => {
+  test('a resignation without any reply is retried and confirmed', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, leaseMs: 20_000 });
     const leadership = await a.lead();
@@ -142,10 +128,8 @@ describe('pitfall 1, lost acknowledgement', () => {
     expect(await leadership.resign()).toEqual({ released: true });
   });
 
-  // Caught: an old leader that vacates, or resigns, over the newcomer that it has just put in office.
-  test('pitfall 1, lost acknowledgement: a hand over whose reply is lost puts the challenger in office, once', async ({
-    scene,
-  }) => {
+  // The old leader's retry must not release the new leader's lease.
+  test('a hand-over whose reply is lost elects the challenger once', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, yieldTo: 'priority' });
     const b = scene.candidate({ priority: 5 });
@@ -166,8 +150,8 @@ describe('pitfall 1, lost acknowledgement', () => {
     expect(proxy.log.filter(isResign)).toEqual([]);
   });
 
-  // Caught: an operator's revoke that answers "not revoked", because of the retry of the revoke that worked.
-  test('pitfall 1, lost acknowledgement: a revoke whose answer is lost is known to be done', async ({ scene }) => {
+  // The refused retry of a successful revoke must not be reported as "not revoked".
+  test('a revoke whose reply is lost reports success', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate();
     const operator = scene.candidate({ via: proxy, ...OUTSIDE });
@@ -187,11 +171,9 @@ describe('pitfall 1, lost acknowledgement', () => {
   });
 });
 
-describe('pitfall 3, the stamp', () => {
-  // Caught: a lease counted from the reply: at the heartbeat's event there would be all of HOLD_MS left.
-  test('pitfall 3, stamp after the reply: the lease counts from before the sending, however slow the answer', async ({
-    scene,
-  }) => {
+describe('pitfall 3, counting the lease from the reply', () => {
+  // If the lease counted from the reply, all of HOLD_MS would be left at the `heartbeat` event.
+  test('the lease counts from before the request was sent, however slow the reply', async ({ scene }) => {
     const proxy = await scene.proxy();
     const slow = { leaseMs: 4_000, renewMs: 1_000, stepDownMs: 200, requestTimeoutMs: 1_000 };
     const a = scene.candidate({ via: proxy, ...slow, client: scene.client(proxy, 3_000) });
@@ -205,10 +187,8 @@ describe('pitfall 3, the stamp', () => {
     expect(measured.remainingMs).toBeGreaterThan(0);
   });
 
-  // Caught: the same at the acquisition: its first try may have been the one that landed, and says nothing of when.
-  test('pitfall 3, stamp after the reply: an acquisition without an answer gives no lease, its first heartbeat does', async ({
-    scene,
-  }) => {
+  // The first try may be the one that landed, at an unknown time.
+  test('an acquisition without a reply grants no lease time until the first heartbeat', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     proxy.next(isCreate, { kind: 'lose-reply', by: 'hang' });
@@ -221,12 +201,10 @@ describe('pitfall 3, the stamp', () => {
   });
 });
 
-describe('pitfall 27, doubled schedules', () => {
-  // Caught: a write that is not idempotent by (term, beat, attempt): a doubled acquire takes two terms, a doubled
-  // heartbeat that lands late brings an old version back, a doubled resign frees the next leader's office.
-  test('pitfall 27, doubled: every write lands twice, the second time late, and nothing is different', async ({
-    scene,
-  }) => {
+describe('pitfall 27, duplicate deliveries', () => {
+  // Writes must be idempotent. Otherwise a duplicate would take a second term, restore an old version, or release the
+  // next leader's lease.
+  test('delivering every write twice, the second time late, changes nothing', async ({ scene }) => {
     const proxy = await scene.proxy();
     const late = gate();
     const take = proxy.on((request) => (isWrite(request) ? { kind: 'duplicate', release: late.release } : undefined));
@@ -250,8 +228,8 @@ describe('pitfall 27, doubled schedules', () => {
     expect(await b.office()).toMatchObject({ term: 2, holder: b.election.id });
   });
 
-  // Caught: a wake-up that starts a loop of its own, or one that takes a lease early.
-  test('pitfall 27, doubled: a hundred wake-ups at once cost no term and no write', async ({ scene }) => {
+  // A wake-up must neither start a second loop nor shorten the wait for expiry.
+  test('a hundred simultaneous wake-ups cost no term and no write', async ({ scene }) => {
     const a = scene.candidate();
     const b = scene.candidate();
     const leadership = await a.lead();
@@ -267,7 +245,7 @@ describe('pitfall 27, doubled schedules', () => {
     leadership.assertHeld();
     expect(b.requests.length - readsBefore).toBeLessThan(20);
     expect(b.requests.filter(({ kind }) => kind === 'write')).toEqual([]);
-    await expect(b.election.run(() => {})).rejects.toMatchObject({ code: 'Busy' }); // a doubled start
+    await expect(b.election.run(() => {})).rejects.toMatchObject({ code: 'Busy' }); // a duplicate start
     stop.abort();
     await standing;
   });

@@ -1,4 +1,4 @@
-/** Pitfalls 4, 28 and 29: a leader stops itself, its candidate goes on, and everyone can see why. */
+/** Pitfalls 4, 28 and 29: a leader stops itself, its candidate continues, and the reason is visible. */
 import { describe, expect } from 'vitest';
 import type { Leadership, LostReason } from '../../../../lib/index.js';
 import { gate, HOLD_MS, OUTSIDE, WAIT_MS } from '../../../support/scene.js';
@@ -6,10 +6,8 @@ import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
 describe('pitfall 4, the holder never stops itself', () => {
-  // Caught: a leader that steps down only when a renewal is refused: cut off from the table, it would lead for ever.
-  test('pitfall 4, the holder never stops itself: cut off from the table, a leader ends by its own clock, with nobody there to depose it', async ({
-    scene,
-  }) => {
+  // A leader that stepped down only on a refused renewal would lead forever while it is partitioned.
+  test('a leader that cannot reach the table steps down by its own clock', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const leadership = await a.lead();
@@ -21,21 +19,18 @@ describe('pitfall 4, the holder never stops itself', () => {
     await until('the loss', () => a.seen('lost').length === 1);
     expect(order).toEqual(['aborted', 'lost']);
     expect(a.seen('lost')[0]).toMatchObject({ term: 1, reason: 'expired' });
-    expect(a.times('lost')[0]! - lastBeatAt()).toBeLessThanOrEqual(HOLD_MS + WAIT_MS); // and a late timer's allowance
+    expect(a.times('lost')[0]! - lastBeatAt()).toBeLessThanOrEqual(HOLD_MS + WAIT_MS); // plus an allowance for a late timer
     expect(() => leadership.assertHeld()).toThrow(expect.objectContaining({ code: 'LeadershipLost' }));
     expect(leadership.remainingMs()).toBe(0);
-    // Back again, it does not rise from the dead, although the record still names it.
+    // After reconnecting it does not resume the term, although the record still names it.
     proxy.partition(false);
     expect(await a.office()).toMatchObject({ term: 1, holder: a.election.id });
     expect(() => leadership.assertHeld()).toThrow();
   });
 });
 
-describe('pitfall 28, losing one term ends the elector', () => {
-  // Caught: a run that returns or throws when its term is lost, so that its user calls process.exit.
-  test('pitfall 28, losing one term ends the elector: run outlives three lost terms, and serves a fourth', async ({
-    scene,
-  }) => {
+describe('pitfall 28, losing one term ends the campaign', () => {
+  test('run() survives three lost terms and leads a fourth', async ({ scene }) => {
     const a = scene.candidate();
     const operator = scene.candidate(OUTSIDE);
     const { terms, stop } = a.run();
@@ -51,7 +46,7 @@ describe('pitfall 28, losing one term ends the elector', () => {
   });
 });
 
-describe('pitfall 29, nobody can say why', () => {
+describe('pitfall 29, no reason for a lost term', () => {
   const reasonOf = (leadership: Leadership): unknown => {
     try {
       leadership.assertHeld();
@@ -61,10 +56,8 @@ describe('pitfall 29, nobody can say why', () => {
     return 'held';
   };
 
-  // Caught, in all of these: one reason for everything, and an outage reported as a theft.
-  test('pitfall 29, nobody can say why: superseded, revoked, resigned and yielded are distinguished', async ({
-    scene,
-  }) => {
+  // Each way to lose a term has its own reason, and an outage is not reported as a takeover.
+  test('superseded, revoked, resigned and yielded are distinguished', async ({ scene }) => {
     const reasons: Record<string, unknown> = {};
 
     const a = scene.candidate({ yieldTo: 'priority' });
@@ -97,7 +90,7 @@ describe('pitfall 29, nobody can say why', () => {
     });
   });
 
-  test('pitfall 29, nobody can say why: an outage is reported as expired, a close as closed, and a theft after an outage as what came first', async ({
+  test('an outage is reported as expired, a close as closed, and a takeover after an outage by the earlier cause', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -119,8 +112,7 @@ describe('pitfall 29, nobody can say why', () => {
     expect(reasonOf(next)).toBe('closed');
   });
 
-  // Caught: a standby that does not learn how the last term ended.
-  test('pitfall 29, nobody can say why: an observer from outside sees how the last term ended', async ({ scene }) => {
+  test('an outside observer sees how the last term ended', async ({ scene }) => {
     const done = gate();
     const a = scene.candidate();
     const b = scene.candidate();
@@ -135,7 +127,7 @@ describe('pitfall 29, nobody can say why', () => {
     })();
     await until('the leader is seen', () => reported.length === 1);
     done.open();
-    await until('the vacancy is seen', () => reported.length >= 2);
+    await until('the release is seen', () => reported.length >= 2);
     expect(reported[1]).toEqual({ term: 1, holder: undefined, reason: 'resigned', previous: 'a' });
     observing.abort();
     await watching;

@@ -1,4 +1,4 @@
-/** Faults that reviews have found in this project's own code: each kind with the smallest case that shows it. */
+/** Mistakes that this project has made itself, each with a minimal test. */
 import { describe, expect } from 'vitest';
 import { Election, type TenureError } from '../../../../lib/index.js';
 import { isHeartbeat } from '../../../support/requests.js';
@@ -6,11 +6,9 @@ import { gate, OUTSIDE, TIMINGS, untilAborted } from '../../../support/scene.js'
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
-describe('pitfall 31, a claim dropped at the exit', () => {
-  // Caught: the office goes to a candidate that has left, and nobody leads for a whole lease.
-  test('pitfall 31, claims: a standby that has challenged and is closed leaves no challenge behind', async ({
-    scene,
-  }) => {
+describe('pitfall 31, a claim dropped on exit', () => {
+  // Regression: the lease was handed to a candidate that had left, and nobody led for a whole lease.
+  test('a standby that closes withdraws its challenge', async ({ scene }) => {
     const a = scene.candidate({ yieldTo: 'priority', renewMs: 1_200 });
     const b = scene.candidate({ priority: 5 });
     const leadership = await a.lead();
@@ -24,11 +22,9 @@ describe('pitfall 31, a claim dropped at the exit', () => {
   });
 });
 
-describe('pitfall 32, one slot for several attempts', () => {
-  // Caught: the second challenge, refused, makes the hand-over to the first unrecognised: nobody leads for a lease.
-  test('pitfall 32, several attempts: a candidate that asks twice is handed the office by either challenge', async ({
-    scene,
-  }) => {
+describe('pitfall 32, one slot for several claims', () => {
+  // Regression: a refused second challenge hid the hand-over for the first, and nobody led for a lease.
+  test('a candidate that challenges twice accepts a hand-over for either challenge', async ({ scene }) => {
     const proxy = await scene.proxy();
     const patient = { leaseMs: 8_000, renewMs: 2_000, requestTimeoutMs: 2_000 };
     const a = scene.candidate({ via: proxy, ...patient });
@@ -40,17 +36,15 @@ describe('pitfall 32, one slot for several attempts', () => {
     await until('the other stands by', () => other.election.state === 'standby');
     await Promise.all([other.election.challenge(), other.election.challenge()]);
     await until('it leads', () => other.seen('elected').length > 0);
-    expect(other.seen('elected')[0]?.term).toBe(2); // at once: a lease that is waited out costs a term more
+    expect(other.seen('elected')[0]?.term).toBe(2); // at once: waiting out the lease would cost another term
     stop.abort();
     await Promise.all(running);
   });
 });
 
-describe('pitfall 34, two retries of two values', () => {
-  // Caught: the older value is sent again after the newer one has landed, and stands for good.
-  test('pitfall 34, latest wins: of two values, the first of which lost its answer, the second one stands', async ({
-    scene,
-  }) => {
+describe('pitfall 34, concurrent retries of two values', () => {
+  // Regression: the older value was retried after the newer one had landed, and overwrote it.
+  test('the second of two values wins, even if the reply for the first is lost', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const leadership = await a.lead();
@@ -65,10 +59,8 @@ describe('pitfall 34, two retries of two values', () => {
 });
 
 describe('pitfall 36, user code awaited in the loop', () => {
-  // Caught: a health check that hangs keeps a standby from looking, from closing, and lets a closed one challenge.
-  test('pitfall 36, user code: a health check that hangs delays no takeover and no close, and challenges nobody', async ({
-    scene,
-  }) => {
+  // Regression: a hung health check blocked polling and closing, and let a closed standby challenge.
+  test('a hung health check delays neither a takeover nor a close, and sends no challenge', async ({ scene }) => {
     const a = scene.candidate({ yieldTo: 'priority' });
     const hangs = () => new Promise(() => {});
     const healthCheck = { check: hangs, timeoutMs: 60_000, periodMs: 60_000 };
@@ -76,7 +68,7 @@ describe('pitfall 36, user code awaited in the loop', () => {
     const c = scene.candidate({ priority: 9, healthCheck });
     const leadership = await a.lead();
     const [running, closing] = [b, c].map(({ election }) => election.run(untilAborted));
-    await until('both have looked', () => b.requests.length > 2 && c.requests.length > 2);
+    await until('both have polled', () => b.requests.length > 2 && c.requests.length > 2);
     await c.election.close();
     await closing;
     await leadership.resign();
@@ -87,11 +79,9 @@ describe('pitfall 36, user code awaited in the loop', () => {
   });
 });
 
-describe('pitfall 40, the cause dropped where a wait ends', () => {
-  // Caught: "try again later", and no word of the missing table.
-  test('pitfall 40, causes: whatever ends a wait says why, and what never passes ends it at once', async ({
-    scene,
-  }) => {
+describe('pitfall 40, the cause is dropped when a wait ends', () => {
+  // Regression: the error said "try again later" and did not mention the missing table.
+  test('a wait that ends reports the cause, and a permanent failure ends it at once', async ({ scene }) => {
     const make = () =>
       new Election({ ...OUTSIDE, name: scene.name, tableName: 'no-such-table', client: scene.table.client });
     for (const wait of [() => make().campaign(), () => make().tryRun(() => {})]) {
@@ -106,8 +96,8 @@ describe('pitfall 40, the cause dropped where a wait ends', () => {
     expect(error).toMatchObject({ code: 'TableMissing', details: { reason: { name: 'TimeoutError' } } });
   });
 
-  // Caught: run() waits for ever in silence on a table that does not exist.
-  test('pitfall 40, causes: run() warns once where nobody listens', async ({ scene }) => {
+  // Regression: run() waited silently forever for a table that did not exist.
+  test('run() warns once if there is no error listener', async ({ scene }) => {
     const warnings: Error[] = [];
     const hear = (warning: Error) => void (warning.message.includes('none-of-that-name') && warnings.push(warning));
     process.on('warning', hear);
@@ -129,8 +119,8 @@ describe('pitfall 40, the cause dropped where a wait ends', () => {
 });
 
 describe('pitfall 43, values kept by reference', () => {
-  // Caught: an object that is changed after it was checked is what the next heartbeat writes.
-  test('pitfall 43, references: a value is copied when it is given', async ({ scene }) => {
+  // Regression: an object that was modified after validation was written by the next heartbeat.
+  test('a value is copied when it is passed in', async ({ scene }) => {
     const proxy = await scene.proxy();
     const late = gate();
     const value = { address: '10.0.0.1', ports: [1] };
@@ -148,8 +138,8 @@ describe('pitfall 43, values kept by reference', () => {
   });
 });
 
-describe('an operator that is refused', () => {
-  test('is shown whose challenge stands, and may replace that of another operator', async ({ scene }) => {
+describe("an operator's challenge", () => {
+  test("shows the existing challenger if it is refused, and can replace another operator's", async ({ scene }) => {
     const a = scene.candidate({ leaseMs: 20_000, renewMs: 6_000, requestTimeoutMs: 2_000 });
     await a.lead();
     const [one, two] = [scene.candidate(OUTSIDE), scene.candidate(OUTSIDE)];

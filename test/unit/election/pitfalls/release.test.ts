@@ -1,4 +1,4 @@
-/** Pitfalls 8, 10, 11, 12 and 13: giving an office back, and nobody else's. */
+/** Pitfalls 8, 10, 11, 12 and 13: releasing one's own lease, and never another's. */
 import { describe, expect } from 'vitest';
 import { isHeartbeat, isResign, isWrite } from '../../../support/requests.js';
 import { gate, longer, untilAborted } from '../../../support/scene.js';
@@ -6,10 +6,8 @@ import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
 describe('pitfall 8, release deletes the record', () => {
-  // Caught: a record that is deleted, or has a TTL, and a token that starts again at 1 (or 0).
-  test('pitfall 8, release deletes the record: terms rise across resignation, close, crash and restart under the same name', async ({
-    scene,
-  }) => {
+  // If the record were deleted or had a TTL, fencing tokens would start again.
+  test('terms increase across resignation, close, crash and restart with the same id', async ({ scene }) => {
     const terms: number[] = [];
     const resigned = await scene.candidate({ id: 'same' }).lead();
     terms.push(resigned.term);
@@ -24,7 +22,7 @@ describe('pitfall 8, release deletes the record', () => {
     const proxy = await scene.proxy();
     const crashed = await scene.candidate({ id: 'same', via: proxy }).lead();
     terms.push(crashed.term);
-    proxy.partition(true); // the table hears no more of it
+    proxy.partition(true); // no more requests reach the table
     const restarted = await scene.candidate({ id: 'same' }).lead();
     terms.push(restarted.term);
     expect(terms).toEqual([1, 2, 3, 4]);
@@ -35,8 +33,8 @@ describe('pitfall 8, release deletes the record', () => {
 });
 
 describe('pitfall 10, unconditional release', () => {
-  // Caught: a release that compares nothing, or the holder's name alone: landing late it frees the next one's office.
-  test("pitfall 10, unconditional release: a resignation that lands after the next leader's acquire changes nothing, even under the same name", async ({
+  // A late release that compared only the holder's id would free the next leader's lease.
+  test('a resignation that lands after the next acquisition changes nothing, even with the same id', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -44,7 +42,7 @@ describe('pitfall 10, unconditional release', () => {
     const a = scene.candidate({ via: proxy, id: 'same' });
     const leadership = await a.lead();
     proxy.on((request) => (isResign(request) ? { kind: 'hold', release: late.release } : undefined));
-    expect(await leadership.resign()).toEqual({ released: false }); // S10: no answer until the lease ran out
+    expect(await leadership.resign()).toEqual({ released: false }); // no reply until the lease expired
     const b = scene.candidate({ id: 'same' });
     const next = await b.lead();
     expect(next.term).toBe(2);
@@ -61,44 +59,39 @@ describe('pitfall 10, unconditional release', () => {
 });
 
 describe('pitfall 11, release races a heartbeat', () => {
-  // Caught: a release that does not wait for the heartbeat under way: success is reported, and the heartbeat that lands
-  // after it revives the lease, or makes the release fail.
-  test('pitfall 11, release races a heartbeat under way: the vacancy waits for it, and its late landing revives nothing', async ({
-    scene,
-  }) => {
+  // A heartbeat that landed after the release could revive the lease, and one just before it could make the release
+  // fail.
+  test('the release waits for a heartbeat in flight, which revives nothing if it lands late', async ({ scene }) => {
     const proxy = await scene.proxy();
     const late = gate();
     const a = scene.candidate({ via: proxy });
     const leadership = await a.lead();
     const held = proxy.next(isHeartbeat, { kind: 'hold', release: late.release });
-    await until('a heartbeat under way', () => proxy.log.some(({ fault }) => fault?.kind === 'hold'), { everyMs: 2 });
+    await until('a heartbeat in flight', () => proxy.log.some(({ fault }) => fault?.kind === 'hold'), { everyMs: 2 });
     const under = a.requests.length;
     const releasing = leadership.resign();
     expect(leadership.signal.aborted).toBe(true);
     expect(await releasing).toEqual({ released: true });
     await held.happened;
-    // Answered in this order: the heartbeat (unknown), then the resignation.
+    // They finish in this order: the heartbeat (unknown), then the resignation.
     const [beat, ...rest] = a.requests.slice(under);
     expect(beat).toMatchObject({ operation: 'renew', outcome: 'unknown' });
-    // Where the engine is slow, a repeated resignation finds that the first one has landed.
+    // On a slow engine, a retried resignation finds that the first try has landed.
     expect(new Set(rest.map(({ operation }) => operation))).toEqual(new Set(['resign']));
     const vacancy = await scene.item();
     expect(vacancy?.holder).toBeUndefined();
     late.open();
     await held.landed;
     expect(await scene.item()).toEqual(vacancy);
-    expect((await scene.candidate().lead()).term).toBe(2); // at once: nobody waits a lease out
+    expect((await scene.candidate().lead()).term).toBe(2); // at once, without waiting out a lease
   });
 
-  // Caught: a heartbeat that is sent from the abort on.
-  test('pitfall 11, release races a heartbeat: none is sent after the resignation, however long that takes', async ({
-    scene,
-  }) => {
+  test('no heartbeat is sent after resign(), however long the release takes', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, ...longer(2) }); // time for four tries
     const leadership = await a.lead();
     proxy.next(isResign, { kind: 'drop-request' }, { times: 4 });
-    // Right after an answer no heartbeat is under way, which the SDK might send a second time.
+    // Right after a reply no heartbeat is in flight, so the SDK cannot resend one.
     const beats = a.seen('heartbeat').length;
     await until('an answered heartbeat', () => a.seen('heartbeat').length > beats, { everyMs: 1 });
     const from = proxy.log.length;
@@ -109,10 +102,8 @@ describe('pitfall 11, release races a heartbeat', () => {
 });
 
 describe('pitfall 12, release before the work has ended', () => {
-  // Caught: a release at the abort, while the work goes on: the next leader works beside it.
-  test('pitfall 12, release before the guarded work has ended: the office is vacated only after the work, for any reason to stop', async ({
-    scene,
-  }) => {
+  // Releasing at the abort would let the next leader's work overlap with this one's.
+  test('the lease is released only after the work has ended, whatever the reason for stopping', async ({ scene }) => {
     const end = gate();
     const a = scene.candidate({ stepDownMs: 400 });
     const b = scene.candidate();
@@ -131,8 +122,8 @@ describe('pitfall 12, release before the work has ended', () => {
     await until('a works', () => working === 1);
     b.election.on('elected', () => overlaps.push(working));
     const next = b.lead();
-    stop.abort(); // a timed close: the work's signal is aborted just before the next heartbeat's place
-    await until('the work has to stop', () => a.election.state === 'stepping down', { everyMs: 5 });
+    stop.abort(); // a timed close: the signal aborts just before the next heartbeat is due
+    await until('the work must stop', () => a.election.state === 'stepping down', { everyMs: 5 });
     expect((await scene.item())?.holder).toEqual({ S: 'a' });
     expect(a.seen('lost')).toEqual([]);
     end.open();
@@ -142,10 +133,7 @@ describe('pitfall 12, release before the work has ended', () => {
     expect(a.seen('released')).toEqual([{ term: 1, released: true }]);
   });
 
-  // Caught: the same after a hand over: the challenger would begin beside the old work.
-  test('pitfall 12, release before the guarded work has ended: a challenger is handed the office only after the work', async ({
-    scene,
-  }) => {
+  test('a hand-over happens only after the work has ended', async ({ scene }) => {
     const end = gate();
     const a = scene.candidate({ yieldTo: 'priority' });
     const b = scene.candidate({ priority: 7 });
@@ -171,8 +159,8 @@ describe('pitfall 12, release before the work has ended', () => {
 });
 
 describe('pitfall 13, releasing many', () => {
-  // Caught: a shutdown that stops at the first error, or waits for the one that cannot be reached before the others.
-  test('pitfall 13, releasing many: one that cannot be reached keeps none of the others from being released', async ({
+  // A shutdown must neither stop at the first error nor wait for the unreachable election first.
+  test('pitfall 13, releasing many: one unreachable election does not block the release of the others', async ({
     scene,
   }) => {
     const proxy = await scene.proxy();
@@ -197,8 +185,8 @@ describe('pitfall 13, releasing many', () => {
 });
 
 describe('a release that fails at once', () => {
-  // Caught: a leader whose table is gone writes sixteen times a second, and reports each, until its lease has run out.
-  test('is tried again, ever more seldom, until the lease has run out', async ({ scene }) => {
+  // Regression: a leader whose table was gone wrote and reported sixteen times a second until its lease expired.
+  test('is retried with backoff until the lease expires', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const leadership = await a.lead();
@@ -206,6 +194,6 @@ describe('a release that fails at once', () => {
     expect(await leadership.resign()).toEqual({ released: false });
     const tries = a.requests.filter(({ operation }) => operation === 'resign').length;
     expect(tries).toBeGreaterThan(2);
-    expect(tries).toBeLessThan(14); // of 2 s: every 60 ms would be more than thirty
+    expect(tries).toBeLessThan(14); // in 2 s; without backoff there would be more than thirty
   });
 });

@@ -5,11 +5,10 @@ import { isResign } from '../../../support/requests.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
-describe('pitfall 38, a shared turn held while sleeping', () => {
-  // Caught: leaders that cannot give their offices back on one table keep all turns, and a leader on another table ends.
-  test('pitfall 38, shared turns: 130 leaders that close on a table that does not answer cost no leader on another one', async ({
-    scene,
-  }) => {
+describe('pitfall 38, a shared permit held while sleeping', () => {
+  // Regression: leaders that could not release on one table held all permits, and a leader on another table lost its
+  // term.
+  test('130 leaders that close on an unresponsive table do not affect a leader on another table', async ({ scene }) => {
     const proxy = await scene.proxy();
     const client = scene.client(proxy);
     const [dead, alive] = [scene.table.tableName, `${scene.table.tableName}-other`];
@@ -30,9 +29,9 @@ describe('pitfall 38, a shared turn held while sleeping', () => {
       lost += 1;
     });
     const answersAgain = proxy.on((request) => (isResign(request) ? { kind: 'hang' } : undefined));
-    await Promise.all(many.map(({ leadership }) => leadership.resign())); // until their leases have run out
+    await Promise.all(many.map(({ leadership }) => leadership.resign())); // until their leases have expired
     const from = beats;
-    await until('the other leader goes on', () => beats > from || lost > 0);
+    await until('the other leader continues', () => beats > from || lost > 0);
     expect([lost, other.leadership.remainingMs() > 0]).toEqual([0, true]);
     answersAgain();
     await other.leadership.resign();

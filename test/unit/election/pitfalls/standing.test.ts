@@ -1,4 +1,4 @@
-/** Pitfalls 15, 17, 18, 19, 20, 22 and 24: candidates that wait for the office, and what they may believe. */
+/** Pitfalls 15, 17, 18, 19, 20, 22 and 24: standbys, and what they may assume. */
 
 import { describe, expect } from 'vitest';
 import { Election, type ElectionOptions } from '../../../../lib/index.js';
@@ -10,17 +10,15 @@ import { gate, longer, OUTSIDE, type Scene, TIMINGS, WAIT_MS } from '../../../su
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
-/** What a takeover may take beyond the lease: a jitter, a read, two writes. */
+/** The allowance for a takeover beyond the lease: jitter, one read and two writes. */
 const PATIENCE_MS = 2.5 * TIMINGS.leaseMs;
 
 const storeOf = (scene: Scene) =>
   new DynamoLeaseStore(scene.client(), scene.table.tableName, electionPlace(scene.name));
 
 describe('pitfall 15, a background error', () => {
-  // Caught: an exception of the background loop that becomes an unhandled rejection and ends the process, or the loop.
-  test('pitfall 15, a background error crashes the process, or ends the loop for ever: a store that throws anything delays the election, and no more', async ({
-    scene,
-  }) => {
+  // An exception in the background must end neither the process nor the loop.
+  test('a store that throws anything at all only delays the election', async ({ scene }) => {
     const real = storeOf(scene);
     const unhandled: unknown[] = [];
     const note = (error: unknown) => unhandled.push(error);
@@ -36,7 +34,7 @@ describe('pitfall 15, a background error', () => {
         return (...args: unknown[]) => {
           if (!sick) return method.apply(target, args);
           thrown += 1;
-          if (thrown % 2 === 0) throw faults[thrown % faults.length]; // at once, not only by the promise
+          if (thrown % 2 === 0) throw faults[thrown % faults.length]; // synchronously, not as a rejection
           return Promise.reject(faults[thrown % faults.length]);
         };
       },
@@ -46,7 +44,7 @@ describe('pitfall 15, a background error', () => {
       throw new Error('a listener of the errors that throws itself');
     });
     const { terms, stop } = a.run();
-    await until('errors while it stands', () => a.seen('error').length >= 4);
+    await until('errors while it campaigns', () => a.seen('error').length >= 4);
     sick = false;
     await until('a leads', () => terms.length === 1);
     sick = true;
@@ -60,31 +58,26 @@ describe('pitfall 15, a background error', () => {
 });
 
 describe('pitfall 17, a waiter that forgets', () => {
-  // Caught: an observation that starts again with each call: with calls shorter than a lease it would never win.
-  test('pitfall 17, a waiter that forgets what it observed between calls: slices shorter than the lease win after one lease', async ({
-    scene,
-  }) => {
+  // If each call restarted the wait, calls shorter than a lease would never win.
+  test('repeated campaigns shorter than the lease win after one lease', async ({ scene }) => {
     await scene.dead();
     const a = scene.candidate();
     const began = performance.now();
     let slices = 0;
-    const leadership = await until('the office', async () => {
+    const leadership = await until('the lease', async () => {
       slices += 1;
       return a.lead({ signal: AbortSignal.timeout(400) }).catch(() => undefined);
     });
     const took = performance.now() - began;
-    expect(leadership.term).toBeGreaterThanOrEqual(2); // a slice that ends while it wins gives its term back
+    expect(leadership.term).toBeGreaterThanOrEqual(2); // a campaign that ends as it wins releases its term
     expect(slices).toBeGreaterThanOrEqual(4);
     expect(took).toBeGreaterThanOrEqual(WAIT_MS);
     expect(took).toBeLessThan(WAIT_MS + PATIENCE_MS);
   });
 });
 
-describe('pitfall 18, a dead lock that nobody takes', () => {
-  // Caught: a try-acquire that never observes for a whole lease; a stall without a leader that goes unnoticed.
-  test("pitfall 18, a try-acquire that can never take a dead lock: a newcomer takes over from a dead leader, after the dead one's lease", async ({
-    scene,
-  }) => {
+describe('pitfall 18, an abandoned lock that nobody takes', () => {
+  test("a new candidate takes over from a dead leader after the dead leader's lease", async ({ scene }) => {
     await scene.dead({ leaseMs: { N: '1000' }, renewMs: { N: '300' } });
     const a = scene.candidate({ leaseMs: 20_000, renewMs: 5_000 });
     const began = performance.now();
@@ -96,18 +89,18 @@ describe('pitfall 18, a dead lock that nobody takes', () => {
     expect(await a.office()).toMatchObject({ previous: 'ghost', reason: 'expired', holder: 'a' });
   });
 
-  test('pitfall 18, a leaderless stall: a leader that dies in its first heartbeat, a successor that is gone, a challenger that was handed the office and is dead', async ({
+  test('nothing stalls after a leader dies in its first heartbeat, a successor is gone, or a dead challenger gets a hand-over', async ({
     scene,
   }) => {
     const a = scene.candidate();
     const proxy = await scene.proxy();
     const gone = scene.candidate({ via: proxy, priority: 3 });
-    // A vacancy reserved for a candidate that is gone: skipped after 2 * renewMs.
+    // A reservation for a candidate that is gone lapses after 2 * renewMs.
     await (await scene.candidate().lead()).resign({ to: 'nobody' });
     const first = await a.lead();
     expect(first.term).toBe(2);
     await first.resign();
-    // A record that names a challenger which never comes to office: expires like any other.
+    // A term that was handed to a dead challenger expires like any other.
     await scene.dead({
       term: { N: '3' },
       holder: { S: 'dead-challenger' },
@@ -121,8 +114,7 @@ describe('pitfall 18, a dead lock that nobody takes', () => {
     expect((await b.lead()).term).toBe(5);
   });
 
-  // Caught: a candidate that believes that a clock set back or forward in the record says anything about life or death.
-  test('pitfall 18, a leaderless stall: times of the future in a dead record delay nobody, and those of the past hurry nobody', async ({
+  test("future times in a dead leader's record do not delay a takeover, and past times do not hasten it", async ({
     scene,
   }) => {
     for (const [at, term] of [
@@ -142,14 +134,12 @@ describe('pitfall 18, a dead lock that nobody takes', () => {
   });
 });
 
-describe('pitfall 19, winning without a key', () => {
-  // Caught: a candidate that takes the end of its waiting, a vacancy, or a request that was sent, for a victory.
-  test('pitfall 19, a candidate whose session died while it waited wins with no key: the leader is in the record, under its own attempt', async ({
-    scene,
-  }) => {
+describe('pitfall 19, winning without holding the record', () => {
+  // Neither the end of a wait, nor a release, nor a sent request is a win.
+  test('an elected candidate is in the record, with its own owner token', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
-    // No create ever arrives; then one is applied and answered.
+    // The first creates never arrive; then one is applied and answered.
     const take = proxy.on((request) => (isCreate(request) ? { kind: 'drop-request' } : undefined));
     const leading = a.lead();
     await until('three tries', () => a.requests.filter(({ outcome }) => outcome === 'unknown').length >= 3);
@@ -162,9 +152,7 @@ describe('pitfall 19, winning without a key', () => {
     expect(await scene.item('fence')).toMatchObject({ attempt: item!.attempt });
   });
 
-  test('pitfall 19, a candidate whose session died while it waited: cut off at a vacancy, it wins nothing, while another does', async ({
-    scene,
-  }) => {
+  test('a candidate that is partitioned at a release wins nothing, and another does', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate();
     const leadership = await a.lead();
@@ -189,10 +177,8 @@ describe('pitfall 19, winning without a key', () => {
 });
 
 describe('pitfall 20, a stale view', () => {
-  // Caught: an observer that believes an eventually consistent read, or an answer that comes after a later one (S8).
-  test('pitfall 20, acting on a stale view after a reconnect: stale reads and late answers never bring an older office back', async ({
-    scene,
-  }) => {
+  // Monotonic observers: neither an eventually consistent read nor a reordered reply may be trusted.
+  test('stale reads and late replies never bring back an older status', async ({ scene }) => {
     const real = storeOf(scene);
     const history: LeaseRecord[] = [];
     let staleReads = 0;
@@ -223,12 +209,10 @@ describe('pitfall 20, a stale view', () => {
     await observing;
     expect(staleReads).toBeGreaterThan(0);
     expect(terms).toEqual([...terms].sort((x, y) => x - y));
-    expect(observer.troubles()).toEqual([]); // a stale read is no rewound table
+    expect(observer.troubles()).toEqual([]); // a stale read is not a restored table
   });
 
-  test('pitfall 20, acting on a stale view after a reconnect: an answer of before a change of office, that comes after it, is dropped', async ({
-    scene,
-  }) => {
+  test('a reply from before a change of leader is dropped if it arrives after the change', async ({ scene }) => {
     const proxy = await scene.proxy();
     const late = gate();
     const a = scene.candidate();
@@ -236,12 +220,12 @@ describe('pitfall 20, a stale view', () => {
     const patient = scene.table.clientAt(proxy.endpoint, { maxAttempts: 1 });
     scene.afterwards(() => patient.destroy());
     const b = scene.candidate({ client: patient, leaseMs: 8_000, renewMs: 2_500, requestTimeoutMs: 2_500 });
-    // An answer that is read at once, and brought late.
+    // The record is read at once, and the reply is delivered late.
     let held = 0;
     const store = new DynamoLeaseStore(patient, scene.table.tableName, electionPlace(scene.name));
     const read = store.read.bind(store);
     const slowed = scene.candidate({
-      ...OUTSIDE, // or it would ask again before the answer comes
+      ...OUTSIDE, // or it would retry before the reply arrives
       effects: {
         store: Object.assign(store, {
           async read(options?: { eventual?: boolean }) {
@@ -253,21 +237,18 @@ describe('pitfall 20, a stale view', () => {
         }),
       },
     });
-    const old = slowed.election.leader(); // term 1, on its way for long
-    await until('the answer is on its way', () => held === 1);
+    const old = slowed.election.leader(); // term 1, delayed
+    await until('the reply is in flight', () => held === 1);
     await first.resign();
     const second = await b.lead();
     expect(await slowed.office()).toMatchObject({ term: second.term });
     late.open();
-    expect((await old).term).toBe(1); // what was asked is answered; what is reported goes on from the newest
+    expect((await old).term).toBe(1); // the call gets its own reply, but events continue from the newest version
     expect(slowed.seen('office').map(({ term }) => term)).toEqual([second.term]);
     expect(slowed.troubles()).toEqual([]);
   });
 
-  // Caught: a leader that reconnects and goes on from what it remembers.
-  test('pitfall 20, acting on a stale view after a reconnect: a leader that was away while another led stands again, behind it', async ({
-    scene,
-  }) => {
+  test('a leader that was partitioned while another led becomes a standby', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const b = scene.candidate();
@@ -290,8 +271,8 @@ describe('pitfall 22, timings that overlap', () => {
   const make = (timings: Partial<ElectionOptions>) => () =>
     new Election({ name: 'x', tableName: 't', client: { send: () => {} } as never, ...timings });
 
-  // Caught: a check of each number by itself; client-go takes 15 / 14 / 10.
-  test('pitfall 22, timings that pass validation and overlap: refused, with the sum in the message', () => {
+  // Validating each number by itself is not enough: client-go accepts 15 / 14 / 10.
+  test('are rejected, with their sum in the message', () => {
     const overlapping = { leaseMs: 15_000, renewMs: 14_000, stepDownMs: 1_000, requestTimeoutMs: 10_000 };
     expect(make(overlapping)).toThrow(
       expect.objectContaining({
@@ -307,10 +288,8 @@ describe('pitfall 22, timings that overlap', () => {
     expect(make({ leaseMs: 900_001 })).toThrow(expect.objectContaining({ code: 'BadOption' }));
   });
 
-  // What the sum is for: one heartbeat may be lost without a trace.
-  test('pitfall 22, timings: with the tightest that are accepted, one lost heartbeat costs nothing', async ({
-    scene,
-  }) => {
+  // The purpose of that sum: one heartbeat may be lost without effect.
+  test('with the tightest accepted timings, one lost heartbeat costs nothing', async ({ scene }) => {
     const proxy = await scene.proxy();
     const tight = { leaseMs: 4_000, renewMs: 1_200, stepDownMs: 360, requestTimeoutMs: 1_200 };
     const a = scene.candidate({ via: proxy, ...tight });
@@ -325,10 +304,8 @@ describe('pitfall 22, timings that overlap', () => {
 });
 
 describe('pitfall 24, two processes under one id', () => {
-  // Caught: a candidate that recognises itself by its name: both would lead, the second one without waiting.
-  test('pitfall 24, two processes under one id: they never lead together, and the second waits like anybody', async ({
-    scene,
-  }) => {
+  // If candidates recognised themselves by id, the second would lead without waiting.
+  test('they never lead together, and the second waits like any standby', async ({ scene }) => {
     const first = scene.candidate({ id: 'twin' });
     const second = scene.candidate({ id: 'twin' });
     const held = await first.lead();
@@ -345,9 +322,7 @@ describe('pitfall 24, two processes under one id', () => {
     expect([...first.troubles(), ...second.troubles()]).toEqual([]);
   });
 
-  test('pitfall 24, two processes under one id: a challenge, a hand over and a revoke of the name reach one of them', async ({
-    scene,
-  }) => {
+  test('a challenge, a hand-over or a revoke for that id affects only one of them', async ({ scene }) => {
     const first = scene.candidate({ id: 'twin', yieldTo: 'priority' });
     const second = scene.candidate({ id: 'twin', priority: 4 });
     const held = await first.lead();
@@ -363,8 +338,8 @@ describe('pitfall 24, two processes under one id', () => {
   });
 });
 
-// Caught: a waiter that tries by writing, which contends with the leader and is billed as a write.
-test('waiting writes nothing', async ({ scene }) => {
+// Polling by writing would contend with the leader and be billed as writes.
+test('a waiting standby writes nothing', async ({ scene }) => {
   await scene.dead();
   const before = await scene.item();
   const a = scene.candidate(longer(2));
