@@ -1,4 +1,4 @@
-/** Many seeds: the same result on any number of threads, and worlds with timings that somebody gave. */
+/** Runs of many seeds: results do not depend on the number of threads, and constraints change only what they name. */
 
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
@@ -37,25 +37,25 @@ test('the result is the same on one thread and on three', async () => {
   }
 });
 
-describe('what is asked for changes nothing else', () => {
+describe('a constraint changes no other setting', () => {
   const settings = (seed: number, asked?: SimulationOptions) => settingsOf(new SeededRandom(seed), asked);
 
-  test('faults that are named are on in every world, and no others', () => {
+  test('the named faults are enabled in every run, and no others', () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const only: readonly Fault[] = ['kill', 'reply lost'];
       const { faults, quiet, bias, wakes, ...others } = settings(seed, { only });
       expect(FAULTS.filter((fault) => faults[fault] > 0).sort()).toEqual([...only].sort());
       expect([quiet, bias, wakes]).toEqual([false, undefined, false]);
       const { faults: drawn, quiet: _, bias: leaning, wakes: __, ...same } = settings(seed);
-      if (drawn['short outage'] === 1) continue; // a world of nothing but outages has a network of its own
-      // That bias brings its own lease and network with it, and a world with named faults has no bias.
+      if (drawn['short outage'] === 1) continue; // an outage-only run has its own network settings
+      // That bias sets its own lease and network, and a run with named faults has no bias.
       const { leaseMs, maxDelayMs } = leaning === 'clocks at the margin' ? others : same;
       expect(others).toEqual({ ...same, leaseMs, maxDelayMs });
       if (drawn.kill > 0) expect(faults.kill).toBe(drawn.kill);
     }
   });
 
-  test('no fault at all makes every world quiet', () => {
+  test('an empty list of faults makes every run fault-free', () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const { faults, quiet } = settings(seed, { only: [] });
       expect([quiet, Object.values(faults).some((rate) => rate > 0)]).toEqual([true, false]);
@@ -67,7 +67,7 @@ describe('what is asked for changes nothing else', () => {
       const planned = settings(seed, { plan });
       expect(planned).toMatchObject({ leaseMs: 5_000, renewMs: 1_000, drift: 0.02, processes: 4, functions: 0 });
       const drawn = settings(seed);
-      if (drawn.faults['short outage'] === 1) continue; // a world of nothing but outages, which no plan has
+      if (drawn.faults['short outage'] === 1) continue; // an outage-only run, which a plan never has
       for (const fault of FAULTS) {
         expect(planned.faults[fault]).toBe(NEVER_PLANNED.includes(fault) ? 0 : drawn.faults[fault]);
       }
@@ -77,13 +77,13 @@ describe('what is asked for changes nothing else', () => {
 
 test.each([
   ['kill', 'crash'],
-  ['freeze', 'standstill', 'expired'], // one that goes on just before its lease ends can still write down that it expired
+  ['freeze', 'standstill', 'expired'], // one that resumes just before its lease ends can still record the expiry
   ['suspend', 'standstill', 'expired'],
   ['partition', 'expired'],
   ['close', 'resigned'],
   ['revoke', 'revoked'],
-  ['challenge', 'handed over', 'resigned'], // in favour of whom it was asked for
-] as const)('after a %s, the leader is said to have ended by: %s', async (fault, cause, besides?: Cause) => {
+  ['challenge', 'handed over', 'resigned'], // to the requested successor
+] as const)('after a %s, the reported cause is: %s', async (fault, cause, besides?: Cause) => {
   const found: string[] = [];
   for (let seed = 1; seed <= 6; seed += 1) {
     const { failovers } = await simulate(seed, { plan, only: [fault] });
@@ -95,7 +95,7 @@ test.each([
   expect(found.filter((one) => !expected.includes(one))).toEqual([]);
 });
 
-test('a planned world keeps its promises, and its leaders keep the given timings', async () => {
+test('a planned deployment keeps the guarantees and the given timings', async () => {
   for (let seed = 1; seed <= 12; seed += 1) {
     const { violations, timeline, simulatedMs } = await simulate(seed, { plan, timeline: true });
     expect(violations, `tenure simulate --seed ${seed} --lease 5s --heartbeat 1s`).toEqual([]);

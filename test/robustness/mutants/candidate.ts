@@ -68,7 +68,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     name: 'a retried acquisition gets a new owner token, and the first is forgotten',
     breaks: 'L4',
     patches: [claims('if (known !== undefined) return known;', 'if (known !== undefined) this.drop(known);')],
-    by: { scenario: 'an acquire that lands beside its second sending' },
+    by: { scenario: 'an acquisition is applied while it is being retried' },
   },
   {
     number: 49,
@@ -82,7 +82,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     name: 'a fence at our term counts as ours without comparing the owner token',
     breaks: 'to which it never raised the fence',
     patches: [fence('if (fence.term !== term || fence.attempt !== attempt) return', 'if (fence.term !== term) return')],
-    by: { scenario: 'a fence that another attempt has raised' },
+    by: { scenario: 'a fence raised with another owner token' },
   },
   {
     number: 54,
@@ -102,21 +102,21 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     // eventually.
     number: 80,
     name: 'a leaving candidate does not resolve its claims',
-    breaks: 'what was won is given back',
+    breaks: 'the lease that it won is released',
     patches: [acquisition('const taken = await this.#leave();', 'const taken = undefined as Won | undefined;')],
-    by: { scenario: 'an acquisition whose answer is lost, of a candidate that leaves' },
+    by: { scenario: 'a candidate leaves after the reply to its acquisition was lost' },
   },
   {
     number: 81,
     name: 'a leaving candidate does not withdraw its challenge',
-    breaks: 'a gave way to one that had left',
+    breaks: 'a handed over to a candidate that had left',
     patches: [acquisition('      await this.challenges.withdraw();\n', '')],
-    by: { scenario: 'a challenger that leaves before it is heard' },
+    by: { scenario: 'a challenger leaves before the leader sees its challenge' },
   },
   {
     number: 82,
     name: 'a second challenge replaces the first, and its refusal drops both',
-    breaks: 'b does not know the office that it asked for and was given',
+    breaks: 'b does not recognise the lease that it was handed',
     patches: [
       claims(
         '    const challenge: Challenge = {',
@@ -129,7 +129,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 83,
     name: 'a challenge is forgotten as soon as another version is seen',
-    breaks: 'b has forgotten its claim when the leader showed life',
+    breaks: 'b forgot its challenge',
     patches: [
       claims(
         '    this.#claims = this.#claims.filter(({ term }) => record.term <= term);',
@@ -152,7 +152,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 85,
     name: 'a candidate that is stopped during its last read still acquires',
-    breaks: 'b took an office after it was stopped',
+    breaks: 'b acquired the lease after it was stopped',
     patches: [
       acquisition(
         'if (this.#courteousFor !== seen.key || stop.isSet) continue;',
@@ -160,12 +160,12 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
       ),
       acquisition('      if (stop.isSet) return undefined;\n', ''),
     ],
-    by: { scenario: 'a candidate that is stopped during its last look' },
+    by: { scenario: 'a candidate is stopped during its last read' },
   },
   {
     number: 86,
     name: 'a candidate that is stopped while its acquisition is in flight starts its work',
-    breaks: 'b began to work after it was stopped',
+    breaks: 'b started its work after it was stopped',
     patches: [
       candidate(
         'const raised = await raiseFence(context, term, stop);',
@@ -174,7 +174,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
       candidate('    if (!stop.isSet) {\n      const raised', '    {\n      const raised'),
       candidate('!stop.isSet && (await term.secured(stop)) && !stop.isSet', '(await term.secured(new Latch()))'),
     ],
-    by: { scenario: 'a candidate that is stopped while its acquisition is under way' },
+    by: { scenario: 'a candidate is stopped while its acquisition is in flight' },
   },
   {
     // The simulated table refuses only what the protocol's conditions refuse.
@@ -192,7 +192,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {
     number: 88,
     name: "an operator's challenge does not replace an earlier operator's",
-    breaks: 'the later of two operators was not heard',
+    breaks: 'challenge was ignored',
     patches: [challenges('const overEqual = rank >= OPERATOR_RANK;', 'const overEqual = rank > OPERATOR_RANK;')],
     by: { scenario: 'an operator that corrects another' },
   },

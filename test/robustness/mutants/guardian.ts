@@ -9,7 +9,7 @@ const writes = at('lib/lease/writes.ts');
 const acquisition = at('lib/election/campaign/acquisition.ts');
 const roster = at('lib/election/roster/roster.ts');
 
-const HANDED_LATE = 'a hand-over that comes after the renewal that takes it up, which is delivered twice';
+const HANDED_LATE = 'a duplicated renewal arrives after the hand-over that it anticipated';
 
 export const GUARDIAN_MUTANTS: readonly Mutant[] = [
   {
@@ -17,14 +17,14 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     name: 'a guardian writes when its pipe closes, even if its parent is alive',
     breaks: 'S2',
     patches: [guardian(LOOK, '')],
-    by: { scenario: 'a guardian whose process stands still, or has closed its pipe' },
+    by: { scenario: 'a guardian whose process is paused, or has closed its pipe' },
   },
   {
     number: 132,
     name: 'a guardian treats a stopped process as dead',
     breaks: 'S2',
     patches: [guardian(LOOK, 'if (this.parent.alive && !this.parent.frozen) return;')],
-    by: { scenario: 'a guardian whose process stands still, or has closed its pipe' },
+    by: { scenario: 'a guardian whose process is paused, or has closed its pipe' },
   },
   {
     number: 133,
@@ -45,7 +45,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
         BURY.replace('mine(r, office, marks)', 'r?.attempt === office.attempt && r.holder === office.holder'),
       ),
     ],
-    by: { scenario: 'the guardian of a copy' },
+    by: { scenario: 'the guardian of a clone' },
   },
   {
     number: 135,
@@ -69,14 +69,14 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
         'if (record.holder !== undefined) return me.isWoken ? now.mono : watched;',
       ),
     ],
-    by: { scenario: 'datagrams that anybody may send' },
+    by: { scenario: 'forged datagrams' },
   },
   {
     number: 137,
     name: 'every datagram causes a poll',
     breaks: 'S12',
     patches: [at('lib/election/wake/waker.ts')('if (pauseMs > 0) this.#callOff', 'if (pauseMs < 0) this.#callOff')],
-    by: { scenario: 'datagrams that anybody may send' },
+    by: { scenario: 'forged datagrams' },
   },
   {
     number: 270,
@@ -88,21 +88,21 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
   {
     number: 271,
     name: 'an announced version is acquired even if it is reserved for another candidate',
-    breaks: 'b took a vacancy that was reserved for c',
+    breaks: 'b took a lease that was reserved for c',
     patches: [
       table(
         'const isFree = r.holder === undefined && (r.successor ?? office.holder) === office.holder;',
         'const isFree = r.holder === undefined;',
       ),
     ],
-    by: { scenario: 'a datagram that names a vacancy of another' },
+    by: { scenario: 'a datagram names a lease that is reserved for another candidate' },
   },
   {
     number: 272,
     name: 'an announced version is acquired although its last holder may still lead',
     breaks: 'S2',
     patches: [table("!(isFree && freeAfter.includes(r.reason ?? ''))", '!isFree')],
-    by: { scenario: 'a vacancy that is revoked, and named as free' },
+    by: { scenario: 'a datagram names a revoked lease as free' },
   },
   {
     number: 273,
@@ -116,21 +116,21 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     name: 'a bid that arrived before the release is forgotten, although the network may deliver it again',
     breaks: 'b leads',
     patches: [acquisition('if (!mayStillLand(claim, reply.record)) this.#claims', 'this.#claims')],
-    by: { scenario: 'a vacancy that comes after the write that takes it, which is delivered twice' },
+    by: { scenario: 'a duplicated acquisition arrives after the release that it anticipated' },
   },
   {
     number: 275,
     name: 'an announced release is read before it is acquired',
     breaks: 'b leads before a has its answer',
     patches: [acquisition('const named = this.#pause.named();', 'const named = this.#pause.named() && undefined;')],
-    by: { scenario: 'a vacancy that the next candidate takes unread' },
+    by: { scenario: 'the next candidate takes a released lease without reading' },
   },
   {
     number: 276,
     name: 'a leader announces its release only after the reply',
     breaks: 'b leads before a has its answer',
     patches: [at('lib/election/term/release.ts')('if (tries === 1) wakeNext', 'if (tries < 1) wakeNext')],
-    by: { scenario: 'a vacancy that the next candidate takes unread' },
+    by: { scenario: 'the next candidate takes a released lease without reading' },
   },
   {
     number: 277,
@@ -158,14 +158,14 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     name: 'a new leader forgets the nonces that it sent before it knew that it leads',
     breaks: 'b leads',
     patches: [at('lib/election/term/term-writes.ts')('this.#sent = [...sent];', 'this.#sent = [];')],
-    by: { scenario: 'the same, when the challenger has just seen that the office is its own' },
+    by: { scenario: 'the same, when the challenger has just read that it holds the lease' },
   },
   {
     number: 281,
     name: 'a handed-over term is read before it is renewed',
-    breaks: 'to take the office up, b sent',
+    breaks: 'to accept the hand-over, b sent',
     patches: [acquisition('this.#claims.grantedBy(named);', "undefined as ReturnType<Claims['grantedBy']>;")],
-    by: { scenario: 'an office that is handed over, and taken up unread' },
+    by: { scenario: 'a challenger accepts a hand-over without reading' },
   },
   {
     number: 282,
@@ -177,14 +177,14 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
         "const record = { ...context.view.latest!, ...named, holder: id, attempt: asked.attempt };\n      if (named) return this.#won({ record, stamp: undefined, handedOver: true });\n      const reply = await call(context, 'renew',",
       ),
     ],
-    by: { scenario: 'a datagram that names a hand-over, while the leader works on' },
+    by: { scenario: 'a datagram announces a hand-over while the leader is still working' },
   },
   {
     number: 283,
     name: 'a challenger waits for its read to finish before it acts on a datagram',
     breaks: 'b leads at once',
     patches: [acquisition('await this.#pause.unlessNamed(this.#watcher.look())', 'await this.#watcher.look()')],
-    by: { scenario: 'an office that is handed over while the challenger waits for the answer of a look' },
+    by: { scenario: 'a hand-over while the challenger\'s read is in flight' },
   },
   {
     // Random simulations check that a leader appears again, not whether 25 ms were lost.

@@ -73,7 +73,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
         "    void this.quit({ reason: 'resigned', to });\n    return Promise.resolve({ released: true });",
       ),
     ],
-    by: { scenario: 'a resignation that lands late' },
+    by: { scenario: 'a resignation arrives late' },
   },
   {
     number: 29,
@@ -95,7 +95,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
         "  if (applied || (record.attempt === office.attempt && isMine(record.mark))) return { is: 'landed', record };\n",
       ),
     ],
-    by: { scenario: 'a revoke that took the number of a heartbeat' },
+    by: { scenario: 'a revoke takes a heartbeat\'s counter value' },
   },
   {
     number: 42,
@@ -161,64 +161,64 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     // The simulated work awaits each proclamation before it makes the next.
     number: 74,
     name: 'each proclamation retries its own value, concurrently with the next',
-    breaks: 'an older value landed over a newer one',
+    breaks: 'an older value replaced a newer one',
     patches: [
       term(
         '    const landed = this.#proclamation.want(copy);\n    this.#renewals.ask();\n    await landed;',
         "    const limitMs = this.context.timings.requestTimeoutMs / 2;\n    while (this.mayRenew() && (await this.#writes.renew(limitMs, { value: copy })).fate.is === 'unclear');",
       ),
     ],
-    by: { scenario: 'a proclamation whose first sending is lost' },
+    by: { scenario: 'the first write of a proclamation is lost' },
   },
   {
     // The simulated table accepts any value.
     number: 75,
     name: 'an invalid value is retried with every heartbeat',
-    breaks: 'a value that the table finds invalid cost a leader its term',
+    breaks: 'a rejected value cost the leader its term',
     patches: [
       renewals(
         "wanted !== undefined &&\n      (isTenureError(failure, 'RequestInvalid')",
         "wanted === null &&\n      (isTenureError(failure, 'RequestInvalid')",
       ),
     ],
-    by: { scenario: 'a value that the table finds invalid' },
+    by: { scenario: 'a value that DynamoDB rejects' },
   },
   {
     // Needs a scenario for the same reason as mutant 74.
     number: 76,
     name: 'a value that landed settles a later one, which is never sent',
-    breaks: 'proclaim() resolved before its value landed',
+    breaks: 'proclaim() resolved before its value was stored',
     patches: [
       at('lib/election/term/proclamation.ts')(
         '    if (this.#wanted?.serial === serial) this.#wanted = undefined;\n    this.#settle(serial, ({ resolve }) => resolve());',
         '    this.#wanted = undefined;\n    this.#settle(Math.max(serial, this.#serial), ({ resolve }) => resolve());',
       ),
     ],
-    by: { scenario: 'a proclamation while the one before is under way' },
+    by: { scenario: 'a proclamation while the previous one is in flight' },
   },
   {
     number: 77,
     name: "a clone's heartbeat in the record goes unnoticed",
-    breaks: 'a copy renewed, and a has lost',
+    breaks: 'a clone renewed',
     patches: [outcome("return isMine(record.mark) ? undefined : 'cloned';", 'return undefined;')],
-    by: { scenario: 'a copy of the leader that renews first' },
+    by: { scenario: 'the leader\'s clone renews first' },
   },
   {
     number: 78,
     name: "a refusal caused by a clone's heartbeat counts as a lost reply",
-    breaks: 'a copy renewed, and a has lost',
+    breaks: 'a clone renewed',
     patches: [
       outcome(
         "  if (applied) return { is: 'landed', record };\n",
         "  if (applied || showsMine(record, office.holder, office.attempt)) return { is: 'landed', record };\n",
       ),
     ],
-    by: { scenario: 'a copy of the leader that renews first' },
+    by: { scenario: 'the leader\'s clone renews first' },
   },
   {
     number: 79,
     name: 'write nonces are derived from memory, which clones share',
-    breaks: 'of two copies lead after a heartbeat',
+    breaks: 'of two clones lead after a heartbeat',
     patches: [
       notice(
         'const key = this.chance.attempt();',
@@ -226,6 +226,6 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
         'const key = `${version.term}.${version.beat}`;',
       ),
     ],
-    by: { scenario: 'two copies of a leader' },
+    by: { scenario: 'two clones of a leader' },
   },
 ];

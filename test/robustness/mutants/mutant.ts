@@ -1,12 +1,12 @@
-/** What a known-bad variant is, and how it is caught. */
+/** A mutant: a planted bug, and the check that must catch it. */
 import type { Patch } from '../../support/simulation/build.js';
 
 export interface Mutant {
-  /** Its number, the same for ever. */
+  /** Never reused. */
   readonly number: number;
   readonly name: string;
   readonly patches: readonly Patch[];
-  /** Killed by these seeds (limit), a directed scenario, or the check on a real engine. */
+  /** What exposes it: a range of seeds, a directed scenario, or the comparison with a real engine. */
   readonly by:
     | { readonly seeds: number; readonly from?: number }
     | { readonly scenario: string }
@@ -23,10 +23,10 @@ export function isCaughtBy({ breaks }: Mutant, violation: string): boolean {
     .some((rest) => !/^\d/.test(rest)); // S1 is not S16
 }
 
-/** How a place of this file is changed. */
+/** Returns a builder of patches for this file. */
 export const at =
   (file: string) =>
   (find: string, replace: string): Patch => ({ file, find, replace });
 
-/** Tried from `from` on: where a rare one is known to die, so that this need not be found anew each time. */
+/** `from` starts near a seed that is known to expose a rare bug. */
 export const seeds = (seeds: number, from = 1) => ({ seeds, from });

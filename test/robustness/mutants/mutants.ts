@@ -1,12 +1,6 @@
 /**
- * Known-bad variants of the shipping code (and of the simulated table, where the variant is of a condition): each one
- * place changed, in a build of its own. Each must be killed: by seeds, by a directed scenario where it is rare, or on a
- * real engine where it is about expressions. Numbers that are missing belonged to mistakes that the code of today has no
- * place for.
- *
- * One mistake has no variant: a turn of the gate that is kept for a pause between two tries. The simulated table lets all
- * requests in at once, and the code has no pause inside a turn: `call()` takes a turn anew for each try, and what pauses is
- * outside of it.
+ * All mutants of the shipping code. A mutant of a write's condition patches the simulated table instead. Missing
+ * numbers belonged to bugs that the code no longer has a place for.
  */
 
 import { CANDIDATE_MUTANTS } from './candidate.js';

@@ -1,6 +1,6 @@
 /**
- * Known-bad variants that ordinary faults never killed: each dies in worlds of one kind, whose table goes back, whose
- * clocks err by all they may or run ahead, or where candidates are asked for courtesy.
+ * Mutants that ordinary faults do not expose. Each needs a rewound table, clocks at the limit of their drift, or the
+ * succession checker.
  */
 import type { Mutant } from './mutants.js';
 
@@ -16,21 +16,21 @@ const view = at('lib/election/view.ts');
 export const WORLD_MUTANTS: readonly Mutant[] = [
   {
     number: 57,
-    name: 'a standby waits the bare lease, without its half of the margin',
+    name: 'a standby omits its half of the drift margin',
     breaks: 'S2',
     patches: [timing('MAX_LEASE_MS) * (1 + drift);', 'MAX_LEASE_MS);')],
     by: { seeds: 1_000 },
   },
   {
     number: 66,
-    name: 'a holder leads for the bare lease, without its half of the margin',
+    name: 'a leader omits its half of the drift margin',
     breaks: 'S2',
     patches: [timing('MAX_LEASE_MS) * (1 - drift);', 'MAX_LEASE_MS);')],
     by: { seeds: 1_000 },
   },
   {
     number: 58,
-    name: 'an acquisition ignores how far the fence is',
+    name: 'an acquisition ignores the fence\'s term',
     breaks: 'S12',
     patches: [acquisition('Math.max(record?.term ?? 0, above) + 1', 'Math.max(record?.term ?? 0, 0 * above) + 1')],
     by: { scenario: 'a fence far ahead of a restored record' },
@@ -44,21 +44,21 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 60,
-    name: 'a watch goes on although its monotonic clock ran ahead',
+    name: 'a standby keeps counting although its monotonic clock jumped ahead',
     breaks: 'S2',
     patches: [plan("=== 'restart' ? now : since", "=== 'restart' ? since : since")],
     by: { seeds: 1_000 },
   },
   {
     number: 61,
-    name: 'a vacancy that is reserved for another is taken at once',
+    name: 'a lease reserved for a successor is taken at once',
     breaks: 'took the reserved lease',
     patches: [plan('record.successor === undefined ? 0 :', 'record.successor !== me.id ? 0 :')],
     by: { seeds: 200 },
   },
   {
     number: 62,
-    name: 'a candidate that resigned takes the vacancy at once',
+    name: 'a candidate that resigned reacquires the lease at once',
     breaks: 'reacquired the lease that it resigned',
     patches: [holdOff('this.#until = this.clock.now().mono +', 'this.#until = 0 *')],
     by: { seeds: 200 },
@@ -79,30 +79,30 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 65,
-    name: 'a table that went back is reported to nobody',
+    name: 'a rewound table is not reported',
     breaks: 'S8',
     patches: [view('      this.#rewound(was!, record);', '')],
     by: { seeds: 200 },
   },
   {
     number: 67,
-    name: 'of two copies of a standby, both begin the work of a term',
+    name: 'both clones of a standby start the work of a term',
     breaks: 'began the work of term',
     patches: [
       fence("fence.mark === undefined || marks.has(fence.mark) ? { is: 'raised' }", "fence ? { is: 'raised' }"),
     ],
-    by: { scenario: 'two copies of a standby whose acquisition is under way' },
+    by: { scenario: 'two clones of a standby whose acquisition is in flight' },
   },
   {
     number: 68,
-    name: 'a heartbeat is applied whatever mark the record has',
-    breaks: 'the second of two copies to renew took the term over',
+    name: 'a heartbeat ignores the record\'s write nonce',
+    breaks: 'the second clone to renew took the term over',
     patches: [
       at('lib/simulation/election/table.ts')(
         'ofTerm(record, office) && marks.known.includes(record.mark);',
         'ofTerm(record, office) && !!marks;',
       ),
     ],
-    by: { scenario: 'a copy of a leader that renews second, by a higher number' },
+    by: { scenario: 'a leader\'s clone renews second, with a higher counter' },
   },
 ];

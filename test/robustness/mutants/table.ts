@@ -48,7 +48,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     name: 'takeover compares the term only',
     breaks: 'S2',
     patches: [table('if (r === undefined || !sameVersion(r, seen)) return', 'if (r?.term !== seen.term) return')],
-    by: { scenario: 'a takeover that lands after a sign of life' },
+    by: { scenario: 'a takeover arrives after a heartbeat' },
   },
   {
     number: 5,
@@ -96,7 +96,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     name: 'observation timed from when the read was sent',
     breaks: 'took the reserved lease',
     patches: [watcher('return this.#seen(record, sent, clock.now());', 'return this.#seen(record, sent, sent);')],
-    by: { scenario: 'a vacancy that a slow read shows' },
+    by: { scenario: 'a slow read shows a released lease' },
   },
   {
     number: 12,
@@ -175,7 +175,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     name: 'an expiry timer of an old version expires the lease',
     breaks: 'S2',
     patches: [watchdog(' || seen.mark !== sealOf(key, seen)', '')],
-    by: { scenario: 'an old notice' },
+    by: { scenario: 'a stale expiry timer' },
   },
   {
     number: 30,
@@ -187,7 +187,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 31,
     name: 'an exception in a listener stops the demotion',
-    breaks: 'a bug of the user',
+    breaks: 'a bug in the listener',
     patches: [events('        this.#failed(name, cause);\n      }\n    }', '        throw cause;\n      }\n    }')],
     by: { scenario: 'a listener that throws' },
   },
@@ -288,14 +288,14 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 92,
     name: "takeover compares the version's numbers but not the owner token",
-    breaks: 'that it never saw for a lease',
+    breaks: 'that it had not watched for a lease',
     patches: [
       table(
         'if (r === undefined || !sameVersion(r, seen)) return',
         'if (r?.term !== seen.term || r.beat !== seen.beat) return',
       ),
     ],
-    by: { scenario: 'an acquisition that lands in a record which was deleted and begun anew' },
+    by: { scenario: 'an acquisition arrives after the record was deleted and recreated' },
   },
   {
     // A clone that can reach the queue but not the table keeps incrementing its heartbeat counter.
@@ -303,21 +303,21 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     name: 'expiry timer keys come from memory that clones share',
     breaks: 'S2',
     patches: [notice('const key = this.chance.attempt();', 'const key = String(version.beat);')],
-    by: { scenario: 'a notice of a copy that is cut off from the table' },
+    by: { scenario: 'the timer of a clone that is partitioned from the table' },
   },
   {
     number: 94,
     name: 'the leader releases even if another challenge has replaced the one it answers',
-    breaks: 'the later of two operators was not heard',
+    breaks: 'challenge was ignored',
     patches: [table('(r.challenger?.attempt ?? answers) === (answers ?? r.challenger?.attempt)', 'r !== undefined')],
-    by: { scenario: 'an operator that corrects another just before the vacancy' },
+    by: { scenario: 'an operator corrects another just before the release' },
   },
   {
     number: 116,
     name: 'the publicly readable nonce authenticates an expiry timer',
     breaks: 'S2',
     patches: [watchdog('seen.mark !== sealOf(key, seen)', '![key, sealOf(key, seen)].includes(seen.mark!)')],
-    by: { scenario: 'a notice that is made of what can be read' },
+    by: { scenario: 'a timer forged from the record\'s readable fields' },
   },
   {
     number: 117,
@@ -327,7 +327,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
       watchdog("  if (key === undefined) return 'void';\n", ''),
       watchdog('seen.mark !== sealOf(key, seen)', '(key !== undefined && seen.mark !== sealOf(key, seen))'),
     ],
-    by: { scenario: 'a notice that is made of what can be read' },
+    by: { scenario: 'a timer forged from the record\'s readable fields' },
   },
   {
     number: 118,
@@ -335,6 +335,6 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     breaks: 'S11',
     // biome-ignore lint/suspicious/noTemplateCurlyInString: the text of the code itself
     patches: [notice('`${term}.${beat}.${key}`', 'term > 0 && beat >= 0 ? key : key')],
-    by: { scenario: 'a notice of the leader before one of an older version' },
+    by: { scenario: 'the previous leader\'s timer, with a leader of an older release' },
   },
 ];

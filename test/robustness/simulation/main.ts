@@ -1,6 +1,4 @@
-/**
- * `npm run simulate` (any number of seeds, on all cores) and `npm run mutants` (every known-bad variant must be killed).
- */
+/** `npm run simulate` runs seeds on all cores. `npm run mutants` checks that every mutant is caught. */
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import '../../support/no-aws.js';
 import { randomInt } from 'node:crypto';
@@ -29,7 +27,7 @@ import { WORLD_MUTANTS } from '../mutants/simulator.js';
 import type { KillTask, Worlds } from './worker.js';
 
 const WORKER = 'test/robustness/simulation/worker.ts';
-/** What it imports. Whatever is missing here is loaded as it is installed. */
+/** The worker's imports that are bundled in advance. Any other loads from `node_modules`. */
 const PACKAGES = [
   '#dynamodb',
   '@aws-sdk/client-dynamodb',
@@ -38,18 +36,17 @@ const PACKAGES = [
   'zod/mini',
 ];
 const KINDS: readonly Worlds[] = ['cell', 'cell-with-pokes', 'cluster', 'workforce'];
-const HELP = `npm run simulate -- [options]     runs the shipping election in simulated worlds, and asks every invariant
-  --seeds N       how many (default 2000)
-  --from S        the first one (default 1)
-  --fault NAME    these faults are on, and no others (again and again): ${FAULTS.join(', ')}
-  --timeline      writes down what happens: for one seed
+const HELP = `npm run simulate -- [options]     simulates the election, and checks its guarantees after every event
+  --seeds N       the number of seeds (default 2000)
+  --from S        the first seed (default 1)
+  --fault NAME    enables only this fault; repeatable: ${FAULTS.join(', ')}
+  --timeline      prints the events of one seed
 
-npm run simulate -- KIND [--seeds N] [--from S]     the same for worlds of another kind: ${KINDS.join(', ')}
+npm run simulate -- KIND [--seeds N] [--from S]     simulates another part: ${KINDS.join(', ')}
 
-npm run mutants -- [options]      kills every known-bad variant, and prints how many seeds that took
-  --only N        only this variant (again and again)
-  --sample N      N mutants chosen at random; --seed S repeats the choice
-`;
+npm run mutants -- [options]      checks that each mutant is caught, and prints how
+  --only N        only this mutant; repeatable
+  --sample N      N mutants chosen at random; --seed S repeats the choice`;
 
 async function simulateMany(seeds: number, from: number, only: readonly Fault[] | undefined): Promise<boolean> {
   const built = await bundle(WORKER);
@@ -78,7 +75,7 @@ async function simulateWorlds(worlds: Worlds, seeds: number, from: number): Prom
     const { sums, violated } = await runMany<KillTask>(built.file, task, console.log);
     console.log(`seeds ${from} to ${from + seeds - 1}: ${grouped(sums.events)} events in ${showMs(sums.simulatedMs)}`);
     const repeat = ({ seed }: Violated) => `  repeat it: npm run simulate -- ${worlds} --seeds 1 --from ${seed}`;
-    console.log([`worlds with a violation: ${violated.length}`, ...violated.slice(0, 5).map(repeat)].join('\n'));
+    console.log([`seeds with a violation: ${violated.length}`, ...violated.slice(0, 5).map(repeat)].join('\n'));
     return violated.length === 0;
   } finally {
     await built.remove();
@@ -92,7 +89,7 @@ async function simulateOne(seed: number, only: readonly Fault[] | undefined): Pr
   return violations.length === 0;
 }
 
-/** How it died, or that it lives. */
+/** Runs one mutant, and reports whether and how it was caught. */
 async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promise<{ killed: boolean; how: string }> {
   const built = await bundle(WORKER, mutant.patches, [], packages);
   let seeds = 0;
@@ -112,7 +109,7 @@ async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promi
         seeds += progress.seeds;
         first ??= progress.violated[0];
       },
-      { cores: 1 }, // the others have another variant
+      { cores: 1 }, // the other cores run other mutants
     );
   } finally {
     await built.remove();
@@ -149,7 +146,7 @@ async function killAll(chosen: readonly Mutant[]): Promise<boolean> {
   const engine = await startEngine({ engine: 'dynoxide' });
   try {
     await sideBySide(chosen, async (mutant) => {
-      // One that cannot be built lives, and the others are tried all the same.
+      // A mutant that cannot be built counts as a survivor, and the others still run.
       const result = await kill(mutant, engine.endpoint, packages).catch((error) => ({
         killed: false,
         how: error.message,
@@ -162,7 +159,7 @@ async function killAll(chosen: readonly Mutant[]): Promise<boolean> {
     await packages.remove();
   }
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
-  console.log(`${killed} of ${chosen.length} known-bad variants killed, in ${seconds} s`);
+  console.log(`${killed} of ${chosen.length} mutants caught, in ${seconds} s`);
   return killed === chosen.length;
 }
 
@@ -188,7 +185,7 @@ function whole(name: string, text: string): number {
 function kindOf(name: string): Worlds {
   const kind = KINDS.find((one) => one === name);
   if (kind === undefined)
-    throw new Error(`There are no worlds of the kind ${JSON.stringify(name)}. There are: ${KINDS.join(', ')}.`);
+    throw new Error(`There is no simulation of ${JSON.stringify(name)}. Choose one of: election, ${KINDS.join(', ')}.`);
   return kind;
 }
 

@@ -1,7 +1,4 @@
-/**
- * Runs seeds in a thread of its own, or a directed scenario, or the comparison with a real engine: whatever kills a
- * known-bad variant, in the build that has it.
- */
+/** A worker thread that runs seeds, a directed scenario, or the comparison with a real engine. */
 import { parentPort, workerData } from 'node:worker_threads';
 import {
   brokenBy,
@@ -25,9 +22,9 @@ import { WORKFORCE_SCENARIOS } from '../../support/simulation/workforce/scenario
 export interface KillTask extends Task {
   /** Runs this directed scenario instead of seeds. */
   readonly scenario?: string;
-  /** Compares with the real engine there, instead. */
+  /** Compares with the engine at this endpoint instead. */
   readonly endpoint?: string;
-  /** The seeds are of these worlds, and not of elections. */
+  /** Simulates this part instead of elections. */
   readonly worlds?: Worlds;
 }
 
@@ -44,7 +41,7 @@ const ALL_SCENARIOS = {
   ...CELL_SCENARIOS,
 };
 
-/** A scenario that breaks is violated. */
+/** An exception in a scenario counts as a violation. */
 async function play(scenario: string, endpoint: string | undefined): Promise<readonly string[]> {
   try {
     return endpoint === undefined

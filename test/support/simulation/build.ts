@@ -1,6 +1,6 @@
 /**
- * Bundles the simulation with the shipping code for its workers; for a known-bad variant, with one place of the code
- * changed on the way. The switches exist in that build alone: the code that ships has none.
+ * Bundles a program with the shipping code, optionally with a mutant's patches applied. The source files are never
+ * changed.
  */
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { join, parse } from 'node:path';
@@ -9,7 +9,7 @@ import { build } from 'esbuild';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** One change to one file: `find` stands there exactly once. */
+/** One replacement in one file. `find` must occur there exactly once. */
 export interface Patch {
   /** Relative to the repository. */
   readonly file: string;
@@ -23,8 +23,8 @@ export interface Bundle {
 }
 
 /**
- * The files that these patches change, as they are then.
- * @throws Error for a patch whose place is not there, or there more than once: the code has moved on, the patch must too
+ * The contents of the files after these patches.
+ * @throws Error if a patch's text does not occur exactly once
  */
 export async function patched(patches: readonly Patch[]): Promise<ReadonlyMap<string, string>> {
   const texts = new Map<string, string>();
@@ -32,7 +32,7 @@ export async function patched(patches: readonly Patch[]): Promise<ReadonlyMap<st
     const path = join(ROOT, name);
     const text = texts.get(path) ?? (await readFile(path, 'utf8'));
     const places = text.split(find).length - 1;
-    if (places !== 1) throw new Error(`In ${name}, this text stands ${places} times instead of once: ${find}`);
+    if (places !== 1) throw new Error(`In ${name}, this text occurs ${places} times instead of once: ${find}`);
     texts.set(
       path,
       text.replace(find, () => replace),
@@ -41,7 +41,7 @@ export async function patched(patches: readonly Patch[]): Promise<ReadonlyMap<st
   return texts;
 }
 
-/** Within the repository, so that packages are found; and where nobody looks. */
+/** Inside `node_modules`, so that packages resolve and git ignores it. */
 async function freshFolder(): Promise<{ folder: string; remove(): Promise<void> }> {
   const cache = join(ROOT, 'node_modules', '.cache');
   await mkdir(cache, { recursive: true });
@@ -60,13 +60,16 @@ const FOR_NODE = {
 
 const exactly = (text: string): RegExp => new RegExp(`^${text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`);
 
-/** Packages, joined into a few files: of each name, the file to import. */
+/** Pre-bundled packages: the file to import for each name. */
 export interface Packages {
   readonly files: ReadonlyMap<string, string>;
   remove(): Promise<void>;
 }
 
-/** For many bundles that each run for a moment. As they are installed, the SDK and zod take longer to load than most scenarios to play. */
+/**
+ * Pre-bundles packages for many short runs. Unbundled, the SDK and zod take longer to load than most scenarios take to
+ * run.
+ */
 export async function joinPackages(names: readonly string[]): Promise<Packages> {
   const { folder, remove } = await freshFolder();
   await build({
@@ -74,7 +77,7 @@ export async function joinPackages(names: readonly string[]): Promise<Packages> 
     entryPoints: names.map((name, n) => ({ in: name, out: String(n) })),
     absWorkingDir: ROOT,
     outdir: folder,
-    splitting: true, // what they share is there once
+    splitting: true, // shared modules are bundled once
     mainFields: ['module', 'main'],
     minifyWhitespace: true,
   });
@@ -83,8 +86,8 @@ export async function joinPackages(names: readonly string[]): Promise<Packages> 
 
 /**
  * @param entry the module to bundle, relative to the repository
- * @param threads the programs of its threads, which it looks for beside itself
- * @param packages are imported in place of those that are installed
+ * @param threads the entry points of its worker threads, which are written beside it
+ * @param packages replace the installed packages
  * @throws Error as {@link patched}
  */
 export async function bundle(
@@ -117,7 +120,7 @@ export async function bundle(
 }
 
 /**
- * Imports a module as a bundle. The test runner reaches each imported name through a getter, which slows worlds down.
+ * Imports a module as a bundle. Vitest accesses each imported name through a getter, which slows simulations down.
  * @param entry relative to the repository
  */
 export async function importBundled<Module>(entry: string): Promise<Module> {

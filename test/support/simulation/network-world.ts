@@ -1,4 +1,4 @@
-/** What the simulated worlds of clusters, workforces, recipes and cells share: processes on the network of the elections, and time. */
+/** The base of the cluster, pool, recipe and cell simulations: processes on the simulated network, and virtual time. */
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { Fault } from '../../../lib/simulation/election/faults.js';
 import { calm } from '../../../lib/simulation/election/settings.js';
@@ -16,13 +16,13 @@ export interface Node {
 export abstract class NetworkWorld {
   readonly world: World;
   protected readonly network: Networked;
-  /** How long {@link until} waits, unless it is given another limit: leases. */
+  /** The default timeout of {@link until}, in leases. */
   protected readonly mostLeases: number = 60;
-  /** How often {@link until} looks, in ms. */
+  /** The polling interval of {@link until}, in ms. */
   protected readonly lookEveryMs: number = 50;
   readonly #ceased = { faults: false };
 
-  /** @param rates how often requests suffer what */
+  /** @param rates the probability of each request fault */
   constructor(
     seed: number,
     protected readonly leaseMs: number,
@@ -37,14 +37,14 @@ export abstract class NetworkWorld {
   /** All processes that were ever started. */
   protected abstract nodes(): readonly Node[];
 
-  /** What has been violated, and when; undefined if nothing has. Asked after every event. */
+  /** The first violation and its time, if there is one. Checked after every event. */
   protected abstract wrong(): string | undefined;
 
   set outage(isOn: boolean) {
     this.network.table.outage = isOn;
   }
 
-  /** From now on the network is sound, and no process stands still. */
+  /** Ends all network faults and pauses. */
   cease(): void {
     this.#ceased.faults = true;
     this.outage = false;
@@ -64,12 +64,12 @@ export abstract class NetworkWorld {
   async until(what: string, holds: () => boolean, limitMs = this.mostLeases * this.leaseMs): Promise<void> {
     const end = this.world.now + limitMs;
     while (!holds()) {
-      if (this.world.now >= end) throw new Error(`${limitMs} ms have passed in the world, but not yet: ${what}`);
+      if (this.world.now >= end) throw new Error(`timed out after ${limitMs} virtual ms: ${what}`);
       await this.pass(this.lookEveryMs);
     }
   }
 
-  /** Lets time pass until that has an answer. */
+  /** Advances time until the promise settles. */
   async answer<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
     const settled = () => {

@@ -1,4 +1,4 @@
-/** The known-bad variants are run by a command of their own, which takes minutes. That each still has its place in the code is seen here. */
+/** Running the mutants takes minutes, so this only checks that their patches still apply. */
 import { expect, test } from 'vitest';
 import { MUTANTS } from '../../robustness/mutants/mutants.js';
 import { WORLD_MUTANTS } from '../../robustness/mutants/simulator.js';
@@ -7,7 +7,7 @@ import { patched } from '../../support/simulation/build.js';
 
 const all = [...MUTANTS, ...WORLD_MUTANTS];
 
-test('each variant finds the text that it changes', async () => {
+test('every mutant\'s patches apply', async () => {
   const faults = await Promise.all(
     all.map(({ number, patches }) =>
       patched(patches).then(
@@ -20,7 +20,7 @@ test('each variant finds the text that it changes', async () => {
 });
 
 test.each([...PLANTS, WORK_PLANT, GATEWAY_PLANT])(
-  'so does the build that the nemesis plants: $name',
+  'the patches of the nemesis\'s planted bug apply: $name',
   async ({ patches }) => {
     await patched(patches);
   },

@@ -1,4 +1,4 @@
-/** Worlds whose table goes back, whose clocks jump, or whose outages a term must survive: what is still asked in them. */
+/** The guarantees that remain under table rewinds, clock jumps and short outages. */
 
 import { describe, expect, test } from 'vitest';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
@@ -15,7 +15,7 @@ import { CALM } from '../../support/simulation/election/scenarios.js';
 
 const LEASE_MS = CALM.leaseMs;
 
-describe('worlds in which nothing else happens', () => {
+describe('runs with only these faults', () => {
   const kinds: readonly (readonly Fault[])[] = [
     ['table restored'],
     ['record deleted'],
@@ -25,7 +25,7 @@ describe('worlds in which nothing else happens', () => {
     ['clone'],
     ['clone', 'partition', 'freeze', 'kill', 'reply lost', 'late landing', 'clock drift'],
   ];
-  test.each(kinds.map((only) => [only] as const))('%s: no promise is broken', async (only) => {
+  test.each(kinds.map((only) => [only] as const))('%s: no guarantee is violated', async (only) => {
     let struck = 0;
     for (let seed = 1; seed <= 40; seed += 1) {
       const { violations, injected } = await simulate(seed, { only });
@@ -36,7 +36,7 @@ describe('worlds in which nothing else happens', () => {
   });
 });
 
-/** A world in which a checker is shown what happens, and no candidate runs. */
+/** A checker that is fed events directly, without candidates. */
 function staged(faults: Partial<Record<Fault, number>> = {}) {
   const world = new World(new SeededRandom(1));
   const checker = new Checker(world, { ...CALM, faults: { ...CALM.faults, ...faults } }, () => {});
@@ -58,7 +58,7 @@ const TERM: LeaseRecord = {
   renewedAt: 1,
 };
 
-/** A leadership that passes for ever, as a bad election would give it. */
+/** A leadership that never ends, as a buggy election would produce. */
 function leads(world: World, { holder = 'nobody', term, attempt }: LeaseRecord) {
   const check = () => ({ ConditionCheck: { ExpressionAttributeValues: { ':attempt': attempt } } });
   const leadership = {
@@ -98,7 +98,7 @@ describe('a leader from before a rewind', () => {
     return checker.violations;
   }
 
-  test('may stand beside a later one for its lease', async () => {
+  test('may overlap a later one for one lease', async () => {
     expect(await overlapped(LEASE_MS - 1)).toEqual([]);
   });
 
@@ -109,7 +109,7 @@ describe('a leader from before a rewind', () => {
   });
 });
 
-test('two leaders of one age are never excused', async () => {
+test('two leaders of the same epoch are never excused', async () => {
   const { world, checker, table, records } = staged();
   table.deleteRecord();
   checker.rewound(undefined, table, false);
@@ -122,7 +122,7 @@ test('two leaders of one age are never excused', async () => {
   expect(checker.violations.join()).toMatch(/S1: .*at once/);
 });
 
-test('work begins in no term that the fence was not raised to by that very attempt', () => {
+test('work may start only in a term whose fence was raised with its own owner token', () => {
   const { world, checker, table, records } = staged();
   records(TERM);
   table.raise({ term: 1, attempt: 'of another', mark: 'm' });
@@ -130,7 +130,7 @@ test('work begins in no term that the fence was not raised to by that very attem
   expect(checker.violations.join()).toMatch(/a began the work of term 1, to which it never raised the fence/);
 });
 
-test('who says that the table went back is right', () => {
+test('reporting a rewind that did not happen is a violation', () => {
   const { checker } = staged();
   checker.rewindReported(history('a'), 'TermFell');
   expect(checker.violations.join()).toMatch(/S8: a reported TermFell, but the table never went back/);
@@ -148,7 +148,7 @@ test('a rewind that nobody reports is a violation, where nothing else happens', 
   expect(checker.violations.join()).toMatch(/S8: nobody reported that the table had gone back at 20000.0 ms/);
 });
 
-test('an observer goes back only after a report of its own', () => {
+test('an observer may go back only after it has reported a rewind', () => {
   const { checker, table } = staged();
   const node = history('a');
   checker.observed(node, { term: 5, beat: 1 });

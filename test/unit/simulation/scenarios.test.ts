@@ -1,4 +1,4 @@
-/** Directed scenarios in the simulated world: most are what kills a known-bad variant; all pass here. */
+/** Every directed scenario passes on the shipping code. Most of them exist to catch a mutant. */
 import { expect, test } from 'vitest';
 import { SCENARIOS } from '../../support/simulation/election/scenarios.js';
 

@@ -1,6 +1,6 @@
 /**
- * The shipping election in a simulated world: a few seeds of it, with every invariant asked after every event. A failing
- * seed prints what was violated, what happened before, and the command that repeats it.
+ * A few hundred simulation seeds. A failing seed prints its violations, the events before them, and the command that
+ * repeats it.
  */
 import { describe, expect, test } from 'vitest';
 import { simulate } from '../../../lib/simulation/election/run.js';
@@ -29,16 +29,16 @@ describe('no fault breaks an invariant', () => {
   });
 });
 
-test('a seed gives the same run twice, and writing down what happens changes nothing', async () => {
+test('a seed gives the same run twice, with or without a timeline', async () => {
   const [first, again, withTimeline] = [await simulate(7), await simulate(7), await simulate(7, { timeline: true })];
   expect(again).toEqual(first);
   expect({ ...withTimeline, timeline: [] }).toEqual(first);
   expect(first.events).toBeGreaterThan(300);
 });
 
-// Caught: a challenger that took a look which was under way for a refusal, and looked again a heartbeat later; a leader
-// that vacated right after its heartbeat, where nobody looks for a whole period.
-test('whom an operator asks to go is followed at once: no heartbeat passes without a leader', async () => {
+// Regression: a challenger took a read in flight for a refusal and waited a heartbeat; a leader released just after its
+// heartbeat, when no standby polls for a whole period.
+test('an operator\'s challenge leaves no gap as long as a heartbeat', async () => {
   const timings = { leaseMs: 10_000, renewMs: 3_000, stepDownMs: 1_000, requestTimeoutMs: 1_500, drift: 0.01 };
   const plan = { timings, candidates: 3, maxDelayMs: 50, paceMs: 60_000 };
   const gaps: { seed: number; withoutLeaderMs: number }[] = [];

@@ -1,6 +1,6 @@
 /**
- * What directed scenarios are made of: a world without chance faults, a table, and the candidates that a scenario puts
- * in it.
+ * The building blocks of directed scenarios: a simulation without random faults, and the candidates that a scenario
+ * adds.
  */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { ExpiryTimer } from '../../../../lib/election/timers/expiry-timer.js';
@@ -26,7 +26,7 @@ export const LEASE_MS = 10_000;
 
 export const CALM = calm(LEASE_MS);
 
-/** A world with a table and nobody in it. */
+/** A simulation with a table and no candidates. */
 export class DirectedWorld {
   readonly world = new World(new SeededRandom(1));
   readonly checker = new Checker(this.world, CALM, () => {});
@@ -53,14 +53,14 @@ export class DirectedWorld {
     return node;
   }
 
-  /** A candidate that stands and works until it is stopped. */
+  /** A candidate that campaigns and works until it is stopped. */
   candidate(id: string, post = this.simulation.post): Node {
     const node = this.node(id, post);
     run(this.simulation, node);
     return node;
   }
 
-  /** One that listens for datagrams. */
+  /** A candidate that listens for datagrams. */
   listener(id: string): Node {
     const simulation = { ...this.simulation, settings: { ...CALM, wakes: true } };
     const node = makeNode(simulation, id, 0);
@@ -69,7 +69,7 @@ export class DirectedWorld {
     return node;
   }
 
-  /** A candidate that has a copy, and goes in step with it until `release` lets both go on by themselves. */
+  /** A candidate and its clone, in lockstep until `release` is called. */
   copied(id: string): { original: Node; copy: Node; release: () => void } {
     const lockstep = new Lockstep();
     const original = makeNode(this.simulation, id, 0, undefined, lockstep);
@@ -79,23 +79,23 @@ export class DirectedWorld {
     return { original, copy, release: () => release(this.simulation, original, copy) };
   }
 
-  /** Lets time pass; the invariants are asked after every event. */
+  /** Advances time, checking the guarantees after every event. */
   async pass(ms: number): Promise<void> {
     await this.world.runUntil(this.world.now + ms, () => this.checker.ask(this.table));
   }
 
-  /** Lets time pass until something is so; what never comes is a violation. */
+  /** Advances time until the condition holds. A timeout is a violation. */
   async until(what: string, holds: () => boolean, limitMs = 40 * LEASE_MS): Promise<void> {
     const end = this.world.now + limitMs;
     while (!holds() && this.world.now < end) await this.pass(5);
-    if (!holds()) this.checker.wrong(`${what} did not come within ${limitMs} ms`);
+    if (!holds()) this.checker.wrong(`timed out after ${limitMs} ms: ${what}`);
   }
 
   leads(node: Node): () => boolean {
     return () => node.election.state === 'leading';
   }
 
-  /** The watchdog, given notices that its queue held for so long. */
+  /** Delivers expiry timers to the watchdog, as if the queue had held them for this long. */
   async watchdog(...notices: DueNotice[]): Promise<void> {
     const machine = new Machine(this.world, 1, 0);
     const link = { sends: true, hears: true };

@@ -1,6 +1,6 @@
 /**
- * The simulated table against a real engine: the same random operations through `DynamoLeaseStore` and through the
- * simulated store, whose answers must not differ in anything; and fenced writes against a model of what they promise.
+ * Compares the simulated table with a real engine. The same random operations must get the same replies from both, and
+ * fenced writes must match a model of their guarantee.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -22,14 +22,14 @@ import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import { World } from '../../../../lib/simulation/kernel/scheduler.js';
 import { CALM } from './scenarios.js';
 
-/** How many elections take turns: each is a history of its own, and the engine serves them side by side. */
+/** The number of elections, which run concurrently with independent histories. */
 const SIDE_BY_SIDE = 16;
 const HOLDERS = ['a', 'b', 'c'];
 
 /**
- * @param options.endpoint the engine's
- * @param options.sender sends what is compared; by default the SDK's client
- * @returns what differed, a line each, with the seed that repeats it
+ * @param options.endpoint the engine's URL
+ * @param options.sender sends the requests; by default the SDK's client
+ * @returns one line for each difference, with the seed that repeats it
  */
 export async function differences(options: {
   operations: number;
@@ -89,7 +89,7 @@ async function compare(
 const plain = (answer: unknown): unknown =>
   JSON.parse(JSON.stringify(answer ?? null, Object.keys(flat(answer)).sort()));
 
-/** All names that occur in an answer, so that they can be compared in one order. */
+/** The keys of a reply, sorted for comparison. */
 function flat(value: unknown, names: Record<string, true> = {}): Record<string, true> {
   if (typeof value !== 'object' || value === null) return names;
   for (const [name, part] of Object.entries(value)) {
@@ -101,7 +101,7 @@ function flat(value: unknown, names: Record<string, true> = {}): Record<string, 
 
 type Send = (store: LeaseStore) => Promise<unknown>;
 
-/** One operation that may or may not apply: of who holds, held, asks, or never did. */
+/** One random operation, by the current holder, a former holder, a challenger or a stranger. */
 function operation(
   random: SeededRandom,
   now: LeaseRecord | undefined,
@@ -167,7 +167,7 @@ function operation(
   return { what, send };
 }
 
-/** Stamped updates of two elections on one item, each with a condition of the user's own: against what they promise. */
+/** Checks stamped updates of two elections on one item, each with a user's condition, against a model. */
 async function fenced(client: DynamoDBClient, tableName: string, random: SeededRandom): Promise<string[]> {
   const documents = DynamoDBDocumentClient.from(client);
   const Key = { pk: 'work#fenced', sk: 'x' };

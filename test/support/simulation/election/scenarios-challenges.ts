@@ -19,7 +19,7 @@ async function askedInFavourOfB(on: DirectedWorld) {
 }
 
 export const CHALLENGES = [
-  scenario("a hand over that lands just before the challenger's own acquire", async (on) => {
+  scenario("a hand-over is applied just before the challenger's own acquisition", async (on) => {
     const withLease = (id: string, leaseMs: number) =>
       makeNode({ ...on.simulation, settings: { ...CALM, leaseMs } }, id, 0);
     const [a, b, c] = [withLease('a', LEASE_MS / 2), withLease('b', 2 * LEASE_MS), withLease('c', LEASE_MS)];
@@ -27,7 +27,7 @@ export const CHALLENGES = [
     await on.until('a leads', on.leads(a));
     run(on.simulation, b);
     await on.pass(LEASE_MS);
-    // What it sends to hand over is on its way for so long that the lease runs out.
+    // The hand-over is delayed for so long that the lease expires.
     a.store.script = (kind) => (kind === 'hand over' ? { answers: false } : undefined);
     void b.election.challenge();
     await on.until('b has challenged', () => on.table.record?.challenger !== undefined);
@@ -41,14 +41,14 @@ export const CHALLENGES = [
       void c.store.handOver({ office, marks, challenger: challenger!, at: on.world.now });
       return { landsAfterMs: 20, answers: true };
     };
-    await on.until('it lands', () => landed);
+    await on.until('it is applied', () => landed);
     run(on.simulation, c);
     await on.until('b leads', on.leads(b));
     await on.pass(2 * LEASE_MS);
-    if (on.table.record?.holder !== 'b') on.checker.wrong('L3: what b was handed went on to another');
+    if (on.table.record?.holder !== 'b') on.checker.wrong('L3: the lease that b was handed went to another candidate');
   }),
 
-  scenario('a challenger that leaves before it is heard', async (on) => {
+  scenario('a challenger leaves before the leader sees its challenge', async (on) => {
     const a = on.candidate('a');
     await on.until('a leads', on.leads(a));
     const b = on.candidate('b');
@@ -57,8 +57,8 @@ export const CHALLENGES = [
     await on.until('b has challenged', () => on.table.record?.challenger !== undefined);
     b.stop.abort();
     await on.pass(2 * LEASE_MS);
-    if (on.table.record?.challenger !== undefined) on.checker.wrong('section 5: a challenge was left behind');
-    if (on.table.record?.term !== 1 || !on.leads(a)()) on.checker.wrong('section 5: a gave way to one that had left');
+    if (on.table.record?.challenger !== undefined) on.checker.wrong('a challenge was left behind');
+    if (on.table.record?.term !== 1 || !on.leads(a)()) on.checker.wrong('a handed over to a candidate that had left');
   }),
 
   scenario('a second challenge, refused because the first was granted', async (on) => {
@@ -70,7 +70,8 @@ export const CHALLENGES = [
     await on.pass(LEASE_MS);
     void b.election.challenge();
     await on.until('b has challenged', () => on.table.record?.challenger !== undefined);
-    // As the leader is about to hear of it, b asks again; that lands once the office is b's.
+    // b challenges again just before the leader sees the first challenge. The second arrives when b already holds the
+    // lease.
     a.store.script = (kind) => {
       if (kind !== 'renew') return undefined;
       a.store.script = () => undefined;
@@ -80,7 +81,7 @@ export const CHALLENGES = [
     };
     await on.until('it is handed over', () => on.table.record?.holder === 'b');
     await on.pass(1_000);
-    if (!on.leads(b)()) on.checker.wrong('section 5: b does not know the office that it asked for and was given');
+    if (!on.leads(b)()) on.checker.wrong('b does not recognise the lease that it was handed');
   }),
 
   scenario('a hand-over some heartbeats after the challenge', async (on) => {
@@ -88,19 +89,19 @@ export const CHALLENGES = [
     await on.until('a leads', on.leads(a));
     const b = on.candidate('b');
     await on.pass(LEASE_MS);
-    // The leader hears of the challenge by a heartbeat, and its work is slow to stop.
+    // The leader sees the challenge in a heartbeat's reply, and its work is slow to stop.
     void b.election.challenge();
     await on.until('it is handed over', () => on.table.record?.holder === 'b');
     await on.pass(1_000);
-    if (!on.leads(b)()) on.checker.wrong('section 5: b has forgotten its claim when the leader showed life');
+    if (!on.leads(b)()) on.checker.wrong('b forgot its challenge when the leader renewed');
   }),
 
   scenario('an operator that corrects another', async (on) => {
     await askedInFavourOfB(on);
-    await on.until('the first has asked', () => on.table.record?.challenger !== undefined);
+    await on.until('the first operator has challenged', () => on.table.record?.challenger !== undefined);
     void on.node('second operator').election.challenge({ to: 'c' });
     await on.until('another leads', () => ![undefined, 'a'].includes(on.table.record?.holder));
-    if (on.table.record?.holder !== 'c') on.checker.wrong('section 3: the later of two operators was not heard');
+    if (on.table.record?.holder !== 'c') on.checker.wrong('the second operator\'s challenge was ignored');
   }),
 
   scenario('a health check that hangs', async (on) => {
@@ -124,7 +125,7 @@ export const CHALLENGES = [
     await on.until('L1: b leads, whatever its health check does', () => b.state === 'leading', 2 * LEASE_MS);
   }),
 
-  scenario('a takeover that lands after a sign of life', async (on) => {
+  scenario('a takeover arrives after a heartbeat', async (on) => {
     const prompt = { ...on.simulation, settings: PROMPT };
     const a = makeNode(prompt, 'a', 0);
     run(prompt, a);
@@ -133,7 +134,7 @@ export const CHALLENGES = [
     await on.pass(LEASE_MS);
     void b.election.challenge();
     await on.until('b has challenged', () => on.table.record?.challenger !== undefined);
-    // b is handed the office, sees it late, and cannot renew; to c it looks dead.
+    // b is handed the lease, notices late, and cannot renew, so c sees it as dead.
     let [isCutOff, handedAt] = [true, Number.POSITIVE_INFINITY];
     const broken = { answers: false, breaksAfterMs: 20 };
     b.store.script = (kind) => {
@@ -151,19 +152,19 @@ export const CHALLENGES = [
     };
     await on.until('b leads', on.leads(b));
     await on.pass(1_000);
-    if (!on.leads(b)()) on.checker.wrong('section 3: b has shown life, and was taken for dead all the same');
+    if (!on.leads(b)()) on.checker.wrong('b renewed, but its lease was taken over anyway');
   }),
 
-  scenario('an operator that corrects another just before the vacancy', async (on) => {
+  scenario('an operator corrects another just before the release', async (on) => {
     const { a } = await askedInFavourOfB(on);
     let isVacating = false;
     a.store.script = (kind) => {
       isVacating ||= kind === 'resign';
       return kind === 'resign' ? { landsAfterMs: 100, answers: true } : undefined;
     };
-    await on.until('the vacancy is under way', () => isVacating);
+    await on.until('the release is in flight', () => isVacating);
     void on.node('second operator').election.challenge({ to: 'c' });
     await on.until('another leads', () => ![undefined, 'a'].includes(on.table.record?.holder));
-    if (on.table.record?.holder !== 'c') on.checker.wrong('section 3: the later of two operators was not heard');
+    if (on.table.record?.holder !== 'c') on.checker.wrong('the second operator\'s challenge was ignored');
   }),
 ];

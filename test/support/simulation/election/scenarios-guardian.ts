@@ -1,7 +1,7 @@
-/** Directed scenarios of a guardian: what it writes when its process has died, and when that comes late. */
+/** Directed scenarios of the guardian's release, including releases that arrive late. */
 import { type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
 
-/** A leader whose process dies; its guardian lives. */
+/** A leader whose process dies while its guardian survives. */
 async function crashed(on: DirectedWorld) {
   const a = on.candidate('a');
   await on.until('a leads', on.leads(a));
@@ -22,7 +22,7 @@ export const GUARDIAN = [
     await on.until('b leads within a heartbeat, not a lease', on.leads(b), LEASE_MS / 2);
   }),
 
-  scenario('a guardian whose process stands still, or has closed its pipe', async (on) => {
+  scenario('a guardian whose process is paused, or has closed its pipe', async (on) => {
     const { a } = await crashed(on);
     const b = on.candidate('b');
     a.guardian.look();
@@ -32,26 +32,26 @@ export const GUARDIAN = [
     await on.pass(LEASE_MS / 2);
     a.machine.thaw();
     await on.pass(LEASE_MS);
-    if (!on.leads(a)()) on.checker.wrong('L3: a was alive, and lost its office');
+    if (!on.leads(a)()) on.checker.wrong('L3: a was alive, and lost its lease');
     void b;
   }),
 
   scenario('a guardian that writes when another record has the same numbers', async (on) => {
     const { a, die } = await crashed(on);
     die();
-    // The table is made anew while the write is under way, and a process that was started under the same name leads.
+    // The table is recreated while the write is in flight, and a new process with the same id leads.
     on.checker.rewound(on.table.record, Object.assign(on.table, { record: undefined, fence: undefined }), true);
     const next = on.candidate('a');
     await on.until('the next a leads', on.leads(next));
     a.guardian.look();
     await on.pass(LEASE_MS);
-    if (!on.leads(next)()) on.checker.wrong('L3: the next a was alive, and lost its office');
+    if (!on.leads(next)()) on.checker.wrong('L3: the next a was alive, and lost its lease');
   }),
 
-  scenario('the guardian of a copy', async (on) => {
+  scenario('the guardian of a clone', async (on) => {
     const { original, copy, release } = on.copied('a');
     await on.until('a leads', on.leads(original));
-    // The copy's heartbeats are lost on the way, and the original's is the next that lands; then the copy dies.
+    // The clone's heartbeats are lost, and the original's is applied. Then the clone dies.
     copy.store.script = () => ({ answers: false });
     release();
     const { term, beat } = on.table.record!;
@@ -60,6 +60,6 @@ export const GUARDIAN = [
     copy.guardian.look();
     await on.pass(LEASE_MS);
     if (on.table.record?.term !== term || !on.leads(original)())
-      on.checker.wrong('L3: a was alive, and lost its office');
+      on.checker.wrong('L3: a was alive, and lost its lease');
   }),
 ];

@@ -1,4 +1,4 @@
-/** Directed scenarios of a holder: its heartbeats, what it proclaims, and how it gives back. */
+/** Directed scenarios of a leader's heartbeats, proclamations and release. */
 
 import { TenureError } from '../../../../lib/base/errors.js';
 import { RECORD } from '../../../../lib/lease/attributes.js';
@@ -8,7 +8,7 @@ import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed-world.j
 
 const { renewMs: RENEW_MS, requestTimeoutMs: REQUEST_TIMEOUT_MS } = resolveTimings({ leaseMs: LEASE_MS });
 
-/** A leader, and what its work was given. */
+/** A leader and its leadership. */
 async function leading(on: DirectedWorld) {
   const a = on.candidate('a');
   await on.until('a leads', on.leads(a));
@@ -20,7 +20,7 @@ export const HOLDING = [
     const a = on.candidate('a');
     await on.until('a leads', on.leads(a));
     const { term } = on.table.record!;
-    // Its resignation lands long after it has given up on it: until then the record shows its own name and attempt.
+    // Its resignation is applied long after it timed out. Until then the record still has its id and owner token.
     a.store.script = (kind) =>
       ['resign', 'other'].includes(kind) ? { landsAfterMs: 3 * LEASE_MS, answers: false } : undefined;
     a.stop.abort();
@@ -32,7 +32,7 @@ export const HOLDING = [
       on.checker.wrong(`S10: a leads term ${term} again, which it had resigned`);
     }
     if (a.election.id !== 'a')
-      on.checker.wrong('S10: a took the term that it had resigned for its own, then for a copy');
+      on.checker.wrong('S10: a took the term that it had resigned for its own, then for a clone\'s');
     const closing = a.election.close();
     await on.pass(LEASE_MS);
     void closing;
@@ -42,7 +42,7 @@ export const HOLDING = [
   scenario('a listener that throws', async (on) => {
     const a = on.candidate('a');
     a.election.on('lost', () => {
-      throw new Error('a bug of the user');
+      throw new Error('a bug in the listener');
     });
     await on.until('a leads', on.leads(a));
     on.table.outage = true;
@@ -51,39 +51,39 @@ export const HOLDING = [
     await on.until('L1: a leads again, whatever its listeners do', on.leads(a), 6 * LEASE_MS);
   }),
 
-  scenario('a revoke that took the number of a heartbeat', async (on) => {
+  scenario('a revoke takes a heartbeat\'s counter value', async (on) => {
     const [a, b] = [on.candidate('a'), on.node('b')];
     await on.until('a leads', on.leads(a));
     await on.pass(LEASE_MS / 2);
     const { term, holder, beat } = on.table.record!;
-    // The next heartbeat is on its way for a while; a revoke comes before it, and takes the number that it carries.
+    // A revoke overtakes the next heartbeat, and uses the same counter value.
     let caught = false;
     a.store.script = (kind) => {
       if (kind !== 'renew' || caught) return undefined;
       caught = true;
       return { landsAfterMs: 60, answers: true };
     };
-    await on.until('a heartbeat is under way', () => caught);
+    await on.until('a heartbeat is in flight', () => caught);
     const revoked = b.election.revoke({ term, holder: holder! });
     await on.pass(50);
     await revoked;
     if (on.table.record?.beat !== beat + 1) on.checker.wrong('the scenario missed its moment');
     await on.pass(500);
     const passes = a.election.state === 'leading';
-    if (passes) on.checker.wrong('S2: a goes on as leader after a revoke, because a number looked like its own');
+    if (passes) on.checker.wrong('S2: a still leads after a revoke, because the counter looked like its own');
   }),
 
   scenario('outages that a term survives, whatever their phase', async (on) => {
     const { a } = await leading(on);
     const sent: number[] = [];
-    // A proclamation is a heartbeat out of turn: it is not asked for its place.
+    // A proclamation sends an extra heartbeat, which need not be on the grid.
     a.election.on('request', ({ operation, outcome, latencyMs }) => {
       if (operation === 'renew' && outcome === 'applied') sent.push(a.machine.clock.now().mono - latencyMs);
     });
     const isSurvivable = survivableMs(CALM) - 50;
     for (let phase = 0; phase < 24; phase += 1) {
       await on.pass(2 * RENEW_MS + (phase * RENEW_MS) / 24);
-      // Either the table says at once that it cannot, or it says nothing.
+      // The table either fails at once or does not answer.
       on.table.outage = phase % 2 === 0;
       a.store.script = () => (phase % 2 === 0 ? undefined : { answers: false });
       await on.pass(isSurvivable);
@@ -94,13 +94,13 @@ export const HOLDING = [
       const offGrid = (sent.at(-1)! - sent[0]!) % RENEW_MS;
       if (Math.min(offGrid, RENEW_MS - offGrid) > 20) {
         return on.checker.wrong(
-          `section 5: after outage ${phase}, heartbeats are ${Math.round(offGrid)} ms off the grid`,
+          `after outage ${phase}, heartbeats are ${Math.round(offGrid)} ms off the grid`,
         );
       }
     }
   }),
 
-  scenario('a proclamation whose first sending is lost', async (on) => {
+  scenario('the first write of a proclamation is lost', async (on) => {
     const { a, leadership } = await leading(on);
     await on.pass(RENEW_MS / 3);
     const fates = [{ answers: false }];
@@ -110,10 +110,10 @@ export const HOLDING = [
     const newer = leadership.proclaim('newer');
     await on.pass(RENEW_MS / 3);
     await Promise.all([older, newer]);
-    if (on.table.record?.value === 'older') on.checker.wrong('section 5: an older value landed over a newer one');
+    if (on.table.record?.value === 'older') on.checker.wrong('an older value replaced a newer one');
   }),
 
-  scenario('a proclamation while the one before is under way', async (on) => {
+  scenario('a proclamation while the previous one is in flight', async (on) => {
     const { a, leadership } = await leading(on);
     await on.pass(RENEW_MS / 3);
     const fates = [{ landsAfterMs: 200, answers: true }];
@@ -122,13 +122,13 @@ export const HOLDING = [
     await on.pass(20);
     const newer = leadership.proclaim('newer').then(() => {
       if (on.table.record?.value !== 'newer')
-        on.checker.wrong('section 5: proclaim() resolved before its value landed');
+        on.checker.wrong('proclaim() resolved before its value was stored');
     });
     await on.pass(RENEW_MS / 3);
     await newer;
   }),
 
-  scenario('a value that the table finds invalid', async (on) => {
+  scenario('a value that DynamoDB rejects', async (on) => {
     const { a, leadership } = await leading(on);
     const renew = a.store.renew.bind(a.store);
     a.store.renew = (write, options) =>
@@ -138,49 +138,49 @@ export const HOLDING = [
     const refusal = leadership.proclaim('invalid').catch((error) => error.code);
     await on.pass(3 * LEASE_MS);
     if (on.table.record?.term !== 1 || !on.leads(a)()) {
-      on.checker.wrong('section 5: a value that the table finds invalid cost a leader its term');
-    } else if ((await refusal) !== 'RequestInvalid') on.checker.wrong('section 5: proclaim() did not reject');
+      on.checker.wrong('a rejected value cost the leader its term');
+    } else if ((await refusal) !== 'RequestInvalid') on.checker.wrong('proclaim() did not reject');
   }),
 
-  scenario('a copy of the leader that renews first', async (on) => {
+  scenario('the leader\'s clone renews first', async (on) => {
     const { a } = await leading(on);
     const reasons: string[] = [];
     a.election.on('lost', ({ reason }) => reasons.push(reason));
     await on.pass(RENEW_MS / 3);
-    on.checker.rewound(on.table.record, on.table, false); // what is asked then of a term that came before it
+    on.checker.rewound(on.table.record, on.table, false); // excuses the term as after a real clone
     on.table.update((record) => ({ ...record!, beat: record!.beat + 1, mark: 'of the copy' }));
     const { beat } = on.table.record!;
     await on.pass(RENEW_MS + REQUEST_TIMEOUT_MS);
-    if (reasons.join() !== 'cloned') on.checker.wrong(`section 5: a copy renewed, and a has lost: ${reasons.join()}`);
-    if (on.table.record?.beat !== beat) on.checker.wrong('section 5: a wrote to the term of its copy');
-    if (a.election.id === 'a') on.checker.wrong('section 5: a goes on under the id that its copy has');
+    if (reasons.join() !== 'cloned') on.checker.wrong(`a clone renewed, and a's losses are: ${reasons.join()}`);
+    if (on.table.record?.beat !== beat) on.checker.wrong('a wrote to its clone\'s term');
+    if (a.election.id === 'a') on.checker.wrong('a kept the id that its clone has');
   }),
 
-  scenario('two copies of a leader', async (on) => {
+  scenario('two clones of a leader', async (on) => {
     const { original, copy, release } = on.copied('a');
     await on.until('a leads', on.leads(original));
     await on.pass(1.3 * RENEW_MS);
     release();
     await on.pass(RENEW_MS + REQUEST_TIMEOUT_MS);
     const leading = [original, copy].filter((node) => on.leads(node)());
-    if (leading.length !== 1) on.checker.wrong(`section 5: ${leading.length} of two copies lead after a heartbeat`);
-    if (original.election.id === copy.election.id) on.checker.wrong('section 5: two copies go on under one id');
+    if (leading.length !== 1) on.checker.wrong(`${leading.length} of two clones lead after a heartbeat`);
+    if (original.election.id === copy.election.id) on.checker.wrong('two clones kept the same id');
   }),
 
-  scenario('a copy of a leader that renews second, by a higher number', async (on) => {
+  scenario('a leader\'s clone renews second, with a higher counter', async (on) => {
     const { original, copy, release } = on.copied('a');
     await on.until('a leads', on.leads(original));
     await on.pass(1.3 * RENEW_MS);
     release();
-    // Each try has a higher number than the one before: what lands at last is above what the original has written.
+    // Each retry increments the counter, so the one that finally arrives is above the original's.
     const lost = Array.from({ length: 3 }, () => ({ answers: false, breaksAfterMs: 5 }));
     copy.store.script = (kind) => (kind === 'renew' ? lost.shift() : undefined);
     await on.pass(2 * RENEW_MS + REQUEST_TIMEOUT_MS);
-    if (!on.leads(original)()) on.checker.wrong('section 5: the second of two copies to renew took the term over');
+    if (!on.leads(original)()) on.checker.wrong('the second clone to renew took the term over');
     if (lost.length > 0) on.checker.wrong('the scenario missed its moment');
   }),
 
-  scenario('a resignation that lands late', async (on) => {
+  scenario('a resignation arrives late', async (on) => {
     const a = on.node('a');
     const campaign = a.election.campaign();
     await on.until('a leads', on.leads(a));
@@ -188,19 +188,19 @@ export const HOLDING = [
     a.store.script = (kind) => (['resign', 'other'].includes(kind) ? { landsAfterMs: 300, answers: true } : undefined);
     const resigned = leadership.resign().then(({ released }) => {
       const isVacant = on.table.record?.holder === undefined;
-      if (!released || !isVacant) on.checker.wrong('S10: resign() has settled, and the office is not given back');
+      if (!released || !isVacant) on.checker.wrong('S10: resign() has settled, but the lease is not released');
     });
     await on.pass(LEASE_MS / 2);
     await resigned;
   }),
 
-  scenario('what is written into the record', async (on) => {
+  scenario('the record\'s attributes', async (on) => {
     const { a, leadership } = await leading(on);
     void leadership.proclaim({ n: 1 });
     await on.pass(RENEW_MS);
     a.stop.abort();
     await on.until('a has resigned', () => on.table.record?.holder === undefined);
     const unknown = Object.keys(on.table.record!).filter((name) => !Object.hasOwn(RECORD, name));
-    if (unknown.length > 0) on.checker.wrong(`section 2: the record has attributes that nobody knows: ${unknown}`);
+    if (unknown.length > 0) on.checker.wrong(`the record has unknown attributes: ${unknown}`);
   }),
 ];

@@ -1,4 +1,4 @@
-/** Directed scenarios of candidates that stand: acquisitions, fences, and who comes next. */
+/** Directed scenarios of campaigning: acquisitions, fences and succession. */
 
 import { resolveTimings } from '../../../../lib/lease/timing.js';
 import type { Order } from '../../../../lib/names/succession.js';
@@ -9,7 +9,7 @@ import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed-world.j
 
 const { renewMs: RENEW_MS } = resolveTimings({ leaseMs: LEASE_MS });
 
-/** A candidate of a record that was restored at term 4, while its fence stayed at a later term. */
+/** A candidate whose record was restored to term 4 while the fence kept a later term. */
 function restoredBehindFence(on: DirectedWorld, fenceTerm: number): Node {
   on.table.updateFence(() => ({ term: fenceTerm, attempt: 'of the lost leader' }));
   on.table.update(() => ({
@@ -28,7 +28,7 @@ function restoredBehindFence(on: DirectedWorld, fenceTerm: number): Node {
   return on.candidate('a');
 }
 
-/** Two leaders are asked to go and two killed: who leads, from the first to the last. */
+/** Challenges two leaders and kills two, and checks the order in which candidates lead. */
 const lineOf = (order: Order, expected: string) =>
   scenario(`the line of succession: ${order}`, async (on) => {
     const settings: Settings = { ...CALM, succession: order, priorities: [0, 5, 10] };
@@ -52,10 +52,10 @@ const lineOf = (order: Order, expected: string) =>
       });
       led.push(on.table.record!.holder!);
     }
-    if (led.join(' ') !== expected) on.checker.wrong(`section 6: ${order} gave ${led.join(' ')}, not ${expected}`);
+    if (led.join(' ') !== expected) on.checker.wrong(`${order} gave ${led.join(' ')}, not ${expected}`);
   });
 
-/** A leader has died, and a standby is about to send its electing write: it has waited, and takes its last look. */
+/** The leader has died, and a standby is making its last read before it acquires. */
 async function lastLook(on: DirectedWorld, lookMs: number): Promise<Node> {
   const a = on.candidate('a');
   await on.until('a leads', on.leads(a));
@@ -67,7 +67,7 @@ async function lastLook(on: DirectedWorld, lookMs: number): Promise<Node> {
     looks ||= kind === 'read' && b.election.state === 'contending';
     return looks && kind === 'read' ? { landsAfterMs: lookMs, answers: true } : undefined;
   };
-  await on.until('b takes its last look', () => looks);
+  await on.until('b makes its last read', () => looks);
   return b;
 }
 
@@ -89,20 +89,20 @@ export const STANDING = [
       renewedAt: 1,
     }));
     const a = on.candidate('a');
-    await on.until('L5: the office is taken from a dead leader with an absurd lease', on.leads(a), 1_000_000);
+    await on.until('L5: the lease of a dead leader with an absurd duration is taken over', on.leads(a), 1_000_000);
   }),
 
-  scenario('a fence that another attempt has raised', async (on) => {
-    // A record that was restored from a backup: its next term is one whose work has begun already, under another attempt.
+  scenario('a fence raised with another owner token', async (on) => {
+    // The record was restored from a backup. The work of its next term has already started, under another owner token.
     const a = restoredBehindFence(on, 5);
     await on.until('a leads', on.leads(a));
     await on.pass(10);
     if (on.table.fence?.attempt !== on.table.record?.attempt) {
-      on.checker.wrong('S3: work began under a fence that belongs to another attempt of the same term');
+      on.checker.wrong('S3: work started under a fence with another owner token of the same term');
     }
   }),
 
-  scenario('two copies of a standby whose acquisition is under way', async (on) => {
+  scenario('two clones of a standby whose acquisition is in flight', async (on) => {
     const { original, copy, release } = on.copied('a');
     let isSent = false;
     original.store.script = (kind) => {
@@ -110,15 +110,15 @@ export const STANDING = [
       isSent = true;
       return { landsAfterMs: 20, answers: true };
     };
-    await on.until('the acquisition is under way', () => isSent);
+    await on.until('the acquisition is in flight', () => isSent);
     release();
     const begun = new Set<Node>();
     for (const node of [original, copy]) node.election.on('elected', () => begun.add(node));
     await on.pass(LEASE_MS / 5);
-    if (begun.size !== 1) on.checker.wrong(`section 5: ${begun.size} of two copies have begun the work of a term`);
+    if (begun.size !== 1) on.checker.wrong(`${begun.size} of two clones started the work of a term`);
   }),
 
-  scenario('an acquire that lands beside its second sending', async (on) => {
+  scenario('an acquisition is applied while it is being retried', async (on) => {
     const a = on.node('a');
     const scripts = [
       { landsAfterMs: 900, answers: false }, // the call gives up after 750 ms
@@ -127,16 +127,17 @@ export const STANDING = [
     a.store.script = (kind) => (kind === 'acquire' ? scripts.shift() : undefined);
     run(on.simulation, a);
     await on.until('L4: a recognises its own acquisition within its lease', on.leads(a), LEASE_MS * (1 - DRIFT));
-    if (on.table.record?.term !== 1) on.checker.wrong('L4: a waited out its own ghost');
+    if (on.table.record?.term !== 1) on.checker.wrong('L4: a waited for its own lease to expire');
   }),
 
-  scenario('a vacancy that a slow read shows', async (on) => {
+  scenario('a slow read shows a released lease', async (on) => {
     const a = on.node('a');
     const campaign = a.election.campaign();
     await on.until('a leads', on.leads(a));
     const [b, c] = [on.candidate('b'), on.candidate('c')];
     await on.pass(LEASE_MS);
-    // It is reserved for one that never comes; the other may take it so long after it was shown, not after it asked.
+    // It is reserved for a successor that never comes. The reservation counts from the read's reply, not from its
+    // request.
     c.store.script = () => ({ landsAfterMs: 100 * LEASE_MS, answers: false });
     const slow = [{ landsAfterMs: 700, answers: true }];
     b.store.script = (kind) => (kind === 'read' ? slow.shift() : undefined);
@@ -165,37 +166,37 @@ export const STANDING = [
     if (reads > 80) on.checker.wrong(`S12: b read ${reads} times until the lease had run out`);
   }),
 
-  scenario('a candidate that is stopped during its last look', async (on) => {
+  scenario('a candidate is stopped during its last read', async (on) => {
     const b = await lastLook(on, 50);
     const { term } = on.table.record!;
     b.stop.abort();
     await on.pass(LEASE_MS);
-    if (on.table.record?.term !== term) on.checker.wrong('section 6: b took an office after it was stopped');
+    if (on.table.record?.term !== term) on.checker.wrong('b acquired the lease after it was stopped');
   }),
 
-  scenario('a candidate that is stopped while its acquisition is under way', async (on) => {
+  scenario('a candidate is stopped while its acquisition is in flight', async (on) => {
     const b = await lastLook(on, 1);
     const { term } = on.table.record!;
     b.store.script = (kind) => {
       if (kind !== 'acquire') return undefined;
-      on.world.after(1.5, () => b.stop.abort()); // it has landed, and the answer is on its way
+      on.world.after(1.5, () => b.stop.abort()); // it has been applied, and the reply is in flight
       return { landsAfterMs: 1, answers: true };
     };
-    await on.until('it has landed', () => on.table.record?.term === term + 1);
+    await on.until('it has been applied', () => on.table.record?.term === term + 1);
     await on.pass(LEASE_MS / 2);
-    if (b.lead !== undefined) on.checker.wrong('section 6: b began to work after it was stopped');
+    if (b.lead !== undefined) on.checker.wrong('b started its work after it was stopped');
     if (on.table.record?.holder !== undefined)
-      on.checker.wrong('section 5: b left, and kept the office that it had won');
+      on.checker.wrong('b left, and kept the lease that it had won');
   }),
 
-  scenario('an acquisition whose answer is lost, of a candidate that leaves', async (on) => {
+  scenario('a candidate leaves after the reply to its acquisition was lost', async (on) => {
     const b = await lastLook(on, 1);
     const { term } = on.table.record!;
     b.store.script = (kind) => (kind === 'acquire' ? { landsAfterMs: 1, answers: false } : undefined);
-    await on.until('it has landed', () => on.table.record?.term === term + 1);
+    await on.until('it has been applied', () => on.table.record?.term === term + 1);
     b.stop.abort();
     const isVacant = () => on.table.record?.holder === undefined;
-    await on.until('section 5: what was won is given back', isVacant, LEASE_MS / 2);
+    await on.until('the lease that it won is released', isVacant, LEASE_MS / 2);
   }),
 
   scenario('an acquisition that the table refuses though nothing has changed', async (on) => {
@@ -206,12 +207,12 @@ export const STANDING = [
     const acquire = on.table.acquire.bind(on.table);
     on.table.acquire = () => ({ applied: false, record: on.table.record });
     a.stop.abort();
-    await on.pass(3 * LEASE_MS); // S12 is asked all the while
+    await on.pass(3 * LEASE_MS); // bounded traffic is checked throughout
     on.table.acquire = acquire;
     await on.until('L5: b leads once the table lets it', on.leads(b), LEASE_MS);
   }),
 
-  scenario('an acquisition that lands in a record which was deleted and begun anew', async (on) => {
+  scenario('an acquisition arrives after the record was deleted and recreated', async (on) => {
     const b = await lastLook(on, 1);
     let isUnderWay = false;
     b.store.script = (kind) => {
@@ -219,14 +220,14 @@ export const STANDING = [
       isUnderWay = true;
       return { landsAfterMs: 50, answers: true };
     };
-    await on.until('its acquisition is under way', () => isUnderWay);
+    await on.until('its acquisition is in flight', () => isUnderWay);
     const was = on.table.record!;
     on.table.deleteRecord();
     on.checker.rewound(was, on.table, true);
     const now = Math.round(b.machine.clock.now().wall);
     on.table.update(() => ({ ...was, holder: 'x', attempt: 'of x', mark: 'of x', acquiredAt: now, renewedAt: now }));
     await on.pass(LEASE_MS / 2);
-    if (on.table.record?.holder !== 'x') on.checker.wrong('section 3: b took an office that it never saw for a lease');
+    if (on.table.record?.holder !== 'x') on.checker.wrong('b took over a version that it had not watched for a lease');
   }),
 
   scenario('a fence far ahead of a restored record', async (on) => {

@@ -1,4 +1,4 @@
-/** Directed scenarios of the datagrams that wake standbys: what they save, and what anybody may send. */
+/** Directed scenarios of wake-up datagrams: the round trips that they save, and forged ones. */
 import type { Version } from '../../../../lib/lease/record.js';
 import type { AcquireWrite, RenewWrite } from '../../../../lib/lease/store.js';
 import { SimulatedDatagrams } from '../../../../lib/simulation/election/datagrams.js';
@@ -6,12 +6,12 @@ import type { Node } from '../../../../lib/simulation/election/node.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import { type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
 
-/** A leader and a standby that know of each other, and the way to send any datagram to both. */
+/** A leader and a standby on each other's roster, and a way to send any datagram to both. */
 async function pair(on: DirectedWorld) {
   const a = on.listener('a');
   await on.until('a leads', on.leads(a));
   const b = on.listener('b');
-  await on.pass(5 * LEASE_MS); // where their wall clocks differ, only a second sign of life counts
+  await on.pass(5 * LEASE_MS); // with skewed wall clocks, a member counts only from its second roster heartbeat
   return { a, b, forge: forgerOf(on) };
 }
 
@@ -25,8 +25,8 @@ function forgerOf(on: DirectedWorld) {
 }
 
 /**
- * A standby has challenged a leader that sends no datagrams, and hears from somebody that the office is its own.
- * @returns the renewal that it has sent for that, and which was refused
+ * A standby has challenged a leader that sends no datagrams, and receives a forged one that announces the hand-over.
+ * @returns the renewal that it sent in response, which was rejected
  */
 async function namedTooSoon(on: DirectedWorld) {
   const a = on.candidate('a');
@@ -48,13 +48,13 @@ async function namedTooSoon(on: DirectedWorld) {
   return { a, b, first };
 }
 
-/** A challenger whose own renewal has landed before it knew that it leads. */
+/** A challenger whose renewal was applied before it knew that it leads. */
 function mustLeadOn(on: DirectedWorld, b: Node): void {
   if (!on.leads(b)() || on.table.record?.term !== 2)
-    on.checker.wrong('section 5: b took its own renewal for that of a copy');
+    on.checker.wrong('b took its own renewal for a clone\'s');
 }
 
-/** What a candidate asks of the record and the fence from now on. */
+/** Records a candidate's requests from now on. */
 function requestsOf({ election }: Node): string[] {
   const requests: string[] = [];
   election.on('request', ({ operation, outcome }) => {
@@ -82,7 +82,7 @@ export const WAKING = [
   scenario('a close that wakes the standbys', async (on) => {
     const { a, b } = await pair(on);
     a.stop.abort();
-    await on.until('a gives the office back', () => on.table.record?.holder !== a.id);
+    await on.until('a releases the lease', () => on.table.record?.holder !== a.id);
     await on.until('b leads at once', on.leads(b), 100);
   }),
 
@@ -98,9 +98,9 @@ export const WAKING = [
       const requests = new Map([...living].map((node) => [node, requestsOf(node)]));
       crash(dying);
       await on.until('the next one leads', () => leader() !== undefined);
-      // Only the first that is woken does not read first.
+      // Only the first standby to be woken skips the read.
       if (requests.get(leader()!)![0] !== 'acquire applied')
-        on.checker.wrong(`section 6: ${leader()!.id} waited for the turn of a candidate that had crashed`);
+        on.checker.wrong(`${leader()!.id} waited for the turn of a candidate that had crashed`);
     }
   }),
 
@@ -114,10 +114,10 @@ export const WAKING = [
     b.machine.thaw();
     await on.until('b leads', on.leads(b));
     await on.pass(LEASE_MS / 10);
-    if (!on.table.roster.has('a')) on.checker.wrong('section 6: a lives, and was struck off the roster');
+    if (!on.table.roster.has('a')) on.checker.wrong('a is alive, and was removed from the roster');
   }),
 
-  scenario('datagrams that anybody may send', async (on) => {
+  scenario('forged datagrams', async (on) => {
     const { a, b, forge } = await pair(on);
     const { term } = on.table.record!;
     let reads = 0;
@@ -128,22 +128,22 @@ export const WAKING = [
       forge({ term: term + n, beat: n });
       await on.pass(5);
     }
-    if (!on.leads(a)() || on.table.record?.term !== term) on.checker.wrong('S11: a datagram has cost a its office');
+    if (!on.leads(a)() || on.table.record?.term !== term) on.checker.wrong('S11: a datagram cost a its lease');
     if (reads === 0) on.checker.wrong('the scenario has woken nobody');
     if (reads > 40) on.checker.wrong(`S12: b has sent ${reads} reads within a lease`);
   }),
 
-  scenario('a vacancy that the next candidate takes unread', async (on) => {
+  scenario('the next candidate takes a released lease without reading', async (on) => {
     const { a, b } = await pair(on);
     a.store.script = (kind) =>
       kind === 'resign' ? { landsAfterMs: 1, answers: true, answersAfterMs: LEASE_MS / 10 } : undefined;
     b.store.script = (kind) => (kind === 'acquire' ? { landsAfterMs: 20, answers: true } : undefined);
     a.stop.abort();
-    await on.until('a gives the office back', () => on.table.record?.holder !== a.id);
+    await on.until('a releases the lease', () => on.table.record?.holder !== a.id);
     const requests = requestsOf(b);
     await on.until('b leads before a has its answer', on.leads(b), 50);
     const found = requests.join(', ');
-    if (found !== 'acquire applied, raise applied') on.checker.wrong(`section 6: to take the office, b sent ${found}`);
+    if (found !== 'acquire applied, raise applied') on.checker.wrong(`to acquire the lease, b sent ${found}`);
   }),
 
   scenario('a datagram that names a heartbeat', async (on) => {
@@ -157,13 +157,13 @@ export const WAKING = [
     forge({ term, beat });
     await on.pass(LEASE_MS);
     if (!hasTried(requests)) on.checker.wrong('the scenario has tried nothing');
-    if (!on.leads(b)() || on.table.record?.term !== term) on.checker.wrong('S11: a datagram has cost b its office');
+    if (!on.leads(b)() || on.table.record?.term !== term) on.checker.wrong('S11: a datagram cost b its lease');
   }),
 
-  scenario('a datagram that names a vacancy of another', async (on) => {
+  scenario('a datagram names a lease that is reserved for another candidate', async (on) => {
     const { a, b, forge } = await pair(on);
     const { term, beat } = await heartbeat(on);
-    // An operator has moved it to one that is slow to come.
+    // An operator has reserved it for a candidate that is slow to respond.
     on.table.update((r) => {
       const { holder, ...kept } = r!;
       return { ...kept, beat: beat + 1, previous: 'a', reason: 'resigned', successor: 'c', mark: 'of a' };
@@ -173,20 +173,20 @@ export const WAKING = [
     forge({ term, beat: beat + 1 });
     await on.pass(LEASE_MS / 10);
     if (!hasTried(requests)) on.checker.wrong('the scenario has tried nothing');
-    if (on.table.record?.term !== term) on.checker.wrong('section 6: b took a vacancy that was reserved for c');
+    if (on.table.record?.term !== term) on.checker.wrong('b took a lease that was reserved for c');
   }),
 
-  scenario('a vacancy that is revoked, and named as free', async (on) => {
+  scenario('a datagram names a revoked lease as free', async (on) => {
     const { a, b, forge } = await pair(on);
     const { term, beat } = await heartbeat(on);
-    a.link.hears = false; // it leads on by its own clock
+    a.link.hears = false; // it still leads by its own clock
     a.link.sends = false;
     on.table.revoke({ seen: on.table.record!, dead: false, at: 1 });
     forge({ term, beat: beat + 1 });
     await on.until('b leads after the lease', on.leads(b));
   }),
 
-  scenario('a vacancy that comes after the write that takes it, which is delivered twice', async (on) => {
+  scenario('a duplicated acquisition arrives after the release that it anticipated', async (on) => {
     const { a, b, forge } = await pair(on);
     const { term, beat } = await heartbeat(on);
     const { acquire } = b.store;
@@ -197,16 +197,16 @@ export const WAKING = [
     };
     forge({ term, beat: beat + 1 });
     await on.pass(50);
-    // It was refused. What b sends now is lost; but the network delivers the first write once more.
+    // It was rejected. b's next requests are lost, but the network delivers the first write again.
     b.store.script = (kind) => (kind === 'acquire' ? { answers: false } : undefined);
     a.stop.abort();
-    await on.until('a gives the office back', () => on.table.record?.holder === undefined);
+    await on.until('a releases the lease', () => on.table.record?.holder === undefined);
     on.table.acquire(first!);
-    if (on.table.record?.holder !== 'b') on.checker.wrong('the scenario has put nobody in office');
+    if (on.table.record?.holder !== 'b') on.checker.wrong('the scenario elected nobody');
     await on.until('b leads', on.leads(b), LEASE_MS / 2);
   }),
 
-  scenario('an office that is handed over, and taken up unread', async (on) => {
+  scenario('a challenger accepts a hand-over without reading', async (on) => {
     const { a, b } = await pair(on);
     a.store.script = (kind) =>
       kind === 'hand over' ? { landsAfterMs: 1, answers: true, answersAfterMs: LEASE_MS / 10 } : undefined;
@@ -216,10 +216,10 @@ export const WAKING = [
     const requests = requestsOf(b);
     await on.until('b leads before a has its answer', on.leads(b), 50);
     const found = requests.join(', ');
-    if (found !== 'renew applied, raise applied') on.checker.wrong(`section 6: to take the office up, b sent ${found}`);
+    if (found !== 'renew applied, raise applied') on.checker.wrong(`to accept the hand-over, b sent ${found}`);
   }),
 
-  scenario('an office that is handed over while the challenger waits for the answer of a look', async (on) => {
+  scenario('a hand-over while the challenger\'s read is in flight', async (on) => {
     const { b } = await pair(on);
     b.store.script = (kind) => (kind === 'read' ? { landsAfterMs: 1, answers: true, answersAfterMs: 500 } : undefined);
     void b.election.challenge();
@@ -227,15 +227,15 @@ export const WAKING = [
     await on.until('b leads at once', on.leads(b), 150);
   }),
 
-  scenario('a datagram that names a hand-over, while the leader works on', async (on) => {
+  scenario('a datagram announces a hand-over while the leader is still working', async (on) => {
     const { a, first } = await namedTooSoon(on);
     if (first === undefined) on.checker.wrong('the scenario has tried nothing');
-    if (!on.leads(a)() || on.table.record?.holder !== 'a') on.checker.wrong('S11: a datagram has cost a its office');
+    if (!on.leads(a)() || on.table.record?.holder !== 'a') on.checker.wrong('S11: a datagram cost a its lease');
     if (on.table.fence?.term !== 1)
-      on.checker.wrong('S11: a datagram has raised the fence, and so stopped the work of a');
+      on.checker.wrong('S11: a datagram raised the fence, and so stopped a\'s work');
   }),
 
-  scenario('a hand-over that comes after the renewal that takes it up, which is delivered twice', async (on) => {
+  scenario('a duplicated renewal arrives after the hand-over that it anticipated', async (on) => {
     const { b, first } = await namedTooSoon(on);
     await on.until('a hands over', () => on.table.record?.holder === 'b');
     on.table.renew(first!);
@@ -247,7 +247,7 @@ export const WAKING = [
     mustLeadOn(on, b);
   }),
 
-  scenario('the same, when the challenger has just seen that the office is its own', async (on) => {
+  scenario('the same, when the challenger has just read that it holds the lease', async (on) => {
     const { b, first } = await namedTooSoon(on);
     b.store.script = (kind) => {
       if (kind === 'renew' && on.table.record?.beat === 0) on.table.renew(first!);

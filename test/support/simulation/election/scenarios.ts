@@ -1,6 +1,6 @@
 /**
- * Directed scenarios: what plain schedules find once in a hundred thousand seeds, or never. Each is a world without chance
- * faults, in which one thing goes wrong at one moment; it tells what was violated, nothing if the code is right.
+ * Directed scenarios, for bugs that random schedules hit once in a hundred thousand seeds or never. Each injects one
+ * fault at one moment, and returns the violations.
  */
 import type { Scenario } from './directed-world.js';
 import { CHALLENGES } from './scenarios-challenges.js';
