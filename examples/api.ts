@@ -1,4 +1,4 @@
-/** The API, piece by piece. The README shows these pieces, and the tests run them. */
+/** Snippets of the election API. The docs show them, and the tests run them. */
 import {
   type DynamoDBDocumentClient,
   TransactWriteCommand,
@@ -7,16 +7,16 @@ import {
 } from '@aws-sdk/lib-dynamodb';
 import { Election, type LeaderStatus, type Leadership } from 'tenure';
 
-/** Leading by hand. */
+/** Campaigning and resigning explicitly. */
 export async function byHand(election: Election, charge: (leadership: Leadership) => Promise<void>) {
   // #region campaign
-  await using leadership = await election.campaign({ signal: AbortSignal.timeout(60_000) }); // ends only the waiting
-  await leadership.proclaim({ address: '10.0.0.7:8080' }); // followers read it in office.value
+  await using leadership = await election.campaign({ signal: AbortSignal.timeout(60_000) }); // cancels only the wait
+  await leadership.proclaim({ address: '10.0.0.7:8080' }); // observers read it from the status's `value`
   while (!leadership.signal.aborted && leadership.remainingMs() > 500) {
     leadership.assertHeld(); // throws once the lease is over
     await charge(leadership);
   }
-  const { released } = await leadership.resign({ to: 'worker-2' }); // the vacancy is kept for worker-2
+  const { released } = await leadership.resign({ to: 'worker-2' }); // reserves the lease for worker-2
   // #endregion
   return { term: leadership.term, released };
 }
@@ -24,7 +24,7 @@ export async function byHand(election: Election, charge: (leadership: Leadership
 /** Fenced writes. */
 export async function fenced(leadership: Leadership, documents: DynamoDBDocumentClient, TableName: string) {
   // #region fence
-  // In your own transaction: commits only while no later leader has begun to work.
+  // In your own transaction: commits only if no later leader has started its work.
   await documents.send(
     new TransactWriteCommand({
       TransactItems: [
@@ -33,7 +33,7 @@ export async function fenced(leadership: Leadership, documents: DynamoDBDocument
       ],
     }),
   );
-  // Or stamped onto one write, at half the price: refused where a later leader has written before.
+  // Or stamp a single write, at half the cost: it is rejected if a later leader has written the item.
   const input = leadership.fence.stamp({
     TableName,
     Key: { pk: 'account#7', sk: 'v1' },
@@ -52,7 +52,7 @@ export async function charged(leadership: Leadership, documents: DynamoDBDocumen
   // #endregion
 }
 
-/** Knowing the leader. */
+/** Finding the leader. */
 export async function following(election: Election, signal: AbortSignal, tell: (line: string) => void) {
   // #region observe
   const now: LeaderStatus = await election.leader(); // one strongly consistent read
@@ -79,7 +79,7 @@ export async function standing(tableName: string, address: string, signal: Abort
   await standing;
 }
 
-/** Without waiting for the lease, where only a process has died. */
+/** Failover without waiting for the lease, when only the process has died. */
 export async function guarded(tableName: string, signal: AbortSignal) {
   // #region guarded
   await using election = new Election({ name: 'billing', tableName, guardian: true, wake: {} });
@@ -87,18 +87,18 @@ export async function guarded(tableName: string, signal: AbortSignal) {
   // #endregion
 }
 
-/** Something that goes on until the signal aborts. */
+/** A job that runs until the signal aborts. */
 async function work({ signal }: Leadership): Promise<void> {
   await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
 }
 
-/** What an operator may do. */
+/** An operator's actions. */
 export async function operating(tableName: string, client: DynamoDBDocumentClient) {
   // #region operate
   await using election = new Election({ name: 'billing', tableName, client });
   const { term, holder } = await election.leader();
   await election.challenge({ why: 'deploy' }); // every leader yields to an operator
-  if (holder !== undefined) await election.revoke({ term, holder, dead: false }); // or remove it; its lease must run out
+  if (holder !== undefined) await election.revoke({ term, holder, dead: false }); // or remove the leader; its lease must expire first
   // #endregion
   return election.leader();
 }

@@ -1,4 +1,4 @@
-/** An election in your own CDK stack, piece by piece. The tests synthesise each. */
+/** Snippets of an election in your own CDK stack. The tests synthesise each. */
 import { type App, Duration, RemovalPolicy, Stack, type StackProps, Validations } from 'aws-cdk-lib';
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { IVpc } from 'aws-cdk-lib/aws-ec2';
@@ -15,7 +15,7 @@ import { LambdaInvoke } from 'aws-cdk-lib/aws-scheduler-targets';
 import type { Construct } from 'constructs';
 import { type ILeaseTable, LeaseTable, ServerlessElection, TenureRules } from 'tenure/cloud';
 
-/** Functions that lead, a task that stands beside them, and a function that is called when the leader changes. */
+/** Lambda candidates, an ECS task as another candidate, and a function that is invoked when the leader changes. */
 // #region cdk-app
 export class BillingStack extends Stack {
   constructor(scope: Construct, id: string, props?: StackProps) {
@@ -28,7 +28,7 @@ export class BillingStack extends Stack {
       work: { entry: 'examples/heartbeater-work.ts', environment: { WORK_TABLE: work.tableName } },
     });
 
-    // A server may stand for the same office: its environment and its grants in one call.
+    // A container can join the same election. This sets its environment and grants its permissions.
     const task = new FargateTaskDefinition(this, 'Task');
     task.addContainer('billing', {
       image: ContainerImage.fromRegistry('public.ecr.aws/example/billing'),
@@ -58,7 +58,7 @@ export class BillingStack extends Stack {
 }
 // #endregion
 
-/** A function of your own with its own trigger: no heartbeaters, and nothing else wakes it. */
+/** Your own function with its own trigger, and no heartbeaters. */
 export function reminders(scope: Construct, work: TableV2): ServerlessElection {
   // #region cdk-leader-only
   const election = new ServerlessElection(scope, 'Reminders', { election: 'reminders', candidates: 0 });
@@ -84,7 +84,7 @@ export function reminders(scope: Construct, work: TableV2): ServerlessElection {
   return election;
 }
 
-/** A candidate that is a function of your own. */
+/** Your own function as a candidate. */
 export function ownFunction(scope: Construct): ServerlessElection {
   // #region cdk-own-function
   const own = new NodejsFunction(scope, 'Own', {
@@ -101,7 +101,7 @@ export function ownFunction(scope: Construct): ServerlessElection {
   // #endregion
 }
 
-/** Parts that exist already. */
+/** Existing resources. */
 export function ownParts(scope: Construct, mine: { bus: IEventBus; key: IKey; vpc: IVpc; boundary: IManagedPolicy }) {
   // #region cdk-own-parts
   return new ServerlessElection(scope, 'Ledger', {
@@ -115,7 +115,7 @@ export function ownParts(scope: Construct, mine: { bus: IEventBus; key: IKey; vp
   // #endregion
 }
 
-/** Several elections in one table, and a table that exists already. */
+/** Several elections on one existing table. */
 export function several(scope: Construct, existing: TableV2): [ServerlessElection, ServerlessElection, ILeaseTable] {
   // #region cdk-several
   const table = new LeaseTable(scope, 'Leases', { removalPolicy: RemovalPolicy.RETAIN });
@@ -132,7 +132,7 @@ export function several(scope: Construct, existing: TableV2): [ServerlessElectio
   return [billing, mailing, shared];
 }
 
-/** An election that goes on when a Region is lost. */
+/** An election that survives the loss of a Region. */
 export function threeRegions(scope: Construct): ServerlessElection {
   // #region cdk-three-regions
   return new ServerlessElection(scope, 'Global', {
@@ -142,7 +142,7 @@ export function threeRegions(scope: Construct): ServerlessElection {
   // #endregion
 }
 
-/** Candidates of another app than the one that deploys the election. */
+/** Candidates in a different app than the election. */
 export function join(scope: Construct, billing: ServerlessElection, task: FargateTaskDefinition): void {
   // #region cdk-join
   billing.shareAt('/tenure/billing'); // in the platform team's app
@@ -152,7 +152,7 @@ export function join(scope: Construct, billing: ServerlessElection, task: Fargat
   // #endregion
 }
 
-/** What AWS would refuse or leave silent fails the synthesis. */
+/** Fails the synthesis for configurations that AWS would reject or that would fail silently. */
 export function withRules(app: App): void {
   // #region cdk-rules
   Validations.of(app).addPlugins(new TenureRules());

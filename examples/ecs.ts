@@ -1,11 +1,11 @@
-/** A server that stands for election: an ECS task, or any other process. `connect()` sets its environment. */
+/** A long-running candidate, such as an ECS task. `connect()` sets its environment. */
 // #region ecs
 import { Election } from 'tenure';
 import { lead } from './heartbeater-work.js';
 import { report } from './metrics.js';
 
 const stopping = new AbortController();
-process.once('SIGTERM', () => stopping.abort()); // ECS: a deploy, a scale-in. 30 s later comes SIGKILL
+process.once('SIGTERM', () => stopping.abort()); // ECS sends it on a deploy or a scale-in, and SIGKILL 30 s later
 
 await using election = Election.fromEnvironment(); // on Fargate its id names the task
 election.on('elected', ({ term, id }) => console.log(`${id} leads term ${term}`));
@@ -13,6 +13,6 @@ election.on('lost', ({ term, reason }) => console.log(`term ${term} is over: ${r
 election.on('error', (error) => console.error(error.message));
 
 const stopReporting = report(election);
-await election.run(lead, { signal: stopping.signal }); // ends with the office given back
+await election.run(lead, { signal: stopping.signal }); // returns once the lease is released
 stopReporting();
 // #endregion

@@ -1,9 +1,9 @@
-/** A consumer of office events that keeps the newest, in whatever order and however often they arrive. */
+/** A consumer of leadership events that keeps the newest, despite duplicates and reordering. */
 // #region event-consumer
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 
-/** What all four events have in common, and the fields that are read here. */
+/** The fields of the four events that this consumer reads. */
 interface OfficeChanged {
   readonly 'detail-type': string;
   readonly detail: {
@@ -31,7 +31,7 @@ export async function handler({ 'detail-type': change, detail }: OfficeChanged):
     );
     return 'kept';
   } catch (error) {
-    if (error instanceof Error && error.name === 'ConditionalCheckFailedException') return 'older'; // or a double
+    if (error instanceof Error && error.name === 'ConditionalCheckFailedException') return 'older'; // or a duplicate
     throw error;
   }
 }

@@ -19,7 +19,7 @@ export async function lead(leadership: Leadership): Promise<void> {
       await documents.send(new UpdateCommand(charge));
       await wait(1_000, undefined, { signal: leadership.signal });
     } catch (error) {
-      if (leadership.signal.aborted || leadership.fence.refused(error)) return; // deposed: the successor goes on
+      if (leadership.signal.aborted || leadership.fence.refused(error)) return; // deposed: the successor continues
       throw error;
     }
   }

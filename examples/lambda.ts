@@ -1,6 +1,6 @@
 /**
- * A function of your own that works in the leader alone: several may be woken for the same thing, and one does it. Its
- * environment and its grants come from `connect()` of the constructs; see docs/guides/lambda.md.
+ * Your own function, whose work runs only in the leader even if several invocations are concurrent. `connect()` sets
+ * its environment and grants; see docs/guides/lambda.md.
  */
 // #region leader-only
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
@@ -17,7 +17,7 @@ export const handler = leaderOnly(
   async (event: { customers: string[] }, leadership) => {
     let reminded = 0;
     for (const customer of event.customers) {
-      if (leadership.signal.aborted) break; // the office is lost, or the invocation's time is nearly up
+      if (leadership.signal.aborted) break; // the leadership is lost, or the invocation is about to time out
       const reminder = leadership.fence.stamp({
         TableName: process.env.WORK_TABLE,
         Key: { id: customer },

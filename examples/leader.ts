@@ -1,6 +1,6 @@
 /**
- * Start any number of this worker, and one of them works: `npx tsx examples/leader.ts`. It needs a table (TENURE_TABLE) and
- * the usual AWS credentials and Region, or AWS_ENDPOINT_URL_DYNAMODB.
+ * Start any number of this program, and only the leader works: `npx tsx examples/leader.ts`. It needs a table
+ * (TENURE_TABLE), and AWS credentials and a Region or AWS_ENDPOINT_URL_DYNAMODB.
  */
 // #region leader
 import { setTimeout as wait } from 'node:timers/promises';
@@ -25,7 +25,7 @@ await election.run(async (leadership) => {
       UpdateExpression: 'ADD charged :one',
       ExpressionAttributeValues: { ':one': 1 },
     };
-    // The fence makes it safe: a leader that was paused just here writes nothing once its successor has written.
+    // If the leader is paused just here, the fence rejects its write once its successor has written.
     await documents.send(new UpdateCommand(leadership.fence.stamp(charge)));
     await wait(200);
   }

@@ -1,4 +1,4 @@
-/** A server's metrics, beside those of the functions: one line of EMF a minute on standard output. */
+/** Emits the same metrics from a server as the functions do: one EMF line a minute on standard output. */
 // #region metrics
 import { Metrics } from '@aws-lambda-powertools/metrics';
 import type { Election } from 'tenure';

@@ -1,4 +1,4 @@
-/** A candidate that is a function of your own, bundled your way, with your own runtime and layers. */
+/** Your own function as a candidate, with your bundling, runtime and layers. */
 // #region own-function
 import { Election } from 'tenure';
 import { heartbeater } from 'tenure/lambda';

@@ -1,4 +1,4 @@
-/** The first program of the README: start any number of it, and one of them works. */
+/** The README's first program. Start any number of it, and only the leader works. */
 // #region worker
 import { setTimeout as wait } from 'node:timers/promises';
 import { Election } from 'tenure';

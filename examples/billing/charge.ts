@@ -1,25 +1,25 @@
 /**
- * Charges each subscriber once a month. A payment is an item of its own in a ledger, so no condition on the payment
- * itself can see that there is another one already. The leader looks first, and the fence makes sure that this is enough.
+ * Charges each subscriber once a month. Each payment is a new ledger item, so no condition on it can detect a
+ * duplicate. The leader checks the ledger first, and the fence makes that check sufficient.
  */
 // #region billing-charge
 import { type DynamoDBDocumentClient, PutCommand, QueryCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import type { Leadership } from 'tenure';
 
-/** What is charged, which subscribers pay it, and into which ledger. */
+/** The amount, the subscribers and the ledger. */
 export interface Bill {
   readonly documents: DynamoDBDocumentClient;
   readonly tableName: string;
   readonly ledger: string;
   readonly subscribers: readonly string[];
   readonly amount: number;
-  /** Only to show what happens without it: leave it at `true`. */
+  /** Leave this `true`. The demonstration turns it off to show the double charge. */
   readonly fenced: boolean;
-  /** Called between the check and the write; for the story. */
+  /** Called between the check and the write, for the demonstration. */
   readonly beforeWrite?: (subscriber: string) => Promise<void>;
 }
 
-/** Charges all subscribers that are not charged yet, until the office is lost. The next leader goes on from there. */
+/** Charges every uncharged subscriber until the leadership ends. The next leader continues from there. */
 export async function chargeAll(
   leadership: Leadership,
   bill: Bill,
@@ -28,14 +28,14 @@ export async function chargeAll(
   for (const subscriber of bill.subscribers) {
     if (leadership.signal.aborted) return;
     if (await isCharged(bill, subscriber)) continue;
-    leadership.assertHeld(); // true now. It says nothing about the moment in which the write arrives
+    leadership.assertHeld(); // true now, but perhaps not when the write arrives
     await bill.beforeWrite?.(subscriber);
     try {
       await charge(leadership, bill, subscriber);
       tell('charged', subscriber);
     } catch (error) {
       if (!leadership.fence.refused(error)) throw error;
-      return tell('refused', subscriber); // deposed: a later leader has begun, and charges it
+      return tell('refused', subscriber); // deposed: a later leader has started, and will charge it
     }
   }
 }
@@ -52,7 +52,7 @@ async function isCharged({ documents, tableName, ledger }: Bill, subscriber: str
 
 async function charge({ term, id, fence }: Leadership, bill: Bill, subscriber: string): Promise<void> {
   const { documents, tableName: TableName, ledger, amount, fenced } = bill;
-  // The term is in the key: a leader that repeats its own write, because the reply was lost, replaces it by the same item.
+  // The key includes the term, so a leader's retry after a lost reply overwrites its own payment.
   const Item = { pk: `ledger#${ledger}`, sk: `${subscriber}#${term}`, subscriber, amount, term, by: id };
   if (fenced)
     await documents.send(new TransactWriteCommand({ TransactItems: [fence.check(), { Put: { TableName, Item } }] }));

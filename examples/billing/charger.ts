@@ -1,8 +1,8 @@
 /**
- * A process that stands for the office of charging. Start any number of them. For the story, FATE makes it send itself a
- * signal between the check and the write of one payment, so that the worst moment comes every time.
+ * A candidate that charges subscribers while it leads. Start any number of them. For the demonstration, FATE makes it
+ * signal itself between the check and the write of one payment, which is the worst moment.
  *
- *   TENURE_TABLE=tenure SUBSCRIBERS=ann,ben LEDGER=2026-11 npx tsx charger.ts
+ *     TENURE_TABLE=tenure SUBSCRIBERS=ann,ben LEDGER=2026-11 npx tsx charger.ts
  */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';

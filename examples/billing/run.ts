@@ -1,4 +1,6 @@
-/** One run of the story: three chargers, of which the first is killed and the second is paused at the worst moment. */
+/**
+ * One run of the demonstration: of three chargers, the first is killed and the second is paused at the worst moment.
+ */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { DynamoDBDocumentClient, QueryCommand } from '@aws-sdk/lib-dynamodb';
@@ -10,7 +12,7 @@ const SUBSCRIBERS = ['ann', 'bob', 'cat', 'dan', 'eve', 'fay', 'gus'];
 const KILLED_AT = 'cat';
 const PAUSED_AT = 'eve';
 const LEASE_MS = 3_000;
-/** Nothing takes this long, not even on a busy machine: it ends a story that is stuck. */
+/** Only ends a run that is stuck. */
 const LIMIT_MS = 45_000;
 
 export interface Payment {
@@ -34,7 +36,7 @@ interface Message {
   readonly term?: number;
 }
 
-/** A charger, and the messages that it has sent so far. */
+/** A charger process, and its messages so far. */
 class Charger {
   readonly #child: ChildProcess;
   readonly #messages: Message[] = [];
@@ -57,7 +59,7 @@ class Charger {
         ...(!fenced && { WITHOUT_FENCE: 'yes' }),
       },
     });
-    endWithParent(this.#child); // however the story ends, its processes end with it
+    endWithParent(this.#child); // the chargers never outlive the demonstration
     this.#child.on('message', (message) => this.#messages.push(message as Message));
   }
 

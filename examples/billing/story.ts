@@ -1,6 +1,6 @@
 /**
- * The payment story, with real processes on a local engine: `npx tsx examples/billing/story.ts`, from the clone. The
- * same kill, pause and failover happen twice, without the fence and with it.
+ * A demonstration with real processes on a local engine: run `npx tsx examples/billing/story.ts` in the clone. The same
+ * kill, pause and failover happen twice, without the fence and with it.
  */
 import { createTable } from 'tenure';
 import { engineClient, startEngine } from '../../lib/local/engine/engine.js';
@@ -25,7 +25,7 @@ say(engine.line);
 const client = engineClient(engine.endpoint);
 await createTable({ client, tableName, stream: false });
 client.destroy();
-const run = Date.now().toString(36); // a ledger of its own for each run, where the engine outlives the story
+const run = Date.now().toString(36); // a new ledger for each run, in case the engine is reused
 for (const fenced of [false, true]) {
   say(fenced ? '\nWith the fence' : '\nWithout the fence');
   const ledger = `${run}-${fenced ? 'fenced' : 'unfenced'}`;

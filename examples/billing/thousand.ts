@@ -1,6 +1,6 @@
 /**
- * A thousand subscribers are charged by three workers, of which one is paused and one is killed: first without the fence, then with
- * it. `npx tsx examples/billing/thousand.ts`, from the clone.
+ * Three workers charge a thousand subscribers while one is paused and one is killed, first without the fence and then
+ * with it. Run `npx tsx examples/billing/thousand.ts` in the clone.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type DynamoDBClient, paginateQuery } from '@aws-sdk/client-dynamodb';
@@ -18,7 +18,7 @@ const subscribers = Array.from({ length: Number(process.env.SUBSCRIBERS ?? 1_000
 
 const engine = await startEngine({ prefer: 'dynoxide', say: console.log });
 const client = engineClient(engine.endpoint);
-const run = Date.now().toString(36); // tables and ledgers of its own, where the engine outlives the story
+const run = Date.now().toString(36); // new tables and ledgers, in case the engine is reused
 const [tableName, workTable] = [`billing-${run}`, `billing-${run}-work`];
 await createTable({ client, tableName, stream: false });
 await createWorkTable({ client, tableName: workTable });
@@ -29,7 +29,7 @@ function start(ledger: string, fenced: boolean, more: NodeJS.ProcessEnv = {}): S
   return new SupervisedProcess({ program: PROGRAM, task: {}, endpoint: engine.endpoint, env, onReport: () => {} });
 }
 
-/** Charges all subscribers, while workers are lost. */
+/** Charges all subscribers while workers fail. */
 async function bill(ledger: string, fenced: boolean): Promise<void> {
   await using cluster = new Cluster({ name: ledger, tableName, client, leaseMs: LEASE_MS });
   await using pool = new Workforce({ cluster, name: 'charges', tableName: workTable });
@@ -43,11 +43,11 @@ async function bill(ledger: string, fenced: boolean): Promise<void> {
   console.log('  the others take it for dead, and take over its tasks; another worker is killed');
   await ben.end('SIGKILL');
   for await (const _ of pool.gather(keys)); // all tasks have ended
-  process.kill(ada.pid, 'SIGCONT'); // it sends the charges that it was at
+  process.kill(ada.pid, 'SIGCONT'); // it sends the charges that it had prepared
   await Promise.all([ada, cleo].map((worker) => worker.end('SIGTERM')));
 }
 
-/** What each subscriber was charged. */
+/** The amount charged to each subscriber. */
 async function charges(ledger: string, from: DynamoDBClient): Promise<number[]> {
   const query = {
     TableName: workTable,

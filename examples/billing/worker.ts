@@ -1,7 +1,7 @@
 /**
- * A worker of a workforce that charges subscribers: each task is one of them. Start any number of workers.
+ * A worker that charges one subscriber for each task. Start any number of them.
  *
- *   TENURE_TABLE=tenure TENURE_WORK_TABLE=tenure-work LEDGER=2026-11 npx tsx worker.ts
+ *     TENURE_TABLE=tenure TENURE_WORK_TABLE=tenure-work LEDGER=2026-11 npx tsx worker.ts
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
@@ -12,14 +12,14 @@ import { Workforce } from 'tenure/workforce';
 const { TENURE_TABLE = 'tenure', TENURE_WORK_TABLE: TableName = 'tenure-work', LEDGER = '2026-11' } = process.env;
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
 const cluster = new Cluster({ name: LEDGER, tableName: TENURE_TABLE, leaseMs: Number(process.env.LEASE_MS ?? 10_000) });
-// Few workers need few lanes, and each lane is asked for its tasks again and again.
+// Each lane is polled for tasks, so a few workers should have few lanes.
 const pool = new Workforce({ cluster, name: 'charges', tableName: TableName, lanes: 16 });
 cluster.on('error', (error) => console.error(error.message));
 
 let mustPause = process.env.PAUSE_ONCE !== undefined;
 
 pool.work(await cluster.join(), async ({ key: subscriber, payload: amount, fence }) => {
-  await sleep(500); // stands for the rest of the work. A worker that is lost here has its task begun again by another
+  await sleep(500); // stands for the real work; if the worker dies here, another restarts the task
   if (mustPause) {
     mustPause = false;
     process.kill(process.pid, 'SIGSTOP'); // only to show what a pause does at the worst moment
@@ -31,7 +31,7 @@ pool.work(await cluster.join(), async ({ key: subscriber, payload: amount, fence
     ExpressionAttributeValues: { ':amount': amount },
   };
   if (process.env.WITHOUT_FENCE === undefined) {
-    // The charge and the end of the task are one transaction: both happen, or neither.
+    // The charge and the task's completion are one transaction.
     await documents.send(new TransactWriteCommand({ TransactItems: [fence.complete('charged'), { Update: charge }] }));
   } else {
     await documents.send(new UpdateCommand(charge)); // only to show what happens then
@@ -39,7 +39,7 @@ pool.work(await cluster.join(), async ({ key: subscriber, payload: amount, fence
 });
 
 process.once('SIGTERM', async () => {
-  await pool.close(); // what is running ends first
+  await pool.close(); // waits for running tasks
   await cluster.close();
   process.disconnect?.();
 });

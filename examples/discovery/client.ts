@@ -1,4 +1,4 @@
-/** A caller that finds the leader, stays with it, and finds the next one. Copy the class; it needs nothing else. */
+/** A client that finds the leader and follows it through failovers. You can copy the class on its own. */
 // #region discovery-client
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Election, LeaderStatus } from 'tenure';
@@ -11,7 +11,7 @@ interface Leader {
 export class LeaderClient {
   #leader: Leader = { term: 0, address: undefined };
 
-  /** @param election only observes: it need not stand, and may be shared */
+  /** @param election is only observed, so it need not campaign and can be shared */
   constructor(
     private readonly election: Election,
     private readonly attemptMs = 1_000,
@@ -22,14 +22,14 @@ export class LeaderClient {
     return this.#leader;
   }
 
-  /** Optional: follows changes of office between requests, with about one read per heartbeat. */
+  /** Optional: follows leader changes between requests, at about one read per heartbeat. */
   async follow(signal: AbortSignal): Promise<void> {
     for await (const office of this.election.observe({ signal })) this.#learn(leaderOf(office));
   }
 
   /**
-   * Sends a request to the present leader until it is answered or `signal` aborts. A request whose connection breaks is
-   * sent again, and may have been carried out: send only what may come twice.
+   * Sends a request to the current leader until it is answered or `signal` aborts. A request whose connection breaks is
+   * sent again although it may have been executed, so send only idempotent requests.
    */
   async request(path: string, { signal, ...init }: RequestInit & { signal: AbortSignal }): Promise<Response> {
     for (;;) {
@@ -44,9 +44,9 @@ export class LeaderClient {
     }
   }
 
-  /** Undefined if no answer came: the server is dead, or it was stopped and only its kernel accepts connections. */
+  /** Undefined if no response came: the server is dead, or it is paused and only its kernel accepts connections. */
   async #attempt(url: string, init: RequestInit, signal: AbortSignal): Promise<Response | undefined> {
-    // A timer of its own: on Node 20, `AbortSignal.any` forgets an `AbortSignal.timeout` that nothing else holds.
+    // An explicit timer, because on Node 20 `AbortSignal.any` lets an unreferenced `AbortSignal.timeout` be collected.
     const limit = new AbortController();
     const timer = setTimeout(() => limit.abort(), this.attemptMs);
     try {
@@ -58,7 +58,7 @@ export class LeaderClient {
     }
   }
 
-  /** Drops what is older than what it knows: servers and reads may answer late. */
+  /** Ignores information from an older term, because responses and reads can be late. */
   #learn(seen: Leader): boolean {
     const isNews = seen.term > this.#leader.term || (seen.term === this.#leader.term && !this.#leader.address);
     if (isNews) this.#leader = seen;

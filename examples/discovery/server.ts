@@ -1,6 +1,6 @@
 /**
- * Start any number of this server: one leads and answers, and the others redirect callers to it. Each is listed on the
- * roster with its address, so that the table of the election is the service registry too.
+ * Start any number of this server. The leader answers, and the others redirect callers to it. Each is on the roster
+ * with its address, so the election's table is also the service registry.
  */
 // #region discovery-server
 import { createServer, type ServerResponse } from 'node:http';
@@ -23,7 +23,7 @@ await using election = new Election({
   leaseMs: Number(process.env.LEASE_MS ?? 10_000),
   rosterMs: Number(process.env.ROSTER_MS ?? 30_000),
   succession: 'seniority',
-  value: { address }, // on the roster while it stands, and proclaimed from the first moment in office
+  value: { address }, // listed on the roster, and proclaimed as soon as it leads
 });
 election.on('error', (error) => console.error(error.message));
 console.log(JSON.stringify({ id: election.id, address }));
@@ -42,7 +42,7 @@ server.close();
 server.closeAllConnections();
 
 async function answer(response: ServerResponse): Promise<void> {
-  // remainingMs() looks at the clock now, so a server that was paused does not answer as the leader.
+  // remainingMs() reads the clock, so a server that was paused does not answer as the leader.
   if (leading !== undefined && leading.remainingMs() > 0) {
     return reply(response, 200, { id: election.id, term: leading.term });
   }

@@ -1,6 +1,6 @@
 /**
- * A service of several tasks, of which one works: it processes numbered orders, each once. SIGTERM (a deploy, a
- * scale-in) hands the office over; /health answers for leader and standby alike.
+ * An ECS service whose leader processes numbered orders, each once. On SIGTERM (a deploy or a scale-in) it hands over
+ * to a standby. /health answers on the leader and on standbys.
  */
 // #region ecs-service
 import { createServer } from 'node:http';
@@ -24,7 +24,7 @@ election.on('elected', ({ term }) => log('elected', { term }));
 election.on('lost', ({ term, reason }) => log('lost', { term, reason }));
 election.on('error', ({ code, message }) => log('error', { code, message }));
 
-// A standby is healthy: a load balancer or ECS must not replace it because it does not lead. A task that stops is not.
+// A standby is healthy, or ECS would keep replacing it. A task that is shutting down is not.
 const server = createServer((request, response) => {
   const healthy = !stopping.signal.aborted;
   response.statusCode = request.url !== '/health' ? 404 : healthy ? 200 : 503;
@@ -34,7 +34,7 @@ const server = createServer((request, response) => {
 });
 server.listen(Number(process.env.PORT ?? 8080), () => log('listening', { address: server.address(), id: election.id }));
 
-await election.run(processOrders, { signal: stopping.signal }); // ends with the office given back
+await election.run(processOrders, { signal: stopping.signal }); // returns once the lease is released
 server.close();
 log('ended');
 
@@ -46,14 +46,14 @@ async function processOrders(leadership: Leadership): Promise<void> {
     try {
       await processOrder(leadership, order);
     } catch (error) {
-      if (leadership.fence.refused(error)) return; // deposed while it was paused: the successor goes on
-      throw error; // emitted as `error`; the next leader reads how far the orders are
+      if (leadership.fence.refused(error)) return; // deposed while paused: the successor continues
+      throw error; // emitted as `error`; the next leader resumes from the stored count
     }
     await wait(50);
   }
 }
 
-/** Writes the order and the count of orders in one transaction: it commits only while no later leader has begun. */
+/** Writes the order and the order count in one transaction, which commits only if no later leader has started. */
 async function processOrder({ id, term, fence }: Leadership, order: number): Promise<void> {
   const processed = { id: `order#${order}`, by: id, term };
   await documents.send(

@@ -1,4 +1,4 @@
-/** The service on Fargate: two tasks in two zones, one of which works. */
+/** The service on Fargate: a leader and a standby in two zones. */
 import { fileURLToPath } from 'node:url';
 import { Duration, Stack, type StackProps } from 'aws-cdk-lib';
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
@@ -20,15 +20,15 @@ export class OrdersStack extends Stack {
       environment: { WORK_TABLE: work.tableName },
       logging: LogDrivers.awsLogs({ streamPrefix: 'orders' }),
       portMappings: [{ containerPort: 8080 }],
-      stopTimeout: Duration.seconds(30), // more than a heartbeat (3 s) and what one order takes
+      stopTimeout: Duration.seconds(30), // longer than a heartbeat (3 s) plus one order
     });
-    election.connect(task); // its environment and its grants; a task that has stopped is revoked at once
+    election.connect(task); // sets its environment and grants; a stopped task's lease is released at once
     work.grantReadWriteData(task.taskRole);
 
     new FargateService(this, 'Service', {
       cluster: new Cluster(this, 'Cluster', { vpc: new Vpc(this, 'Vpc', { maxAzs: 2 }) }),
       taskDefinition: task,
-      desiredCount: 2, // one works, one stands by
+      desiredCount: 2, // a leader and a standby
       minHealthyPercent: 100, // a deploy starts the new tasks before it stops the old
       maxHealthyPercent: 200,
       circuitBreaker: { rollback: true },

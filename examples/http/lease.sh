@@ -3,9 +3,9 @@
 #
 #   lease.sh http://127.0.0.1:7654 billing worker-1 ./charge-invoices.sh
 #
-# It waits for the office, runs the command with TENURE_TERM (the fencing token) and TENURE_ATTEMPT in its environment, sends
-# the heartbeats, and resigns when the command has ended. When the lease is about to run out, or is lost, the command gets
-# TERM, and KILL at the end of the lease. If this script is killed (kill -9), its command goes on: a fence must stop its writes.
+# It waits for the lease, runs the command with TENURE_TERM (the fencing token) and TENURE_ATTEMPT in its environment, sends
+# the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command gets
+# TERM, and KILL at the end of the lease. If this script is killed (kill -9), its command keeps running, so a fence must stop its writes.
 #
 # LEASE_MS (default 10000). TENURE_TOKEN: the agent's token; of an agent on this machine it is read from the agent's own file, or
 # from TENURE_AGENT_TOKEN_FILE. CURL_OPTIONS: more options for curl, e.g. --config sign.curl for a function URL, with aws-sigv4 and
@@ -23,13 +23,13 @@ case $base in http://127.0.0.1[:/]* | http://localhost[:/]* | http://\[::1\][:/]
   [ -n "$token" ] || token=$(cat "${TENURE_AGENT_TOKEN_FILE:-${HOME:-}/.tenure/agent-token}" 2>/dev/null) ;;
 esac
 
-# Both clocks, in ms. /proc/uptime goes on while the machine sleeps; the wall clock is read all the same.
+# Both clocks, in ms. /proc/uptime keeps counting while the machine sleeps.
 clocks() {
   read -r up _ </proc/uptime
   mono=${up%.*}${up#*.}0
   wall=$(date +%s%3N)
 }
-# How long ago the stamp was: the larger of both.
+# The time since the last heartbeat was sent: the larger of the two clocks' readings.
 elapsed() {
   clocks
   by_mono=$((mono - stamp_mono)) by_wall=$((wall - stamp_wall))
@@ -53,7 +53,7 @@ code() { printf '%s' "$answer" | sed -n 's/.*"code":"\([A-Za-z]*\)".*/\1/p'; }
 new_attempt() { attempt=$(od -An -N12 -tx1 /dev/urandom | tr -d ' \n'); }
 mine() { printf '{"id":"%s","term":%s,"attempt":"%s","beat":%s}' "$id" "$term" "$attempt" "$beat"; }
 
-# One heartbeat with a beat of its own. The stamp is taken before it is sent, and counts only if the answer is 200.
+# Sends one heartbeat. The lease counts from before the request, and only if the response is 200.
 heartbeat() {
   clocks
   sent_mono=$mono sent_wall=$wall beat=$((beat + 1))
@@ -61,7 +61,7 @@ heartbeat() {
   case $status in
     200)
       stamp_mono=$sent_mono stamp_wall=$sent_wall hold_ms=$(number holdMs)
-      # An operator asks for the office, perhaps in favour of another candidate.
+      # An operator has challenged the leader, perhaps naming a successor.
       case $answer in *'"yields":true'*) why=yielded heir=$(printf '%s' "$answer" | sed -n 's/.*"to":"\([A-Za-z0-9._-]*\)".*/\1/p') ;; esac
       ;;
     409) [ "$(code)" = LeadershipLost ] && why=superseded ;;
@@ -84,13 +84,13 @@ while :; do
   case $status in
     200) break ;;
     409) [ "$(code)" = Held ] || new_attempt ;;
-    000 | 5??) sleep 0.5 ;; # the outcome is unknown: the same attempt again
+    000 | 5??) sleep 0.5 ;; # the outcome is unknown: retry with the same attempt
     *) printf 'lease.sh: %s\n' "$answer" >&2; exit 70 ;;
   esac
 done
 term=$(number term) beat=$(number beat) hold_ms=0 why= heir=
 
-# In office; the first heartbeat that is answered gives the lease.
+# Elected. The lease starts with the first acknowledged heartbeat.
 tries=0
 while [ "$hold_ms" = 0 ] && [ -z "$why" ] && [ $tries -lt 5 ]; do
   heartbeat

@@ -1,6 +1,6 @@
-"""Tasks of a pool, done and submitted in Python. The agent beside this program is the member of the cluster, and keeps its lease.
+"""Runs and submits a pool's tasks in Python. The agent beside this program is the member of the cluster, and keeps its lease.
 
-    python3 tasks.py http://127.0.0.1:7654 shop/sums                    # does tasks until Ctrl-C
+    python3 tasks.py http://127.0.0.1:7654 shop/sums                    # runs tasks until Ctrl-C
     python3 tasks.py http://127.0.0.1:7654 shop/sums order-17 1 2 3     # submits one, and prints its result
 
 Copy this file and `tenure.py`: they need only Python 3.8 and its standard library.
@@ -26,7 +26,7 @@ class Pool:
         self.token = token or token_beside(url)
 
     def submit(self, payload, key):
-        """Returns False if there was a task of that key already: it has one result all the same."""
+        """Returns False if a task with that key already exists."""
         return self.ask(f"{self.pool}/tasks", {"payload": payload, "key": key})["created"]
 
     def result(self, key):
@@ -37,7 +37,7 @@ class Pool:
                 return task
 
     def work(self, handler, contact_ms=300_000):
-        """Does one task after the other. contact_ms: longer than the longest task, for then the agent takes this program for dead."""
+        """Runs tasks one at a time. contact_ms must exceed the longest task, or the agent considers this program dead."""
         program = secrets.token_urlsafe(12)
         self.ask(f"{self.cluster}/join", {"program": program, "contactMs": contact_ms})
         try:
@@ -48,13 +48,13 @@ class Pool:
                 at, claim = f"{self.pool}/tasks/{quote(task['key'], safe='')}", {"program": program, "claim": task["claim"]}
                 try:
                     self.ask(f"{at}/complete", {**claim, "value": handler(task["payload"])})
-                except Exception as error:  # it is tried again later
+                except Exception as error:  # the task is retried later
                     self.ask(f"{at}/fail", {**claim, "error": str(error)})
         finally:
             self.ask(f"{self.cluster}/membership/leave", {"program": program})
 
     def ask(self, url, body=None):
-        """Every request may be repeated: until it is answered."""
+        """Every request is idempotent, so it is retried until it is answered."""
         while True:
             try:
                 return ask(url, body, WAIT_MS / 1000 + 10, self.token)

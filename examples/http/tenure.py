@@ -23,11 +23,11 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-WAIT_MS = 20_000  # how long one request to acquire may wait for the office
+WAIT_MS = 20_000  # how long one acquire request may wait
 
 
 class Problem(Exception):
-    """A refusal of the API (RFC 9457). `code` is for programs."""
+    """An error response (RFC 9457). Branch on `code`."""
 
     def __init__(self, status, body):
         # If IAM refuses a request, AWS answers, with other fields.
@@ -65,7 +65,7 @@ class Lease:
         self.sign = sign
 
     def acquire(self, stop=None):
-        """Waits for the office, and returns the `Term`; or None once `stop` (a threading.Event) is set."""
+        """Waits until it leads, and returns the `Term`; or None once `stop` (a threading.Event) is set."""
         stop = stop or threading.Event()
         attempt, seen, seen_at = secrets.token_urlsafe(12), None, 0.0
         while not stop.is_set():
@@ -75,8 +75,8 @@ class Lease:
                 # monotonic clock alone: from after the first answer that showed this version, to before this request.
                 wish["seen"] = {"version": seen, "unchangedMs": int((time.monotonic() - seen_at) * 1000)}
             try:
-                office = self.post("acquire", wish, timeout_s=WAIT_MS / 1000 + 10)
-                term = Term(self, office["term"], attempt, office["beat"])
+                won = self.post("acquire", wish, timeout_s=WAIT_MS / 1000 + 10)
+                term = Term(self, won["term"], attempt, won["beat"])
                 if term.begin():
                     return term
                 attempt = secrets.token_urlsafe(12)
@@ -90,7 +90,7 @@ class Lease:
                 elif problem.status < 500:
                     raise
                 else:
-                    stop.wait(0.5)  # the outcome is unknown: the same attempt again
+                    stop.wait(0.5)  # the outcome is unknown: retry with the same attempt
             except OSError:
                 stop.wait(0.5)
         return None
@@ -172,7 +172,7 @@ def _region_of(url, session):
 
 
 class Term:
-    """One term in office. `number` is the fencing token."""
+    """One term of leadership. `number` is the fencing token."""
 
     def __init__(self, lease, number, attempt, beat):
         self.lease = lease
@@ -180,8 +180,8 @@ class Term:
         self.attempt = attempt
         self.why = None  # how it ended
         self._beat = beat
-        self._heir = None  # the candidate in favour of which an operator asked for the office
-        self._held_from = None  # the stamp of the last heartbeat that was applied
+        self._successor = None  # the successor that an operator has named
+        self._held_from = None  # when the last applied heartbeat was sent
         self._hold_ms = 0
         self._asked = Stamp()
         self._lock = threading.Lock()  # guards the fields above
@@ -210,13 +210,13 @@ class Term:
             return 0
 
     def resign(self, to=None):
-        """Gives the office back. Call it when the work has ended. True if this term is known to be over in the record.
+        """Releases the lease. Call it when the work has ended. True if this term is known to be over in the record.
 
-        The vacancy is reserved for the candidate `to`, if given; else for the candidate that an operator has named.
+        The lease is reserved for the candidate `to`, if given; else for the candidate that an operator has named.
         """
         with self._lock:
             self._end("resigned")
-            heir = to or self._heir
+            heir = to or self._successor
         tries = 0
         with self._sending:
             while tries < 3:
@@ -229,10 +229,10 @@ class Term:
                         return False
                 except OSError:
                     pass
-        return False  # the lease runs out by itself: the others wait for it
+        return False  # the others wait for the lease to expire
 
     def begin(self):
-        """Sends the first heartbeat: being in office alone gives no lease yet."""
+        """Sends the first heartbeat: an election alone starts no lease."""
         began = Stamp()
         while not self._over.is_set() and began.elapsed_ms() < self.lease.lease_ms:
             if self._heartbeat() is True and self.remaining_ms() > 0:
@@ -248,19 +248,19 @@ class Term:
         self.resign()
 
     def _heartbeats(self):
-        """A fixed rhythm: the next one is due `renew_ms` after the last one was sent."""
+        """Sends heartbeats at a fixed rate: the next one is due `renew_ms` after the last one was sent."""
         sent = Stamp()
         while not self._over.wait(max(0.0, self.lease.renew_ms - sent.elapsed_ms()) / 1000):
             with self._lock:
                 silent = self._asked.elapsed_ms() > self.lease.lease_ms
             if silent or self.remaining_ms() <= 0:
-                return  # the lease runs out, or has
+                return  # the lease is expiring or has expired
             sent = Stamp()
             if self._heartbeat() == "taken":
-                self._heartbeat()  # an earlier try has landed without an answer: send the next beat at once
+                self._heartbeat()  # an earlier try was applied without a reply, so send the next one now
 
     def _heartbeat(self):
-        """One heartbeat with a beat of its own. Only an answer of 200 extends; no answer extends nothing and ends nothing."""
+        """Sends one heartbeat. Only a 200 extends the lease; a missing reply neither extends nor ends it."""
         with self._sending:
             if self._over.is_set():
                 return False
@@ -275,12 +275,12 @@ class Term:
             except OSError:
                 return False
         if self._held_from is not None and self.remaining_ms() <= 0:
-            return False  # an answer that comes after the deadline restores nothing
+            return False  # a reply after the deadline does not revive the term
         with self._lock:
             self._held_from, self._hold_ms = stamp, answer["holdMs"]
             if answer["yields"]:
-                self._heir = answer.get("challenger", {}).get("to")
-                self._end("yielded")  # an operator asks for the office: stop the work, then resign
+                self._successor = answer.get("challenger", {}).get("to")
+                self._end("yielded")  # an operator has challenged: stop the work, then resign
         return True
 
     def _send(self, what, **more):

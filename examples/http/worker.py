@@ -1,4 +1,4 @@
-"""A worker of which several run, and one works: it charges invoices in a ledger that refuses the writes of a deposed leader.
+"""Run several of this worker. The leader charges invoices in a ledger that rejects the writes of a deposed leader.
 
     python3 worker.py http://127.0.0.1:7654 billing worker-1 ledger.sqlite
 
@@ -52,7 +52,7 @@ def main():
             print(f"held: {term.held()}", flush=True)
         print(f"term {term.number} is over: {term.why}", flush=True)
         if not stop.is_set():
-            stop.wait(lease_ms / 1000)  # a candidate that lost the office or gave it back leaves it to others for a lease
+            stop.wait(lease_ms / 1000)  # after a term, let the other candidates go first for one lease
 
 
 main()

@@ -1,6 +1,6 @@
 /**
- * A function on a daily schedule: each customer gets one statement a day, although a schedule may fire twice, invocations
- * may overlap, and one may be ended in the middle. Its environment comes from `connect()`, see stack.ts.
+ * A daily function that sends each customer one statement, although a schedule can fire twice, invocations can overlap,
+ * and one can be killed midway. `connect()` sets its environment; see stack.ts.
  */
 // #region scheduled
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
@@ -24,7 +24,7 @@ export const handler = leaderOnly(
     if (done !== undefined) return { day, ran: false, why: `it was done in term ${done.term}` };
     let sent = 0;
     for (const customer of await customers()) {
-      // Fail the invocation, so that Lambda retries it: the next one goes on from here.
+      // Fail the invocation, so that Lambda retries it and the retry continues from here.
       if (leadership.signal.aborted) throw new Error(`The statements of ${day} are not done: ${sent} were sent.`);
       if (await sendStatement(leadership, customer, day)) sent += 1;
     }
@@ -43,7 +43,7 @@ async function customers(): Promise<string[]> {
   return ((await read('customers'))?.ids ?? []) as string[];
 }
 
-/** One write: its own condition allows it once a day, and its stamp never for an earlier leader. */
+/** One write. Its condition allows it once a day, and its stamp rejects an earlier leader. */
 async function sendStatement({ fence }: Leadership, customer: string, day: string): Promise<boolean> {
   const statement = fence.stamp({
     TableName,
@@ -56,7 +56,7 @@ async function sendStatement({ fence }: Leadership, customer: string, day: strin
     await documents.send(new UpdateCommand(statement));
     return true;
   } catch (error) {
-    if (fence.refused(error)) throw error; // deposed while it was paused: a later leader sends it
+    if (fence.refused(error)) throw error; // deposed while paused: a later leader sends it
     if (error instanceof Error && error.name === 'ConditionalCheckFailedException') return false; // it was sent before
     throw error;
   }

@@ -1,4 +1,4 @@
-/** The function, its schedule and its election. Nothing else wakes it: the election has no heartbeaters. */
+/** The function, its schedule and its election, which has no heartbeaters. */
 import { Duration, Stack, type StackProps } from 'aws-cdk-lib';
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { Grant } from 'aws-cdk-lib/aws-iam';
@@ -22,18 +22,18 @@ export class StatementsStack extends Stack {
       runtime: Runtime.NODEJS_24_X,
       timeout: Duration.minutes(5),
       deadLetterQueue,
-      retryAttempts: 2, // an invocation that fails is tried again after a minute, and after two more
+      retryAttempts: 2, // a failed invocation is retried after one minute, and after two more
       environment: { WORK_TABLE: work.tableName },
       bundling: { format: OutputFormat.ESM, mainFields: ['module', 'main'], bundleAwsSDK: true },
     });
-    // One id for all of the function's environments: between two runs the office is kept for each of them.
+    // All of the function's environments share one id, so the lease is reserved for any of them between runs.
     election.connect(statements, { candidate: 'statements' });
     Grant.addToPrincipal({
       grantee: statements,
       actions: ['dynamodb:GetItem', 'dynamodb:PutItem', 'dynamodb:UpdateItem'],
       resourceArns: [work.tableArn],
     });
-    // The day that is meant, which an invocation that comes late or again still has.
+    // The scheduled day, which stays the same for a late or retried invocation.
     const input = ScheduleTargetInput.fromObject({ time: ContextAttribute.scheduledTime });
     new Schedule(this, 'Daily', {
       schedule: ScheduleExpression.cron({ hour: '6', minute: '0' }),

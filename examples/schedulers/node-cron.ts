@@ -1,15 +1,15 @@
-/** node-cron 4 on many hosts: each time of a `distributed` task runs on one of them, without a server for it. */
+/** A coordinator for node-cron 4: each run of a `distributed` task happens on one host. */
 import type { RunCoordinator } from 'node-cron';
 import type { Leadership } from 'tenure';
 import { onOneHost } from './on-one-host.js';
 
-/** The time that ends the key of a run: `name:2026-11-21T03:00:00.000Z`. */
+/** The timestamp at the end of a run's key: `name:2026-11-21T03:00:00.000Z`. */
 const TIME_LENGTH = new Date(0).toISOString().length;
 
 export class TenureCoordinator implements RunCoordinator {
   readonly #running = new Map<string, { readonly leadership: Leadership; readonly end: () => void }>();
 
-  /** What the task called `name` leads by while it runs here: for its fence and its signal. */
+  /** The leadership of the task `name` while it runs on this host, for its fence and its signal. */
   leadership(name: string): Leadership | undefined {
     return [...this.#running].find(([key]) => key.slice(0, -TIME_LENGTH - 1) === name)?.[1].leadership;
   }
@@ -18,7 +18,7 @@ export class TenureCoordinator implements RunCoordinator {
     const name = key.slice(0, -TIME_LENGTH - 1).replace(/[^\w.-]/g, '-');
     const at = new Date(key.slice(-TIME_LENGTH));
     return new Promise((resolve, reject) => {
-      // Leads until node-cron says that the run is complete.
+      // Leads until node-cron reports that the run is complete.
       const work = (leadership: Leadership) =>
         new Promise<void>((end) => {
           this.#running.set(key, { leadership, end });

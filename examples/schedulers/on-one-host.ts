@@ -1,6 +1,6 @@
 /**
- * A lock for schedulers that run on every host: node-schedule, croner, `setInterval`, a cron line. All hosts ask at the same
- * time, and one of them works.
+ * A lock for schedulers that run on every host, such as node-schedule, croner or cron. All hosts try at the same time,
+ * and one runs the job.
  */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb';
@@ -10,13 +10,13 @@ const tableName = process.env.TENURE_TABLE ?? 'tenure';
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
 
 /**
- * Runs `work` on the first host that asks, once for each time `at`, and never beside the run before it: not even if that one is
- * late, or its host has died.
+ * Runs `work` once for each time `at`, on the first host that tries. It never overlaps the previous run, even if that
+ * is late or its host has died.
  *
- * @param name of the job: 1 to 64 letters, digits, `.`, `_` or `-`
- * @param at the time that the schedule names, the same on all hosts
- * @param work must stop when `leadership.signal` aborts; `leadership.fence` protects what it writes
- * @returns whether it ran here
+ * @param name the job's name: 1 to 64 letters, digits, `.`, `_` or `-`
+ * @param at the scheduled time, which is the same on all hosts
+ * @param work must stop when `leadership.signal` aborts; `leadership.fence` protects its writes
+ * @returns whether it ran on this host
  */
 export async function onOneHost(
   name: string,
@@ -30,7 +30,7 @@ export async function onOneHost(
   return true;
 }
 
-/** One write decides: the recorded time only rises, so a host that is late, or whose clock is behind, is refused. */
+/** One conditional write decides. The recorded time only increases, so a late host is rejected. */
 async function isFirst(name: string, at: Date): Promise<boolean> {
   const mark = new UpdateCommand({
     TableName: tableName,

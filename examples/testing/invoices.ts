@@ -1,4 +1,4 @@
-/** Code that leads, written so that a test can run it: the election and the waiting are passed in. */
+/** A leader's code, made testable by passing in the election and the wait function. */
 // #region invoices
 import type { Election } from 'tenure';
 

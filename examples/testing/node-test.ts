@@ -1,4 +1,4 @@
-/** A unit test of a leader that stands still for too long, with node:test. */
+/** A unit test of a leader that is paused for too long, with node:test. */
 // #region testing-node
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -7,7 +7,7 @@ import { sendInvoices } from './invoices.js';
 
 test('a worker that was paused for too long sends nothing more', async () => {
   const world = new TestWorld();
-  const sent = new Map(); // by whom the last invoice of each term was sent
+  const sent = new Map(); // the sender of each term's last invoice
   for (const { id, election, wait } of [world.candidate('ada'), world.candidate('ben')]) {
     void sendInvoices(election, (term) => sent.set(term, id), wait);
   }

@@ -1,12 +1,12 @@
-/** The work of a pool's worker that is a Lambda function: `sums.addLambdaWorker({ work: { entry: 'lambda.ts' } })`. */
+/** The handler of a pool's Lambda worker: `sums.addLambdaWorker({ work: { entry: 'lambda.ts' } })`. */
 // #region workforce-lambda
 import type { Task } from 'tenure/workforce';
 
-/** Sums up the numbers of one task. What it returns is the result; if it throws, the task is tried again. */
+/** Sums the numbers of one task. The return value is the result. If it throws, the task is retried. */
 export async function work({ payload, signal }: Task): Promise<number> {
   let sum = 0;
   for (const number of payload as number[]) {
-    signal.throwIfAborted(); // the invocation ends: another one starts this task over
+    signal.throwIfAborted(); // the invocation is ending; another one restarts this task
     sum += number;
   }
   return sum;

@@ -4,7 +4,7 @@ import type { IGrantable } from 'aws-cdk-lib/aws-iam';
 import type { Construct } from 'constructs';
 import { TenureCluster } from 'tenure/cloud';
 
-/** @param api whatever submits tasks: a function, a role */
+/** @param api the function or role that submits tasks */
 export function shopCluster(scope: Construct, web: FargateService, workers: FargateService, api: IGrantable) {
   // #region cdk-cluster
   const shop = new TenureCluster(scope, 'Shop', { cluster: 'shop' });

@@ -1,4 +1,4 @@
-/** ZooKeeper for the services of your own CDK stack. The tests synthesise it. */
+/** A ZooKeeper cell for the services in your own CDK stack. The tests synthesise it. */
 import type { IVpc } from 'aws-cdk-lib/aws-ec2';
 import { type ContainerDefinition, ContainerDependencyCondition, type FargateService } from 'aws-cdk-lib/aws-ecs';
 import type { Construct } from 'constructs';

@@ -78,7 +78,7 @@ test('SIGTERM, twice: the other takes over without waiting for the lease, and ea
     expect(lost).toMatchObject({ term, reason: 'closed' });
     const successor = await elected(next);
     const gapMs = successor.at - lost.at;
-    console.log(`[ecs-service] hand-over ${round + 1}: nobody led for ${gapMs} ms (the lease is ${LEASE_MS} ms)`);
+    console.log(`[ecs-service] hand-over ${round + 1}: no leader for ${gapMs} ms (the lease is ${LEASE_MS} ms)`);
     expect(successor.term).toBeGreaterThan(term!);
     expect(gapMs).toBeGreaterThanOrEqual(0);
     expect(gapMs).toBeLessThan(LEASE_MS); // nobody waited for a lease

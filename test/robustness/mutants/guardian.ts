@@ -184,7 +184,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     name: 'a challenger waits for its read to finish before it acts on a datagram',
     breaks: 'b leads at once',
     patches: [acquisition('await this.#pause.unlessNamed(this.#watcher.look())', 'await this.#watcher.look()')],
-    by: { scenario: 'a hand-over while the challenger\'s read is in flight' },
+    by: { scenario: "a hand-over while the challenger's read is in flight" },
   },
   {
     // Random simulations check that a leader appears again, not whether 25 ms were lost.

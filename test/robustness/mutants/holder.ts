@@ -95,7 +95,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
         "  if (applied || (record.attempt === office.attempt && isMine(record.mark))) return { is: 'landed', record };\n",
       ),
     ],
-    by: { scenario: 'a revoke takes a heartbeat\'s counter value' },
+    by: { scenario: "a revoke takes a heartbeat's counter value" },
   },
   {
     number: 42,
@@ -201,7 +201,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     name: "a clone's heartbeat in the record goes unnoticed",
     breaks: 'a clone renewed',
     patches: [outcome("return isMine(record.mark) ? undefined : 'cloned';", 'return undefined;')],
-    by: { scenario: 'the leader\'s clone renews first' },
+    by: { scenario: "the leader's clone renews first" },
   },
   {
     number: 78,
@@ -213,7 +213,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
         "  if (applied || showsMine(record, office.holder, office.attempt)) return { is: 'landed', record };\n",
       ),
     ],
-    by: { scenario: 'the leader\'s clone renews first' },
+    by: { scenario: "the leader's clone renews first" },
   },
   {
     number: 79,

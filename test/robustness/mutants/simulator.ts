@@ -30,7 +30,7 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 58,
-    name: 'an acquisition ignores the fence\'s term',
+    name: "an acquisition ignores the fence's term",
     breaks: 'S12',
     patches: [acquisition('Math.max(record?.term ?? 0, above) + 1', 'Math.max(record?.term ?? 0, 0 * above) + 1')],
     by: { scenario: 'a fence far ahead of a restored record' },
@@ -95,7 +95,7 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 68,
-    name: 'a heartbeat ignores the record\'s write nonce',
+    name: "a heartbeat ignores the record's write nonce",
     breaks: 'the second clone to renew took the term over',
     patches: [
       at('lib/simulation/election/table.ts')(
@@ -103,6 +103,6 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
         'ofTerm(record, office) && !!marks;',
       ),
     ],
-    by: { scenario: 'a leader\'s clone renews second, with a higher counter' },
+    by: { scenario: "a leader's clone renews second, with a higher counter" },
   },
 ];

@@ -317,7 +317,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     name: 'the publicly readable nonce authenticates an expiry timer',
     breaks: 'S2',
     patches: [watchdog('seen.mark !== sealOf(key, seen)', '![key, sealOf(key, seen)].includes(seen.mark!)')],
-    by: { scenario: 'a timer forged from the record\'s readable fields' },
+    by: { scenario: "a timer forged from the record's readable fields" },
   },
   {
     number: 117,
@@ -327,7 +327,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
       watchdog("  if (key === undefined) return 'void';\n", ''),
       watchdog('seen.mark !== sealOf(key, seen)', '(key !== undefined && seen.mark !== sealOf(key, seen))'),
     ],
-    by: { scenario: 'a timer forged from the record\'s readable fields' },
+    by: { scenario: "a timer forged from the record's readable fields" },
   },
   {
     number: 118,
@@ -335,6 +335,6 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     breaks: 'S11',
     // biome-ignore lint/suspicious/noTemplateCurlyInString: the text of the code itself
     patches: [notice('`${term}.${beat}.${key}`', 'term > 0 && beat >= 0 ? key : key')],
-    by: { scenario: 'the previous leader\'s timer, with a leader of an older release' },
+    by: { scenario: "the previous leader's timer, with a leader of an older release" },
   },
 ];

@@ -7,7 +7,7 @@ import { patched } from '../../support/simulation/build.js';
 
 const all = [...MUTANTS, ...WORLD_MUTANTS];
 
-test('every mutant\'s patches apply', async () => {
+test("every mutant's patches apply", async () => {
   const faults = await Promise.all(
     all.map(({ number, patches }) =>
       patched(patches).then(
@@ -20,7 +20,7 @@ test('every mutant\'s patches apply', async () => {
 });
 
 test.each([...PLANTS, WORK_PLANT, GATEWAY_PLANT])(
-  'the patches of the nemesis\'s planted bug apply: $name',
+  "the patches of the nemesis's planted bug apply: $name",
   async ({ patches }) => {
     await patched(patches);
   },

@@ -38,7 +38,7 @@ test('a seed gives the same run twice, with or without a timeline', async () => 
 
 // Regression: a challenger took a read in flight for a refusal and waited a heartbeat; a leader released just after its
 // heartbeat, when no standby polls for a whole period.
-test('an operator\'s challenge leaves no gap as long as a heartbeat', async () => {
+test("an operator's challenge leaves no gap as long as a heartbeat", async () => {
   const timings = { leaseMs: 10_000, renewMs: 3_000, stepDownMs: 1_000, requestTimeoutMs: 1_500, drift: 0.01 };
   const plan = { timings, candidates: 3, maxDelayMs: 50, paceMs: 60_000 };
   const gaps: { seed: number; withoutLeaderMs: number }[] = [];

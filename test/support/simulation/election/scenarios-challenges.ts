@@ -101,7 +101,7 @@ export const CHALLENGES = [
     await on.until('the first operator has challenged', () => on.table.record?.challenger !== undefined);
     void on.node('second operator').election.challenge({ to: 'c' });
     await on.until('another leads', () => ![undefined, 'a'].includes(on.table.record?.holder));
-    if (on.table.record?.holder !== 'c') on.checker.wrong('the second operator\'s challenge was ignored');
+    if (on.table.record?.holder !== 'c') on.checker.wrong("the second operator's challenge was ignored");
   }),
 
   scenario('a health check that hangs', async (on) => {
@@ -165,6 +165,6 @@ export const CHALLENGES = [
     await on.until('the release is in flight', () => isVacating);
     void on.node('second operator').election.challenge({ to: 'c' });
     await on.until('another leads', () => ![undefined, 'a'].includes(on.table.record?.holder));
-    if (on.table.record?.holder !== 'c') on.checker.wrong('the second operator\'s challenge was ignored');
+    if (on.table.record?.holder !== 'c') on.checker.wrong("the second operator's challenge was ignored");
   }),
 ];

@@ -32,7 +32,7 @@ export const HOLDING = [
       on.checker.wrong(`S10: a leads term ${term} again, which it had resigned`);
     }
     if (a.election.id !== 'a')
-      on.checker.wrong('S10: a took the term that it had resigned for its own, then for a clone\'s');
+      on.checker.wrong("S10: a took the term that it had resigned for its own, then for a clone's");
     const closing = a.election.close();
     await on.pass(LEASE_MS);
     void closing;
@@ -51,7 +51,7 @@ export const HOLDING = [
     await on.until('L1: a leads again, whatever its listeners do', on.leads(a), 6 * LEASE_MS);
   }),
 
-  scenario('a revoke takes a heartbeat\'s counter value', async (on) => {
+  scenario("a revoke takes a heartbeat's counter value", async (on) => {
     const [a, b] = [on.candidate('a'), on.node('b')];
     await on.until('a leads', on.leads(a));
     await on.pass(LEASE_MS / 2);
@@ -93,9 +93,7 @@ export const HOLDING = [
       if (on.table.record?.term !== 1 || !on.leads(a)()) return on.checker.wrong(`L4: outage ${phase} cost a its term`);
       const offGrid = (sent.at(-1)! - sent[0]!) % RENEW_MS;
       if (Math.min(offGrid, RENEW_MS - offGrid) > 20) {
-        return on.checker.wrong(
-          `after outage ${phase}, heartbeats are ${Math.round(offGrid)} ms off the grid`,
-        );
+        return on.checker.wrong(`after outage ${phase}, heartbeats are ${Math.round(offGrid)} ms off the grid`);
       }
     }
   }),
@@ -121,8 +119,7 @@ export const HOLDING = [
     void leadership.proclaim('older');
     await on.pass(20);
     const newer = leadership.proclaim('newer').then(() => {
-      if (on.table.record?.value !== 'newer')
-        on.checker.wrong('proclaim() resolved before its value was stored');
+      if (on.table.record?.value !== 'newer') on.checker.wrong('proclaim() resolved before its value was stored');
     });
     await on.pass(RENEW_MS / 3);
     await newer;
@@ -142,7 +139,7 @@ export const HOLDING = [
     } else if ((await refusal) !== 'RequestInvalid') on.checker.wrong('proclaim() did not reject');
   }),
 
-  scenario('the leader\'s clone renews first', async (on) => {
+  scenario("the leader's clone renews first", async (on) => {
     const { a } = await leading(on);
     const reasons: string[] = [];
     a.election.on('lost', ({ reason }) => reasons.push(reason));
@@ -152,7 +149,7 @@ export const HOLDING = [
     const { beat } = on.table.record!;
     await on.pass(RENEW_MS + REQUEST_TIMEOUT_MS);
     if (reasons.join() !== 'cloned') on.checker.wrong(`a clone renewed, and a's losses are: ${reasons.join()}`);
-    if (on.table.record?.beat !== beat) on.checker.wrong('a wrote to its clone\'s term');
+    if (on.table.record?.beat !== beat) on.checker.wrong("a wrote to its clone's term");
     if (a.election.id === 'a') on.checker.wrong('a kept the id that its clone has');
   }),
 
@@ -167,7 +164,7 @@ export const HOLDING = [
     if (original.election.id === copy.election.id) on.checker.wrong('two clones kept the same id');
   }),
 
-  scenario('a leader\'s clone renews second, with a higher counter', async (on) => {
+  scenario("a leader's clone renews second, with a higher counter", async (on) => {
     const { original, copy, release } = on.copied('a');
     await on.until('a leads', on.leads(original));
     await on.pass(1.3 * RENEW_MS);
@@ -194,7 +191,7 @@ export const HOLDING = [
     await resigned;
   }),
 
-  scenario('the record\'s attributes', async (on) => {
+  scenario("the record's attributes", async (on) => {
     const { a, leadership } = await leading(on);
     void leadership.proclaim({ n: 1 });
     await on.pass(RENEW_MS);

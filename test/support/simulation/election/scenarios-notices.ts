@@ -16,7 +16,7 @@ export const NOTICES = [
     if (!on.leads(a)()) on.checker.wrong('S11: the timer of an earlier heartbeat deposed the leader');
   }),
 
-  scenario('a timer forged from the record\'s readable fields', async (on) => {
+  scenario("a timer forged from the record's readable fields", async (on) => {
     const a = on.candidate('a');
     await on.until('a leads', on.leads(a));
     for (const forged of [
@@ -31,7 +31,7 @@ export const NOTICES = [
     }
   }),
 
-  scenario('the previous leader\'s timer, with a leader of an older release', async (on) => {
+  scenario("the previous leader's timer, with a leader of an older release", async (on) => {
     const a = on.candidate('a');
     await on.until('a leads', on.leads(a));
     await on.pass(LEASE_MS);
@@ -40,7 +40,7 @@ export const NOTICES = [
     on.table.update((record) => ({ ...record!, term: 2, beat: 0, holder: 'old', attempt: 'of old' }));
     await on.pass(LEASE_MS);
     await on.watchdog(...held(on));
-    if (on.table.record?.holder !== 'old') on.checker.wrong('S11: the previous leader\'s timer deposed the leader');
+    if (on.table.record?.holder !== 'old') on.checker.wrong("S11: the previous leader's timer deposed the leader");
   }),
 
   scenario('a queue that never answers', async (on) => {
@@ -62,7 +62,7 @@ export const NOTICES = [
     await on.pass(LEASE_MS);
     await on.watchdog(...held(on));
     if (on.table.record?.term !== 1 || !on.leads(original)()) {
-      on.checker.wrong('S11: the timer of a clone that never wrote expired the leader\'s lease');
+      on.checker.wrong("S11: the timer of a clone that never wrote expired the leader's lease");
     }
   }),
 ];

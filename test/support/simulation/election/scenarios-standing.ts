@@ -185,8 +185,7 @@ export const STANDING = [
     await on.until('it has been applied', () => on.table.record?.term === term + 1);
     await on.pass(LEASE_MS / 2);
     if (b.lead !== undefined) on.checker.wrong('b started its work after it was stopped');
-    if (on.table.record?.holder !== undefined)
-      on.checker.wrong('b left, and kept the lease that it had won');
+    if (on.table.record?.holder !== undefined) on.checker.wrong('b left, and kept the lease that it had won');
   }),
 
   scenario('a candidate leaves after the reply to its acquisition was lost', async (on) => {

@@ -50,8 +50,7 @@ async function namedTooSoon(on: DirectedWorld) {
 
 /** A challenger whose renewal was applied before it knew that it leads. */
 function mustLeadOn(on: DirectedWorld, b: Node): void {
-  if (!on.leads(b)() || on.table.record?.term !== 2)
-    on.checker.wrong('b took its own renewal for a clone\'s');
+  if (!on.leads(b)() || on.table.record?.term !== 2) on.checker.wrong("b took its own renewal for a clone's");
 }
 
 /** Records a candidate's requests from now on. */
@@ -219,7 +218,7 @@ export const WAKING = [
     if (found !== 'renew applied, raise applied') on.checker.wrong(`to accept the hand-over, b sent ${found}`);
   }),
 
-  scenario('a hand-over while the challenger\'s read is in flight', async (on) => {
+  scenario("a hand-over while the challenger's read is in flight", async (on) => {
     const { b } = await pair(on);
     b.store.script = (kind) => (kind === 'read' ? { landsAfterMs: 1, answers: true, answersAfterMs: 500 } : undefined);
     void b.election.challenge();
@@ -231,8 +230,7 @@ export const WAKING = [
     const { a, first } = await namedTooSoon(on);
     if (first === undefined) on.checker.wrong('the scenario has tried nothing');
     if (!on.leads(a)() || on.table.record?.holder !== 'a') on.checker.wrong('S11: a datagram cost a its lease');
-    if (on.table.fence?.term !== 1)
-      on.checker.wrong('S11: a datagram raised the fence, and so stopped a\'s work');
+    if (on.table.fence?.term !== 1) on.checker.wrong("S11: a datagram raised the fence, and so stopped a's work");
   }),
 
   scenario('a duplicated renewal arrives after the hand-over that it anticipated', async (on) => {
