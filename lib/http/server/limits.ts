@@ -5,9 +5,9 @@ import { bodyLimit } from 'hono/body-limit';
 import type { Refuse } from './guard.js';
 
 /** Streams and long polls count for as long as they are open. */
-const MOST_REQUESTS = 2_048;
+const MAX_REQUESTS = 2_048;
 /** Stops one client from taking every slot. All local processes share an address, so they count as one client. */
-const MOST_PER_CLIENT = 1_280;
+const MAX_PER_CLIENT = 1_280;
 
 /** Rejects oversized bodies before reading them. */
 export function limitBody(maxBytes: number, refuse: Refuse): MiddlewareHandler {
@@ -22,26 +22,26 @@ export function limitBody(maxBytes: number, refuse: Refuse): MiddlewareHandler {
 /** Limits the requests in flight, per client address and in total. */
 export function limitRequests(
   refuse: Refuse,
-  { most = MOST_REQUESTS, mostPerClient = MOST_PER_CLIENT } = {},
+  { max = MAX_REQUESTS, maxPerClient = MAX_PER_CLIENT } = {},
 ): MiddlewareHandler<{ Bindings: HttpBindings }> {
-  const underWay = new Map<string, number>();
+  const inFlight = new Map<string, number>();
   let all = 0;
   return async (c, next) => {
     const { incoming, outgoing } = c.env;
     const client = incoming.socket.remoteAddress ?? '';
-    const mine = underWay.get(client) ?? 0;
-    if (all >= most || mine >= mostPerClient) {
-      const whose = all >= most ? `${most} requests` : `${mostPerClient} requests from ${client}`;
+    const mine = inFlight.get(client) ?? 0;
+    if (all >= max || mine >= maxPerClient) {
+      const whose = all >= max ? `${max} requests` : `${maxPerClient} requests from ${client}`;
       throw refuse('Overloaded', `${whose} are already in flight. Close some streams, or retry later.`);
     }
     all += 1;
-    underWay.set(client, mine + 1);
+    inFlight.set(client, mine + 1);
     // Also fires at the end of a stream, whichever side closed it.
     outgoing.once('close', () => {
       all -= 1;
-      const left = underWay.get(client)! - 1;
-      if (left === 0) underWay.delete(client);
-      else underWay.set(client, left);
+      const left = inFlight.get(client)! - 1;
+      if (left === 0) inFlight.delete(client);
+      else inFlight.set(client, left);
     });
     await next();
   };

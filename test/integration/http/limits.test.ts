@@ -37,7 +37,7 @@ describe.concurrent('an agent', () => {
 test('a server rejects requests beyond its limit, and accepts them again when others finish', async ({ scene }) => {
   const app = new Hono<{ Bindings: HttpBindings }>();
   app.onError((error) => new Response(error.message, { status: 503 }));
-  app.use(limitRequests((code, detail) => new Error(`${code}: ${detail}`), { most: 10, mostPerClient: 2 }));
+  app.use(limitRequests((code, detail) => new Error(`${code}: ${detail}`), { max: 10, maxPerClient: 2 }));
   let [open, entered] = [() => {}, 0];
   const opened = new Promise<void>((resolve) => {
     open = resolve;
