@@ -1,7 +1,7 @@
 /**
- * How this gateway writes. What comes while a write is under way goes together with the next. A parcel that was sent is sent again,
- * unchanged, until the log has accepted it: so it takes effect once, whatever became of each try. A write that is refused returns the slot
- * that was there first, and so needs no read.
+ * The write path of a gateway. Entries submitted while a write is in flight form the next batch. A batch is immutable
+ * once sent, and is retried until the log accepts it, so it takes effect once whatever happened to each attempt. A
+ * rejected write returns the slot that won, which saves a read.
  */
 
 import { type Instant, sleep } from '../base/clock.js';
@@ -18,26 +18,26 @@ import type { Then } from './types.js';
 type Answer = Then<never>;
 
 export class Appender<State, Command, Result, Event> {
-  /** The number of this gateway; 0 while it has none. */
+  /** This gateway's id, or 0 until it has joined. */
   gateway = 0;
   #nonce: string;
   #waiting: { readonly entry: Entry<Command>; readonly bytes: number; readonly then: Answer }[] = [];
-  /** What has been sent, or is the next to be. Its first parcel is the next that the log accepts. */
+  /** The batches in flight or next to be sent. The log accepts the first one next. */
   #frozen: Parcel<Command>[] = [];
-  /** What to call for the entries of the last parcel that was frozen. */
+  /** The callbacks for the entries of the most recently sealed batch. */
   #answers: { readonly seq: number; readonly thens: readonly Answer[] } = { seq: 0, thens: [] };
   #work = new Latch();
-  /** Just before the next parcel was first sent, and the same of the last one that was accepted. */
+  /** When the pending batch was first sent, and when the last accepted batch was. The lease counts from the latter. */
   #sentAt: Instant | undefined;
   #provenAt: Instant | undefined;
   #writeMs = 0;
-  /** The slot that the last write was for. Its answer brings that slot, whichever gateway wins it. */
+  /** The slot of the latest write. The response contains that slot, whichever gateway wins it. */
   writing = 0;
-  /** How many writes in a row were refused. Each refusal brings one slot. */
+  /** Consecutive lost writes. Each one returns a single slot. */
   #refused = 0;
-  /** When it won the last slot that it has tried for. */
+  /** When the latest write succeeded; undefined if it lost. */
   #wonAt: number | undefined;
-  /** When this gateway last left the log to the others for long enough. */
+  /** When this gateway last paused long enough for any other gateway to write. */
   #gapAt = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -48,25 +48,27 @@ export class Appender<State, Command, Result, Event> {
     this.#nonce = context.chance.attempt();
   }
 
-  /** No other gateway can have closed this one yet: what it knows is not older than a lease. */
+  /**
+   * Whether this gateway's lease is valid. If so, it cannot have been evicted, and its state is at most one lease old.
+   */
   get isTrusted(): boolean {
     const { clock, timings } = this.context;
     return this.gateway !== 0 && this.#provenAt !== undefined && leftOfLease(this.#provenAt, clock.now(), timings) > 0;
   }
 
-  /** @throws TenureError `BadOption` for what no gateway could read */
+  /** @throws TenureError `BadOption` for an entry that readers would reject */
   submit<T>(entry: Entry<Command>, then: Then<T>): void {
     this.#waiting.push({ entry, bytes: bytesOf(entry), then });
     this.#work.set();
   }
 
-  /** Nobody waits for an answer any more. What was sent may still take effect. */
+  /** Drops all queued entries and callbacks. Batches that were already sent may still take effect. */
   forget(): void {
     this.#waiting = [];
     this.#answers = { seq: 0, thens: [] };
   }
 
-  /** The others have closed this gateway. It takes part again, under another number. */
+  /** Called after an eviction. The gateway rejoins under a new id. */
   closed(): void {
     this.forget();
     this.gateway = 0;
@@ -75,13 +77,13 @@ export class Appender<State, Command, Result, Event> {
     this.#sentAt = undefined;
   }
 
-  /** Called for every entry that has run: answers for those of this gateway. */
+  /** Called for every applied entry. Completes those that this gateway submitted. */
   ran({ gateway, seq, place, entry, outcome }: Ran<Command, Event>): void {
     if (entry.do === 'join' && entry.nonce === this.#nonce && outcome.ok && this.gateway === 0) {
       this.gateway = outcome.value as number;
       this.#proven();
     } else if (gateway === this.gateway && seq === this.#answers.seq) {
-      this.#advance(); // that it is there proves that this gateway was believed when it was sent
+      this.#advance(); // the log accepted the batch, which renews the lease
       this.#answers.thens[place]?.(outcome as never);
     }
   }
@@ -99,10 +101,10 @@ export class Appender<State, Command, Result, Event> {
       try {
         await this.#giveWay(stop);
         await this.#gather(stop);
-        // The log is ahead by more than one slot.
+        // Too far behind to catch up by one slot per lost write.
         if (this.#refused > this.replica.fold.gateways.size) await this.replica.catchUp();
         const slot = this.replica.fold.slot + 1;
-        // Asked at the moment of the write: the log may go on while room is made.
+        // Checked just before the write, because the log may advance while a snapshot is taken.
         if (!this.snapshotter.hasRoom(slot)) await this.snapshotter.makeRoom(slot, stop);
         else if (!stop.isSet) await this.#put(slot, this.#next());
         failures = 0;
@@ -114,14 +116,17 @@ export class Appender<State, Command, Result, Event> {
     }
   }
 
-  /** Clients that were answered together ask again at nearly the same time: after a moment, one write does for all of them. */
+  /**
+   * Waits briefly to fill the batch: clients that were answered together send their next requests at almost the same
+   * time.
+   */
   async #gather(stop: Once): Promise<void> {
     const before = this.#answers.thens.length;
     if (this.#frozen.length > 0 || before < 2 || this.#waiting.length >= before) return;
     await sleep(this.context.clock, this.#writeMs / 8, stop);
   }
 
-  /** How long there is nothing to send: an idle gateway shows three times a lease that it is there. */
+  /** The time until the next write is due. An idle gateway writes a heartbeat three times per lease. */
   #idleMs(): number {
     if (this.gateway === 0 || this.#frozen.length > 0 || this.#waiting.length > 0) return 0;
     const { clock, timings } = this.context;
@@ -135,7 +140,7 @@ export class Appender<State, Command, Result, Event> {
       const { version } = this.context.machine;
       const entry = { do: 'join', nonce: this.#nonce, leaseMs, pokedAt: this.context.pokes?.address } as const;
       const entries: Entry<Command>[] = [{ ...entry, knows: version }];
-      // A new cell has no older gateway to wait for.
+      // A new cell has no older gateways, so it starts at the latest version.
       if (this.replica.fold.slot === 0 && version > 1) entries.push({ do: 'upgrade', version });
       return { gateway: 0, seq: 0, at, tookMs: 0, bytes: 0, entries };
     }
@@ -182,7 +187,7 @@ export class Appender<State, Command, Result, Event> {
     if (others.length > 0) pokes?.send(slot, others);
   }
 
-  /** Drops what the log has accepted, however this gateway has learned of it. */
+  /** Drops the batches that the log has accepted, whether a write or a read revealed that. */
   #advance(): void {
     const accepted = this.replica.fold.gateways.get(this.gateway)?.accepted ?? 0;
     while (this.#frozen.length > 0 && this.#frozen[0]!.seq <= accepted) {
@@ -196,7 +201,10 @@ export class Appender<State, Command, Result, Event> {
     this.#sentAt = undefined;
   }
 
-  /** One that writes without a pause would win every slot, if it is nearer to the table than the others, and they would seem dead. */
+  /**
+   * Waits after a successful write. Otherwise a busy gateway with lower latency would win every slot, and the others
+   * would be evicted.
+   */
   async #giveWay(stop: Once): Promise<void> {
     if (this.#wonAt === undefined) return;
     const { clock, timings } = this.context;
@@ -213,12 +221,19 @@ export class Appender<State, Command, Result, Event> {
 
 type Other = Pick<Gateway, 'accepted' | 'slot' | 'tookMs'>;
 
-/** A gateway that has let so many turns pass has nothing to write. */
+/** A gateway that has skipped this many rounds counts as idle. */
 const TURNS = 4;
-/** What part of a lease a gap takes, at least and at most. No other wait is longer either: each gateway must show that it is there. */
+/**
+ * The bounds of a gap, as divisors of the lease. The upper bound limits every other wait too, so that heartbeats stay
+ * on time.
+ */
 const [SHORTEST_GAP, LONGEST_GAP] = [100, 30];
 
-/** @param isGap whether it is time for a gap, in which any gateway can read what it has missed, and write: one that has not won a slot yet, too */
+/**
+ * Returns how long the winner of a slot waits before its next write.
+ * @param isGap whether a gap is due: a pause in which any gateway can catch up and write, even one that has never won a
+ * slot
+ */
 function restMs(
   others: readonly Other[],
   { last, ownMs, leaseMs, isGap }: { last: number; ownMs: number; leaseMs: number; isGap: boolean },
@@ -227,12 +242,12 @@ function restMs(
 }
 
 /**
- * A gateway that was refused has learned the slot by that, and tries for the next one at once. So the winner waits a moment, an eighth of
- * the other's write. To that it adds what the other needs more than itself to be refused and to write, and a whole write for each turn that
- * the other has missed.
+ * The loser of a slot learns it from the rejection and tries the next slot at once. The winner therefore waits for an
+ * eighth of the loser's write latency, plus twice the difference between their latencies, plus one write for each round
+ * that the loser has missed.
  *
  * @param last the newest slot
- * @param ownMs how long its own last write took
+ * @param ownMs the latency of this gateway's last write
  */
 function turnMs(others: readonly Other[], last: number, ownMs: number): number {
   const rivals = others.filter(({ slot }) => last - slot < TURNS * others.length);
@@ -241,7 +256,7 @@ function turnMs(others: readonly Other[], last: number, ownMs: number): number {
 }
 
 function gapMs(others: readonly Other[], leaseMs: number): number {
-  // One that has joined and written nothing yet may be slow.
+  // The latency of a gateway that has only just joined is unknown.
   if (others.some(({ accepted }) => accepted === 0)) return leaseMs;
   return Math.max(leaseMs / SHORTEST_GAP, 4 * longest(others.map(({ tookMs }) => tookMs)));
 }

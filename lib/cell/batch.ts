@@ -1,17 +1,20 @@
-/** What a slot of a cell's log holds: the commands that one gateway appends at a time. */
+/** The content of a log slot: one batch of entries from one gateway. The field names are a stored format. */
 import * as z from 'zod/mini';
 import { show, TenureError } from '../base/errors.js';
 import type { Slot } from '../log/store.js';
 
 /**
- * One command of the log. Gateways and sessions are numbered by the command that made them, so no number is ever used again.
+ * One entry of the log. The id of a gateway or session is the index of the entry that created it, so ids are never
+ * reused.
  *
- * - `join`: a gateway takes part, and gets its number. `leave`: it does so no more, unless it has appended anything after `accepted`.
- * - `open`, `attach`, `end`: a client's session begins, moves to the gateway that says so, ends. The log has the hash of its secret.
- * - `expire`: it has been silent for too long, unless it has moved since (`epoch`).
- * - `upgrade`: the rules of this version hold from the next command on, if each gateway said that it `knows` them when it joined.
- * - `restore`: the table is from a backup. All sessions end, and the counters `skip` what may have been given out since.
- * - `run`: the machine's own.
+ * - `join`: adds a gateway. `leave`: removes it, unless it has appended a batch after `accepted`.
+ * - `open`, `attach`, `end`: starts a session, moves it to the writing gateway, ends it. The log holds only the hash of
+ *   its secret.
+ * - `expire`: ends a session that has timed out, unless it has moved since (`epoch`).
+ * - `upgrade`: switches to this version from the next entry on, if every gateway declared support for it (`knows`) when
+ *   it joined.
+ * - `restore`: after a restore from a backup, ends all sessions and advances the counters by `skip`.
+ * - `run`: a command for the state machine.
  */
 export type Entry<Command = unknown> =
   | {
@@ -30,30 +33,33 @@ export type Entry<Command = unknown> =
   | { readonly do: 'expire'; readonly session: number; readonly epoch: number }
   | { readonly do: 'run'; readonly session: number; readonly command: Command };
 
-/** What one gateway appends at a time. It never changes after it was sent for the first time, so it can be sent again. */
+/** The entries that a gateway appends in one write. A batch is immutable once sent, so retrying is safe. */
 export interface Parcel<Command = unknown> {
-  /** Its number; 0 for one that has none yet, and may only join, and give a new cell its version. */
+  /** The writer's id. With 0, the batch may only join, and set the version of a new cell. */
   readonly gateway: number;
-  /** Its parcels are numbered from 1 on: the log accepts each once, and in order. */
+  /** Counts the writer's batches from 1. The log accepts each once, and in order. */
   readonly seq: number;
-  /** By the gateway's wall clock, epoch ms. */
+  /** The writer's wall clock, in epoch milliseconds. */
   readonly at: number;
-  /** How long its gateway's last write took, in ms: so long the others wait for it, while both have much to write. */
+  /** The latency of the writer's previous write. Under contention, the others use it to decide how long to yield. */
   readonly tookMs: number;
-  /** How much text its entries are: by it gateways know when a snapshot is due. */
+  /** The size of the entries as JSON, which determines when a snapshot is due. */
   readonly bytes: number;
   readonly entries: readonly Entry<Command>[];
-  /** A piece of what is too long for one slot, in base64. The parcel that has none ends it: it holds the entries after the pieces. */
+  /**
+   * A base64 fragment of an entry that is too large for one slot. The next batch without a fragment completes the
+   * entry.
+   */
   readonly piece?: string | undefined;
 }
 
-/** The parcel, and the digest of the state before it. */
+/** A batch with the digest of the writer's state before it. */
 export interface Body<Command = unknown> extends Parcel<Command> {
   readonly digest: string;
 }
 
 const number = z.number().check(z.int(), z.gte(0));
-/** Clients name sessions, and what they name may be of another server: any number that JSON can hold. */
+/** Clients supply session ids, possibly those of another server, so any JSON number is valid. */
 const session = z.number();
 const ENTRY = z.discriminatedUnion('do', [
   z.object({
@@ -84,23 +90,23 @@ const BODY = z.object({
   piece: z.optional(z.string()),
 });
 
-/** @throws TenureError `MalformedRecord` for anything else: what is not understood is never skipped, for then states would differ */
+/** @throws TenureError `MalformedRecord` for unknown content. Skipping it would make replicas diverge */
 export function bodyOf<Command>(title: string, { slot, body }: Slot): Body<Command> {
   return checked(title, slot, BODY.safeParse(body)) as Body<Command>;
 }
 
 /**
- * How much text an entry is in a parcel.
- * @throws TenureError `BadOption` for one that readers would refuse: in the log it would stop all gateways for ever
+ * Validates an entry and returns its size in a batch.
+ * @throws TenureError `BadOption` if readers would reject it: once in the log, it would stop every gateway permanently
  */
 export function bytesOf(entry: Entry): number {
   const { error } = ENTRY.safeParse(entry);
   if (error === undefined) return Buffer.byteLength(JSON.stringify(entry)) + 1;
   const [issue] = error.issues;
-  throw new TenureError('BadOption', `A cell cannot take ${show(entry)}: ${issue?.path.join('.')}: ${issue?.message}.`);
+  throw new TenureError('BadOption', `Invalid entry for a cell, ${show(entry)}: ${issue?.path.join('.')}: ${issue?.message}.`);
 }
 
-/** The entries that came in pieces. */
+/** Reassembles the entries from their fragments. */
 export function joined<Command>(title: string, slot: number, pieces: readonly string[]): readonly Entry<Command>[] {
   const text = Buffer.concat(pieces.map((piece) => Buffer.from(piece, 'base64'))).toString();
   return checked(title, slot, ENTRIES.safeParse(JSON.parse(text))) as readonly Entry<Command>[];
@@ -111,24 +117,27 @@ function checked<T>(title: string, slot: number, { data, error }: z.core.util.Sa
   const [issue] = error.issues;
   throw new TenureError(
     'MalformedRecord',
-    `Slot ${slot} of the log of ${title} holds what this version of tenure does not know: ${issue?.path.join('.')}: ` +
-      `${issue?.message}. It is not skipped. Run the version that wrote it, or a newer one.`,
+    `Slot ${slot} of the log of ${title} has content that this version of tenure does not know: ${issue?.path.join('.')}: ` +
+      `${issue?.message}. A slot cannot be skipped. Run the version that wrote it, or a newer one.`,
     { details: { slot } },
   );
 }
 
-/** So much of a slot is a piece, which base64 makes a third longer. */
+/** The size of a fragment relative to a slot. Base64 adds a third. */
 const PIECE = 0.72;
 
-/** Fills parcels: as many entries as fit into a slot, or one that does not fit into any, in pieces. */
+/** Packs as many entries as fit into one slot, or splits one oversized entry into fragments. */
 export class Packing<Command> {
   readonly #entries: Entry<Command>[] = [];
   #bytes = 0;
 
-  /** @param slotBytes how much a slot takes */
+  /** @param slotBytes the capacity of a slot */
   constructor(private readonly slotBytes: number) {}
 
-  /** @param bytes as by {@link bytesOf}. @returns false if there is no room left: the entry is for the next parcel */
+  /**
+   * @param bytes the result of {@link bytesOf}
+   * @returns false if the batch is full
+   */
   add(entry: Entry<Command>, bytes: number): boolean {
     if (this.#entries.length > 0 && this.#bytes + bytes > this.slotBytes) return false;
     this.#entries.push(entry);
@@ -136,7 +145,7 @@ export class Packing<Command> {
     return true;
   }
 
-  /** The parcels, in the order in which they must be sent: the entries run with the last. */
+  /** Returns the batches in sending order. The entries are applied with the last one. */
   close(first: Omit<Parcel, 'entries' | 'bytes'>): Parcel<Command>[] {
     if (this.#bytes <= this.slotBytes) return [{ ...first, bytes: this.#bytes, entries: this.#entries }];
     const text = Buffer.from(JSON.stringify(this.#entries));

@@ -1,4 +1,7 @@
-/** A gateway's part in a cell: it loads the state, follows the log, writes for its clients, and says when it may not answer them. */
+/**
+ * One gateway's membership in a cell: it loads the state, follows the log, writes for its clients, and stops serving
+ * when its lease lapses.
+ */
 
 import { hash } from 'node:crypto';
 import { sleep } from '../base/clock.js';
@@ -14,10 +17,10 @@ import type { Fold, Ran } from './replicated-state.js';
 import { lastSnapshot, Snapshotter } from './snapshot/snapshotter.js';
 import type { CellListener, CellView, SessionHandle, Then } from './types.js';
 
-/** Of a lease: how often a gateway looks who is silent, itself included. */
+/** How often per lease a gateway checks sessions, other gateways and its own lease. */
 const LOOKS_PER_LEASE = 30;
 
-/** All that belongs to one loaded state. As a rule there is one for as long as the process runs. */
+/** The components that belong to one loaded state. A new generation starts only when the state must be reloaded. */
 interface Life<State, Command, Result, Event> {
   readonly replica: Replica<State, Command, Result, Event>;
   readonly snapshotter: Snapshotter<State, Command, Result, Event>;
@@ -27,23 +30,24 @@ interface Life<State, Command, Result, Event> {
 }
 
 export class Cell<State, Command, Result, Event> implements CellView<State, Command, Result> {
-  /** Undefined until the first state is loaded: before the cell is open. */
+  /** Undefined until the first state is loaded, which is before `open` resolves. */
   #life!: Life<State, Command, Result, Event>;
-  /** The sessions whose clients are connected here, or were. */
+  /** The sessions that are attached to this gateway, whether or not their clients are still connected. */
   readonly #served = new Set<number>();
   private readonly context: CellContext<State, Command, Result, Event>;
-  /** Clients can be served, or never will be: `refusal` says why. */
+  /** Set once clients can be served, or once `#openError` shows that they never will be. */
   readonly #isOpen = new Latch();
   #refusal: TenureError | undefined;
   readonly #closing = new Latch();
-  /** One higher each time all clients are hung up on: what they had asked for before gets no answer. */
+  /** Incremented whenever all clients are disconnected, so that their earlier requests get no response. */
   #era = 0;
   #running = Promise.resolve();
 
   /**
-   * Loads the state and takes part. Resolves once clients can be served.
+   * Loads the state and joins the cell. Resolves once clients can be served.
    *
-   * @throws TenureError a permanent failure, such as `TableMissing`; or `MalformedRecord` for a log that this version does not know
+   * @throws TenureError a permanent error such as `TableMissing`, or `MalformedRecord` for a log that this version
+   * cannot read
    */
   static async open<S, C, R, E>(
     context: CellContext<S, C, R, E>,
@@ -72,7 +76,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     return this.#life.replica.fold.index;
   }
 
-  /** All that the log says. Change nothing in it. */
+  /** The whole replicated state. Callers must not modify it. */
   get fold(): Fold<State, Command, Result, Event> {
     return this.#life.replica.fold;
   }
@@ -87,7 +91,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
 
   attachSession(session: number, ttlMs: number, secret: Uint8Array, then: Then<SessionHandle>): void {
     const hash = hashOf(secret);
-    // What its client had sent over an older connection, and nobody has read yet, must not take effect after the answer to this.
+    // Unread requests on the session's old connection must not take effect after the attach is acknowledged.
     const isTheirs = this.#life.replica.fold.sessions.get(session)?.hash === hash;
     if (isTheirs && this.#served.delete(session)) this.#outside(() => this.listener.sessionLost(session, 'moved'));
     this.#submit({ do: 'attach', session, ttlMs, hash }, then);
@@ -105,7 +109,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     this.#submit({ do: 'run', session, command }, then);
   }
 
-  /** Writes what an operator asks for. */
+  /** Submits an operator's entry, such as `upgrade`. */
   order<T>(entry: Entry<Command>, then: Then<T>): void {
     this.#submit(entry, then);
   }
@@ -121,7 +125,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
           if (era === this.#era) this.#outside(then);
           return;
         } catch {
-          // Those who follow the log and write to it say what fails.
+          // Not reported here: the polling and writing loops report the same failure.
           await sleep(clock, backoffMs(failures, timings.leaseMs / 3, chance.unit()), end);
         }
       }
@@ -129,14 +133,17 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     void readOn();
   }
 
-  /** Somebody says that this slot was written. This gateway looks at once, unless it has it, or is about to learn it by a refusal. */
+  /**
+   * Handles a notification that a slot was written. Reads the log at once, unless the slot is known or the write in
+   * flight will return it.
+   */
   poke(slot = Number.POSITIVE_INFINITY): void {
     if (this.#life === undefined) return;
     const { replica, appender } = this.#life;
     if (slot > replica.fold.slot && slot !== appender.writing) replica.poke();
   }
 
-  /** Leaves the cell. Sessions go on at the gateways to which their clients connect next, with all of their time. */
+  /** Leaves the cell. Sessions resume with their full timeout at whichever gateway their clients connect to. */
   async close(): Promise<void> {
     if (!this.#closing.isSet && this.#life !== undefined) {
       const { appender, end } = this.#life;
@@ -153,13 +160,15 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
 
   #submit<T>(entry: Entry<Command>, then: Then<T>): void {
     this.#life.appender.submit<T>(entry, (outcome) => {
-      // After a pause it may still have to learn that the others have closed it, and what became of its sessions.
+      // After a pause, this gateway may have been evicted, and its sessions may have ended, without it knowing yet.
       if (this.isServing) this.#outside(() => then(outcome));
       else this.#hangUp();
     });
   }
 
-  /** Calls a head. What it throws must not reach the state, which would be left half changed. */
+  /**
+   * Calls the protocol server. An exception must not propagate into `apply`, which would leave the state half updated.
+   */
   #outside(call: () => void): void {
     try {
       call();
@@ -169,29 +178,29 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     }
   }
 
-  /** One life after another, until it is closed. */
+  /** Loads and serves the state, and reloads it after each failure, until the cell is closed. */
   async #run(): Promise<void> {
     const { clock, timings, chance } = this.context;
     for (let failures = 1; !this.#closing.isSet; failures += 1) {
       const beganAt = clock.now().mono;
       try {
         const life = await this.#load();
-        if (this.#closing.isSet) return; // `close` has ended the life before
+        if (this.#closing.isSet) return; // `close` has already ended the previous generation
         this.#life = life;
         await this.#live(life);
       } catch (error) {
         if (!(error instanceof OutOfStep)) this.context.report(asFailure(this.context.title, error));
-        if (clock.now().mono - beganAt > 10 * timings.leaseMs) failures = 1; // it was well for long
+        if (clock.now().mono - beganAt > 10 * timings.leaseMs) failures = 1; // it was healthy for a long time
         await sleep(clock, backoffMs(failures, timings.leaseMs, chance.unit()), this.#closing);
       }
     }
   }
 
-  /** @throws what makes its state useless */
+  /** @throws any error after which the state must be reloaded */
   async #live(life: Life<State, Command, Result, Event>): Promise<void> {
     const { appender, replica, snapshotter, end } = life;
     const isFirst = () => appender.isTrusted && appender.gateway === Math.min(...replica.fold.gateways.keys());
-    // Clients that came while it was loaded have asked a state that is gone.
+    // Clients that connected during the reload have used the previous state.
     if (this.#isOpen.isSet) this.#hangUp();
     const loops = [appender.run(end), replica.follow(end), snapshotter.run(end, isFirst), this.#look(life)];
     try {
@@ -217,7 +226,10 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     return life;
   }
 
-  /** What does not pass by itself is thrown to those who open the cell. Later it is reported like all else, and the cell waits for its repair. */
+  /**
+   * A permanent error makes `open` fail. After that it is only reported, and the cell waits until someone fixes the
+   * cause.
+   */
   #report(error: TenureError): void {
     const isFinal = error.permanent || isUnreadable(error);
     if (this.#isOpen.isSet || !isFinal) this.given.report(error);
@@ -234,7 +246,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   async #look({ appender, replica, silence, end }: Life<State, Command, Result, Event>): Promise<void> {
     for (let wasTrusted = false; !end.isSet; ) {
       await sleep(this.context.clock, this.#lookMs, end);
-      await sleep(this.context.clock, 0, end); // what clients have sent during a pause is read before anybody is judged
+      await sleep(this.context.clock, 0, end); // first read the pings that arrived during a pause
       const { isTrusted } = appender;
       if (isTrusted) this.#isOpen.set();
       if (wasTrusted && !isTrusted) this.#hangUp();
@@ -244,9 +256,9 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     }
   }
 
-  /** An entry has run: events first, then what became of sessions, then the answer. */
+  /** Publishes an applied entry in this order: its events, changes of sessions, its response. */
   #ran(life: Life<State, Command, Result, Event>, ran: Ran<Command, Event>): void {
-    if (life !== this.#life) return; // it is being loaded: nobody here has seen anything yet
+    if (life !== this.#life) return; // still loading, so no client has seen this state
     const { entry, outcome, events, index } = ran;
     if (events.length > 0) this.#outside(() => this.listener.events(events, index));
     if (outcome.ok) this.#followSessions(life, ran);
@@ -282,10 +294,12 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   }
 }
 
-/** The log has the hash of a session's secret alone: reading the table is not enough to take a session over. */
+/**
+ * The log stores only the hash of a session's secret, so read access to the table is not enough to take over a session.
+ */
 const hashOf = (secret: Uint8Array): string => hash('sha256', secret, 'base64url').slice(0, 22);
 
 function asFailure(title: string, cause: unknown): TenureError {
   if (isTenureError(cause)) return cause;
-  return new TenureError('RequestFailed', `The ${title} failed, and reloads its state: ${show(cause)}`);
+  return new TenureError('RequestFailed', `The ${title} failed and is reloading its state: ${show(cause)}`);
 }

@@ -1,4 +1,4 @@
-/** What every part of one cell is given: its machine, its stores, its timings, and its effects on the world. */
+/** The dependencies that all components of a cell share: state machine, stores, timings, clock and randomness. */
 
 import type { Clock } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
@@ -8,17 +8,16 @@ import type { LogStore } from '../log/store.js';
 import type { Machine } from './machine.js';
 import type { Pointer, SnapshotStore } from './snapshot/store.js';
 
-/** How long things last in a cell. All in ms. */
 export interface CellTimings {
-  /** How long a gateway that the others hear nothing of is believed. A session's time-out is never shorter. */
+  /** How long a gateway may be unresponsive before it is evicted. No session timeout is shorter. */
   readonly leaseMs: number;
-  /** By what part of a lease any clock may err. */
+  /** The maximum clock drift, as a fraction of the elapsed time. */
   readonly drift: number;
-  /** How often a gateway looks for what others have written. A poke makes it look at once. */
+  /** How often a gateway polls the log. A notification triggers an immediate read. */
   readonly pollMs: number;
 }
 
-/** What reaches the world. */
+/** The I/O of a cell, which the simulator replaces. */
 export interface CellEffects {
   readonly log: LogStore;
   readonly snapshots: SnapshotStore;
@@ -26,17 +25,19 @@ export interface CellEffects {
   readonly chance: Chance;
 }
 
-/** How gateways tell each other that a slot was written. Pokes may be lost, late or false: they only make a gateway look. */
+/**
+ * Notifies other gateways that a slot was written. Notifications may be lost, late or forged: they only trigger a read.
+ */
 export interface Pokes {
-  /** Where this gateway hears them. */
+  /** The address at which this gateway receives notifications. */
   readonly address: string;
-  /** Does not wait, and never throws. */
+  /** Never blocks or throws. */
   send(slot: number, to: readonly string[]): void;
 }
 
 /**
- * Saves the state after slot `end` in another thread, and resolves with the present snapshot.
- * @param here does the same on this thread
+ * Saves the state as of slot `end` in a worker thread, and resolves with the current snapshot.
+ * @param inProcess the fallback, which does the same on the calling thread
  */
 export type SnapshotThread = (
   end: number,
@@ -45,12 +46,12 @@ export type SnapshotThread = (
 ) => Promise<Pointer | undefined>;
 
 export interface CellContext<State, Command, Result, Event> extends CellEffects {
-  /** What messages call it: `cell "shop"`. */
+  /** The cell's name in messages: `cell "shop"`. */
   readonly title: string;
   readonly machine: Machine<State, Command, Result, Event>;
   readonly timings: CellTimings;
   readonly pokes?: Pokes | undefined;
   readonly snapshotThread?: SnapshotThread | undefined;
-  /** Says that something went wrong. The cell goes on by itself. */
+  /** Receives errors. The cell keeps running. */
   readonly report: (error: TenureError) => void;
 }

@@ -1,4 +1,4 @@
-/** A cell's items beside its log (see `lib/log`): what it is, and its snapshots. This is the only file that names their conditions. */
+/** The DynamoDB items of a cell other than its log (see `lib/log`): the head item and the snapshots. */
 
 import { Readable } from 'node:stream';
 import { createDeflateRaw, createInflateRaw } from 'node:zlib';
@@ -18,9 +18,9 @@ import { DynamoLogStore } from '../log/dynamodb.js';
 import type { CellEffects } from './context.js';
 import type { Pointer, SnapshotStore } from './snapshot/store.js';
 
-/** The format of all items that this version reads and writes. */
+/** The item format that this version reads and writes. */
 const FORMAT = 1;
-/** An item holds 400 KB. */
+/** DynamoDB limits an item to 400 KB. */
 const CHUNK_BYTES = 350_000;
 
 const HEAD: Attributes = {
@@ -39,18 +39,18 @@ const POINTER: Attributes = {
 };
 const ATTEMPT: Attributes = { slot: must(whole(1)), id: must(text(1, 64)) };
 
-/** One cell of a table. */
+/** The location of a cell. */
 export interface CellPlace {
   readonly client: Sender;
   readonly tableName: string;
   readonly name: string;
 }
 
-/** What a cell is. It never changes. */
+/** The immutable head item of a cell. */
 export interface Head {
-  /** Which machine it runs. */
+  /** The name of its state machine. */
   readonly machine: string;
-  /** Part of its log's key: a cell that is made again under the same name has another log. A restore keeps it. */
+  /** Part of the log's key, so that a cell recreated under the same name gets a new log. A restore keeps it. */
   readonly incarnation: string;
   readonly ring: number;
 }
@@ -58,7 +58,7 @@ export interface Head {
 const partition = (name: string): string => `cell#${name}`;
 export const titleOf = (name: string): string => `cell ${show(name)}`;
 
-/** Reads the head of a cell, and writes it if the cell is new. @param first the head of a new cell */
+/** Returns the head item, and creates it from `first` if the cell is new. */
 export async function headOf({ client, tableName, name }: CellPlace, first: Head): Promise<Head> {
   const key = keyOf({ pk: partition(name) }, 'head');
   const write = { when: [absent('pk')], set: { format: FORMAT, ...first }, remove: [] };
@@ -66,7 +66,7 @@ export async function headOf({ client, tableName, name }: CellPlace, first: Head
   return headIn(name, item!);
 }
 
-/** Reads the head of a cell. Undefined if there is no cell of that name. */
+/** Returns the head item, or undefined if the cell does not exist. */
 export async function findHead({ client, tableName, name }: CellPlace): Promise<Head | undefined> {
   const Key = keyOf({ pk: partition(name) }, 'head');
   const command = new GetItemCommand({ TableName: tableName, Key, ConsistentRead: true });
@@ -78,13 +78,16 @@ function headIn(name: string, item: Item): Head {
   return parse(`head of ${titleOf(name)}`, HEAD, item) as unknown as Head;
 }
 
-/** The stores of a cell on a table. @throws TenureError `BadOption` if the cell runs another machine */
+/**
+ * Creates the DynamoDB stores of a cell.
+ * @throws TenureError `BadOption` if the cell runs a different state machine
+ */
 export function effectsOf(place: CellPlace, head: Head, machine: { readonly name: string }): CellEffects {
   const { client, tableName, name } = place;
   if (head.machine !== machine.name) {
     throw new TenureError(
       'BadOption',
-      `Cell ${show(name)} of table ${show(tableName)} is one of ${head.machine}, and this gateway runs ${machine.name}. ` +
+      `Cell ${show(name)} of table ${show(tableName)} runs ${head.machine}, but this gateway runs ${machine.name}. ` +
         'Choose another name.',
     );
   }
@@ -98,7 +101,7 @@ export function effectsOf(place: CellPlace, head: Head, machine: { readonly name
 }
 
 export class DynamoSnapshots implements SnapshotStore {
-  /** @param fresh gives an id that was never given before */
+  /** @param newId returns a unique id */
   constructor(
     private readonly place: CellPlace,
     private readonly ring: number,
@@ -123,7 +126,7 @@ export class DynamoSnapshots implements SnapshotStore {
   async save(at: Pick<Pointer, 'slot' | 'logBytes'>, parts: AsyncIterable<unknown>): Promise<void> {
     const { client, tableName } = this.place;
     const id = this.fresh();
-    // First, so that what is left of a snapshot that was never finished can be found.
+    // Written first, so that the chunks of an unfinished snapshot can be found and deleted.
     await this.#put(this.#key(`attempt#${id}`), { slot: at.slot, id });
     let bytes = 0;
     const lines = async function* () {
@@ -140,7 +143,7 @@ export class DynamoSnapshots implements SnapshotStore {
       remove: [],
     };
     const { item } = await this.#sent(() => sendUpdate(client, tableName, this.#key('snapshot'), write));
-    if (item?.id?.S !== id) await this.#remove(id); // a newer one is there already
+    if (item?.id?.S !== id) await this.#remove(id); // a newer snapshot won
     await this.#sweep();
   }
 
@@ -159,7 +162,7 @@ export class DynamoSnapshots implements SnapshotStore {
     return chunks;
   }
 
-  /** Deletes the snapshots that nobody can use: the log does not go back to them any more. */
+  /** Deletes snapshots that are older than the oldest slot of the log, and so cannot be used. */
   async #sweep(): Promise<void> {
     const { client, tableName, name } = this.place;
     const present = await this.pointer();
@@ -173,7 +176,7 @@ export class DynamoSnapshots implements SnapshotStore {
     }
   }
 
-  /** From the last chunk to the first: where this breaks off, the next sweep finds what is left. */
+  /** Deletes the chunks in reverse order, so that the next sweep finds the rest if this one is interrupted. */
   async #remove(id: string): Promise<void> {
     let chunks = 0;
     while ((await this.#read(this.#chunkKey(id, chunks))) !== undefined) chunks += 1;
@@ -200,7 +203,7 @@ export class DynamoSnapshots implements SnapshotStore {
     return keyOf({ pk: partition(this.place.name) }, sk);
   }
 
-  /** Each in a partition of its own: a large snapshot takes no write capacity from the log. */
+  /** Each chunk has its own partition, so that a large snapshot takes no write capacity from the log. */
   #chunkKey(id: string, i: number): Item {
     return keyOf({ pk: `snap#${this.place.name}#${id}#${i}` }, 'chunk');
   }
@@ -217,6 +220,6 @@ function sent<T>({ tableName, name }: Pick<CellPlace, 'tableName' | 'name'>, sen
 function gone(name: string): never {
   throw new TenureError(
     'SnapshotGone',
-    `A part of the snapshot of ${titleOf(name)} is missing: a newer one has replaced it while it was read. It is read again.`,
+    `A chunk of the snapshot of ${titleOf(name)} is missing: a newer snapshot replaced it during the read. Retrying.`,
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Which have been silent for too long: clients whose sessions this gateway serves, sessions that no gateway serves, and the other gateways. Only
- * time counts in which this gateway was trusted and ran: after an outage of the table, or a pause of its own, nobody is dead for it.
+ * The failure detector for this gateway's sessions, for orphaned sessions and for other gateways. It counts only time
+ * in which this gateway was running and held its lease, so a table outage or a local pause expires nobody.
  */
 import type { Clock, Instant } from '../base/clock.js';
 import { Waits } from '../lease/observed-age.js';
@@ -11,17 +11,17 @@ import type { Fold } from './replicated-state.js';
 interface Heard {
   readonly epoch: number;
   at: number;
-  /** It was proposed to the log that it ends: its client gets no answer until the log has decided. */
+  /** Its expiry has been proposed. The client gets no response until the log has decided. */
   isEnding: boolean;
 }
 
 type AnyFold = Pick<Fold<unknown, unknown, unknown, unknown>, 'sessions' | 'gateways'>;
 
-/** What a silence means: an entry for the log, which accepts it only if nothing has changed meanwhile. */
+/** A conditional entry: the log ignores it if the session has moved or the gateway has written since. */
 type Verdict = Extract<Entry, { do: 'expire' | 'leave' }>;
 
 export class Silence {
-  /** The time that counts, up to the last look. */
+  /** The time counted up to the last check. */
   #counted = 0;
   #lookedAt: Instant;
   readonly #heard = new Map<number, Heard>();
@@ -30,14 +30,14 @@ export class Silence {
   constructor(
     private readonly clock: Clock,
     private readonly timings: { readonly leaseMs: number; readonly drift: number },
-    /** How often {@link look} is called, in ms. */
+    /** How often {@link check} is called. */
     private readonly everyMs: number,
   ) {
     this.#lookedAt = clock.now();
     this.#gateways = new Waits(timings.drift);
   }
 
-  /** A client that this gateway serves has said something. False if it may not be answered: its session is about to end. */
+  /** Records activity of a session. Returns false if the session is expiring and must not be answered. */
   hear(id: number): boolean {
     const heard = this.#heard.get(id);
     if (heard === undefined || heard.isEnding) return false;
@@ -46,8 +46,9 @@ export class Silence {
   }
 
   /**
-   * The session is served here from now on.
-   * @param hasMoved the gateway before may not know it yet, and answer the client for up to a lease: its silence begins after that
+   * Starts the timeout of a session.
+   * @param hasMoved whether it came from another gateway. That one may answer the client for one more lease, so the
+   * timeout starts after that
    */
   begin(id: number, epoch: number, hasMoved = false): void {
     const { leaseMs, drift } = this.timings;
@@ -56,8 +57,9 @@ export class Silence {
   }
 
   /**
-   * @param me the number of this gateway
-   * @param isTrusted whether it may judge others now, and could since the last look
+   * Returns the expiries and evictions that are due.
+   * @param me this gateway's id
+   * @param hasLease whether its lease has been valid since the last check
    */
   look({ sessions, gateways }: AnyFold, me: number, isTrusted: boolean): Verdict[] {
     const now = this.clock.now();
@@ -79,7 +81,7 @@ export class Silence {
 
   *#silentClients(sessions: AnyFold['sessions'], gateways: AnyFold['gateways'], me: number): Generator<Verdict> {
     const { leaseMs, drift } = this.timings;
-    // All gateways see a session that nobody serves. The first of them ends it; the others only if that one does not.
+    // Every gateway sees an orphaned session. The one with the lowest id expires it; the others wait one more lease.
     const patienceMs = me === Math.min(...gateways.keys()) ? 0 : leaseMs;
     for (const [session, { gateway, epoch, ttlMs }] of sessions) {
       if (gateway !== me && gateway !== 0) continue;
@@ -88,14 +90,14 @@ export class Silence {
         this.begin(session, epoch);
       } else if (this.#counted - heard.at >= ttlMs * (1 + drift) + (gateway === 0 ? patienceMs : 0)) {
         heard.isEnding = true;
-        heard.at = this.#counted; // asked again, if the log does not get to hear of it
+        heard.at = this.#counted; // proposed again after another timeout if this entry is lost
         yield { do: 'expire', session, epoch };
       }
     }
     for (const session of this.#heard.keys()) if (!sessions.has(session)) this.#heard.delete(session);
   }
 
-  /** Never runs ahead of the clock: of a pause, no more than two looks count. */
+  /** The counted time. A pause adds at most two check intervals. */
   #now(): number {
     return this.#counted + Math.min(this.clock.now().mono - this.#lookedAt.mono, 2 * this.everyMs);
   }

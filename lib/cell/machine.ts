@@ -1,46 +1,54 @@
 /**
- * What a cell runs: a pure state machine. Every gateway applies the same commands in the same order to a state of its own, so all
- * of it depends on what it is given and on nothing else: no clock, no randomness, no floating point, no locale, and no
- * order of insertion that {@link Machine.save} does not keep.
+ * The deterministic state machine that a cell replicates. Every gateway applies the same commands in the same order to
+ * its own copy, so a machine may depend only on its arguments: no clock, randomness, floating point or locale, and no
+ * insertion order that {@link Machine.save} does not preserve.
  */
 
-/** What the log knows of the command that runs: the same at every gateway. */
+/** The log's metadata for a command. It is identical at every gateway. */
 export interface Moment {
-  /** The number of the command: higher with each that runs, for as long as the cell exists. */
+  /** The index of the command. It increases for the lifetime of the cell. */
   readonly index: number;
-  /** When it was proposed, by the wall clock of its gateway, epoch ms. To be shown and stored, never to decide: clocks differ. */
+  /**
+   * The proposing gateway's wall clock, in epoch milliseconds. Store or display it, but never decide by it: clocks
+   * differ.
+   */
   readonly at: number;
-  /** The session that it belongs to: one that is alive. 0: a gateway keeps the house. */
+  /** The live session that sent the command, or 0 for a gateway's own housekeeping. */
   readonly session: number;
-  /** The version of the rules that the cell is at. */
+  /** The cell's current state machine version. */
   readonly version: number;
 }
 
-/** What a command did. Both are JSON: they go into the digest by which gateways compare their states. */
+/** The effect of a command. Both fields are JSON, and go into the digest with which gateways compare their states. */
 export interface Applied<Result, Event> {
   readonly result: Result;
-  /** What others may watch for, in the order in which it happened. */
+  /** The changes that clients can watch, in order. */
   readonly events: readonly Event[];
 }
 
-/** A state machine. Commands, results and events are JSON; the state is its own affair, and `apply` may change it in place. */
+/** A state machine. Commands, results and events are JSON. The state can be any value, and `apply` may mutate it. */
 export interface Machine<State, Command, Result, Event> {
-  /** A cell is never opened by a machine of another name. */
+  /** Stored with the cell, which a machine with a different name cannot open. */
   readonly name: string;
-  /** The highest version of the rules that it knows. It keeps all earlier ones, from 1 on: old logs must lead to the same state. */
+  /**
+   * The highest supported version. All earlier versions stay supported, because old logs must replay to the same state.
+   */
   readonly version: number;
   create(): State;
-  /** Runs one command. It never throws: a command that cannot run has a result that says so, and changes nothing. */
+  /** Applies one command, and never throws. A rejected command changes nothing and returns an error result. */
   apply(state: State, command: Command, moment: Moment): Applied<Result, Event>;
-  /** The session of this moment has ended, and what was bound to it goes with it. */
+  /** Removes everything that belongs to `meta.session`, which has ended. */
   endSession(state: State, moment: Moment): readonly Event[];
-  /** After a restore from a backup: raises the counters of its own by so much. False, and nothing changes, if one has no room for that. */
+  /**
+   * Advances the machine's own counters after a restore from a backup. Returns false, and changes nothing, if one would
+   * overflow.
+   */
   skip?(state: State, count: number): boolean;
   /**
-   * The state in parts, each JSON of at most some 100 KB: between two of them the gateway serves its clients. Equal states give equal
-   * parts, in the same order.
+   * Serializes the state as JSON parts of up to about 100 KB, between which the gateway serves clients. Equal states
+   * must yield equal parts in the same order.
    */
   save(state: State): Iterable<unknown>;
-  /** Puts one part back, in the order in which they were saved, into a state that was just created. */
+  /** Loads one part into a newly created state. Parts arrive in the order in which they were saved. */
   restore(state: State, part: unknown): void;
 }

@@ -1,4 +1,4 @@
-/** A cell as it is seen by programs that only show it: they take no part, and write nothing. */
+/** A read-only replica of a cell, for the console. It does not join the cell. */
 import { isTenureError } from '../base/errors.js';
 import type { CellContext } from './context.js';
 import { OutOfStep, Replica } from './replica.js';
@@ -8,16 +8,16 @@ import { lastSnapshot } from './snapshot/snapshotter.js';
 export class CellObserver<State, Command, Result, Event> {
   #replica: Replica<State, Command, Result, Event> | undefined;
 
-  /** @param ran called for each entry of the log that is read: what the first snapshot covers is not */
+  /** @param onApplied called for each entry that is read from the log, but not for those in the initial snapshot */
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
     private readonly ran: (ran: Ran<Command, Event>) => void = () => {},
   ) {}
 
   /**
-   * All that the log says, with every write that had been answered before this call. Change nothing in it. Wait for one call to end before
-   * the next.
-   * @throws TenureError if the table cannot be read, or the log not be understood
+   * Returns the state, including every write that was acknowledged before this call. Do not modify it, and do not call
+   * this concurrently.
+   * @throws TenureError if the table cannot be read or the log cannot be parsed
    */
   async look(): Promise<Fold<State, Command, Result, Event>> {
     for (;;) {
@@ -26,7 +26,7 @@ export class CellObserver<State, Command, Result, Event> {
         await this.#replica.catchUp();
         return this.#replica.fold;
       } catch (error) {
-        if (isTenureError(error, 'RequestFailed')) throw error; // what is known goes on from here
+        if (isTenureError(error, 'RequestFailed')) throw error; // transient: keep the replica for the next call
         this.#replica = undefined;
         if (!(error instanceof OutOfStep)) throw error;
       }

@@ -1,4 +1,4 @@
-/** Opening a cell: on a table, where any number of gateways share it, or in memory, for as long as the process runs. */
+/** Opens a cell, either on a table that any number of gateways share, or in memory for the lifetime of the process. */
 
 import { type Clock, realClock } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
@@ -18,52 +18,54 @@ import { MemorySnapshots } from './snapshot/store.js';
 import { inThread } from './snapshot/thread.js';
 import type { CellListener } from './types.js';
 
-/** How many slots the log of a new cell has. */
+/** The number of slots in the log of a new cell. */
 const RING = 65_536;
 
 export const DEFAULT_LEASE_MS = 3_000;
 
-/** What the gateways of a cell must agree on, and how often this one looks. */
 export interface CellOptions {
   /** The name of the cell: 1 to 64 letters, digits, `.`, `_`, `-`. */
   readonly name: string;
   /**
-   * How long a gateway that is silent is believed, in ms: 500 to 60 000. Default 3 000. No session's time-out is shorter. **The same for
-   * all gateways.**
+   * How long a gateway may be unresponsive before it is evicted: 500 to 60,000 ms, default 3,000. No session timeout is
+   * shorter. **Use the same value for all gateways.**
    */
   readonly leaseMs?: number | undefined;
-  /** How often a gateway looks for what others have written, in ms: 5 to 60 000. Default 250. A gateway that is poked looks at once. */
+  /** How often a gateway polls the log: 5 to 60,000 ms, default 250. A notification triggers an immediate read. */
   readonly pollMs?: number | undefined;
 }
 
-/** Where a cell is kept: a table with the key `pk` and `sk`, both text. */
+/** The table of a cell. Its keys are the strings `pk` and `sk`. */
 export interface CellTable {
   readonly tableName: string;
-  /** Your `DynamoDBClient`. Default: one by the SDK's configuration. */
+  /** Your `DynamoDBClient`. Default: a new client with the SDK's default configuration. */
   readonly client?: AnyDynamoDBClient | undefined;
 }
 
-/** What is done with a cell. */
+/** The state machine and the callbacks with which a cell is opened. */
 export interface CellUse<State, Command, Result, Event> {
   readonly machine: Machine<State, Command, Result, Event>;
   readonly listener: CellListener<Event>;
-  /** Something went wrong; the cell goes on by itself. */
+  /** Receives errors. The cell keeps running. */
   readonly report: (error: TenureError) => void;
-  /** Default: the others see what this gateway writes when they look next. */
+  /** Default: none, so other gateways see this one's writes at their next poll. */
   readonly pokes?: Pokes | undefined;
-  /** On a table: the program of a thread that makes a snapshot with this machine. Default: the serving thread makes them, in steps. */
+  /**
+   * The program of the snapshot thread, for a cell on a table. Default: the serving thread takes snapshots
+   * incrementally.
+   */
   readonly snapshotProgram?: string | undefined;
 }
 
-/** A cell that is open here. */
 export interface OpenCell<State, Command, Result, Event> {
   readonly cell: Cell<State, Command, Result, Event>;
   close(): Promise<void>;
 }
 
 /**
- * Opens the cell of a table, and makes it if there is none of that name.
- * @throws TenureError `BadOption`; a permanent failure, such as `TableMissing`; `MalformedRecord` for what this version does not know
+ * Opens a cell on a table, and creates it if it does not exist.
+ * @throws TenureError `BadOption`, a permanent error such as `TableMissing`, or `MalformedRecord` for data that this
+ * version cannot read
  */
 export async function openCell<S, C, R, E>(
   options: CellOptions & CellTable,
@@ -91,7 +93,7 @@ export async function openCell<S, C, R, E>(
   }
 }
 
-/** A table that does not answer for a moment ends nothing that is about to start. */
+/** Retries transient failures, so that a brief outage does not stop a gateway from starting. */
 async function onceReached<T>(
   request: () => Promise<T>,
   leaseMs: number,
@@ -108,17 +110,16 @@ async function onceReached<T>(
   return result as T;
 }
 
-/** A cell of a table that is only looked at. */
 export interface ObservedCell<State, Command, Result, Event> {
   readonly observer: CellObserver<State, Command, Result, Event>;
   close(): void;
 }
 
 /**
- * Follows the cell of a table without taking part in it: it needs the right to read, and no more.
- * @param ran called for each entry of the log that is read
- * @returns undefined if there is no cell of that name yet
- * @throws TenureError as {@link openCell}
+ * Follows a cell without joining it. Read access to the table is enough.
+ * @param onApplied called for each entry that is read from the log
+ * @returns undefined if the cell does not exist
+ * @throws TenureError as {@link openCell} does
  */
 export async function observeCell<S, C, R, E>(
   options: CellOptions & CellTable,
@@ -143,16 +144,15 @@ export async function observeCell<S, C, R, E>(
   return undefined;
 }
 
-/** Where a cell is kept in memory: gateways that are given the same one share it. */
+/** Creates the stores of an in-memory cell. Gateways that are given the same stores share the cell. */
 export function cellInMemory(
   { clock, chance }: { clock: Clock; chance: Chance } = { clock: realClock, chance: realChance },
 ): CellEffects {
-  // It has room for ever: what a snapshot covers is dropped.
+  // The ring never wraps: slots are dropped once a snapshot covers them.
   const log = new MemoryLogStore(Number.MAX_SAFE_INTEGER);
   return { log, snapshots: new MemorySnapshots((slot) => log.dropUntil(slot)), clock, chance };
 }
 
-/** Opens a cell in memory. */
 export async function openCellInMemory<S, C, R, E>(
   options: CellOptions,
   effects: CellEffects,
@@ -167,7 +167,7 @@ function lentFor({ tableName, client }: CellTable, { leaseMs }: CellTimings) {
   if (typeof tableName !== 'string' || !isTableName(tableName)) {
     throw bad('tableName', 'the name of a DynamoDB table', tableName);
   }
-  // Of one request, half of it: a lease must survive one that is never answered.
+  // Half a lease, so that the lease survives one request that times out.
   return lendClient({ tableName, requestTimeoutMs: Math.floor(leaseMs / 2), client });
 }
 

@@ -1,4 +1,4 @@
-/** The state of this gateway, and how it learns what others have written. */
+/** The read path of a gateway: it keeps the local copy of the replicated state up to date with the log. */
 import { sleep } from '../base/clock.js';
 import { isTenureError } from '../base/errors.js';
 import { Latch, type Once } from '../base/latch.js';
@@ -6,39 +6,40 @@ import type { Slot } from '../log/store.js';
 import type { CellContext } from './context.js';
 import type { Fold, Ran } from './replicated-state.js';
 
-/** How many slots are read at a time, at most. */
 const MOST_SLOTS = 64;
 
 export class Replica<State, Command, Result, Event> {
-  /** The read that is under way, and the one that begins after it. */
+  /** The read in flight, and the one that is queued behind it. */
   #reading: Promise<void> = Promise.resolve();
   #next: Promise<void> | undefined;
   #poked = new Latch();
   /**
-   * How many slots are asked for first: one more than there were the last time. A place that is not written yet holds a slot of a lap
-   * before, and to ask for it costs as much as that is large.
+   * The size of the first read: one more than the previous read found. Reading ahead is not free, because an unwritten
+   * position still holds a slot of the previous lap, which is billed by its size.
    */
   #expected = 1;
 
-  /** @param ran called for each entry as soon as it has run */
+  /** @param onApplied called for each entry right after it is applied */
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
     readonly fold: Fold<State, Command, Result, Event>,
     private readonly ran: (ran: Ran<Command, Event>) => void,
   ) {}
 
-  /** Applies a slot if it is the next one. Slots come by reads, and by the refusals of one's own writes: most come more than once. */
+  /**
+   * Applies a slot if it is the next one. Duplicates are normal: slots arrive both from reads and from rejected writes.
+   */
   take(slot: Slot): void {
     if (slot.slot === this.fold.slot + 1) this.fold.apply(slot, this.ran);
   }
 
   /**
-   * Applies all that was written before this call. Those who ask at the same time share a read, but never one that is under way: it
-   * may have been answered already.
+   * Applies everything that was written before this call. Concurrent callers share a read, but never one that is
+   * already in flight, because its result may predate the call.
    */
   catchUp(): Promise<void> {
     this.#next ??= this.#reading
-      .catch(() => {}) // its own callers hear of it
+      .catch(() => {}) // its own callers get the error
       .then(() => {
         this.#reading = this.#next!;
         this.#next = undefined;
@@ -47,12 +48,12 @@ export class Replica<State, Command, Result, Event> {
     return this.#next;
   }
 
-  /** Somebody says that a slot was written. It is never trusted: it only makes this gateway look now. */
+  /** Triggers an immediate read. The notification itself is not trusted. */
   poke(): void {
     this.#poked.set();
   }
 
-  /** Looks for what others have written, again and again. */
+  /** Polls the log until `stop` is set. */
   async follow(stop: Once): Promise<void> {
     const { clock, timings } = this.context;
     for (let failures = 0; !stop.isSet; ) {
@@ -61,7 +62,7 @@ export class Replica<State, Command, Result, Event> {
       if (isPoked) this.#poked = new Latch();
       if (stop.isSet) return;
       try {
-        // What was written a moment ago may be missing in an eventually consistent read.
+        // After a notification the read is strongly consistent: an eventually consistent one could miss the new slot.
         await this.#readOn(!isPoked);
         failures = 0;
       } catch (error) {
@@ -79,8 +80,8 @@ export class Replica<State, Command, Result, Event> {
       for (const slot of slots) this.take(slot);
       found += slots.length;
       if (lapped && this.fold.slot < next) throw new OutOfStep();
-      // Where it was overwritten there is more to read: another read has brought this slot. Of a log that is written to without a pause,
-      // no read is the last one.
+      // If the slot was overwritten but a concurrent read has applied it, keep reading. Stop at the first gap, or a
+      // busy log would never end.
       if (isEnd || (slots.length === 0 && !lapped)) break;
     }
     this.#expected = Math.min(MOST_SLOTS, found + 1);
@@ -88,8 +89,8 @@ export class Replica<State, Command, Result, Event> {
 }
 
 /**
- * What stands in the log does not follow what this gateway knows: the log has gone on by a whole lap, as a rule. The state is loaded
- * anew.
+ * The log no longer continues from this replica's state, usually because the ring has wrapped. The state must be
+ * reloaded.
  */
 export class OutOfStep extends Error {
   override readonly name = 'OutOfStep';
@@ -97,7 +98,7 @@ export class OutOfStep extends Error {
 
 const PASSING: readonly string[] = ['RequestFailed', 'SnapshotGone'];
 
-/** Reports a failure that passes, or that somebody can repair while the cell waits. @throws any other error */
+/** Reports an error that is transient, or that an operator can fix while the cell waits. Rethrows any other error. */
 export function reportPassing(
   { report }: Pick<CellContext<never, never, never, never>, 'report'>,
   error: unknown,

@@ -1,6 +1,7 @@
 /**
- * What the log says: the gateways that take part, the sessions of clients, and the machine's state. Every gateway folds the same slots
- * into the same state. Nothing here looks at a clock: who is silent is judged elsewhere, and what the log accepts is judged here.
+ * The state that the log determines: member gateways, client sessions and the machine's state. Every gateway applies
+ * the same slots and reaches the same state. Nothing here reads a clock: the failure detector proposes expiries, and
+ * this file decides whether they apply.
  */
 import { hash } from 'node:crypto';
 import { TenureError } from '../base/errors.js';
@@ -9,39 +10,38 @@ import { type Body, bodyOf, type Entry, joined } from './batch.js';
 import type { Machine, Moment } from './machine.js';
 import type { Outcome } from './types.js';
 
-/** A gateway that takes part. */
+/** A member of the cell. The field names are stored in snapshots. */
 export interface Gateway {
   readonly nonce: string;
-  /** After how long without a parcel of it the others close it, in ms. */
+  /** The others evict it after this long without a batch from it. */
   readonly leaseMs: number;
-  /** Where it hears that a slot was written. */
+  /** Its address for notifications. */
   readonly pokedAt?: string | undefined;
-  /** The highest version of the rules that it knows. Default 1. */
+  /** The highest state machine version that it supports. Default 1. */
   readonly knows?: number | undefined;
-  /** The number of its last parcel that the log has accepted. */
+  /** The `seq` of its last accepted batch. */
   accepted: number;
-  /** The slot of that parcel, and how long the write before it took, in ms. */
+  /** The slot of that batch, and the write latency that the batch reported. */
   slot: number;
   tookMs: number;
-  /** What has come of a command that is too long for one slot. */
+  /** The fragments received so far of an entry that is too large for one slot. */
   pieces: string[];
 }
 
-/** The session of a client. */
+/** A client session. The field names are stored in snapshots. */
 export interface Session {
   ttlMs: number;
   readonly hash: string;
-  /** The gateway that serves it; 0 for none. */
+  /** The gateway that serves it, or 0 if it is orphaned. */
   gateway: number;
-  /** One higher each time it moves. */
+  /** Incremented each time the session moves. */
   epoch: number;
 }
 
-/** One entry that was run. */
 export interface Ran<Command, Event> {
   readonly gateway: number;
   readonly seq: number;
-  /** Its place in its parcel, from 0 on. */
+  /** The entry's position in its batch, from 0. */
   readonly place: number;
   readonly index: number;
   readonly entry: Entry<Command>;
@@ -54,26 +54,26 @@ const MOVED = { ok: false, why: 'moved' } as const;
 const NO_EVENTS: readonly never[] = [];
 
 export class Fold<State, Command, Result, Event> {
-  /** The last slot that was folded; 0 for none. */
+  /** The last applied slot, or 0. */
   slot = 0;
-  /** The number of the last command. */
+  /** The index of the last applied entry. */
   index = 0;
-  /** How much text the log has held so far. */
+  /** The total size of all entries so far. */
   bytes = 0;
-  /** Of all results and events so far: by it two gateways find out that their states differ. */
+  /** A running hash of all results and events, with which gateways detect divergence. */
   digest = '';
-  /** The version of the rules. It only rises. */
+  /** The state machine version. It never decreases. */
   version = 1;
   /**
-   * Whether a difference to the writer of a slot is an error. Not while the state is loaded: what the log leads to is right then, whatever a
-   * gateway has thought that wrote a part of it. One that was wrong could stop all others for ever.
+   * Fail if a slot's digest differs from ours. Off during replay, or one bad digest in the log would stop every gateway
+   * from starting.
    */
   isCompared = false;
   readonly gateways = new Map<number, Gateway>();
   readonly sessions = new Map<number, Session>();
   readonly state: State;
 
-  /** @param title what messages call the cell */
+  /** @param title the cell's name in messages */
   constructor(
     private readonly title: string,
     private readonly machine: Machine<State, Command, Result, Event>,
@@ -83,9 +83,9 @@ export class Fold<State, Command, Result, Event> {
 
   /**
    * Applies the next slot.
-   * @param ran called for each entry, before the next one runs: the state is then as this one has left it
-   * @throws TenureError `MalformedRecord` for what is not understood; `StateDiverged` if the writer of the slot had another state, and
-   *   {@link isCompared}; `NewerFormat` from an upgrade on that the machine does not know
+   * @param onApplied called after each entry, before the next one changes the state
+   * @throws TenureError `MalformedRecord` for unknown content; `StateDiverged` if {@link verifyDigests} is on and the
+   * writer's state differed; `NewerFormat` after an upgrade to a version that the machine does not support
    */
   apply(slot: Slot, ran: (ran: Ran<Command, Event>) => void): void {
     this.#mustKnow();
@@ -98,10 +98,10 @@ export class Fold<State, Command, Result, Event> {
     let said = this.digest;
     const { gateway, seq, at } = body;
     for (const [place, entry] of entries.entries()) {
-      if (gateway !== 0 && !this.gateways.has(gateway)) break; // it has left, and nobody would look after its sessions
+      if (gateway !== 0 && !this.gateways.has(gateway)) break; // the writer has left, so no gateway would own its sessions
       this.index += 1;
       const { outcome, events } = this.#run(entry, gateway, at);
-      // The slot stays unfinished, so this gateway can never write the next one.
+      // Leave the slot unfinished, so that this gateway can never write the next one.
       if (this.version > this.machine.version) this.slot -= 1;
       this.#mustKnow();
       said += JSON.stringify([outcome, events]);
@@ -110,7 +110,7 @@ export class Fold<State, Command, Result, Event> {
     this.digest = hash('sha256', said, 'base64url').slice(0, 11);
   }
 
-  /** The gateways that do not know this version. */
+  /** Returns the gateways that do not support this version. */
   behind(version: number): Gateway[] {
     return [...this.gateways.values()].filter(({ knows = 1 }) => knows < version);
   }
@@ -119,7 +119,10 @@ export class Fold<State, Command, Result, Event> {
     if (this.version > this.machine.version) throw tooOld(this.title, this.version, this.machine.version);
   }
 
-  /** The entries of a parcel that the log accepts: each parcel once, in the order of its gateway, and none after it has left. */
+  /**
+   * Returns the entries to apply. Each batch is accepted once, in its writer's order, and only while the writer is a
+   * member.
+   */
   #accepted(slot: number, { gateway: id, seq, tookMs, entries, piece }: Body<Command>): readonly Entry<Command>[] {
     if (id === 0) return entries.filter((entry) => entry.do === 'join' || (entry.do === 'upgrade' && slot === 1));
     const gateway = this.gateways.get(id);
@@ -187,7 +190,7 @@ export class Fold<State, Command, Result, Event> {
     }
   }
 
-  /** Only the gateway that serves a session speaks for it. */
+  /** Only the gateway that serves a session may write for it. */
   #refusal(id: number, gateway: number): typeof EXPIRED | typeof MOVED | undefined {
     const session = this.sessions.get(id);
     if (session === undefined) return EXPIRED;
@@ -195,7 +198,7 @@ export class Fold<State, Command, Result, Event> {
   }
 
   #join({ nonce, leaseMs, pokedAt, knows }: Extract<Entry, { do: 'join' }>): number {
-    // The answer to the first try was lost, and this is the second.
+    // A retry of a join whose response was lost.
     for (const [id, gateway] of this.gateways) if (gateway.nonce === nonce) return id;
     this.gateways.set(this.index, { nonce, leaseMs, pokedAt, knows, accepted: 0, slot: 0, tookMs: 0, pieces: [] });
     return this.index;
@@ -226,7 +229,7 @@ export class Fold<State, Command, Result, Event> {
     return { index: this.index, at, session, version: this.version };
   }
 
-  /** All of it, in parts of JSON that can be made one after the other. */
+  /** Serializes the state lazily, as JSON parts. */
   *save(): Generator<unknown> {
     const { slot, index, bytes, digest } = this;
     yield { slot, index, bytes, digest, gateways: [...this.gateways] };
@@ -238,7 +241,10 @@ export class Fold<State, Command, Result, Event> {
     for (const machine of this.machine.save(this.state)) yield { machine };
   }
 
-  /** Puts one part back, in order, into a fold that was just made. @throws TenureError `NewerFormat` as {@link apply} */
+  /**
+   * Loads the next saved part into a new instance.
+   * @throws TenureError `NewerFormat`, as {@link apply} does
+   */
   restore(part: unknown): void {
     const saved = part as Saved;
     if ('machine' in saved) this.machine.restore(this.state, saved.machine);
@@ -265,8 +271,8 @@ type Saved =
 const diverged = (title: string, slot: number) =>
   new TenureError(
     'StateDiverged',
-    `The gateway that wrote slot ${slot} of the log of ${title} had another state than this one, although both have applied the same ` +
-      'log. This one reloads its state from there, and so will the other. If this keeps happening, they run different ' +
+    `The gateway that wrote slot ${slot} of the log of ${title} had a different state than this one, although both applied the same ` +
+      'log. Both will reload their state. If this keeps happening, they run different ' +
       'versions: run the same one everywhere.',
     { details: { slot } },
   );
@@ -274,6 +280,6 @@ const diverged = (title: string, slot: number) =>
 const tooOld = (title: string, version: number, knows: number) =>
   new TenureError(
     'NewerFormat',
-    `The rules of ${title} are at version ${version}, and this tenure knows them up to version ${knows}. Run a newer one.`,
+    `The state machine of ${title} is at version ${version}, but this tenure supports only up to version ${knows}. Run a newer one.`,
     { details: { version, knows } },
   );

@@ -1,61 +1,64 @@
-/** A cell as heads see it: sessions, writes in the order of the log, and reads of the state as far as it is known here. */
+/** The cell as a protocol server sees it: sessions, writes in log order, and reads of the local replica. */
 
 /**
- * What came of something that went through the log. Callbacks, and not promises: a head must have sent the events of a command before its
- * answer, and its answer before the events of the next; each of them is therefore called within the fold.
+ * The outcome of a log entry. It is delivered by a synchronous callback and not by a promise, because a server must
+ * send a command's events before its response, and that response before the next command's events.
  */
 export type Outcome<T> =
-  | { readonly ok: true; readonly value: T /** The number of the command. */; readonly index: number }
-  /** `expired`: there is no such session any more, or its secret is another. `moved`: it is another gateway's by now. Nothing was done. */
+  | { readonly ok: true; readonly value: T; readonly index: number }
+  /**
+   * Nothing was applied. `expired`: the session has ended, or the secret is wrong. `moved`: another gateway now serves
+   * it.
+   */
   | { readonly ok: false; readonly why: 'expired' | 'moved' };
 
 export type Then<T> = (outcome: Outcome<T>) => void;
 
-/** A session that lives at this gateway. */
+/** A session that is attached to this gateway. */
 export interface SessionHandle {
   readonly id: number;
-  /** How long it outlives the last sign of life of its client, in ms. */
+  /** The session timeout. */
   readonly ttlMs: number;
 }
 
-/** What a head is called for, always within the fold, and in the order of the log. */
+/** The callbacks of a protocol server. They run synchronously while the log is applied, in log order. */
 export interface CellListener<Event> {
-  /** The events of one command: before its answer, and before anything that can show them. */
+  /** Delivers a command's events, before its response and before any read can observe their effects. */
   events(events: readonly Event[], index: number): void;
   /**
-   * A session that lived here has ended (`expired`), or its client has connected anew, here or elsewhere (`moved`): hang up. Not called after
-   * `endSession`.
+   * A local session has `expired`, or has `moved` to a new connection here or elsewhere. Disconnect its client. Not
+   * called after `endSession`.
    */
   sessionLost(session: number, why: 'expired' | 'moved'): void;
   /**
-   * This gateway may not answer any more: it was cut off from the table, or has lost its place. Hang up on every client at once. What
-   * was under way has no outcome: its callbacks are never called. Clients connect again, here or elsewhere, and their sessions go on.
+   * This gateway has lost its lease or was evicted. Disconnect every client at once. Requests in flight have an unknown
+   * outcome, and their callbacks never run. Clients reconnect, here or elsewhere, and keep their sessions.
    */
   hangUp(): void;
 }
 
 export interface CellView<State, Command, Result> {
-  /** What the log says up to {@link index}. Read it only while {@link isServing}, and change nothing in it. */
+  /** The machine's state as of {@link index}. Read it only while {@link isServing}, and do not modify it. */
   readonly state: State;
-  /** The number of the last command that this gateway has applied. */
+  /** The index of the last entry that this gateway has applied. */
   readonly index: number;
-  /** Whether reads and pings may be answered. It looks at the clock each time. */
+  /** Whether reads and pings may be answered. Each access checks the lease against the clock. */
   readonly isServing: boolean;
 
-  /** @param secret by which the client takes the session up again; the log keeps its hash alone */
+  /** @param secret the credential for `attachSession`; the log stores only its hash */
   openSession(ttlMs: number, secret: Uint8Array, then: Then<SessionHandle>): void;
   /**
-   * Takes a session over, from whichever gateway has it, and gives it this time-out from now on. After it, this gateway has applied
-   * all that the client has ever seen. An older connection of the session at this gateway is lost at once: nothing that comes over it may
-   * take effect after the answer to this.
+   * Moves a session to this gateway and sets its timeout. Afterwards this gateway has applied everything that the
+   * client has seen. An older local connection of the session is dropped first, so that none of its requests takes
+   * effect after the response.
    */
   attachSession(id: number, ttlMs: number, secret: Uint8Array, then: Then<SessionHandle>): void;
-  /** Ends it, as its client wishes. */
+  /** Ends a session at its client's request. */
   endSession(id: number, then: Then<void>): void;
-  /** A sign of life of its client. False: it is about to expire or has gone, and may not be answered. */
+  /** Records activity of the client. Returns false if the session is expiring or gone, and must not be answered. */
   heard(id: number): boolean;
-  /** Runs a command. Commands of one session run in the order of these calls. Session 0 is the gateway itself. */
+  /** Submits a command. The commands of one session are applied in call order. Session 0 is the gateway itself. */
   write(session: number, command: Command, then: Then<Result>): void;
-  /** Calls back once this gateway has applied every write that had been answered, by any gateway, before this call. */
+  /** Calls back once this gateway has applied every write that any gateway acknowledged before this call. */
   sync(then: () => void): void;
 }

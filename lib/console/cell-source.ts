@@ -1,4 +1,4 @@
-/** The console of one cell: a page that shows it, and no buttons. */
+/** The console for one cell: a read-only page. */
 import type { CellTable } from '../cell/options.js';
 import type { AnyProtocol } from '../gateway/protocol.js';
 import { type Console, startConsole } from './console.js';
@@ -8,13 +8,16 @@ import { WatchedCell, type WatchesAt } from './watched-cell.js';
 export interface CellSourceOptions extends CellTable {
   readonly protocol: AnyProtocol;
   readonly cell: string;
-  /** For the page's head. Default: the table's name. */
+  /** The page heading. Default: the table name. */
   readonly title?: string;
-  /** Default: no watches are shown. The log has neither them, nor the port at which a gateway tells of them. */
+  /** Supplies watch counts. Default: none are shown, because the log records neither watches nor admin ports. */
   readonly watchesAt?: WatchesAt;
 }
 
-/** Starts it. Its `viewUrl` is that of the cell's page. @param options.port default: a free one */
+/**
+ * Starts the console. Its `viewUrl` is the cell's page.
+ * @param options.port default: a free port
+ */
 export async function openCellConsole({
   port = 0,
   ...options
@@ -39,7 +42,7 @@ function cellSource({
     cell: watched,
     start() {},
     async act() {
-      throw new ImpossibleAction('A cell has no buttons: its own clients change it.');
+      throw new ImpossibleAction('The console of a cell is read-only. Use a client to change the cell.');
     },
     async close() {
       watched.close();

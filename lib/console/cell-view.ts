@@ -1,33 +1,33 @@
-/** What the console tells the page of a cell. */
+/** The JSON that the console sends to the cell page. */
 
 export interface NodeView {
-  /** The last part of its path; `/` for the root. */
+  /** The last segment of the path; `/` for the root. */
   readonly name: string;
   readonly kind: string;
-  /** The session that keeps it; 0 for none. */
+  /** The owning session, or 0. */
   readonly session: number;
-  /** How often its data was changed. */
+  /** The data version. */
   readonly version: number;
   readonly bytes: number;
   readonly children: NodeView[];
-  /** How many more children it has, which are not shown. */
+  /** The number of children that are not shown. */
   more: number;
 }
 
 export interface SessionView {
   readonly id: number;
   readonly ttlMs: number;
-  /** The gateway that serves it; 0 while none does. */
+  /** The gateway that serves it, or 0. */
   readonly gateway: number;
-  /** How many nodes go with it. */
+  /** The number of its ephemeral nodes. */
   readonly nodes: number;
 }
 
 export interface CellView {
   readonly name: string;
-  /** When it was read, by the console's clock. */
+  /** The time of the read, by the console's clock. */
   readonly readAt: number;
-  /** The last slot of the log, and the number of the last command. */
+  /** The last slot of the log. `index` is that of the last entry. */
   readonly slot: number;
   readonly index: number;
   readonly nodes: number;
@@ -38,11 +38,11 @@ export interface CellView {
     readonly watches?: number | undefined;
     readonly address?: string | undefined;
   }[];
-  /** The first ones; `allSessions` says how many there are. */
+  /** Truncated; `allSessions` is the total. */
   readonly sessions: readonly SessionView[];
   readonly allSessions: number;
-  /** The path that the tree begins at. */
+  /** The root of the displayed subtree. */
   readonly path: string;
-  /** Undefined if there is no such node. */
+  /** Undefined if that node does not exist. */
   readonly tree?: NodeView | undefined;
 }

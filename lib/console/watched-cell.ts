@@ -1,4 +1,6 @@
-/** One cell as its log shows it: the tree, sessions and gateways. It is read when a page asks, and not otherwise. */
+/**
+ * Builds the view of a cell from its log: tree, sessions and gateways. The table is read only when a page requests it.
+ */
 
 import { realClock } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
@@ -7,14 +9,14 @@ import type { Fold } from '../cell/replicated-state.js';
 import type { AnyProtocol, InspectedNode, Inspector } from '../gateway/protocol.js';
 import type { CellView, NodeView, SessionView } from './cell-view.js';
 
-/** A tree may have millions of nodes, and a page shows the first ones. */
+/** A tree can have millions of nodes, so the view is truncated. */
 const MOST_NODES = 400;
 const MOST_CHILDREN = 60;
 const MOST_SESSIONS = 200;
 
 type State = Fold<unknown, unknown, unknown, unknown>;
 
-/** Asks a gateway how many watches it holds. Undefined if it does not say. */
+/** Returns a gateway's watch count, or undefined if it is unavailable. */
 export type WatchesAt = (gateway: number) => Promise<number | undefined>;
 
 export class WatchedCell {
@@ -28,11 +30,11 @@ export class WatchedCell {
   ) {}
 
   /**
-   * @param path where the tree begins
-   * @throws TenureError if it cannot be read
+   * @param path the root of the subtree to show
+   * @throws TenureError if the cell cannot be read
    */
   async look(path: string): Promise<CellView> {
-    // Pages that ask at the same time share a read.
+    // Concurrent requests share one read.
     this.#looking ??= this.#read().finally(() => {
       this.#looking = undefined;
     });
@@ -84,7 +86,7 @@ function sessionsOf(
   return shown;
 }
 
-/** Level by level: what is near the root is shown first, however many nodes are below. */
+/** Breadth first, so that the nodes near the root are shown however large the subtrees are. */
 function treeFrom(nodeAt: (path: string) => InspectedNode | undefined, path: string): NodeView | undefined {
   const root = nodeAt(path);
   if (root === undefined) return undefined;

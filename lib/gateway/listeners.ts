@@ -1,9 +1,9 @@
-/** Where clients connect: a port for plain connections, and one for TLS. */
+/** TCP and TLS listeners for protocol servers. */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { TenureError } from '../base/errors.js';
 
-/** So many clients may connect at the same moment: all of a gateway that has just gone. */
+/** The accept backlog. All clients of a failed gateway reconnect at the same moment. */
 const BACKLOG = 4_096;
 
 export interface TlsOptions {
@@ -17,19 +17,19 @@ export interface TlsOptions {
 }
 
 export interface Listener {
-  /** `127.0.0.1:2181` */
+  /** The bound address, such as `127.0.0.1:2181`. */
   readonly address: string;
-  /** Takes no more clients. Those that are connected stay. */
+  /** Stops accepting connections. Open ones stay. */
   close(): void;
 }
 
-/** @throws TenureError `BadOption` if it cannot listen there */
+/** @throws TenureError `BadOption` if the port cannot be bound */
 export const listenPlain = (host: string, port: number, accept: (socket: Socket) => void): Promise<Listener> =>
   listen(createServer({ noDelay: true }, accept), host, port);
 
 /**
- * @param handshakeMs how long a client may take to agree on a key
- * @throws TenureError `BadOption` if it cannot listen there, or the certificate cannot be used
+ * @param handshakeMs the timeout of the TLS handshake
+ * @throws TenureError `BadOption` if the port cannot be bound or the certificate is invalid
  */
 export function listenTls(
   host: string,
@@ -42,10 +42,10 @@ export function listenTls(
   try {
     const settings = { key, cert, ca, requestCert: asksClients, rejectUnauthorized: asksClients };
     const server = createTlsServer({ ...settings, noDelay: true, handshakeTimeout: handshakeMs }, accept);
-    server.on('tlsClientError', (_, socket) => socket.destroy()); // Node leaves it open when its time is over
+    server.on('tlsClientError', (_, socket) => socket.destroy()); // Node leaves the socket open after a handshake timeout
     return listen(server, host, port);
   } catch (cause) {
-    const message = `The key and the certificate for TLS cannot be used: ${(cause as Error).message}. Both must be PEM texts, and belong together.`;
+    const message = `The key and the certificate for TLS cannot be used: ${(cause as Error).message}. Both must be in PEM format, and must match.`;
     throw new TenureError('BadOption', message, { cause });
   }
 }

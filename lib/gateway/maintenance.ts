@@ -45,7 +45,7 @@ export function restore(machine: AnyMachine, options: MaintenanceOptions, skip: 
     if (await submit({ do: 'restore', skip })) return { zxid: fold.index };
     throw new TenureError(
       'BadOption',
-      `Sequence numbers end at 2147483647, and one cannot skip ${skip}. Nothing was changed. Choose a smaller --skip.`,
+      `Sequence numbers end at 2147483647, so they cannot skip ${skip}. Nothing was changed. Choose a smaller --skip.`,
     );
   });
 }

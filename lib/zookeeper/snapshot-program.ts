@@ -1,4 +1,4 @@
-/** The program of the thread that makes a snapshot of ZooKeeper's tree. */
+/** The entry point of the worker thread that snapshots the ZooKeeper tree. */
 import { runSnapshotThread } from '../cell/snapshot/thread.js';
 import { zookeeper } from './machine/machine.js';
 

@@ -1,4 +1,7 @@
-/** When this gateway makes a snapshot: before the log has grown long for a gateway that starts, and before it has no room left. */
+/**
+ * Takes snapshots, which bound the replay at startup and let the ring reuse its slots. Any gateway can take one: it
+ * loads the previous snapshot into a separate state, applies the log to it, and saves the result.
+ */
 import { sleep } from '../../base/clock.js';
 import type { Once } from '../../base/latch.js';
 import type { CellContext } from '../context.js';
@@ -6,16 +9,16 @@ import { type Replica, reportPassing } from '../replica.js';
 import { Fold } from '../replicated-state.js';
 import type { Pointer } from './store.js';
 
-/** A log that is shorter than this is not worth a snapshot. */
+/** No snapshot is taken for a shorter log. */
 const LEAST_BYTES = 1_000_000;
 const LEAST_SLOTS = 1_000;
-/** The log may grow to so many times the size of the last snapshot. */
+/** A snapshot is due when the log since the last one is this many times its size. */
 const GROWTH = 4;
-/** However small a slot is, a gateway that starts needs as long for it as for so much of a snapshot. */
+/** Replaying even a tiny slot takes as long as loading this many bytes of a snapshot. */
 const SLOT_BYTES = 10_000;
 
 export class Snapshotter<State, Command, Result, Event> {
-  /** The last snapshot that this gateway knows of. */
+  /** The latest snapshot known to this gateway. */
   #last: Pointer | undefined;
   #making: Promise<void> | undefined;
 
@@ -25,14 +28,14 @@ export class Snapshotter<State, Command, Result, Event> {
   ) {}
 
   /**
-   * Whether this slot may be written: what stood in its place a lap before is in a snapshot. The snapshot itself says so, and no command in
-   * the log: a log without room could not take that command.
+   * Whether a snapshot covers the slot that this one would overwrite. The snapshot pointer is the authority, and not a
+   * log entry, because a full log could not accept that entry.
    */
   hasRoom(slot: number): boolean {
     return slot - this.context.log.ring <= (this.#last?.slot ?? 0);
   }
 
-  /** Resolves when this slot has room. */
+  /** Takes snapshots until the slot can be written. */
   async makeRoom(slot: number, stop: Once): Promise<void> {
     const { snapshots, clock, timings } = this.context;
     this.#last = await snapshots.pointer();
@@ -42,7 +45,10 @@ export class Snapshotter<State, Command, Result, Event> {
     }
   }
 
-  /** Looks now and then whether one is due. @param isFirst whether this gateway is the one that makes them, while it is well */
+  /**
+   * Checks once per lease whether a snapshot is due.
+   * @param isFirst whether this is the gateway with the lowest id, which normally takes the snapshots
+   */
   async run(stop: Once, isFirst: () => boolean): Promise<void> {
     const { clock, timings, snapshots } = this.context;
     while (!stop.isSet) {
@@ -51,7 +57,8 @@ export class Snapshotter<State, Command, Result, Event> {
       try {
         const before = this.#last?.slot;
         this.#last = await snapshots.pointer();
-        // While very much is written, one is due at each look. The others leave that to the first for as long as it makes them.
+        // Under heavy load a snapshot is always due. The others stay out of it as long as the first gateway keeps
+        // taking them.
         const isLeft = !isFirst() && this.#last?.slot !== before;
         if (!isLeft && this.#isDue(isFirst() ? 1 : 2)) await this.#make(stop);
       } catch (error) {
@@ -60,7 +67,7 @@ export class Snapshotter<State, Command, Result, Event> {
     }
   }
 
-  /** @param patience how many times as long as it needs to be the log may grow: another gateway should have made the snapshot */
+  /** @param slack multiplies the thresholds, so that other gateways step in only if the first one does not */
   #isDue(patience: number): boolean {
     const { slot = 0, logBytes = 0, bytes = 0 } = this.#last ?? {};
     const { fold } = this.replica;
@@ -85,10 +92,10 @@ export class Snapshotter<State, Command, Result, Event> {
 
 type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'log' | 'snapshots' | 'clock'>;
 
-/** How many slots are read at a time. */
+/** Slots per read. */
 const PAGE = 16;
 
-/** The state of the last snapshot; an empty one if there is none. Clients are served between two parts. */
+/** Loads the latest snapshot, or an empty state if there is none. Yields to the event loop between parts. */
 export async function lastSnapshot<S, C, R, E>(context: Stored<S, C, R, E>): Promise<Fold<S, C, R, E>> {
   const { title, machine, snapshots, clock } = context;
   const fold = new Fold(title, machine);
@@ -102,8 +109,8 @@ export async function lastSnapshot<S, C, R, E>(context: Stored<S, C, R, E>): Pro
 }
 
 /**
- * Saves the state after this slot. Resolves with the present snapshot, which may be another gateway's by now.
- * @param end a slot that was written. It does not move: a log that is written to without a pause would never be read to its end
+ * Saves the state as of slot `end`. Resolves with the current snapshot, which may by then be another gateway's.
+ * @param end a written slot. It is fixed, because the end of a busy log would never be reached
  */
 export async function makeSnapshot<S, C, R, E>(context: Stored<S, C, R, E>, end: number): Promise<Pointer | undefined> {
   const { log, snapshots, clock } = context;
@@ -111,7 +118,7 @@ export async function makeSnapshot<S, C, R, E>(context: Stored<S, C, R, E>, end:
   const from = fold.slot;
   while (fold.slot < end) {
     const { slots, lapped } = await log.readOn(fold.slot + 1, PAGE);
-    if (lapped) return snapshots.pointer(); // a newer snapshot has let the log go on
+    if (lapped) return snapshots.pointer(); // a newer snapshot let the ring wrap
     if (slots.length === 0) break;
     for (const slot of slots) {
       fold.apply(slot, () => {});

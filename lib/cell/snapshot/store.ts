@@ -1,31 +1,33 @@
-/** Where snapshots are kept, as an interface: `dynamodb.ts` is the one that ships, `memory.ts` is for cells in memory. */
+/**
+ * The snapshot store interface and its in-memory implementation. The DynamoDB implementation is in `../dynamodb.ts`.
+ */
 
 import type { CallOptions } from '../../base/call-options.js';
 import { TenureError } from '../../base/errors.js';
 
-/** Which snapshot is the present one. */
+/** Identifies the current snapshot. */
 export interface Pointer {
-  /** The last slot that is in it. */
+  /** The last slot that it covers. */
   readonly slot: number;
   readonly id: string;
-  /** How much text the log had held until then, and how much the snapshot is. */
+  /** The total size of the log up to that slot. `bytes` is the size of the snapshot. */
   readonly logBytes: number;
   readonly bytes: number;
 }
 
-/** Where snapshots are kept. One that was replaced stays as long as the log goes back to it: a slow reader may still load it. */
+/** A replaced snapshot is kept while the log still reaches back to it, because a slow reader may be loading it. */
 export interface SnapshotStore {
-  /** Strongly consistent. Undefined if there is none yet. */
+  /** A strongly consistent read. Undefined if there is no snapshot yet. */
   pointer(options?: CallOptions): Promise<Pointer | undefined>;
-  /** The parts of one, as they were saved. Throws `SnapshotGone` where one is missing: read the pointer again. */
+  /** Yields the saved parts. Throws `SnapshotGone` if one is missing; read the pointer again then. */
   load(pointer: Pointer, options?: CallOptions): AsyncIterable<unknown>;
-  /** Keeps the parts under an id of their own, and makes them the present snapshot once they are complete, unless that is newer by now. */
+  /** Stores the parts under a new id, then points to them, unless the current snapshot is newer. */
   save(at: Pick<Pointer, 'slot' | 'logBytes'>, parts: AsyncIterable<unknown>, options?: CallOptions): Promise<void>;
 }
 
 /** Snapshots in memory, for in-memory cells and tests. */
 export class MemorySnapshots implements SnapshotStore {
-  /** @param covered called with the last slot that is in the present snapshot */
+  /** @param onSaved called with the last slot that a new snapshot covers */
   constructor(private readonly covered: (slot: number) => void = () => {}) {}
 
   #present: { readonly pointer: Pointer; readonly parts: readonly string[] } | undefined;

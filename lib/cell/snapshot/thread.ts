@@ -1,6 +1,7 @@
 /**
- * Snapshots in a worker thread. The thread unpacks the log, folds it into a state of its own, and packs that. It has no client: the
- * serving thread sends its requests, so credentials, proxies and middleware stay the user's, and only packed bytes pass between them.
+ * Takes snapshots in a worker thread, which decompresses the log, applies it to its own state and compresses the
+ * result. The worker has no DynamoDB client. The serving thread sends its requests, so the user's credentials, proxy
+ * and middleware apply, and only compressed bytes cross between the threads.
  */
 import { once } from 'node:events';
 import { MessageChannel, type MessagePort, parentPort, workerData } from 'node:worker_threads';
@@ -24,27 +25,27 @@ const COMMANDS: readonly (new (input: never) => object)[] = [
   DeleteItemCommand,
 ];
 
-/** What a thread is started with: the state after slot `end` is to be saved. */
+/** The worker's input: save the state as of slot `end`. */
 interface Order extends Omit<CellPlace, 'client'> {
   readonly head: Head;
   readonly end: number;
 }
 
-/** What a thread sends. A `command` is a place in {@link COMMANDS}. */
+/** A message from the worker. `command` is an index into {@link COMMANDS}. */
 type Message =
   | { readonly is: 'request'; readonly command: number; readonly input: object; readonly answerTo: MessagePort }
   | { readonly is: 'made'; readonly pointer: Pointer | undefined };
 
-/** What the stores read of an error of the SDK. */
+/** The fields of an SDK error that the stores use. */
 interface Failure extends Pick<Error, 'name' | 'message'> {
   readonly Item?: Item | undefined;
 }
 
 /**
- * Makes snapshots of this cell, each in a thread that ends with it: the second state takes no memory between two.
+ * Starts a new worker for each snapshot, so that the second copy of the state uses no memory in between.
  * @param program calls {@link runSnapshotThread} with the cell's machine
- * @param report called when a thread fails. The log needs the snapshot, so this thread then tries until it has made one: a new thread for
- *   each try would take a small gateway's whole processor
+ * @param report called when a worker fails. The calling thread then takes over until one snapshot succeeds, because a
+ * new worker per retry would use all the CPU of a small gateway
  */
 export function inThread(
   program: string,
@@ -68,7 +69,10 @@ export function inThread(
   };
 }
 
-/** Resolves with the present snapshot; with none if `stop` comes first. What is unfinished then is swept like that of a killed gateway. */
+/**
+ * Resolves with the current snapshot, or with undefined if `stop` is set first. A later sweep deletes any unfinished
+ * chunks.
+ */
 async function supervise(program: string, order: Order, client: Sender, stop: Once): Promise<Pointer | undefined> {
   const thread = startThread(program, { workerData: order });
   let letGo = () => {};
@@ -76,7 +80,7 @@ async function supervise(program: string, order: Order, client: Sender, stop: On
     return await new Promise((resolve, reject) => {
       letGo = stop.onceSet(() => resolve(undefined));
       thread.on('error', reject);
-      thread.on('exit', (code) => reject(new Error(`it ended with code ${code}`)));
+      thread.on('exit', (code) => reject(new Error(`it exited with code ${code}`)));
       thread.on('message', (message: Message) => {
         if (message.is === 'request') void answer(client, message);
         else resolve(message.pointer);
@@ -97,7 +101,7 @@ async function answer(client: Sender, { command, input, answerTo }: Extract<Mess
   }
 }
 
-/** All that a snapshot thread does. */
+/** The main function of a snapshot worker. */
 export async function runSnapshotThread<S, C, R, E>(machine: Machine<S, C, R, E>): Promise<void> {
   const { head, end, ...place }: Order = workerData;
   const effects = effectsOf({ ...place, client: { send: sendByParent } as Sender }, head, machine);

@@ -1,6 +1,6 @@
 /**
- * Moves a tree from a running ZooKeeper into a cell, while its clients go on: a copy, what changes after it, and a last copy of nodes
- * that nobody can write to any more.
+ * Migrates the tree of a running ZooKeeper into a cell while its clients keep working: an initial copy, then
+ * incremental changes, then a final copy after writes are blocked.
  */
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -16,15 +16,15 @@ import type { Access, AnyCommand, CopiedNode, Copy, Identity, Result, TreeEvent 
 import { zookeeperProtocol } from '../protocol.js';
 import { isStopped, Source, type SourceAddress, type SourceNode } from './source.js';
 
-/** So many nodes are read at a time, and written by one command. */
+/** Nodes per round of reads, and per `copy` command. */
 const AT_ONCE = 200;
 const EVERYTHING: readonly Identity[] = [{ scheme: 'super', id: '' }];
 
-/** What was done. */
+/** The progress of an import. */
 export interface Imported {
-  /** Nodes of the source that were looked at. */
+  /** The source nodes that were visited. */
   readonly nodes: number;
-  /** Those that were not yet alike in the cell. */
+  /** The nodes that differed in the cell. */
   readonly copied: number;
   readonly removed: number;
 }
@@ -33,30 +33,31 @@ export class Import {
   #nodes = 0;
   #copied = 0;
   #removed = 0;
-  /** It owns the ephemeral nodes that are copied. 0: none are. */
+  /** The owner of imported ephemeral nodes. While it is 0, they are skipped. */
   #session = 0;
   #stopLiving = () => {};
-  /** Rejects when the cell cannot be written to any more. */
+  /** Rejects when the connection to the cell is lost. */
   readonly #lost: Promise<never>;
 
   /**
-   * Connects to both ends. Until the cut-over, nobody else may write to the cell: what the source does not have is removed.
+   * Connects to the source and joins the cell. Nothing else may write to the cell before the cut-over, because nodes
+   * that the source lacks are deleted.
    *
-   * @throws TenureError `BadOption` if the source does not answer; what {@link joinCell} throws for a cell
+   * @throws TenureError `BadOption` if the source does not respond, and the errors of {@link joinCell}
    * @example
-   * const moving = await Import.open({ host: 'zk1', port: 2181 }, { name: 'shop', table: { tableName: 'cells' } });
-   * await moving.copy();
-   * console.log(await moving.cutOver());
-   * await moving.close();
+   * const migration = await Import.open({ host: 'zk1', port: 2181 }, { name: 'shop', table: { tableName: 'cells' } });
+   * await migration.copy();
+   * console.log(await migration.cutOver());
+   * await migration.close();
    */
   static async open(from: SourceAddress, to: JoinOptions): Promise<Import> {
     const source = await Source.connect(from);
     let hangUp = () => {};
     const lost = new Promise<never>((_, reject) => {
-      const message = 'The import was cut off from the cell. Run it again: it goes on from what is there.';
+      const message = 'The import was cut off from the cell. Run it again: it resumes where it stopped.';
       hangUp = () => reject(new TenureError('RequestFailed', message));
     });
-    lost.catch(() => {}); // It is reported where a write is awaited.
+    lost.catch(() => {}); // The error surfaces where a write is awaited.
     try {
       const cell = await joinCell(zookeeperProtocol, to, {
         events: () => {},
@@ -78,12 +79,15 @@ export class Import {
     this.#lost = lost;
   }
 
-  /** Makes the cell as the source is now. Ephemeral nodes are left out. */
+  /** Makes the cell match the source, except for ephemeral nodes. */
   async copy(): Promise<Imported> {
     return this.#walk((paths) => this.#bring(paths));
   }
 
-  /** Copies all, and then what changes, until `stop`. `said` is called after the first copy, and after each change. */
+  /**
+   * Copies the tree, then follows its changes until `stop`. Calls `onProgress` after the initial copy and after each
+   * change.
+   */
   async follow(stop: AbortSignal, said: (imported: Imported) => void): Promise<void> {
     await this.source.watch();
     said(await this.copy());
@@ -96,9 +100,9 @@ export class Import {
   }
 
   /**
-   * Stops all writes at the source, node by node from the root, and copies each node after that: so none is lost. Its clients can
-   * still read there, and are refused when they write. Ephemeral nodes are copied, too. They end after the longest time-out of a session
-   * there, unless their clients were quicker to make new ones.
+   * Blocks writes at the source, node by node from the root, and copies each node afterwards, so no write is lost.
+   * Clients can still read at the source. Ephemeral nodes are copied too. They expire after the source's maximum
+   * session timeout, unless their clients replace them first.
    */
   async cutOver(): Promise<Imported> {
     const { cell } = this.opened;
@@ -109,7 +113,7 @@ export class Import {
     return this.#walk((paths) => this.#bringLast(paths));
   }
 
-  /** Lets the clients of the source write there again, after a cut-over. What was written to the cell since stays there. */
+  /** Makes the source writable again after a cut-over. Writes made to the cell since then are not copied back. */
   async undo(): Promise<number> {
     let restored = 0;
     await this.#walk(async (paths) => {
@@ -129,7 +133,7 @@ export class Import {
     await this.opened.close();
   }
 
-  /** Level by level, so that parents are there before their children. */
+  /** Breadth first, so that parents exist before their children. */
   async #walk(visit: (paths: readonly string[]) => Promise<readonly SourceNode[]>): Promise<Imported> {
     this.#nodes = 0;
     for (let level = [ROOT]; level.length > 0; ) {
@@ -153,7 +157,7 @@ export class Import {
     return found.filter((node) => node !== undefined);
   }
 
-  /** Makes these nodes of the cell as they are at the source, and removes children that are not there. */
+  /** Copies these nodes to the cell, and deletes children that the source lacks. */
   async #bring(paths: readonly string[]): Promise<SourceNode[]> {
     const found = await this.#read(paths);
     const all = this.#session === 0 ? found.filter(({ isEphemeral }) => !isEphemeral) : found;
@@ -167,7 +171,7 @@ export class Import {
   }
 
   async #bringLast(paths: readonly string[]): Promise<SourceNode[]> {
-    // Their access lists are in the cell before they change at the source.
+    // Save each ACL in the cell before it is replaced at the source.
     for (let left = paths; left.length > 0; ) {
       const nodes = await this.#bring(left);
       const stopped = await Promise.all(nodes.map((node) => this.source.stopWrites(node)));
@@ -176,7 +180,7 @@ export class Import {
     return this.#bring(paths);
   }
 
-  /** With the access list that it had before writes were stopped. */
+  /** Returns the node with the ACL that it had before writes were blocked. */
   #asBefore(node: SourceNode): SourceNode {
     if (!isStopped(node.acl)) return node;
     const { stat } = read(this.#tree, { get: 'acl', path: node.path }, EVERYTHING) as { stat?: CopiedNode };
@@ -186,7 +190,7 @@ export class Import {
   #accessHere(path: string): readonly Access[] {
     const found = read(this.#tree, { get: 'acl', path }, EVERYTHING);
     if (found.error === undefined) return found.acl!;
-    const message = `Writes to ${path} were stopped by a move to another cell. Undo that one first: \`tenure cell import --undo\`.`;
+    const message = `Writes to ${path} were blocked by a cut-over to another cell. Undo that one first: \`tenure cell import --undo\`.`;
     throw new TenureError('BadOption', message);
   }
 
@@ -197,7 +201,7 @@ export class Import {
     return keys.some((key) => here[key] !== node[key]) || !isDeepStrictEqual(here.acl, node.acl);
   }
 
-  /** What is below this node in the cell, and not at the source: children before their parents. */
+  /** The descendants that exist in the cell but not at the source, children before their parents. */
   #goneFrom({ path, children }: SourceNode): string[] {
     const there = new Set([...children, CONFIG]);
     const here = [...(this.#tree.at(path)?.children ?? [])].map((name) => `${path === ROOT ? '' : path}/${name}`);

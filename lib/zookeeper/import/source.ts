@@ -1,4 +1,4 @@
-/** A running ensemble, as any client sees it: its nodes, and news of those that change. */
+/** The source of an import: a running ZooKeeper ensemble, read and watched through its client port. */
 
 import { every, realClock } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
@@ -12,24 +12,24 @@ import { dataOf, readAcl, readStat, writeAcl } from '../wire/records.js';
 export interface SourceAddress {
   readonly host: string;
   readonly port: number;
-  /** A user that may read all, and change access lists: `super:password`. Default: none. */
+  /** A user that may read all nodes and change their ACLs, such as `super:password`. Default: none. */
   readonly user?: string | undefined;
 }
 
 export interface SourceNode extends CopiedNode {
-  /** Paths of its children. */
+  /** The full paths of the children. */
   readonly children: readonly string[];
 }
 
-/** What it asks for: it gets the longest time-out that the server grants. */
+/** The requested session timeout. The server lowers it to its maximum. */
 const LONGEST_MS = 2 ** 31 - 1;
 const RECURSIVE = 1;
 
-/** An entry that allows nothing, and says that writes are stopped. */
+/** An ACL entry that grants nothing, and marks a node whose writes are blocked. */
 const MARK: Access = { scheme: 'digest', id: 'moved:by-tenure', perms: 0 };
 const READ_AND_ADMIN = 1 + 16;
 
-/** Whether writes to the node were stopped, by {@link Source.stopWrites}. */
+/** Whether {@link Source.stopWrites} has blocked writes to the node. */
 export const isStopped = (acl: readonly Access[]): boolean => acl.some(({ id }) => id === MARK.id);
 
 export class Source {
@@ -38,7 +38,7 @@ export class Source {
   #changed = new Set<string>();
   #news: () => void = () => {};
 
-  /** @throws TenureError `BadOption` if nobody answers there */
+  /** @throws TenureError `BadOption` if the server does not respond */
   static async connect({ host, port, user }: SourceAddress): Promise<Source> {
     const title = `The ZooKeeper at ${host}:${port}`;
     try {
@@ -64,23 +64,23 @@ export class Source {
       body.int();
       body.int();
       const path = body.text();
-      // Its parent counts its children.
+      // The parent's counters change too.
       this.#changed.add(path).add(parentOf(path) || ROOT);
       this.#news();
     };
   }
 
-  /** The longest that a session without a client lives there. */
+  /** The source's maximum session timeout. */
   get timeoutMs(): number {
     return this.#client.timeoutMs;
   }
 
-  /** From now on, {@link changes} says what changes. */
+  /** Starts collecting changes for {@link changes}. */
   async watch(): Promise<void> {
     await this.#ask(OPERATION.addWatch, ROOT, (body) => body.text(ROOT).int(RECURSIVE));
   }
 
-  /** Waits for changes, and returns their paths, parents first. Empty once `stop` says so. */
+  /** Waits for changes and returns their paths, parents first. Returns early when `stop` is aborted. */
   async changes(stop: AbortSignal): Promise<string[]> {
     if (this.#changed.size === 0 && !stop.aborted) {
       await new Promise<void>((resolve) => {
@@ -88,14 +88,14 @@ export class Source {
         stop.addEventListener('abort', () => resolve(), { once: true });
       });
     }
-    if (this.#changed.size === 0 && !stop.aborted) await this.#ask(OPERATION.ping, ''); // It has hung up: this says so.
+    if (this.#changed.size === 0 && !stop.aborted) await this.#ask(OPERATION.ping, ''); // The connection has closed, so this throws.
     const paths = [...this.#changed].sort();
     this.#changed = new Set();
     this.#client.packets.length = 0;
     return paths;
   }
 
-  /** Undefined if it is not there. */
+  /** Undefined if the node does not exist. */
   async node(path: string): Promise<SourceNode | undefined> {
     const [data, children, acl] = await Promise.all([
       this.#ask(OPERATION.getData, path, (body) => body.text(path).boolean(false)),
@@ -111,15 +111,15 @@ export class Source {
     const { aversion } = readStat(acl);
     return {
       ...{ path, data: content, acl: access, ctime, mtime, version, aversion, isEphemeral },
-      // `cversion` counts creations and deletions: of each child that is there, one; of each other, two.
+      // `cversion` counts creations and deletions: once for an existing child, twice for a deleted one.
       created: ((cversion + numChildren) / 2) | 0,
       children: names.map((name) => `${path === ROOT ? '' : path}/${name}`).filter((child) => child !== CONFIG),
     };
   }
 
   /**
-   * Nobody but the super user can write to the node any more, nor create or delete children.
-   * @returns whether it has: not if the access list has changed since the node was read
+   * Replaces the node's ACL, so that only the superuser can write to it or create and delete its children.
+   * @returns false if the ACL has changed since the node was read
    */
   async stopWrites({ path, acl, aversion, isEphemeral }: SourceNode): Promise<boolean> {
     const isOwn = path === ZOOKEEPER || path.startsWith(`${ZOOKEEPER}/`);
@@ -127,7 +127,7 @@ export class Source {
     return this.setAcl(path, [...acl.map((one) => ({ ...one, perms: one.perms & READ_AND_ADMIN })), MARK], aversion);
   }
 
-  /** False if the list has another version by now. */
+  /** Returns false if the ACL version does not match. */
   async setAcl(path: string, acl: readonly Access[], version: number): Promise<boolean> {
     const write = (body: JuteWriter) => {
       writeAcl(body.text(path), acl);
@@ -148,13 +148,13 @@ export class Source {
     return this.#check(error, path) ? body : undefined;
   }
 
-  /** Whether the node is there. */
+  /** Returns whether the node exists, and throws for any other error. */
   #check(error: number, path: string): boolean {
     if (error === ERROR.NONODE) return false;
     if (error === 0) return true;
-    const hint = 'Log in as one who may read everything and change access lists: its super user, as a rule.';
+    const hint = 'Log in with --user as one who may read all nodes and change their ACLs, usually the super user.';
     if (error === ERROR.NOAUTH)
-      throw new TenureError('BadOption', `${this.title} does not let this client at ${path}. ${hint}`);
+      throw new TenureError('BadOption', `${this.title} denies access to ${path}. ${hint}`);
     throw new TenureError(
       'RequestFailed',
       `${this.title} refused a request for ${path || 'a session'}: error ${error}.`,

@@ -1,16 +1,16 @@
-/** Access lists: which are valid, and what they allow. */
+/** Validation and evaluation of ACLs. */
 import { BlockList, isIP } from 'node:net';
 import { type Access, type Identity, PERMISSION } from './types.js';
 
 const { read, write, create, delete: remove, admin } = PERMISSION;
 const EVERYTHING = read | write | create | remove | admin;
 
-/** What most nodes have: everybody may do everything. One object for all of them. */
+/** ZooKeeper's `OPEN_ACL_UNSAFE`. Most nodes have it, and share this one object. */
 export const OPEN: readonly Access[] = [{ scheme: 'world', id: 'anyone', perms: EVERYTHING }];
 
 const isWorld = ({ scheme, id }: Identity): boolean => scheme === 'world' && id === 'anyone';
 
-/** An address, or a network of addresses: `10.0.0.0/8`. */
+/** Parses an address or a CIDR block such as `10.0.0.0/8`. */
 function network(text: string): { address: string; family: 'ipv4' | 'ipv6'; prefix: number } | undefined {
   const [address, bits] = text.split(/\/(.*)/s) as [string, string?];
   const version = isIP(address);
@@ -31,7 +31,7 @@ const matches = (identity: Identity, entry: Access): boolean =>
   identity.scheme === entry.scheme &&
   (entry.scheme === 'ip' ? isInNetwork(identity.id, entry.id) : identity.id === entry.id);
 
-/** Whether these identities have one of the permissions in `perms`. */
+/** Whether these identities have any of the permissions in `perms`. */
 export function allows(acl: readonly Access[], perms: number, as: readonly Identity[]): boolean {
   if (acl === OPEN || as.some(({ scheme }) => scheme === 'super')) return true;
   return acl.some(
@@ -39,7 +39,7 @@ export function allows(acl: readonly Access[], perms: number, as: readonly Ident
   );
 }
 
-/** A user and the hash of the password: one colon between two parts, as ZooKeeper counts them. */
+/** `user:hash`. As in ZooKeeper, trailing colons are ignored. */
 const isDigest = (id: string): boolean => id.replace(/:+$/, '').split(':').length === 2;
 
 const isValid = (entry: Access): boolean =>
@@ -47,7 +47,10 @@ const isValid = (entry: Access): boolean =>
   (entry.scheme === 'digest' && isDigest(entry.id)) ||
   (entry.scheme === 'ip' && network(entry.id) !== undefined);
 
-/** The access list that a node gets: `auth` stands for all that the client has proved to be. Undefined where it is not valid. */
+/**
+ * Returns the ACL to store, or undefined if it is invalid. The `auth` scheme expands to the client's authenticated
+ * users.
+ */
 export function accessFor(acl: readonly Access[], as: readonly Identity[]): readonly Access[] | undefined {
   const proved = as.filter(({ scheme }) => scheme === 'digest');
   const result: Access[] = [];
@@ -61,12 +64,12 @@ export function accessFor(acl: readonly Access[], as: readonly Identity[]): read
   return result.length > 0 ? shared(result) : undefined;
 }
 
-/** The same access list, as one object where it is the usual one. */
+/** Replaces an open ACL with the shared {@link OPEN} object. */
 export function shared(acl: readonly Access[]): readonly Access[] {
   return acl.length === 1 && isWorld(acl[0]!) && acl[0]!.perms === EVERYTHING ? OPEN : acl;
 }
 
-/** An access list as those may see it who cannot change it: without the hashes of passwords. */
+/** Masks the password hashes, for clients without the admin permission. */
 export function withoutHashes(acl: readonly Access[]): readonly Access[] {
   return acl.map((entry) => (entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/g, ':x') } : entry));
 }

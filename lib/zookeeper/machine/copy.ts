@@ -1,4 +1,4 @@
-/** Nodes that come from another server, with the versions and the counters that they have there. */
+/** Applies nodes imported from another server, keeping their versions and counters. */
 import type { Moment } from '../../cell/machine.js';
 import { shared } from './acl.js';
 import { drop, event, newNode } from './operations.js';
@@ -7,7 +7,9 @@ import { charge, measure } from './quotas.js';
 import { byteLength, type Tree } from './tree.js';
 import type { CopiedNode, Copy, TreeEvent } from './types.js';
 
-/** What does not fit is left out: the import looks again, and finds what still differs. */
+/**
+ * Skips nodes that cannot be applied, such as one without a parent. The import finds the difference on its next pass.
+ */
 export function copy(tree: Tree, { nodes, gone }: Copy, moment: Moment): TreeEvent[] {
   const events: TreeEvent[] = [];
   for (const path of gone) {
@@ -37,7 +39,7 @@ function change(tree: Tree, copied: CopiedNode, { index }: Moment): TreeEvent[] 
   const { path, data, ctime, mtime, version, aversion, created } = copied;
   const node = tree.at(path)!;
   tree.change(node, { acl: shared(copied.acl), ctime, aversion, created });
-  // What is used of a quota is counted here.
+  // Quota usage is computed locally, not copied.
   if (quotaKeptAt(path, usageOf) || (node.version === version && node.mtime === mtime && node.data === data)) return [];
   charge(tree, path, byteLength(data) - byteLength(node.data), 0);
   tree.change(node, { data, version, mtime, mzxid: index });

@@ -1,4 +1,4 @@
-/** ZooKeeper's tree as a state machine: what version 3.9 does, command by command. */
+/** The znode tree as a state machine, with the semantics of ZooKeeper 3.9. */
 import type { Applied, Moment } from '../../cell/machine.js';
 import { allows, OPEN } from './acl.js';
 import { copy } from './copy.js';
@@ -35,11 +35,11 @@ export const zookeeper: ZooKeeperMachine<Tree> = {
   size: (tree) => ({ nodes: tree.size, ephemerals: tree.ephemerals, bytes: tree.bytes }),
 };
 
-/** What a fresh server has. */
+/** The tree of a newly installed ZooKeeper. */
 function create(): Tree {
   const tree = new Tree();
   for (const path of [...OWN].sort()) tree.add(path, newNode('', OPEN, { index: 0, at: 0 }));
-  // Changed by a reconfiguration alone, which is not offered.
+  // Read-only: only `reconfig` changes it, which is not supported.
   tree.change(tree.at(CONFIG)!, { acl: [{ scheme: 'world', id: 'anyone', perms: PERMISSION.read }], aversion: -1 });
   return tree;
 }
@@ -56,7 +56,10 @@ function apply(tree: Tree, command: AnyCommand, moment: Moment): Applied<Result,
   return { result, events: context.events };
 }
 
-/** Any node may have had sequential children since the backup. Their numbers have 32 bits, and a negative one would sort first. */
+/**
+ * Any node may have had sequential children since the backup. Sequence numbers have 32 bits, and a negative one would
+ * sort first.
+ */
 function skip(tree: Tree, count: number): boolean {
   for (const [, { created }] of tree.entries()) if (created + count >= 2 ** 31) return false;
   for (const [, node] of tree.entries()) tree.change(node, { created: node.created + count });

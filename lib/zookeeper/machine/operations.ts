@@ -1,6 +1,6 @@
 /**
- * The writes. Each first looks whether it may run, in ZooKeeper's order, since that decides which error a client sees, and then changes
- * the tree.
+ * The write operations. Each checks its preconditions in ZooKeeper's order, because the order decides which error a
+ * client sees, and then changes the tree.
  */
 import type { Moment } from '../../cell/machine.js';
 import { accessFor, allows, OPEN } from './acl.js';
@@ -25,26 +25,26 @@ import {
 } from './types.js';
 import { aclWeight, dataWeight, nodeWeight } from './weight.js';
 
-/** ZooKeeper keeps a node's time in 40 bits. */
+/** ZooKeeper stores a TTL in 40 bits. */
 const MAX_TTL_MS = 2 ** 40 - 1;
 
-/** What all of one command run in. */
+/** The context that all operations of one command share. */
 export interface Run {
   readonly tree: Tree;
   readonly moment: Moment;
   readonly as: readonly Identity[];
-  /** What has happened so far. */
+  /** The events produced so far. */
   readonly events: TreeEvent[];
 }
 
 const refused = (error: Refusal): Refused => ({ error });
 
-/** A version goes up by one, in 32 bits. */
+/** Versions wrap at 32 bits. */
 const next = (version: number): number => (version + 1) | 0;
 
 const isAt = (version: number, expected: number): boolean => expected === -1 || expected === version;
 
-/** What adds no weight always passes, so that clients can make room. */
+/** A write that adds no weight is always allowed, so that clients can free space. */
 const isFull = (tree: Tree, { version }: Moment, more: number): boolean =>
   version >= 2 && more > 0 && tree.weight + more > tree.quota;
 
@@ -137,7 +137,7 @@ function remove({ tree, moment, as, events }: Run, { path, version }: Delete): D
   return {};
 }
 
-/** Takes a node without children out of the tree, and says what that means to watchers. */
+/** Removes a childless node, and returns the watch events. */
 export function drop(tree: Tree, path: string, index: number): TreeEvent[] {
   const node = tree.at(path)!;
   const parentPath = parentOf(path)!;

@@ -1,14 +1,17 @@
-/** Paths of the tree: what is a valid one, and the few that ZooKeeper itself owns. */
+/** Path validation, and the paths that ZooKeeper reserves. */
 
 export const ROOT = '/';
 export const ZOOKEEPER = '/zookeeper';
 export const CONFIG = '/zookeeper/config';
 const QUOTA = '/zookeeper/quota';
 
-/** The nodes that are always there. */
+/** The nodes that always exist. */
 export const OWN: ReadonlySet<string> = new Set([ROOT, ZOOKEEPER, CONFIG, QUOTA]);
 
-/** Control characters, surrogates, the private use area, and the last 16 of the plane: the ranges that ZooKeeper refuses. */
+/**
+ * The ranges that ZooKeeper rejects: control characters, surrogates, the private use area, and the last 16 code points
+ * of the plane.
+ */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
 const FORBIDDEN = /[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\uffff]/;
 const EMPTY_OR_RELATIVE = /\/(\.{0,2})(\/|$)/;
@@ -17,7 +20,7 @@ export function isValid(path: string): boolean {
   return path === ROOT || (path.startsWith('/') && !EMPTY_OR_RELATIVE.test(path) && !FORBIDDEN.test(path));
 }
 
-/** The part before the last slash: empty for a child of the root, undefined where there is no slash. */
+/** The part before the last slash: empty for a child of the root, undefined if there is no slash. */
 export function parentOf(path: string): string | undefined {
   const slash = path.lastIndexOf('/');
   return slash === -1 || path.includes('\0') ? undefined : path.slice(0, slash);
@@ -25,16 +28,16 @@ export function parentOf(path: string): string | undefined {
 
 export const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
-/** A number as it ends the name of a sequential node: ten digits, the sign among them. */
+/** The suffix of a sequential node: ten characters, including any sign. */
 export function sequenceSuffix(number: number): string {
   return number < 0 ? `-${String(-number).padStart(9, '0')}` : String(number).padStart(10, '0');
 }
 
-/** Where the limits of a path are kept, and what is used of them. */
+/** The nodes that hold the quota limits and the quota usage of a path. */
 export const limitsOf = (path: string): string => `${QUOTA}${path}/zookeeper_limits`;
 export const usageOf = (path: string): string => `${QUOTA}${path}/zookeeper_stats`;
 
-/** The path whose quota a node keeps, if it is a node like that. */
+/** The inverse of `limitsOf` or `usageOf`. Undefined if the node is not such a quota node. */
 export function quotaKeptAt(node: string, where: typeof limitsOf): string | undefined {
   if (!node.startsWith(`${QUOTA}/`)) return undefined;
   const path = parentOf(node)!.slice(QUOTA.length);

@@ -1,11 +1,11 @@
 /**
- * Quotas: how many nodes, and how many bytes of data, there may be at a path and below. Limits and usage are the data of two nodes
- * below `/zookeeper/quota`, in ZooKeeper's own form, so that its tools set and show them. Past a soft limit nothing happens.
+ * ZooKeeper's subtree quotas on node count and data size. Limits and usage are stored in two nodes under
+ * `/zookeeper/quota`, in ZooKeeper's format, so that its tools can set and show them. Soft limits are not enforced.
  */
 import { limitsOf, parentOf, quotaKeptAt, usageOf } from './paths.js';
 import { byteLength, type Tree } from './tree.js';
 
-/** What is read from `count=3,bytes=20=;byteHardLimit=100`. */
+/** The parsed form of `count=3,bytes=20=;byteHardLimit=100`. */
 type Numbers = Readonly<Record<string, number>>;
 
 function numbersIn(data: string | null): Numbers {
@@ -17,14 +17,14 @@ function numbersIn(data: string | null): Numbers {
 
 const usage = (count: number, bytes: number): string => Buffer.from(`count=${count},bytes=${bytes}`).toString('base64');
 
-/** The innermost path with a quota that this one belongs to. */
+/** The closest path with a quota: this one or an ancestor. */
 function limitedPath(tree: Tree, path: string): string | undefined {
   if (tree.quotas.size === 0) return undefined;
   for (let at: string | undefined = path; at; at = parentOf(at)) if (tree.quotas.has(at)) return at;
   return undefined;
 }
 
-/** Whether a change would go past a hard limit. */
+/** Whether a change would exceed a hard limit. */
 export function exceedsQuota(tree: Tree, path: string, bytes: number, count: number): boolean {
   const limited = limitedPath(tree, path);
   const used = limited && tree.at(usageOf(limited));
@@ -36,7 +36,7 @@ export function exceedsQuota(tree: Tree, path: string, bytes: number, count: num
   return exceeds(count, limits.countHardLimit, now.count) || exceeds(bytes, limits.byteHardLimit, now.bytes);
 }
 
-/** Keeps the usage up to date after a change. */
+/** Updates the usage after a change. */
 export function charge(tree: Tree, path: string, bytes: number, count: number): void {
   const limited = limitedPath(tree, path);
   const used = limited && tree.at(usageOf(limited));
@@ -45,7 +45,7 @@ export function charge(tree: Tree, path: string, bytes: number, count: number): 
   tree.change(used, { data: usage((now.count ?? -1) + count, (now.bytes ?? -1) + bytes) });
 }
 
-/** Counts what is there, when the node that keeps the usage of a path has been created. */
+/** Computes the initial usage if the created node is the usage node of a quota. */
 export function measure(tree: Tree, created: string): void {
   const limited = quotaKeptAt(created, usageOf);
   if (!limited) return;

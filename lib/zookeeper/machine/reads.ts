@@ -1,4 +1,4 @@
-/** What is read of a gateway's own state. */
+/** Queries on the local tree. */
 import { allows, withoutHashes } from './acl.js';
 import { statOf, type Tree } from './tree.js';
 import { type Found, type Identity, PERMISSION, type Query, type Reap, type Refused } from './types.js';
@@ -23,14 +23,17 @@ export function read(tree: Tree, query: Query, as: readonly Identity[]): Found |
     case 'acl':
       return { stat, acl: allows(node.acl, PERMISSION.admin, as) ? node.acl : withoutHashes(node.acl) };
     case 'count': {
-      let count = -1; // Without the node itself.
+      let count = -1; // Excludes the node itself.
       for (const _ of tree.from(path)) count += 1;
       return { stat, count };
     }
   }
 }
 
-/** A container may go once it has had children, and a `ttl` node once nobody has set it for its time: both only without children. */
+/**
+ * Finds the childless nodes to delete: containers that once had children, and TTL nodes that were not modified within
+ * their TTL.
+ */
 export function reapable(tree: Tree, now: number, most: number): Reap[] {
   const found: Reap[] = [];
   for (const path of tree.mortal) {

@@ -1,10 +1,10 @@
-/** The tree as JSON, for snapshots: one row for each node, sorted by path, so that equal trees give equal text. */
+/** The snapshot format of the tree: one JSON row per node, sorted by path so that equal trees serialize identically. */
 import { OPEN, shared } from './acl.js';
 import type { Node, Tree } from './tree.js';
 import type { Access, NodeKind } from './types.js';
 import { DEFAULT_QUOTA } from './weight.js';
 
-/** A null for the access list is the usual one. */
+/** A null ACL stands for the open ACL. */
 type Row = [
   path: string,
   data: string | null,
@@ -18,13 +18,13 @@ type Row = [
   aversion: number,
   created: number,
   kind: NodeKind,
-  /** The session of an ephemeral node, the time of a `ttl` node. */
+  /** The session of an ephemeral node, or the TTL of a TTL node. */
   of: number,
 ];
 
 type Part = Row[] | { readonly quota: number };
 
-/** A part is full with so many characters of paths and data. A larger node is a part by itself. */
+/** The approximate size of a part, in characters. A larger node forms its own part. */
 const PART_LENGTH = 100_000;
 
 export function* save(tree: Tree): Generator<Part> {
@@ -47,7 +47,7 @@ export function* save(tree: Tree): Generator<Part> {
   yield part;
 }
 
-/** Into a tree that has no more than what a fresh server has. Parents come first: a path sorts behind its beginning. */
+/** Loads a part into a new tree. Parents precede their children, because a path sorts after its prefixes. */
 export function restore(tree: Tree, part: unknown): void {
   const saved = part as Part;
   if ('quota' in saved) {
@@ -74,7 +74,7 @@ export function restore(tree: Tree, part: unknown): void {
       ttlMs,
       children: undefined,
     };
-    const there = tree.at(path); // One that a fresh server has.
+    const there = tree.at(path); // A built-in node already exists.
     if (there) tree.change(there, { ...node, children: there.children });
     else tree.add(path, node);
   }

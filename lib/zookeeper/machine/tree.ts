@@ -1,4 +1,4 @@
-/** The nodes, and what is looked up by something else than their path: ephemeral ones, those that may go by themselves, quotas. */
+/** The znodes by path, with indexes of ephemeral nodes, container and TTL nodes, and quotas. */
 import { limitsOf, nameOf, parentOf, quotaKeptAt, ROOT } from './paths.js';
 import type { Access, NodeKind, Stat } from './types.js';
 import { aclWeight, DEFAULT_QUOTA, dataWeight, nodeWeight } from './weight.js';
@@ -13,16 +13,16 @@ export interface Node {
   mtime: number;
   version: number;
   aversion: number;
-  /** How many children were ever created: what the name of the next sequential one ends with. */
+  /** The number of children ever created, which is the next sequence number. */
   created: number;
   kind: NodeKind;
   session: number;
   ttlMs: number | undefined;
-  /** Their names. Undefined until the first one. */
+  /** Child names. Undefined until the first child is created. */
   children: Set<string> | undefined;
 }
 
-/** How many bytes a text in base64 stands for. */
+/** The decoded size of a base64 string. */
 export function byteLength(data: string | null): number {
   if (!data) return 0;
   return (data.length / 4) * 3 - (data.endsWith('==') ? 2 : data.endsWith('=') ? 1 : 0);
@@ -36,7 +36,7 @@ export function statOf(node: Node): Stat {
     ctime: node.ctime,
     mtime: node.mtime,
     version: node.version,
-    // Creations and deletions: of each child that is no longer there, both. 32 bits, as all versions.
+    // Counts creations and deletions, so a deleted child counts twice. Wraps at 32 bits like all versions.
     cversion: (node.created * 2 - numChildren) | 0,
     aversion: node.aversion,
     session: node.session,
@@ -51,13 +51,13 @@ export function statOf(node: Node): Stat {
 export class Tree {
   readonly #nodes = new Map<string, Node>();
   readonly #ephemerals = new Map<number, Set<string>>();
-  /** Containers and `ttl` nodes. */
+  /** The paths of container and TTL nodes. */
   readonly mortal = new Set<string>();
   /** The paths that have a quota. */
   readonly quotas = new Set<string>();
-  /** Of all paths and all data. */
+  /** The total size of all paths and data. */
   bytes = 0;
-  /** Of all nodes, and how far clients may raise it. */
+  /** The total weight of all nodes. `quota` is its limit. */
   weight = 0;
   quota = DEFAULT_QUOTA;
   #undo: (() => void)[] | undefined;
@@ -72,17 +72,17 @@ export class Tree {
     return count;
   }
 
-  /** The root is at the empty path, too: it is what {@link parentOf} says of its children. */
+  /** The empty path also means the root, because {@link parentOf} returns it for the root's children. */
   at(path: string): Node | undefined {
     return this.#nodes.get(path === '' ? ROOT : path);
   }
 
-  /** In an order that means nothing. */
+  /** In unspecified order. */
   entries(): IterableIterator<[string, Node]> {
     return this.#nodes.entries();
   }
 
-  /** The node at a path, and all below it. */
+  /** Yields the node at a path and all its descendants. */
   *from(path: string): Generator<Node> {
     const paths = [path];
     for (let next = paths.pop(); next !== undefined; next = paths.pop()) {
@@ -98,7 +98,7 @@ export class Tree {
     return [...(this.#ephemerals.get(session) ?? [])].sort();
   }
 
-  /** Its parent must be there, and it must not. */
+  /** The parent must exist, and the node must not. */
   add(path: string, node: Node): void {
     this.#nodes.set(path, node);
     this.bytes += path.length + byteLength(node.data);
@@ -118,7 +118,7 @@ export class Tree {
     this.#undo?.push(() => this.remove(path, node));
   }
 
-  /** It must be there, without children. */
+  /** The node must exist and have no children. */
   remove(path: string, node: Node): void {
     this.#nodes.delete(path);
     this.weight -= nodeWeight(path, node);
@@ -145,7 +145,7 @@ export class Tree {
     Object.assign(node, to);
   }
 
-  /** Runs changes that all stay, or none: `run` says whether they may. */
+  /** Runs `run` atomically: its changes are rolled back if it returns false. */
   attempt(run: () => boolean): void {
     const undo: (() => void)[] = [];
     this.#undo = undo;

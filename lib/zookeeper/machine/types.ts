@@ -1,28 +1,32 @@
 /**
- * The words of ZooKeeper's machine: what can be asked of the tree, and what comes back. The head translates the wire protocol
- * into them and back. Data is base64 text, which no rule looks into.
+ * The commands, queries and results of the ZooKeeper state machine. The server translates between them and the wire
+ * protocol. Node data is opaque base64. Commands are stored in the log, and results and events are hashed into its
+ * digests, so their fields never change.
  */
 import type { Machine } from '../../cell/machine.js';
 
-/** ZooKeeper's bits: what an entry of an access list allows. */
+/** ZooKeeper's permission bits. */
 export const PERMISSION = { read: 1, write: 2, create: 4, delete: 8, admin: 16 } as const;
 
-/** An identity of a client, as authentication gave it: `{ scheme: 'digest', id: 'ada:…' }`. `super` may do everything. */
+/** An authenticated identity, such as `{ scheme: 'digest', id: 'ada:…' }`. The scheme `super` bypasses all ACLs. */
 export interface Identity {
   readonly scheme: string;
   readonly id: string;
 }
 
-/** One entry of an access list. */
+/** One ACL entry. */
 export interface Access extends Identity {
-  /** The sum of its {@link PERMISSION} bits. */
+  /** A combination of {@link PERMISSION} bits. */
   readonly perms: number;
 }
 
-/** What ends a node by itself: the end of its session, its last child's going, or a time without a change. */
+/**
+ * An ephemeral node ends with its session, a container with its last child, and a TTL node after a time without
+ * changes.
+ */
 export type NodeKind = 'persistent' | 'ephemeral' | 'container' | 'ttl';
 
-/** Who asks: `as` are all identities of the connection, its address (`ip`) among them. */
+/** `as` holds all identities of the connection, including its address (`ip`). */
 interface Asked {
   readonly as: readonly Identity[];
 }
@@ -30,19 +34,19 @@ interface Asked {
 export interface Create {
   readonly do: 'create';
   readonly path: string;
-  /** Null and empty are different, and stay so. */
+  /** Null and empty data are distinct. */
   readonly data: string | null;
   readonly acl: readonly Access[];
   readonly kind: NodeKind;
-  /** A number is added to the name: the count of changes of the parent's children. */
+  /** Whether the parent's next sequence number is appended to the name. */
   readonly sequential: boolean;
-  /** Of a `ttl` node: how long it lives without a change and without children, in ms. */
+  /** How long a TTL node lives without changes and without children. */
   readonly ttlMs?: number | undefined;
 }
 export interface Delete {
   readonly do: 'delete';
   readonly path: string;
-  /** -1 for any. */
+  /** -1 matches any version. */
   readonly version: number;
 }
 export interface SetData {
@@ -55,7 +59,7 @@ export interface SetAcl {
   readonly do: 'setAcl';
   readonly path: string;
   readonly acl: readonly Access[];
-  /** Of the access list: `aversion`. */
+  /** The expected `aversion`. */
   readonly version: number;
 }
 export interface Check {
@@ -67,15 +71,15 @@ export interface Check {
 /** One write, or one part of a `multi`. */
 export type Operation = Create | Delete | SetData | SetAcl | Check;
 
-/** All of it, or nothing. */
+/** An atomic sequence of operations. */
 export interface Multi {
   readonly do: 'multi';
   readonly operations: readonly Operation[];
 }
 
 /**
- * A gateway found a container without children, or a `ttl` node whose time is over: it goes, if nothing has changed since
- * (`mzxid` and `pzxid` as they were seen).
+ * Deletes an empty container or an expired TTL node, provided that `mzxid` and `pzxid` are still those that the
+ * proposing gateway saw.
  */
 export interface Reap {
   readonly do: 'reap';
@@ -84,7 +88,7 @@ export interface Reap {
   readonly pzxid: number;
 }
 
-/** A node as it is on another server. */
+/** A node imported from another server. */
 export interface CopiedNode {
   readonly path: string;
   readonly data: string | null;
@@ -93,22 +97,22 @@ export interface CopiedNode {
   readonly mtime: number;
   readonly version: number;
   readonly aversion: number;
-  /** How many children were ever created: the next sequential one has this number. */
+  /** The number of children ever created, which is the next sequence number. */
   readonly created: number;
-  /** It ends with the session that copies it. */
+  /** An imported ephemeral node belongs to the import's session. */
   readonly isEphemeral: boolean;
 }
 
-/** For a tree that moves here from another server. */
+/** One step of an import. */
 export interface Copy {
   readonly do: 'copy';
   /** Parents before their children. */
   readonly nodes: readonly CopiedNode[];
-  /** Paths of those that are there no longer, children before their parents. */
+  /** The paths to delete, children before their parents. */
   readonly gone: readonly string[];
 }
 
-/** An operator sets the quota of the whole tree. Never written before version 2. */
+/** Sets the quota of the whole tree. Never written before version 2. */
 interface SetQuota {
   readonly do: 'quota';
   readonly bytes: number;
@@ -121,7 +125,7 @@ export type AnyCommand = Command | Reap | Copy | SetQuota;
 export interface Stat {
   readonly czxid: number;
   readonly mzxid: number;
-  /** Epoch ms. */
+  /** Epoch milliseconds. */
   readonly ctime: number;
   readonly mtime: number;
   readonly version: number;
@@ -136,7 +140,7 @@ export interface Stat {
   readonly pzxid: number;
 }
 
-/** Why something was refused: the names of ZooKeeper's own codes (`KeeperException.Code`). */
+/** The errors of the state machine, named as in ZooKeeper's `KeeperException.Code`. */
 export type Refusal =
   | 'NONODE'
   | 'NODEEXISTS'
@@ -155,53 +159,53 @@ export interface Refused {
   readonly error: Refusal;
 }
 
-/** What one operation gave: the path of a `create`, and the node as it is after it. */
+/** The result of a successful operation: the path of a `create`, and the node's new `stat`. */
 export interface Done {
   readonly error?: undefined;
   readonly path?: string | undefined;
   readonly stat?: Stat | undefined;
 }
 
-/** Of a `multi`: one result for each operation. If any was refused, none has run, and those after it say `RUNTIMEINCONSISTENCY`. */
+/** One result per operation. If one fails, none is applied, and those after it report `RUNTIMEINCONSISTENCY`. */
 export interface MultiResult {
   readonly results: readonly (Done | Refused)[];
 }
 
 export type Result = Done | Refused | MultiResult;
 
-/** A change that watches may fire for. `children`: a child of the node came or went. */
+/** A change that can trigger watches. `children` means that a child was created or deleted. */
 export interface TreeEvent {
   readonly type: 'created' | 'deleted' | 'changed' | 'children';
   readonly path: string;
-  /** Of the node, unless everybody may read it: {@link ZooKeeperMachine.maySee}. */
+  /** The node's ACL, unless it is the open one. See {@link ZooKeeperMachine.maySee}. */
   readonly acl?: readonly Access[] | undefined;
 }
 
-/** What can be read of a gateway's own state, without the log. */
+/** A read of the local replica, which bypasses the log. */
 export type Query =
   | { readonly get: 'data' | 'stat' | 'acl' | 'children' | 'count'; readonly path: string }
-  /** The paths of the ephemeral nodes of a session, below a prefix. */
+  /** The paths of a session's ephemeral nodes that start with a prefix. */
   | { readonly get: 'ephemerals'; readonly session: number; readonly prefix: string };
 
-/** What a read gave: only what was asked for is there, and the `stat` of the node. */
+/** The result of a query: the requested field and the node's `stat`. */
 export interface Found {
   readonly error?: undefined;
   readonly stat?: Stat | undefined;
   readonly data?: string | null | undefined;
   readonly acl?: readonly Access[] | undefined;
-  /** Names of children, or paths of ephemeral nodes, sorted. */
+  /** Child names or paths of ephemeral nodes, sorted. */
   readonly names?: readonly string[] | undefined;
-  /** All nodes below. */
+  /** The number of descendants. */
   readonly count?: number | undefined;
 }
 
-/** ZooKeeper's machine, as a head needs it. */
+/** The state machine, with the queries that the server needs. */
 export interface ZooKeeperMachine<Tree = unknown> extends Machine<Tree, AnyCommand, Result, TreeEvent> {
   read(tree: Tree, query: Query, as: readonly Identity[]): Found | Refused;
-  /** The next containers and `ttl` nodes that may go, with what a {@link Reap} needs: at most `most`. */
+  /** Returns up to `max` commands that delete expired container and TTL nodes. */
   reapable(tree: Tree, now: number, most: number): Reap[];
-  /** Whether a client hears of an event that it watches for: not of a node that it may not read. A watch that fires once is used up either way. */
+  /** Whether a watcher may read the node of an event, and so is notified. A one-time watch is consumed either way. */
   maySee(event: TreeEvent, as: readonly Identity[]): boolean;
-  /** For the figures that operators see. `bytes`: of all paths and data. */
+  /** For metrics. `bytes` is the size of all paths and data. */
   size(tree: Tree): { readonly nodes: number; readonly ephemerals: number; readonly bytes: number };
 }

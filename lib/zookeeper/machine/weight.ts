@@ -1,13 +1,13 @@
 /**
- * What nodes count towards the quota of the whole tree: about the bytes that they take in memory. These numbers are rules of version 2, and
- * other numbers need another version.
+ * The weight of a node against the quota of the whole tree: roughly its size in memory. These constants are part of
+ * state machine version 2, so changing them requires a new version.
  */
 import { OPEN } from './acl.js';
 import type { Access } from './types.js';
 
 export const DEFAULT_QUOTA = 64_000_000;
 
-/** Data is kept in base64. */
+/** Data is held as base64. */
 export const dataWeight = (data: string | null): number => data?.length ?? 0;
 
 export const aclWeight = (acl: readonly Access[]): number =>

@@ -1,13 +1,13 @@
-/** What ZooKeeper's `AdminServer` answers as JSON below `/commands/`, as far as it means something here. */
+/** The applicable commands of ZooKeeper's `AdminServer`, served as JSON under `/commands/`. */
 
 import type { Hono } from 'hono';
 import type { Context, Peer } from './context.js';
 import { conf, metrics, NOT_SERVING, VERSION } from './statistics.js';
 
 interface AdminCommand {
-  /** The longer name first, as ZooKeeper lists them. */
+  /** The full name, then its aliases. */
   readonly names: readonly string[];
-  /** It is answered while no client is, too. */
+  /** Available even while the gateway is not serving. */
   readonly always?: boolean;
   readonly answer: (context: Context) => object;
 }
@@ -75,7 +75,7 @@ function connection({ address, session, timeoutMs, openedAt, outstanding, traffi
   };
 }
 
-/** `minSessionTimeout` is `min_session_timeout` here. */
+/** Converts keys such as `minSessionTimeout` to `min_session_timeout`. */
 function snakeCased(values: object): object {
   const inSnakeCase = (name: string) =>
     name.replace('.', '_').replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);

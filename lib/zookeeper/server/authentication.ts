@@ -1,14 +1,14 @@
-/** What a client proves to be: its address, and users with their passwords. */
+/** Client authentication: the `ip` and `digest` schemes. */
 import { hash } from 'node:crypto';
 import type { Identity } from '../machine/types.js';
 
-/** So much text may the identities of a client be: some 60 users. Each of its writes carries them into the log. */
+/** The size limit of a client's identities, about 60 users. Every write carries them into the log. */
 const MOST_BYTES = 4_096;
 
 /**
- * The identities of a client after an `auth` request. Undefined if it fails.
- * @param known those that it has, its address among them
- * @param superDigest the user that may do everything, as `super:` and the hash
+ * Returns the client's identities after an `auth` request, or undefined if authentication fails.
+ * @param known its current identities, including its address
+ * @param superDigest the superuser, as `super:` and the hash
  */
 export function authenticated(
   known: readonly Identity[],
@@ -24,13 +24,13 @@ export function authenticated(
   return Buffer.byteLength(JSON.stringify(all)) > MOST_BYTES ? undefined : all;
 }
 
-/** As ZooKeeper hashes `user:password`: the user, and SHA-1 of both. */
+/** ZooKeeper's digest of `user:password`: the user, and the SHA-1 of the whole string. */
 function digestOf(userAndPassword: string): string {
   const [user] = userAndPassword.split(':', 1);
   return `${user}:${hash('sha1', userAndPassword, 'base64')}`;
 }
 
-/** An IPv4 address stays one on a socket that takes both. */
+/** Strips the prefix that a dual-stack socket adds to an IPv4 address. */
 export function plainAddress(address: string | undefined): string {
   return (address ?? '').replace(/^::ffff:(?=[\d.]+$)/, '');
 }

@@ -1,4 +1,7 @@
-/** One client: its session, and its answers in their order. */
+/**
+ * One client connection: its handshake, then its requests. A write goes from `#dispatch` through `#write` to
+ * `cell.write`, whose callback runs when the entry is applied and sends the response with `#respond`.
+ */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Outcome, SessionHandle } from '../../cell/types.js';
@@ -14,12 +17,12 @@ import { type Asker, READS } from './reads.js';
 import { RequestOrder } from './request-order.js';
 import { isWrite, readWrite } from './writes.js';
 
-/** So many requests of a client may wait for their answers. */
+/** Backpressure: a connection is not read while this many of its requests are in flight. */
 const MOST_OUTSTANDING = 100;
-/** And so large may they be together before it has to wait: all of them are in memory. */
+/** The same limit for their total size, because all of them are held in memory. */
 const MOST_OUTSTANDING_BYTES = 1 << 20;
 
-/** Asks without a look at permissions. */
+/** Bypasses ACL checks. */
 const EVERYTHING: readonly Identity[] = [{ scheme: 'super', id: '' }];
 
 interface Header {
@@ -83,7 +86,7 @@ export class Connection implements Asker, Peer {
     if (this.#context.machine.maySee(event, this.identities)) this.#send(packet);
   }
 
-  /** The session goes on, here or elsewhere, if the client connects again in time. */
+  /** Drops the connection. The session survives if the client reconnects to any gateway in time. */
   hangUp(): void {
     this.#socket.destroy();
     this.closed();
@@ -97,7 +100,7 @@ export class Connection implements Asker, Peer {
     this.#context.leave(this);
   }
 
-  /** The first four bytes may be a word instead, which asks for the state of the server. */
+  /** The first four bytes of a connection may be a four-letter command instead of a length. */
   takeBadLength(length: number): void {
     const answer = this.#phase === 'new' ? answerWord(length, this.#context) : undefined;
     if (answer === undefined) return void this.hangUp();
@@ -113,10 +116,10 @@ export class Connection implements Asker, Peer {
       if (this.#phase === 'new') return void this.#open(readConnect(packet));
       const cameMs = this.#context.clock.now().mono;
       const header = { xid: packet.int(), operation: packet.int(), bytes: bytes.length, cameMs };
-      // Reads that wait are answered in one go, and this one can be any amount of work: it takes all the room.
+      // Queued reads run in one go, and a multiRead can be arbitrarily expensive, so it takes the whole budget.
       if (header.operation === OPERATION.multiRead) header.bytes += MOST_OUTSTANDING_BYTES;
       this.#outstandingBytes += header.bytes;
-      // A session that is about to expire is not answered: its client learns what became of it by connecting again.
+      // An expiring session gets no response. Its client learns the outcome by reconnecting.
       if (this.#context.cell.heard(this.session)) this.#begin(header, packet);
       else this.hangUp();
     } catch (error) {
@@ -127,7 +130,7 @@ export class Connection implements Asker, Peer {
 
   #open(request: Connect): void {
     const { cell, settings } = this.#context;
-    // What clients ask for again and again in an outage would all be done after it.
+    // Otherwise all the connection attempts made during an outage would be queued, and would run after it.
     if (!cell.isServing) return void this.hangUp();
     const isNew = request.session === 0;
     const password = isNew ? randomBytes(16) : request.password;
@@ -144,7 +147,7 @@ export class Connection implements Asker, Peer {
       this.#socket.end(connected(request));
       return void this.closed();
     }
-    // All that was ever answered is applied here by now, so this client knows another history.
+    // Every acknowledged write is applied here by now, so a higher zxid comes from a different history.
     if (request.lastZxid > outcome.index) return void this.hangUp();
     const { id, ttlMs } = outcome.value;
     this.session = id;
@@ -211,9 +214,9 @@ export class Connection implements Asker, Peer {
     );
   }
 
-  /** Answered at once, before requests that came earlier, as ZooKeeper does it. */
+  /** As in ZooKeeper, the response overtakes those of earlier requests. */
   #authenticate(header: Header, packet: JuteReader): void {
-    packet.int(); // A type that has no meaning.
+    packet.int(); // The auth type, which is unused.
     const scheme = packet.text();
     const proof = packet.bytes() ?? new Uint8Array();
     const identities = authenticated(this.identities, scheme, proof, this.#context.settings.superDigest);
@@ -222,7 +225,7 @@ export class Connection implements Asker, Peer {
     this.#answer(header, 0, () => {});
   }
 
-  /** Says why, and hangs up. */
+  /** Responds with an error and closes the connection. */
   #refuse(header: Header, code: ErrorName): void {
     this.#answer(header, 0, () => {
       throw new RequestError(code);

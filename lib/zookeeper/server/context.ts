@@ -1,4 +1,4 @@
-/** What all connections of a gateway share. */
+/** The state that all connections of a server share. */
 
 import type { Clock } from '../../base/clock.js';
 import type { CellView } from '../../cell/types.js';
@@ -7,9 +7,9 @@ import type { ZooKeeperSettings } from '../options.js';
 import type { Backlog } from './packet-socket.js';
 import type { Watches } from './watches.js';
 
-/** A connection, as others see it. */
+/** A connection, as the server and the monitoring commands see it. */
 export interface Peer {
-  /** 0 until there is one. */
+  /** 0 until the handshake completes. */
   readonly session: number;
   readonly address: string;
   readonly timeoutMs: number;
@@ -26,13 +26,13 @@ export interface Context {
   readonly clock: Clock;
   readonly watches: Watches;
   readonly backlog: Backlog;
-  /** All connections, those without a session among them. */
+  /** All connections, including those without a session. */
   readonly peers: ReadonlySet<Peer>;
   readonly traffic: Traffic;
-  /** This connection has its session now. An older one of the same session is closed. */
+  /** Registers the connection of a session, and closes the session's previous connection. */
   enter(peer: Peer): void;
   leave(peer: Peer): void;
-  /** A fault of this program: the client gets a system error, and goes on. */
+  /** Reports a bug. The client gets `SYSTEMERROR` and stays connected. */
   readonly report: (error: unknown) => void;
 }
 
@@ -41,7 +41,7 @@ export class Traffic {
   received = 0;
   sent = 0;
   answers = 0;
-  /** Of all answers together. */
+  /** The sum of all response latencies. */
   totalMs = 0;
   #leastMs = 0;
   #mostMs = 0;
@@ -53,7 +53,7 @@ export class Traffic {
     this.answers++;
   }
 
-  /** Of the answers, in ms. */
+  /** In milliseconds. */
   get latency(): { readonly least: number; readonly mean: number; readonly most: number } {
     return { least: this.#leastMs, mean: this.totalMs / Math.max(1, this.answers), most: this.#mostMs };
   }

@@ -1,4 +1,4 @@
-/** What operators and monitors ask a ZooKeeper server, by a word instead of a first packet: `echo srvr | nc 127.0.0.1 2181`. */
+/** ZooKeeper's four-letter commands, sent instead of a first packet: `echo srvr | nc 127.0.0.1 2181`. */
 import type { Context, Peer } from './context.js';
 import { conf, latencies, metrics, NOT_SERVING, outstandingOf, VERSION } from './statistics.js';
 
@@ -19,10 +19,13 @@ const WORDS: Readonly<Record<string, (context: Context) => string>> = {
   }),
 };
 
-/** Words that ZooKeeper knows, and that are not answered: they list every path or change the figures. */
+/** Unsupported commands of ZooKeeper: they list every path or reset the statistics. */
 const REFUSED = ['crst', 'dirs', 'dump', 'gtmk', 'hash', 'srst', 'stmk', 'wchc', 'wchp'];
 
-/** @param length the first four bytes of a connection, read as a length. Undefined if they are no word either. */
+/**
+ * Returns the response, or undefined if the bytes are not a command.
+ * @param length the first four bytes of a connection, read as an integer
+ */
 export function answerWord(length: number, context: Context): string | undefined {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(length);

@@ -1,22 +1,22 @@
-/** How a session begins, or goes on: the first packet of a connection, and its answer. */
+/** The first packet of a connection, which opens or resumes a session, and its response. */
 import { type JuteReader, JuteWriter } from '../wire/jute.js';
 
 export interface Connect {
-  /** The last change that the client has seen. */
+  /** The last zxid that the client has seen. */
   readonly lastZxid: number;
-  /** The time-out that it wishes for. */
+  /** The requested session timeout. */
   readonly timeoutMs: number;
-  /** 0 for a new one. */
+  /** 0 for a new session. */
   readonly session: number;
   readonly password: Uint8Array;
-  /** Clients before 3.4 know nothing of read-only servers, and expect no word of it. */
+  /** Clients before 3.4 neither send nor expect the read-only flag. */
   readonly knowsReadOnly: boolean;
 }
 
 const NO_PASSWORD = new Uint8Array(16);
 
 export function readConnect(packet: JuteReader): Connect {
-  packet.int(); // The version of the protocol: there is only one.
+  packet.int(); // The protocol version, which is always 0.
   const lastZxid = packet.long();
   const timeoutMs = packet.int();
   const session = packet.long();
@@ -25,7 +25,7 @@ export function readConnect(packet: JuteReader): Connect {
   return { lastZxid, timeoutMs, session, password, knowsReadOnly };
 }
 
-/** Without a session: there is none any more, or the password is wrong. */
+/** Encodes the response. Without a session, it reports that the session has expired or that the password is wrong. */
 export function connected(request: Connect, session?: { id: number; ttlMs: number; password: Uint8Array }): Buffer {
   const reply = new JuteWriter().int(0);
   reply

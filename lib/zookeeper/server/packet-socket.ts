@@ -1,23 +1,23 @@
-/** A socket that carries packets, and goes no faster than both ends can. */
+/** A socket that carries length-prefixed packets, with backpressure in both directions. */
 import type { Socket } from 'node:net';
 import type { Clock } from '../../base/clock.js';
 import type { ZooKeeperSettings } from '../options.js';
 import { BadLength, PacketSplitter } from '../wire/packet-splitter.js';
 
-/** So much may wait for a client to read it: then no more of its requests are taken. */
+/** While this much output is unsent, the client's requests are not processed. */
 const FULL_BYTES = 1 << 20;
-/** After so many more packets it is hung up on: an event takes much more memory than it has bytes. */
+/** The client is disconnected after this many further packets: a queued event takes far more memory than its size. */
 const OVERFULL_PACKETS = 300_000;
-/** So long one client is served before the others, and the lease of the gateway, have their turn. */
+/** The time slice of one client, after which other clients and the gateway's heartbeat get to run. */
 const TURN_MS = 10;
 
 interface Receiver {
-  /** Whether it takes another packet now. It is asked again after each packet that it sends, and by {@link PacketSocket.work}. */
+  /** Whether it accepts another packet now. Checked again after each send, and by {@link PacketSocket.drain}. */
   readonly isReady: boolean;
   take(packet: Buffer): void;
-  /** The length of a packet is no length. */
+  /** Called for an invalid length prefix. */
   takeBadLength(length: number): void;
-  /** The socket is closed, by whichever end. */
+  /** Called when either side has closed the socket. */
   closed(): void;
 }
 
@@ -25,13 +25,16 @@ export class PacketSocket {
   readonly #socket: Socket;
   readonly #receiver: Receiver;
   readonly #backlog: Backlog;
-  /** How long it stays open without {@link keep}, and after {@link end} if the client does not close its end. */
+  /**
+   * How long the socket stays open without {@link keepOpen}, and after {@link end} if the client does not close its
+   * side.
+   */
   readonly #graceMs: number;
   readonly #clock: Clock;
-  /** Calls off that it is closed for its time. */
+  /** Cancels that timeout. */
   #keep: () => void;
   readonly #splitter: PacketSplitter;
-  /** Packets that came while others had to be answered first. */
+  /** Received packets that the receiver is not ready for. */
   #inbox: Buffer[] = [];
   #isCorked = false;
   #sentSinceFull = 0;
@@ -65,7 +68,7 @@ export class PacketSocket {
     return !this.#socket.destroyed;
   }
 
-  /** Hands over the packets that have come, as far as the receiver is ready for them; then the socket is not read. */
+  /** Delivers queued packets while the receiver is ready. The socket stays paused as long as any remain. */
   work(): void {
     while (
       this.#inbox.length > 0 &&
@@ -80,7 +83,7 @@ export class PacketSocket {
     else if (this.#socket.isPaused()) this.#socket.resume();
   }
 
-  /** All packets of one turn leave together. */
+  /** Packets sent in the same tick are flushed together. */
   send(packet: Buffer): void {
     this.#sentSinceFull = this.#socket.writableLength < FULL_BYTES ? 0 : this.#sentSinceFull + 1;
     if (!this.isOpen || this.#sentSinceFull > OVERFULL_PACKETS) return void this.destroy();
@@ -97,12 +100,12 @@ export class PacketSocket {
     this.#backlog.grown(this.#socket);
   }
 
-  /** It stays open from now on. */
+  /** Cancels the timeout for connections without a session. */
   keep(): void {
     this.#keep();
   }
 
-  /** Closes it after what is to be sent, and takes no more. */
+  /** Stops reading, and closes the socket after the pending output. */
   end(last?: Buffer | string): void {
     this.#inbox = [];
     this.#keep();
@@ -111,13 +114,12 @@ export class PacketSocket {
     else this.#socket.end(last);
   }
 
-  /** Closes it now. */
   destroy(): void {
     this.#inbox = [];
     this.#socket.destroy();
   }
 
-  /** Starts a turn unless one is running. The remaining packets wait for the next round of the event loop. */
+  /** Starts a time slice unless one is running. Packets left after it wait for the next iteration of the event loop. */
   #hasTurn(): boolean {
     const { mono } = this.#clock.now();
     if (this.#turnEndsMs === undefined) {
@@ -145,16 +147,19 @@ export class PacketSocket {
   }
 }
 
-/** So much may wait for any client: a full socket, and one more node. */
+/** The unsent output that every client may have: a full socket buffer plus one node. */
 const OWN_BYTES = 2 << 20;
-/** For all together that have more. The reads behind a write are answered at once, and may be a hundred of the largest nodes. */
+/**
+ * The limit for all clients above that, together. Up to 100 reads of the largest nodes can complete at once behind a
+ * write.
+ */
 const SHARED_BYTES = 128 << 20;
 
 /** Limits the memory that unsent responses take, across all connections. */
 export class Backlog {
   readonly #behind = new Set<Socket>();
 
-  /** More was written to this socket. If that is too much, those that are farthest behind are closed. */
+  /** Called after each write to a socket. Over the limit, it closes the connections with the most unsent output. */
   grown(socket: Socket): void {
     if (socket.writableLength <= OWN_BYTES) return;
     let bytes = 0;

@@ -1,4 +1,4 @@
-/** Requests that change nothing: answered from this gateway's own copy of the tree, with the watches that they leave. */
+/** Read requests. They are served from the local replica, and may set watches. */
 import type { Found, Identity, Query, Stat } from '../machine/types.js';
 import { ERROR, OPERATION, RequestError } from '../wire/codes.js';
 import { type JuteReader, type JuteWriter, MalformedPacket } from '../wire/jute.js';
@@ -6,14 +6,14 @@ import { bytesOf, writeAcl, writeStat } from '../wire/records.js';
 import { setWatches, type Watcher, type Watches } from './watches.js';
 import { readParts, writeLastPart, writePartHeader, writeRefusedPart } from './writes.js';
 
-/** The client that reads. */
+/** The connection on whose behalf a read runs. */
 export interface Asker extends Watcher {
   readonly session: number;
   readonly identities: readonly Identity[];
   readonly watches: Watches;
-  /** @throws RequestError if it may not be read */
+  /** @throws RequestError if the node is missing or access is denied */
   ask(query: Query): Found;
-  /** Without a look at permissions: undefined if there is no such node. */
+  /** Bypasses ACL checks. Undefined if the node does not exist. */
   statOf(path: string): Stat | undefined;
 }
 
@@ -36,7 +36,7 @@ function children(packet: JuteReader, asker: Asker, reply: JuteWriter): Found {
   return found;
 }
 
-/** It watches for a node that is not there, too. */
+/** Sets the watch even if the node does not exist. */
 function exists(packet: JuteReader, asker: Asker, reply: JuteWriter): void {
   const path = packet.text();
   const isWatched = packet.boolean();
@@ -52,7 +52,7 @@ function exists(packet: JuteReader, asker: Asker, reply: JuteWriter): void {
   }
 }
 
-/** Each part has an answer or an error of its own. */
+/** Each part has its own result or error. */
 function several(packet: JuteReader, asker: Asker, reply: JuteWriter): void {
   readParts(packet, (operation) => {
     const read = { [OPERATION.getData]: data, [OPERATION.getChildren]: children }[operation];

@@ -1,17 +1,17 @@
 /**
- * The order of one connection: answers leave as requests came, a read sees the writes before it and none after it, and writes need not wait
- * for each other's answers.
+ * FIFO order on one connection: responses are sent in request order, a read sees all earlier writes and no later ones,
+ * and writes are pipelined.
  */
 
 interface Request {
-  /** Sends the answer. It is there once the request has been done; reads are done by it. */
+  /** Sends the response. Set once the request has completed. For a read, it also performs the read. */
   answer?: (() => void) | undefined;
-  /** Has the cell do it. Undefined once that has begun. */
+  /** Submits the request to the cell. Undefined once it has been called. */
   begin?: (() => void) | undefined;
   readonly isSync: boolean;
 }
 
-/** Has the cell do something, and passes on how to answer as soon as that is done. */
+/** Submits a request to the cell. On completion it calls `done` with the function that sends the response. */
 type Begin = (done: (answer: () => void) => void) => void;
 
 export class RequestOrder {
@@ -22,13 +22,13 @@ export class RequestOrder {
     return this.#waiting.length;
   }
 
-  /** Runs when all requests before it are answered. */
+  /** Runs once all earlier requests are answered. */
   read(answer: () => void): void {
     this.#waiting.push({ answer, isSync: false });
     this.#advance();
   }
 
-  /** Begins at once, but behind a `sync`: reads after that one must not see this write. */
+  /** Starts at once, unless a `sync` is pending: reads queued behind that `sync` must not see this write. */
   write(begin: Begin): void {
     const request = this.#add(begin, false);
     if (this.#syncs === 0) start(request);
@@ -39,7 +39,7 @@ export class RequestOrder {
     start(this.#add(begin, true));
   }
 
-  /** The connection has gone: nothing that waits is answered. */
+  /** Drops all pending requests when the connection closes. */
   clear(): void {
     this.#waiting = [];
   }

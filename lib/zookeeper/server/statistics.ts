@@ -1,9 +1,9 @@
-/** What a server says of itself, under ZooKeeper's own names: monitors and dashboards look for them. */
+/** Server statistics, under ZooKeeper's names so that existing monitoring works. */
 import type { Sample } from '../../gateway/protocol.js';
 import type { ZooKeeperSettings } from '../options.js';
 import type { Context } from './context.js';
 
-/** The release whose answers these are, and when it was built, in the form that the Go client can read. */
+/** The emulated release, with a build date in the format that the Go client parses. */
 export const VERSION = '3.9.5-tenure, built on 02/11/2026 20:18 UTC';
 
 export const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
@@ -20,10 +20,10 @@ export function conf(settings: ZooKeeperSettings): Record<string, number> {
   };
 }
 
-/** A figure that only grows while the server runs; all others go up and down. */
+/** All other metrics are gauges. */
 const COUNTERS: ReadonlySet<string> = new Set(['packets_received', 'packets_sent']);
 
-/** The figures of `mntr`, which are those of ZooKeeper that mean something here. */
+/** The applicable metrics of ZooKeeper's `mntr`. */
 export function metrics(context: Context): Record<string, string | number> {
   const { cell, machine, peers, traffic, watches } = context;
   const { least, mean, most } = latencies(context);
@@ -52,7 +52,7 @@ export function samples(context: Context): Sample[] {
   );
 }
 
-/** In ms, as ZooKeeper rounds them. */
+/** In milliseconds, rounded as ZooKeeper rounds them. */
 export function latencies({ traffic }: Pick<Context, 'traffic'>): { least: number; mean: number; most: number } {
   const { least, mean, most } = traffic.latency;
   return { least: Math.round(least), mean: Number(mean.toFixed(4)), most: Math.round(most) };

@@ -1,40 +1,39 @@
-/** The watches of a gateway's clients. They live here alone: a client that connects elsewhere sets them again. */
+/** The watches of this gateway's clients. They are not replicated: a client that reconnects sets them again. */
 import type { Stat, TreeEvent } from '../machine/types.js';
 import { RequestError } from '../wire/codes.js';
 import { type JuteReader, JuteWriter } from '../wire/jute.js';
 
-/** How a path is watched; a watcher may watch one path in several modes. */
+/** Bit flags: one watcher can watch a path in several modes. */
 const MODE = {
   /** Fires once. */
   standard: 1,
   persistent: 2,
-  /** Fires for all that is below, too. */
+  /** Also fires for all descendants. */
   recursive: 4,
 } as const;
 
 const ANY = MODE.standard | MODE.persistent | MODE.recursive;
 
-/** What a watcher hears of (`Watcher.Event.EventType`). */
+/** ZooKeeper's `Watcher.Event.EventType`. */
 const EVENT = { created: 1, deleted: 2, changed: 3, children: 4 } as const;
 
-/** A client that watches. */
 export interface Watcher {
   notify(event: TreeEvent, packet: Buffer): void;
 }
 
-/** Which watches a request means (`Watcher.WatcherType`). */
+/** ZooKeeper's `Watcher.WatcherType`. */
 const KIND = { children: 1, data: 2, any: 3, persistent: 4, recursive: 5 } as const;
 
-/** How `addWatch` asks for one (`ZooDefs.AddWatchModes`). */
+/** ZooKeeper's `ZooDefs.AddWatchModes`. */
 const ADDED_MODE = [MODE.persistent, MODE.recursive] as const;
 
 export class Watches {
   readonly #most: number;
-  /** Of nodes, their data, and whether they are there. */
+  /** Watches on the data and the existence of nodes. */
   readonly #data = new WatchList();
   readonly #children = new WatchList();
 
-  /** @param most that all clients of this gateway may leave */
+  /** @param max the limit for all clients of this gateway together */
   constructor(most: number) {
     this.#most = most;
   }
@@ -43,7 +42,7 @@ export class Watches {
     return this.#data.size + this.#children.size;
   }
 
-  /** As `wchs` prints it. */
+  /** The numbers of the `wchs` command. */
   summary(): { watchers: number; paths: number; watches: number } {
     const watchers = new Set([...this.#data.watchers, ...this.#children.watchers]).size;
     return { watchers, paths: this.#data.paths + this.#children.paths, watches: this.size };
@@ -59,13 +58,13 @@ export class Watches {
     this.#children.add(path, watcher, MODE.standard);
   }
 
-  /** @param kind 0: persistent; 1: persistent, and for all that is below */
+  /** @param kind 0 for a persistent watch, 1 for a persistent recursive one */
   add(path: string, watcher: Watcher, kind: number): void {
     const mode = ADDED_MODE[kind];
     if (mode === undefined) throw new RequestError('MARSHALLINGERROR');
     this.#checkRoom();
     this.#data.add(path, watcher, mode);
-    // One that hears of each node below needs no news of their number.
+    // A recursive watch reports each child itself, so it gets no child events.
     if (mode === MODE.persistent) this.#children.add(path, watcher, mode);
   }
 
@@ -73,7 +72,7 @@ export class Watches {
     return this.#listsOf(kind).some(({ list, mode }) => list.has(path, watcher, mode));
   }
 
-  /** Whether there was one. */
+  /** Returns whether the watch existed. */
   remove(path: string, watcher: Watcher, kind: number): boolean {
     return this.#listsOf(kind).filter(({ list, mode }) => list.remove(path, watcher, mode)).length > 0;
   }
@@ -83,7 +82,7 @@ export class Watches {
     this.#children.removeAll(watcher);
   }
 
-  /** Notifies all that watch for this change. */
+  /** Notifies every watcher of this change. */
   fire(event: TreeEvent, zxid: number): void {
     const watchers = event.type === 'children' ? this.#children.fire(event.path) : this.#data.fire(event.path);
     if (event.type === 'deleted') for (const watcher of this.#children.fire(event.path)) watchers.add(watcher);
@@ -110,7 +109,7 @@ export class Watches {
 const NOTIFICATION_XID = -1;
 const SYNC_CONNECTED = 3;
 
-/** @param zxid of the change; -1 if it was found afterwards */
+/** @param zxid the zxid of the change, or -1 if it was detected after a reconnect */
 function notification({ type, path }: TreeEvent, zxid: number): Buffer {
   return new JuteWriter()
     .int(NOTIFICATION_XID)
@@ -124,11 +123,17 @@ function notification({ type, path }: TreeEvent, zxid: number): Buffer {
 
 interface Client extends Watcher {
   readonly watches: Watches;
-  /** Undefined if there is no such node. No permission is needed: the watch was allowed when it was first set. */
+  /**
+   * Undefined if the node does not exist. No ACL check is needed, because the watch was authorized when it was first
+   * set.
+   */
   statOf(path: string): Stat | undefined;
 }
 
-/** The request lists paths by what the client watches for: nodes, nodes that are not there, children, and those that stay. */
+/**
+ * Restores the watches of a client that has reconnected. A watch fires at once if its node changed after the client's
+ * last zxid.
+ */
 export function setWatches(packet: JuteReader, client: Client, withPersistent: boolean): void {
   const { watches } = client;
   const known = packet.long();
@@ -160,13 +165,13 @@ export function setWatches(packet: JuteReader, client: Client, withPersistent: b
 
 /** The watchers of each path, for one kind of change: ZooKeeper's `WatchManager`. */
 class WatchList {
-  /** The modes of each watcher, added up. */
+  /** The mode flags of each watcher, by path. */
   readonly #watchers = new Map<string, Map<Watcher, number>>();
   readonly #paths = new Map<Watcher, Set<string>>();
   #recursive = 0;
   #size = 0;
 
-  /** How many there are; several modes of one watcher and path count as one. */
+  /** The number of watches. Several modes of one watcher on one path count once. */
   get size(): number {
     return this.#size;
   }
@@ -175,7 +180,6 @@ class WatchList {
     return this.#watchers.size;
   }
 
-  /** All that watch something. */
   get watchers(): Iterable<Watcher> {
     return this.#paths.keys();
   }
@@ -197,7 +201,7 @@ class WatchList {
     return ((this.#watchers.get(path)?.get(watcher) ?? 0) & mode) !== 0;
   }
 
-  /** Whether there was one. */
+  /** Returns whether the watch existed. */
   remove(path: string, watcher: Watcher, mode: number = ANY): boolean {
     const watchers = this.#watchers.get(path);
     const modes = watchers?.get(watcher) ?? 0;
@@ -210,7 +214,7 @@ class WatchList {
     for (const path of [...(this.#paths.get(watcher) ?? [])]) this.remove(path, watcher);
   }
 
-  /** All that a change of this path concerns. Watches that fire once are gone after it. */
+  /** Returns the watchers of a change at this path, and removes the one-time watches. */
   fire(path: string): Set<Watcher> {
     const fired = new Set<Watcher>();
     const watchers = this.#watchers.get(path);

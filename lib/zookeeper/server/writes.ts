@@ -1,4 +1,4 @@
-/** Requests that change the tree: from the wire to the machine's commands, and from its results back. */
+/** Write requests: decodes them into state machine commands, and encodes the results. */
 import type { Create, Done, Multi, MultiResult, NodeKind, Operation, Result } from '../machine/types.js';
 import { ERROR, OPERATION, RequestError } from '../wire/codes.js';
 import { type JuteReader, type JuteWriter, MalformedPacket } from '../wire/jute.js';
@@ -9,7 +9,7 @@ interface Write {
   readonly answer: (reply: JuteWriter, done: Done) => void;
 }
 
-/** The flags of a `create` (`CreateMode`), by their number. */
+/** ZooKeeper's `CreateMode`, indexed by its flag value. */
 const CREATE_MODES: readonly (readonly [NodeKind, isSequential: boolean])[] = [
   ['persistent', false],
   ['ephemeral', false],
@@ -57,7 +57,7 @@ const WRITES: Readonly<Record<number, Write>> = {
   },
 };
 
-/** What may be in a `multi` alone. */
+/** Valid only inside a `multi`. */
 const CHECK: Write = {
   read: (packet) => ({ do: 'check', path: packet.text(), version: packet.int() }),
   answer: answerNothing,
@@ -67,10 +67,10 @@ export function isWrite(operation: number): boolean {
   return operation === OPERATION.multi || operation in WRITES;
 }
 
-/** A command, and how its result is written into the answer. */
+/** A decoded command, with the encoder of its response. */
 export interface WriteRequest {
   readonly command: Operation | Multi;
-  /** @throws RequestError if it was refused */
+  /** @throws RequestError if the command was rejected */
   readonly answer: (reply: JuteWriter, result: Result) => void;
 }
 
@@ -87,7 +87,7 @@ export function readWrite(operation: number, packet: JuteReader): WriteRequest {
   };
 }
 
-/** The parts of a `multi`, until its last header: the number of each, and what `read` makes of it. */
+/** Decodes the parts of a `multi` up to the terminating header. `read` receives the opcode of each. */
 export function readParts<T>(packet: JuteReader, read: (operation: number) => T): T[] {
   const parts: T[] = [];
   for (;;) {
@@ -126,7 +126,7 @@ function readMulti(packet: JuteReader): WriteRequest {
       const { results } = result as MultiResult;
       const isRefused = results.some(({ error }) => error !== undefined);
       for (const [i, done] of results.entries()) {
-        // If one is refused, none has run: those before it say so by an error of 0.
+        // If one operation fails, none is applied. Those before it report error 0.
         if (isRefused) writeRefusedPart(reply, done.error === undefined ? 0 : ERROR[done.error]);
         else {
           const { operation, answer } = parts[i]!;

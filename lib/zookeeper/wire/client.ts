@@ -1,13 +1,13 @@
 /**
- * A client of ZooKeeper's protocol that hides nothing: it sends what it is asked to send, as many requests at a time as one likes, and
- * keeps what comes back in its order. For moves from other servers, and for tests and measurements that compare them.
+ * A low-level ZooKeeper client for imports, tests and benchmarks. It sends exactly the requests that it is given,
+ * pipelines without limit, and records all incoming packets in order.
  */
 import { connect, type Socket } from 'node:net';
 import { OPERATION } from './codes.js';
 import { JuteReader, JuteWriter } from './jute.js';
 import { PacketSplitter } from './packet-splitter.js';
 
-/** Requests whose number is always the same. */
+/** Requests with a fixed xid. */
 const FIXED_XID: Readonly<Record<number, number>> = {
   [OPERATION.ping]: -2,
   [OPERATION.auth]: -4,
@@ -15,31 +15,31 @@ const FIXED_XID: Readonly<Record<number, number>> = {
   [OPERATION.setWatches2]: -8,
 };
 
-/** One packet from the server. `xid` -1 is an event. */
+/** A packet from the server. An `xid` of -1 marks a watch event. */
 export interface Packet {
   readonly xid: number;
   readonly zxid: number;
-  /** Zero where all went well. */
+  /** 0 on success. */
   readonly error: number;
-  /** What follows the header. */
+  /** The payload after the header. */
   readonly body: JuteReader;
 }
 
-/** What a client needs to take its session up again. */
+/** The credentials for resuming a session. */
 export interface Session {
-  /** 64 bits: a real ZooKeeper uses all of them. */
+  /** A real ZooKeeper uses all 64 bits. */
   readonly id: bigint;
   readonly password: Buffer;
 }
 
 export interface ConnectOptions {
-  /** Default: this machine. */
+  /** Default: `127.0.0.1`. */
   readonly host?: string;
-  /** What it asks for. Default: 30,000. */
+  /** The requested session timeout. Default: 30,000. */
   readonly timeoutMs?: number;
   /** Default: a new session. */
   readonly session?: Session;
-  /** The last change that it says to have seen. Default: 0. */
+  /** The last zxid that the client claims to have seen. Default: 0. */
   readonly lastZxid?: number;
 }
 
@@ -58,14 +58,14 @@ interface Waiting {
 const hungUp = () => new Error('the server hung up');
 
 export class WireClient {
-  /** All that came after the answer to `connect`, in its order. Take out what you need no longer. */
+  /** Every packet since the handshake, in order. The caller removes those that it no longer needs. */
   readonly packets: Packet[] = [];
-  /** An `id` of 0 says that the session has expired. */
+  /** An `id` of 0 means that the session has expired. */
   session: Session = NEW;
   timeoutMs = 0;
-  /** Once the server has hung up, or this client has. */
+  /** Resolves when either side closes the connection. */
   readonly closed: Promise<void>;
-  /** Called for each event as soon as it is there. */
+  /** Called for each watch event on arrival. */
   heard: (event: Packet) => void = () => {};
   readonly #socket: Socket;
   readonly #splitter = new PacketSplitter(MOST_BYTES);
@@ -73,17 +73,17 @@ export class WireClient {
   #opened: ((answer: JuteReader) => void) | undefined;
   #xid = 0;
 
-  /** Opens a session, or takes one up again. */
+  /** Opens or resumes a session. */
   static async connect(port: number, options: ConnectOptions = {}): Promise<WireClient> {
     const client = new WireClient(port, options.host);
     await client.open(options);
     return client;
   }
 
-  /** A connection without a session. */
+  /** Connects without a handshake. */
   constructor(port: number, host = '127.0.0.1') {
     this.#socket = connect({ port, host, noDelay: true });
-    this.#socket.on('error', () => {}); // `closed` says it.
+    this.#socket.on('error', () => {}); // `closed` reports it.
     this.closed = new Promise((resolve) => this.#socket.on('close', () => resolve()));
     void this.closed.then(() => {
       for (const { failed } of this.#waiting.splice(0)) failed(hungUp());
@@ -93,7 +93,7 @@ export class WireClient {
     });
   }
 
-  /** @throws Error if the server hangs up without an answer */
+  /** @throws Error if the server closes the connection without a response */
   async open({ timeoutMs = 30_000, session = NEW, lastZxid = 0 }: ConnectOptions = {}): Promise<void> {
     const request = new JuteWriter().int(0).long(lastZxid).int(timeoutMs);
     const answer = new Promise<JuteReader>((resolve) => {
@@ -101,7 +101,7 @@ export class WireClient {
     });
     this.raw(writeLong(request, session.id).bytes(session.password).boolean(false).packet());
     const hungUp = this.closed.then((): never => {
-      throw new Error('the server hung up on a client that wished to connect');
+      throw new Error('the server hung up during the handshake');
     });
     const packet = await Promise.race([answer, hungUp]);
     packet.int();
@@ -109,7 +109,7 @@ export class WireClient {
     this.session = { id: readLong(packet), password: Buffer.from(packet.bytes()!) };
   }
 
-  /** Sends a request, and does not wait for earlier ones. */
+  /** Sends a request without waiting for earlier responses. */
   request(operation: number, write: (body: JuteWriter) => void = () => {}): Promise<Packet> {
     const xid = FIXED_XID[operation] ?? ++this.#xid;
     const request = new JuteWriter().int(xid).int(operation);
@@ -125,12 +125,12 @@ export class WireClient {
     this.#socket.write(bytes);
   }
 
-  /** It does not read what the server sends. */
+  /** Stops reading from the socket. */
   pause(): void {
     this.#socket.pause();
   }
 
-  /** Ends the connection, and leaves the session. */
+  /** Closes the connection without ending the session. */
   async hangUp(): Promise<void> {
     this.#socket.destroy();
     await this.closed;
@@ -148,9 +148,9 @@ export class WireClient {
       this.heard(packet);
       return;
     }
-    // The first, as a rule: authentication alone is answered before what came earlier.
+    // Normally the oldest request. Only an `auth` response overtakes others.
     const at = this.#waiting.findIndex(({ xid }) => xid === packet.xid);
-    if (at === -1) throw new Error(`the server answered a request that nobody made: ${packet.xid}`);
+    if (at === -1) throw new Error(`the server responded to an unknown xid: ${packet.xid}`);
     this.#waiting.splice(at, 1)[0]!.done(packet);
   }
 }

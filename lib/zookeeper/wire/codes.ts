@@ -1,7 +1,7 @@
-/** The numbers of ZooKeeper's protocol. */
+/** The opcodes and error codes of the ZooKeeper protocol. */
 import type { Refusal } from '../machine/types.js';
 
-/** What a request asks for (`ZooDefs.OpCode`). */
+/** ZooKeeper's `ZooDefs.OpCode`. */
 export const OPERATION = {
   create: 1,
   delete: 2,
@@ -34,7 +34,7 @@ export const OPERATION = {
   closeSession: -11,
 } as const;
 
-/** Refusals of the machine, and those that the head adds (`KeeperException.Code`). */
+/** The errors of the state machine and of the server (`KeeperException.Code`). */
 export type ErrorName =
   | Refusal
   | 'MARSHALLINGERROR'
@@ -65,7 +65,7 @@ export const ERROR: Readonly<Record<ErrorName, number>> = {
   THROTTLEDOP: -127,
 };
 
-/** A request that is answered by an error, and nothing else happens. */
+/** Fails one request with an error code. The connection stays open. */
 export class RequestError extends Error {
   override readonly name = 'RequestError';
   readonly code: ErrorName;

@@ -1,15 +1,15 @@
-/** Jute, ZooKeeper's encoding: big-endian numbers, and lengths before all that has one. */
+/** Jute, ZooKeeper's encoding: big-endian numbers, and length-prefixed buffers, strings and lists. */
 
-/** A packet that is shorter than it says, or says what cannot be; or an answer that would be too large. */
+/** A truncated or invalid packet, or a response that would be too large. */
 export class MalformedPacket extends Error {
   override readonly name = 'MalformedPacket';
 }
 
 const TWO_32 = 2 ** 32;
-/** Of one that is written: a small request can ask for the same large node ten thousand times. */
+/** The size limit of an outgoing packet. A small request can ask for the same large node ten thousand times. */
 const MOST_WRITTEN_BYTES = 64 << 20;
 
-/** Reads the fields of one packet, in their order. Every read past its end throws {@link MalformedPacket}. */
+/** Reads the fields of one packet in order. Reading past the end throws {@link MalformedPacket}. */
 export class JuteReader {
   readonly #packet: Buffer;
   #at = 0;
@@ -18,7 +18,6 @@ export class JuteReader {
     this.#packet = packet;
   }
 
-  /** Whether all has been read. */
   get isAtEnd(): boolean {
     return this.#at === this.#packet.length;
   }
@@ -27,7 +26,7 @@ export class JuteReader {
     return this.#packet.readInt32BE(this.#skip(4));
   }
 
-  /** As a plain number: exact below 2^53, which all sessions and zxids of a cell are. */
+  /** Exact below 2^53, which covers all session ids and zxids of a cell. */
   long(): number {
     const at = this.#skip(8);
     return this.#packet.readInt32BE(at) * TWO_32 + this.#packet.readUInt32BE(at + 4);
@@ -37,7 +36,7 @@ export class JuteReader {
     return this.#packet[this.#skip(1)] !== 0;
   }
 
-  /** A part of the packet, and no copy of it. Null and empty are different. */
+  /** Returns a view of the packet, not a copy. Null and empty are distinct. */
   bytes(): Buffer | null {
     const length = this.#length();
     if (length === -1) return null;
@@ -51,15 +50,15 @@ export class JuteReader {
 
   text(): string {
     const text = this.textOrNull();
-    if (text === null) throw new MalformedPacket('expected a text, found null');
+    if (text === null) throw new MalformedPacket('expected a string, found null');
     return text;
   }
 
-  /** A missing list is an empty one. */
+  /** A null list is read as empty. */
   list<T>(one: () => T): T[] {
     const length = this.#length();
     const all: T[] = [];
-    // No array of that length in advance: the packet may lie about it, and ends before.
+    // Not preallocated, because the length is untrusted.
     for (let i = 0; i < length; i++) all.push(one());
     return all;
   }
@@ -80,7 +79,7 @@ export class JuteReader {
   }
 }
 
-/** Writes one packet. Its first four bytes are its length, which {@link packet} fills in. */
+/** Writes one packet. {@link packet} fills in the four-byte length prefix. */
 export class JuteWriter {
   #buffer = Buffer.allocUnsafe(192);
   #end = 4;
@@ -127,7 +126,7 @@ export class JuteWriter {
     return this;
   }
 
-  /** Takes back all that `write` wrote if it throws. */
+  /** Discards the output of `write` if it throws. */
   attempt(write: () => void): void {
     const end = this.#end;
     try {
@@ -138,13 +137,13 @@ export class JuteWriter {
     }
   }
 
-  /** What was written, with its length before it. */
+  /** Returns the packet with its length prefix. */
   packet(): Buffer {
     this.#buffer.writeInt32BE(this.#end - 4, 0);
     return this.#buffer.subarray(0, this.#end);
   }
 
-  /** Makes room for so many bytes, and returns where they begin. */
+  /** Reserves `length` bytes and returns their offset. */
   #grow(length: number): number {
     const at = this.#end;
     if (at + length > MOST_WRITTEN_BYTES) {

@@ -1,6 +1,6 @@
-/** Cuts what a socket receives into packets: each has its length in four bytes before it. */
+/** Splits a byte stream into packets, each of which has a four-byte length prefix. */
 
-/** A length that no packet has. Those of {@link PacketSplitter} end there. */
+/** A length prefix that is out of range. The splitter cannot continue after it. */
 export class BadLength extends Error {
   override readonly name = 'BadLength';
   readonly length: number;
@@ -11,24 +11,24 @@ export class BadLength extends Error {
   }
 }
 
-/** So much room a packet gets before any of it has come. */
+/** The initial buffer size of a packet. */
 const FIRST_BYTES = 1_024;
 
 export class PacketSplitter {
   readonly #most: number;
   #isLength = true;
-  /** How long the present part is: a length, or a packet. */
+  /** The size of the current part, which is a length prefix or a packet. */
   #wanted = 4;
   #part = Buffer.allocUnsafe(4);
   #filled = 0;
 
-  /** @param most bytes that a packet may have */
+  /** @param max the maximum packet size in bytes */
   constructor(most: number) {
     this.#most = most;
   }
 
   /**
-   * The packets that are complete with this chunk.
+   * Yields the packets that this chunk completes.
    * @throws BadLength
    */
   *split(chunk: Buffer): Generator<Buffer> {
@@ -45,7 +45,7 @@ export class PacketSplitter {
       const length = this.#isLength ? done.readInt32BE() : 4;
       if (length < 1 || length > this.#most) throw new BadLength(length, this.#most);
       this.#wanted = length;
-      // A client may say a length and send nothing more: room is made for what has come.
+      // A client may announce a length and send nothing more, so the buffer grows only as data arrives.
       this.#part = Buffer.allocUnsafe(Math.min(length, Math.max(FIRST_BYTES, chunk.length - at)));
       this.#filled = 0;
       this.#isLength = !this.#isLength;

@@ -1,11 +1,11 @@
-/** The records that several requests and answers share. */
+/** The records that several requests and responses share. */
 import type { Access, Stat } from '../machine/types.js';
 import type { JuteReader, JuteWriter } from './jute.js';
 
 export function readAcl(packet: JuteReader): Access[] {
   return packet.list(() => {
     const perms = packet.int();
-    // Some clients send an empty text as null: `auth` has no id.
+    // Some clients send null for an empty string, such as the id of the `auth` scheme.
     return { perms, scheme: packet.textOrNull() ?? '', id: packet.textOrNull() ?? '' };
   });
 }
@@ -17,7 +17,7 @@ export function writeAcl(reply: JuteWriter, acl: readonly Access[]): void {
 export function writeStat(reply: JuteWriter, stat: Stat): void {
   reply.long(stat.czxid).long(stat.mzxid).long(stat.ctime).long(stat.mtime);
   reply.int(stat.version).int(stat.cversion).int(stat.aversion);
-  // Containers and `ttl` nodes say 0, too: clients of ZooKeeper do not see what they are.
+  // The owner is 0 for container and TTL nodes too: ZooKeeper hides their kind from clients.
   reply.long(stat.session).int(stat.dataLength).int(stat.numChildren).long(stat.pzxid);
 }
 
@@ -29,17 +29,17 @@ export function bytesOf(data: string | null | undefined): Buffer | null {
   return data === null || data === undefined ? null : Buffer.from(data, 'base64');
 }
 
-/** What a client sees of a node. Its session is that of another server: all that counts is whether there is one. */
+/** A `Stat` read from another server. Of its session id, only the presence matters. */
 export interface SeenStat extends Pick<Stat, 'ctime' | 'mtime' | 'version' | 'cversion' | 'aversion' | 'numChildren'> {
   readonly isEphemeral: boolean;
 }
 
 export function readStat(answer: JuteReader): SeenStat {
-  answer.long(); // The numbers of the changes that made it, and changed it last.
+  answer.long(); // czxid, then mzxid.
   answer.long();
   const [ctime, mtime] = [answer.long(), answer.long()];
   const [version, cversion, aversion] = [answer.int(), answer.int(), answer.int()];
   const isEphemeral = answer.long() !== 0;
-  answer.int(); // The length of the data.
+  answer.int(); // dataLength.
   return { ctime, mtime, version, cversion, aversion, isEphemeral, numChildren: answer.int() };
 }

@@ -28,19 +28,19 @@ interface ServeFlags extends ProtocolFlags {
 export function registerServe(program: Command, toAction: ToAction): void {
   const command = program
     .command('serve')
-    .summary("ZooKeeper's protocol, without its servers")
+    .summary("run a ZooKeeper-compatible gateway")
     .description(
-      "Serves ZooKeeper's own clients until SIGTERM or Ctrl-C. Without more options all is kept in memory, and gone at the end. With " +
-        '--file it is kept in a file; with --cell in the table, where any number of gateways serve the same tree. At its end a ' +
+      "Serves standard ZooKeeper clients until SIGTERM or Ctrl-C. By default the data is in memory, and is lost on exit. With " +
+        '--file it is stored in a file. With --cell it is stored in the table, and any number of gateways can serve it. On shutdown, a ' +
         'gateway hands its sessions over to the others.',
     )
     .addOption(protocolOption())
-    .option('--host <address>', 'on which address; 0.0.0.0 for all of this machine', '127.0.0.1')
-    .option('--cell <name>', 'keep it in the table, as the cell of this name')
-    .option('--file <path>', 'keep it in this file, on this machine')
-    .option('--lease <duration>', 'how long a silent gateway is believed; the same for all of a cell (default: 3s)')
-    .option('--admin <port>', 'answer /health, /metrics and /commands over HTTP', parsePort)
-    .option('--emf', 'print the figures of each minute, as CloudWatch takes them out of a log')
+    .option('--host <address>', 'the address to bind to; 0.0.0.0 for all interfaces', '127.0.0.1')
+    .option('--cell <name>', 'store the data in the table, in the cell with this name')
+    .option('--file <path>', 'store the data in this local file')
+    .option('--lease <duration>', 'evict a gateway that is unresponsive for this long; the same for all gateways of a cell (default: 3s)')
+    .option('--admin <port>', 'serve /health, /metrics and /commands over HTTP on this port', parsePort)
+    .option('--emf', 'print metrics each minute in CloudWatch Embedded Metric Format')
     .addHelpText('after', '\nExamples:\n  $ tenure serve\n  $ tenure serve --cell shop --host 0.0.0.0');
   for (const flag of Object.values(PROTOCOL_CLIS).flatMap((protocol) => protocol.serveFlags())) command.addOption(flag);
   command.action(toAction(serve));
@@ -64,12 +64,12 @@ async function serve(call: CommandCall<ServeFlags>): Promise<number> {
   };
   if (cell !== undefined) await checkCellTable(call, cell);
   const store = await storeOf(call);
-  // Loaded here: no other command has use for a server.
+  // Imported on demand, to keep the startup of other commands fast.
   const { startGateway } = await import('../../../gateway/gateway.js');
   try {
     const gateway = await startGateway(await PROTOCOL_CLIS[protocol].load(), { ...common, ...store.options });
     const { address, addresses, adminUrl } = gateway;
-    const terminated = untilTerminated(); // from now on: a program that reads the next line may end this one at once
+    const terminated = untilTerminated(); // before printing: a parent that reads the address may send SIGTERM at once
     if (options.json) json({ ...addresses, admin: adminUrl });
     else print(`${PROTOCOLS[protocol].title}'s clients connect to ${address}; ${store.words}.`);
     const figures = () => json(metricLine({ Cell: cell ?? 'main' }, CELL_METRICS, gateway.meter()));
@@ -93,15 +93,15 @@ async function storeOf({ options: { cell, file }, connection, note }: CommandCal
   const close = async () => {};
   if (cell !== undefined) {
     const { client, tableName, place } = connection;
-    const words = `all is kept in table ${tableName} ${place}, as cell ${cell}`;
+    const words = `the data is in table ${tableName} ${place}, as cell ${cell}`;
     return { options: { name: cell, table: { tableName, client } }, words, close };
   }
-  if (file === undefined) return { options: {}, words: 'all is kept in memory', close };
+  if (file === undefined) return { options: {}, words: 'the data is in memory', close };
   const { startDatabase } = await import('../../../local/engine/database.js');
   const { createTable } = await import('../../../dynamo/table.js');
   const { client, stop } = await startDatabase({ file, note }).catch((error: Error) => {
     throw new Failure(error.message.replace(/\s+/g, ' '));
   });
   await createTable({ client, tableName: 'cells', stream: false });
-  return { options: { table: { tableName: 'cells', client } }, words: `all is kept in ${file}`, close: stop };
+  return { options: { table: { tableName: 'cells', client } }, words: `the data is in ${file}`, close: stop };
 }

@@ -15,6 +15,13 @@ import { addMaintenanceCommand, type ProtocolCli } from './protocol-cli.js';
 
 const MB = 1_000_000;
 
+/** The phases of an import. `state` is part of the `--json` output, so its values never change. */
+const PHASES = {
+  following: { state: 'the cell is alike. What changes is copied, until Ctrl-C', text: 'in sync; following changes until Ctrl-C' },
+  stopped: { state: 'the cell was alike just now', text: 'in sync as of the last change' },
+  cutOver: { state: 'all is in the cell, and nobody writes there any more', text: 'cut over; the source is now read-only' },
+};
+
 interface ServeFlags {
   readonly zookeeper?: number;
   readonly tls?: number;
@@ -72,20 +79,20 @@ async function contentOf(file: string | undefined): Promise<Buffer | undefined> 
 function addCommands(cell: Command, toAction: ToAction): void {
   cell
     .command('import <host:port>')
-    .summary('move the tree of a running ZooKeeper into a cell')
+    .summary('migrate the tree of a running ZooKeeper into a cell')
     .description(
-      'Copies the tree of a running ZooKeeper (3.6 or later) into a cell, and then what changes, until Ctrl-C. With --cut-over it ' +
-        'stops all writes there, copies the rest, and ends: no write is lost. Then let the clients connect to the gateways. With ' +
-        '--undo they can write at the old place again.\n\nUntil the cut-over, nobody else may write to the cell.',
+      'Copies the tree of a running ZooKeeper (3.6 or later) into a cell, and follows its changes until Ctrl-C. With --cut-over it ' +
+        'blocks all writes at the source, copies the rest and exits, so no write is lost. Then point the clients at the gateways. ' +
+        '--undo makes the source writable again.\n\nNothing else may write to the cell before the cut-over.',
     )
-    .requiredOption('--cell <name>', 'the cell, which is made if it is not there')
-    .option('--cut-over', 'stop the writes there, copy the rest, and end')
-    .option('--undo', 'let clients write there again, after a cut-over')
-    .option('--lease <duration>', 'as the gateways of the cell have it (default: 3s)')
+    .requiredOption('--cell <name>', 'the target cell; created if it does not exist')
+    .option('--cut-over', 'block writes at the source, copy the rest, and exit')
+    .option('--undo', 'make the source writable again after a cut-over')
+    .option('--lease <duration>', 'the lease that the gateways of the cell use (default: 3s)')
     .addOption(
       new Option(
         '--user <name:password>',
-        'a user that may read everything there, and change access lists: `super`, as a rule',
+        'a user of the source that may read all nodes and change their ACLs, usually `super`',
       ).env('TENURE_IMPORT_USER'),
     )
     .addHelpText(
@@ -110,35 +117,36 @@ async function importTree(call: CommandCall<ImportFlags>): Promise<number> {
   if (host === undefined) throw usage(`Expected a host and a port, such as zk1:2181, but found ${words[0]}.`);
   const { client, tableName } = connection;
   const leaseMs = lease === undefined ? undefined : parseDurationMs('--lease', lease);
-  await checkCellTable(call, name, 'refuse'); // an import removes the nodes that the source lacks
+  await checkCellTable(call, name, 'refuse'); // an import deletes the nodes that the source lacks
   if (undo) await requireCell(call, name);
-  const { Import } = await import('../../../zookeeper/import/import.js'); // no other command has use for it
-  const moving = await Import.open({ host, port: Number(port), user }, { name, leaseMs, table: { tableName, client } });
-  const say = (imported: Imported, state: string) => {
+  const { Import } = await import('../../../zookeeper/import/import.js'); // on demand, for a fast startup
+  const migration = await Import.open({ host, port: Number(port), user }, { name, leaseMs, table: { tableName, client } });
+  const report = (imported: Imported, phase: keyof typeof PHASES) => {
+    const { state, text } = PHASES[phase];
     if (options.json) json({ ...imported, state });
-    else print(`${imported.nodes} nodes, ${imported.copied} copied and ${imported.removed} removed: ${state}.`);
+    else print(`${imported.nodes} nodes, ${imported.copied} copied and ${imported.removed} removed: ${text}.`);
   };
   try {
     if (undo) {
-      const restored = await moving.undo();
+      const restored = await migration.undo();
       if (options.json) json({ restored });
-      else print(`Clients can write at ${words[0]} again: ${restored} nodes have their access lists back.`);
-    } else if (cutOver) say(await moving.cutOver(), 'all is in the cell, and nobody writes there any more');
+      else print(`Clients can write at ${words[0]} again: the ACLs of ${restored} nodes were restored.`);
+    } else if (cutOver) report(await migration.cutOver(), 'cutOver');
     else {
       let last: Imported | undefined;
-      await moving.follow(terminationSignal(), (imported) => {
-        if (last === undefined) say(imported, 'the cell is alike. What changes is copied, until Ctrl-C');
+      await migration.follow(terminationSignal(), (imported) => {
+        if (last === undefined) report(imported, 'following');
         last = imported;
       });
-      say(last!, 'the cell was alike just now');
+      report(last!, 'stopped');
     }
   } finally {
-    await moving.close();
+    await migration.close();
   }
   return EXIT.done;
 }
 
-/** An undo copies the access lists back from the cell. Those of a new, empty cell would open the source's root to everyone. */
+/** An undo copies the ACLs back from the cell. Those of a new, empty cell would open the source's root to everyone. */
 async function requireCell(
   { connection: { client, tableName } }: CommandCall<ImportFlags>,
   name: string,
