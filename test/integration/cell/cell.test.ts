@@ -1,4 +1,7 @@
-/** What heads rely on: sessions, writes in one order, and the same state at every gateway. In memory, and on both engines. */
+/**
+ * The contract that protocol servers rely on: sessions, totally ordered writes, and identical replicas. In memory and
+ * on both engines.
+ */
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
 import type { CellUse, OpenCell } from '../../../lib/cell/options.js';
@@ -20,10 +23,10 @@ type Open = (use: Use) => Promise<OpenCell<LedgerState, LedgerCommand, number, L
 
 const SECRET = Buffer.from('a secret');
 const TTL_MS = 60_000;
-/** Long: a slow machine costs no gateway its place. */
+/** Long, so that no gateway is evicted on a slow machine. */
 const TIMINGS = { leaseMs: 20_000, pollMs: 20 };
 
-/** A gateway that notes down what its head would hear. */
+/** A gateway that records the calls to its listener. */
 class Noted implements CellListener<LedgerEvent> {
   readonly heard: unknown[] = [];
   readonly reported: TenureError[] = [];
@@ -33,7 +36,7 @@ class Noted implements CellListener<LedgerEvent> {
   hangUp = () => this.heard.push('hang up');
 }
 
-/** The outcome of something that is asked of a cell. */
+/** Awaits the outcome of a call on a cell. */
 const outcome = <T>(ask: (then: Then<T>) => void) => new Promise<Parameters<Then<T>>[0]>((resolve) => ask(resolve));
 const write = (cell: View, session: number, line: string, page = 'a') =>
   outcome<number>((then) => cell.write(session, { do: 'write', page, line }, then));
@@ -48,7 +51,7 @@ async function session(cell: View, ttlMs = TTL_MS): Promise<number> {
 }
 
 function contract(fresh: () => Promise<Open>): void {
-  /** Two gateways of one cell, and what each has heard. */
+  /** Two gateways of one cell, with their recorded calls. */
   const pair = async () => {
     const open = await fresh();
     const notes = [new Noted(), new Noted()] as const;
@@ -56,7 +59,7 @@ function contract(fresh: () => Promise<Open>): void {
     return { one, two, notes, close: () => Promise.all([one.close(), two.close()]) };
   };
 
-  test('what was answered is in the state of every gateway after a sync, in one order, with its events', async () => {
+  test('after a sync, every gateway has the acknowledged writes and their events, in the same order', async () => {
     const { one, two, notes, close } = await pair();
     const writers = [one.cell, two.cell, one.cell].map(async (cell, n) => {
       const id = await session(cell);
@@ -74,7 +77,7 @@ function contract(fresh: () => Promise<Open>): void {
     await close();
   });
 
-  test('a session moves to the gateway to which its client connects: the one before hangs up, and writes no more for it', async () => {
+  test('a session moves with its client: the previous gateway disconnects it and rejects its writes', async () => {
     const { one, two, notes, close } = await pair();
     const id = await session(one.cell);
     expect(await hold(one.cell, id, 'x')).toMatchObject({ ok: true, value: 1 });
@@ -89,14 +92,14 @@ function contract(fresh: () => Promise<Open>): void {
     await close();
   });
 
-  test('a session that ends takes what it holds with it, and stays ended', async () => {
+  test('ending a session releases what it holds, and is final', async () => {
     const { one, two, notes, close } = await pair();
     const ended = await session(one.cell);
     await hold(one.cell, ended, 'x');
     expect(await outcome((then) => one.cell.endSession(ended, then))).toMatchObject({ ok: true });
     const silent = await session(one.cell, 1_000);
     await hold(one.cell, silent, 'y');
-    await until('the silent session has expired', () =>
+    await until('the idle session has expired', () =>
       notes[0].heard.some((what) => JSON.stringify(what).includes('expired')),
     );
     expect(notes[0].heard).toEqual([{ released: 'x' }, { released: 'y' }, { session: silent, why: 'expired' }]);
@@ -111,7 +114,7 @@ function contract(fresh: () => Promise<Open>): void {
     await close();
   });
 
-  test('a command that is too long for a slot arrives whole, between others', async () => {
+  test('a command larger than a slot is applied whole, in order with others', async () => {
     const { one, two, close } = await pair();
     const id = await session(one.cell);
     const long = 'ä€𝄞"\\'.repeat(60_000);
@@ -122,12 +125,12 @@ function contract(fresh: () => Promise<Open>): void {
     await close();
   });
 
-  test('a gateway that closes leaves its sessions to the others, with all of their time', async () => {
+  test('a closing gateway hands over its sessions with their full timeout', async () => {
     const { one, two, notes } = await pair();
     const id = await session(one.cell);
     await hold(one.cell, id, 'x');
     await one.close();
-    await one.close(); // once more changes nothing
+    await one.close(); // closing is idempotent
     expect(notes[0].heard.at(-1)).toBe('hang up');
     expect(one.cell.isServing).toBe(false);
     expect(await outcome((then) => two.cell.attachSession(id, TTL_MS, SECRET, then))).toMatchObject({ ok: true });
@@ -135,8 +138,8 @@ function contract(fresh: () => Promise<Open>): void {
     await two.close();
   });
 
-  // Caught: a number that readers of the log refuse stopped every gateway of the cell for ever.
-  test('what a client may send harms no cell: sessions of other servers, and invalid time-outs', async () => {
+  // Regression: a number that readers of the log reject stopped every gateway permanently.
+  test('foreign session ids and invalid timeouts do not damage the cell', async () => {
     const { one, two, notes, close } = await pair();
     for (const id of [-1, 0.5, 2 ** 62, 72_057_601_234_567_890]) {
       expect(await outcome((then) => one.cell.attachSession(id, TTL_MS, SECRET, then))).toEqual({
@@ -157,7 +160,7 @@ function contract(fresh: () => Promise<Open>): void {
     await close();
   });
 
-  test('a callback that throws is reported, and the state is as sound as before', async () => {
+  test('a callback that throws is reported, and leaves the state intact', async () => {
     const { one, notes, close } = await pair();
     const id = await session(one.cell);
     one.cell.write(id, { do: 'write', page: 'a', line: '1' }, () => {
@@ -189,7 +192,7 @@ describe.concurrent('a cell', () => {
   });
 });
 
-test('a log of many small writes is in a snapshot before it has grown large, so that a gateway starts quickly', async () => {
+test('many small writes trigger a snapshot early, so that gateways start quickly', async () => {
   const effects = cellInMemory();
   const { cell, close } = await openCellInMemory({ name: 'test', pollMs: 20 }, effects, new Noted().use);
   const id = await session(cell);

@@ -1,4 +1,4 @@
-/** The program of the thread that makes a snapshot of the tests' own machine. */
+/** The snapshot worker for the ledger state machine of the tests. */
 import { runSnapshotThread } from '../../../lib/cell/snapshot/thread.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
 

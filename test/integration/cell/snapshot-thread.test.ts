@@ -1,4 +1,4 @@
-/** Snapshots in a thread of their own, of a log that is so short that writes wait for them. */
+/** Snapshots in a worker thread, with a ring so small that writes wait for them. */
 import { expect, vi } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
 import { Latch } from '../../../lib/base/latch.js';
@@ -15,7 +15,7 @@ const PROGRAM = runnable(SOURCES);
 const HEAD = { machine: ledger.name, incarnation: 'first', ring: 16 };
 const listener = { events: () => {}, sessionLost: () => {}, hangUp: () => {} };
 
-/** @param beforePut called before each `PutItem`, which snapshots alone send */
+/** @param beforePut called before each `PutItem`, which only snapshots send */
 async function cellOf(scene: Scene, snapshotProgram: string, beforePut: () => unknown = () => {}) {
   const client = scene.client(undefined, 60_000);
   client.middlewareStack.add((next, { commandName }) => async (request) => {
@@ -34,7 +34,7 @@ async function cellOf(scene: Scene, snapshotProgram: string, beforePut: () => un
     return cell;
   };
   const cell = await open();
-  /** Writes so many lines, and expects them at a gateway that starts afterwards. */
+  /** Writes this many lines, and expects a gateway that starts afterwards to have them. */
   const keeps = async (count: number) => {
     const lines = Array.from({ length: count }, (_, n) => `line ${n}`);
     for (const line of lines) await new Promise((resolve) => cell.write(0, { do: 'write', page: 'a', line }, resolve));
@@ -44,13 +44,13 @@ async function cellOf(scene: Scene, snapshotProgram: string, beforePut: () => un
   return { keeps, make, reported, savesHere, snapshots: new DynamoSnapshots(place, HEAD.ring, () => 'another') };
 }
 
-test('the log goes round, and the serving thread saves nothing', async ({ scene }) => {
+test('the ring wraps, and the serving thread takes no snapshot', async ({ scene }) => {
   const { keeps, savesHere } = await cellOf(scene, PROGRAM);
   await keeps(3 * HEAD.ring + 4); // the third snapshot sweeps the first
   expect(savesHere).not.toHaveBeenCalled();
 });
 
-test('a table that refuses snapshots costs one thread, not one for each try; afterwards threads make them again', async ({
+test('failing snapshot writes start one worker, not one per retry, and workers resume afterwards', async ({
   scene,
 }) => {
   const denied = Object.assign(new Error('not authorized'), { name: 'AccessDeniedException' });
@@ -67,13 +67,13 @@ test('a table that refuses snapshots costs one thread, not one for each try; aft
   expect(savesHere).toHaveBeenCalledTimes(1); // the first snapshot, but not the second
 });
 
-test('a thread that cannot start is reported, and stops no write', async ({ scene }) => {
+test('a worker that cannot start is reported, and blocks no write', async ({ scene }) => {
   const { keeps, reported } = await cellOf(scene, '/no/such/program.js');
   await keeps(HEAD.ring);
   expect(reported.join()).toMatch(/snapshot thread of cell .* failed.*no\/such\/program/);
 });
 
-test("a newer snapshot of another gateway stays, and is the thread's answer", async ({ scene }) => {
+test("another gateway's newer snapshot is kept, and the worker returns it", async ({ scene }) => {
   const beforePut = vi.fn();
   const { make, snapshots } = await cellOf(scene, SOURCES, beforePut);
   async function* parts() {
@@ -83,7 +83,7 @@ test("a newer snapshot of another gateway stays, and is the thread's answer", as
   expect(await make(new Latch())).toMatchObject({ slot: 99, id: 'another' });
 });
 
-test('a gateway that ends does not wait for its snapshot', async ({ scene }) => {
+test('a closing gateway does not wait for its snapshot', async ({ scene }) => {
   const stop = new Latch();
   const { make, reported, snapshots } = await cellOf(scene, PROGRAM, () => {
     stop.set();

@@ -36,7 +36,7 @@ const ask = (client: WireClient, request: Request) =>
 const create = (client: WireClient, path: string, mode = 0) =>
   ask(client, { ask: 'create', path, data: 'x', acl: [...OPEN], mode });
 
-test('a session goes on at another gateway when its own closes, and keeps its ephemeral nodes', async () => {
+test('a session resumes at another gateway when its own closes, and keeps its ephemeral nodes', async () => {
   const memory = cellInMemory();
   const [first, second] = [await start({ memory }), await start({ memory })];
   const before = await WireClient.connect(first.port);
@@ -52,8 +52,9 @@ test('a session goes on at another gateway when its own closes, and keeps its ep
   expect((await ask(other, { ask: 'exists', path: '/mine', watch: false })).error).toBe(NO_NODE);
 });
 
-// Caught: recipes look for a node whose creation had no answer, find none, and create another. Then both were there.
-test('once a client has connected again, nothing that it had sent before takes effect any more', async () => {
+// Regression: a recipe looked for a node whose create had no response, found none, and created another. Then both
+// existed.
+test('after a client has reconnected, no request from its old connection takes effect', async () => {
   const memory = cellInMemory();
   let isSlow = false;
   const answers: (() => void)[] = [];
@@ -67,7 +68,7 @@ test('once a client has connected again, nothing that it had sent before takes e
   const before = await WireClient.connect(port);
   isSlow = true;
   const connecting = WireClient.connect(port, { session: before.session });
-  await until('the gateway writes that the session goes on', () => answers.length === 1);
+  await until('the gateway writes the attach', () => answers.length === 1);
   const late = create(before, '/late').catch(() => undefined);
   await ask(before, { ask: 'auth', scheme: 'ip', proof: '' }).catch(() => {}); // answered at once: so `late` has been read
   answers[0]!();
@@ -81,18 +82,18 @@ test('once a client has connected again, nothing that it had sent before takes e
   await late;
 });
 
-test('a gateway tells the others of a write: a watcher there hears of it long before they would look', async () => {
+test('notifications deliver a write to a watcher at another gateway long before its next poll', async () => {
   const shared = { memory: cellInMemory(), notifications: {}, pollMs: 60_000, leaseMs: 60_000 };
   const zookeeper = { tickTimeMs: 60_000 };
   const [first, second] = [await start({ ...shared, zookeeper }), await start({ ...shared, zookeeper })];
   const watcher = await WireClient.connect(second.port);
   expect((await ask(watcher, { ask: 'exists', path: '/seen', watch: true })).error).toBe(NO_NODE);
   await create(await WireClient.connect(first.port), '/seen');
-  // Sooner than a third of the lease, after which it writes by itself, and sees what was written before.
+  // Less than a third of the lease, after which its own heartbeat would reveal the write.
   await until('the event', () => watcher.packets.some(({ xid }) => xid === -1), { limitMs: 15_000 });
 });
 
-test('it answers operators and monitors: health, metrics, and the commands of ZooKeeper', async () => {
+test('the admin endpoint serves health, metrics and ZooKeeper\'s commands', async () => {
   const gateway = await start({ admin: { port: 0 } });
   const client = await WireClient.connect(gateway.port);
   await create(client, '/a');
@@ -114,7 +115,7 @@ test('it answers operators and monitors: health, metrics, and the commands of Zo
   expect(gateway.meter()).toMatchObject({ Answers: 0, MeanLatency: 0 });
 });
 
-/** A key and a certificate that signs itself: PEM texts. */
+/** A key and a self-signed certificate, in PEM format. */
 function certificate(): { key: string; cert: string } {
   const folder = mkdtempSync(join(tmpdir(), 'tenure-tls-'));
   const [key, cert] = [join(folder, 'key.pem'), join(folder, 'cert.pem')];
@@ -125,11 +126,11 @@ function certificate(): { key: string; cert: string } {
   return texts;
 }
 
-test('with TLS it serves clients whose certificate it trusts, and no others', async () => {
+test('with TLS, only clients with a trusted certificate are served', async () => {
   const [server, known, stranger] = [certificate(), certificate(), certificate()];
   const gateway = await start({ zookeeper: { tls: { port: 0, ...server, ca: known.cert } } });
   const port = Number(gateway.addresses.tls!.split(':').at(-1));
-  /** What it answers to `ruok`. */
+  /** The response to `ruok`. */
   const answerTo = (client: { key?: string; cert?: string }) =>
     new Promise<string>((resolve) => {
       const socket = connect({ port, host: '127.0.0.1', ca: server.cert, servername: 'localhost', ...client });
@@ -146,7 +147,7 @@ test('with TLS it serves clients whose certificate it trusts, and no others', as
   expect(await answerTo({})).toBe('');
 });
 
-test('a client that connects to the port for TLS and says nothing does not keep its place', async () => {
+test('a client that never starts the TLS handshake is disconnected', async () => {
   const gateway = await start({ zookeeper: { sessionlessMs: 100, tls: { port: 0, ...certificate() } } });
   const silent = createConnection(Number(gateway.addresses.tls!.split(':').at(-1)), '127.0.0.1').resume();
   await until('the gateway hangs up', () => silent.destroyed);
@@ -154,8 +155,8 @@ test('a client that connects to the port for TLS and says nothing does not keep 
 
 test.each<[string, Options, RegExp]>([
   ['a taken port', {}, /port \d+: it is taken/],
-  ['a key that is none', { zookeeper: { port: 0, tls: { port: 0, key: 'x', cert: 'y' } } }, /key and the certificate/],
-  ['a time-out below the lease', { zookeeper: { minSessionTimeoutMs: 1_000 } }, /`minSessionTimeoutMs`/],
+  ['an invalid key', { zookeeper: { port: 0, tls: { port: 0, key: 'x', cert: 'y' } } }, /key and the certificate/],
+  ['a session timeout below the lease', { zookeeper: { minSessionTimeoutMs: 1_000 } }, /`minSessionTimeoutMs`/],
   ['invalid limits', { zookeeper: { maxWatches: -1 } }, /`maxWatches` must be a whole number/],
 ])('%s is refused with a clear error', async (_, options, message) => {
   const { port } = await start();

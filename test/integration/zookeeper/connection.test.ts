@@ -1,4 +1,4 @@
-/** What a connection promises beyond single answers: their order, and what a client may send. */
+/** The guarantees of a connection: the order of responses and events, and the limits on requests. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
@@ -30,7 +30,7 @@ const get = (client: WireClient, path: string, isWatched = false) =>
   client.request(OPERATION.getData, (body) => body.text(path).boolean(isWatched));
 const textOf = ({ body }: Packet) => body.bytes()!.toString();
 
-test('of a thousand requests at once, each read sees the write before it and none after it, and answers come in order', async () => {
+test('of a thousand pipelined requests, each read sees exactly the writes before it, and responses are in order', async () => {
   const client = await WireClient.connect(gateway.port);
   await create(client, '/order');
   client.packets.length = 0;
@@ -40,7 +40,7 @@ test('of a thousand requests at once, each read sees the write before it and non
   expect(client.packets).toEqual(answers);
 });
 
-test('an event comes before the first answer that shows the change', async () => {
+test('a watch event precedes the first response that shows the change', async () => {
   const [watcher, writer] = [await WireClient.connect(gateway.port), await WireClient.connect(gateway.port)];
   await create(writer, '/event', 'old');
   await get(watcher, '/event', true);
@@ -52,7 +52,7 @@ test('an event comes before the first answer that shows the change', async () =>
   expect([event!.xid, others.length]).toEqual([-1, 1]);
 });
 
-test('null stands for an empty text in an access list, as some clients send it', async () => {
+test('a null string in an ACL is read as empty', async () => {
   const client = await WireClient.connect(gateway.port);
   await authenticate(client, 'ada:secret');
   const { error } = await client.request(OPERATION.create, (body) => {
@@ -68,7 +68,7 @@ test('null stands for an empty text in an access list, as some clients send it',
   expect((await get(other, '/mine')).error).toBe(0);
 });
 
-test('a node with a time to live ends by itself, and a container after its last child', async () => {
+test('a TTL node expires, and a container is deleted after its last child', async () => {
   const client = await WireClient.connect(gateway.port);
   const isThere = async (path: string) => (await get(client, path)).error === 0;
   const createAs = (operation: number, path: string, mode: number, ttlMs?: number) =>
@@ -86,7 +86,7 @@ test('a node with a time to live ends by itself, and a container after its last 
   await until('the container is gone', async () => !(await isThere('/box')));
 });
 
-test('a request that is too large ends the connection, and the session goes on', async () => {
+test('an oversized request closes the connection, and the session survives', async () => {
   const client = await WireClient.connect(gateway.port);
   await expect(create(client, '/large', 'x'.repeat(MOST_BYTES))).rejects.toThrow('hung up');
   const again = await WireClient.connect(gateway.port, { session: client.session });

@@ -1,4 +1,4 @@
-/** Clients that take what belongs to others: their places, and memory. */
+/** Misbehaving clients must not exhaust the connections or the memory of a gateway. */
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TenureError } from '../../../lib/base/errors.js';
@@ -14,22 +14,22 @@ import { until } from '../../support/until.js';
 
 let gateway: Gateway;
 beforeAll(async () => {
-  // A busy machine may stand still for longer than a short lease: then clients are hung up on for that.
+  // A busy machine can pause for longer than a short lease, which would disconnect the clients.
   gateway = await startGateway(zookeeperProtocol, { leaseMs: 30_000, zookeeper: { port: 0, sessionlessMs: 200 } });
 });
 afterAll(() => gateway.close());
 
-/** A client that does not hang up when the server does. */
+/** A client that keeps its side open when the server closes. */
 const stubborn = (): Socket => connect({ port: gateway.port, allowHalfOpen: true }).resume();
 const hungUp = (socket: Socket) => new Promise((resolve) => socket.once('end', resolve));
 
-test('a client that connects and says nothing does not keep its place', async () => {
+test('a client that sends no handshake is disconnected', async () => {
   const client = stubborn();
   await hungUp(client);
   client.destroy();
 });
 
-test('a client that does not hang up after the server has done so loses its connection', async () => {
+test('a half-open connection is closed', async () => {
   const client = stubborn();
   let isRefused = false;
   client.on('error', () => {
@@ -38,11 +38,11 @@ test('a client that does not hang up after the server has done so loses its conn
   const unknownSession = new JuteWriter().int(0).long(0).int(10_000).long(99_999).bytes(Buffer.alloc(16));
   client.write(unknownSession.packet());
   await hungUp(client);
-  await until('what it sends is refused', () => isRefused || void client.write(new JuteWriter().int(1).packet()));
+  await until('its writes fail', () => isRefused || void client.write(new JuteWriter().int(1).packet()));
   client.destroy();
 });
 
-test('a small request that asks for the same large node again and again is refused, and the client goes on', async () => {
+test('a small request with a huge response is rejected, and the client stays connected', async () => {
   const client = await WireClient.connect(gateway.port);
   await client.request(OPERATION.create, (body) => {
     body.text('/large').bytes(Buffer.alloc(1_000_000));
@@ -57,7 +57,7 @@ test('a small request that asks for the same large node again and again is refus
   expect((await client.request(OPERATION.ping)).error).toBe(0);
 });
 
-test('a packet takes memory for what has come of it, and not for what its length says', () => {
+test('a packet takes memory for the bytes received, not for its announced length', () => {
   const most = 1 << 24;
   const length = new JuteWriter().int(most).packet().subarray(4);
   const splitters = Array.from({ length: 1_000 }, () => new PacketSplitter(most));
@@ -75,7 +75,7 @@ test.each([1, 7, 4_096, 65_536])('packets are the same if they come in chunks of
   expect(found.map((packet) => packet.toString('hex'))).toEqual(packets.map((packet) => packet.toString('hex')));
 });
 
-test('a client may be many users, and not so many that each of its writes is large', async () => {
+test('a client can authenticate as many users, up to a size limit', async () => {
   const client = await WireClient.connect(gateway.port);
   const authenticate = async (user: string) => {
     const { error } = await client.request(OPERATION.auth, (body) => {
@@ -86,7 +86,7 @@ test('a client may be many users, and not so many that each of its writes is lar
     });
     return error;
   };
-  // Clients prove all of them again each time they connect.
+  // Clients authenticate again as each user when they reconnect.
   for (let i = 0; i < 1_000; i += 1) expect(await authenticate(`user ${i % 50}`)).toBe(0);
   expect(await authenticate('x'.repeat(4_096))).toBe(ERROR.AUTHFAILED);
   await client.closed;
@@ -94,7 +94,7 @@ test('a client may be many users, and not so many that each of its writes is lar
   expect(next.session.id).toBe(client.session.id);
 });
 
-test('clients that try again and again while the table is out of reach leave no sessions behind', async () => {
+test('connection attempts during a table outage leave no sessions behind', async () => {
   const memory = cellInMemory();
   let isDown = false;
   const put = memory.log.put.bind(memory.log);
@@ -108,14 +108,14 @@ test('clients that try again and again while the table is out of reach leave no 
     for (let i = 0; i < 100; i += 1) await expect(WireClient.connect(cut.port)).rejects.toThrow('hung up');
     isDown = false;
     const next = await until('a session', () => WireClient.connect(cut.port));
-    // Sessions are numbered by commands: a few were the gateway's own.
+    // Session ids are log indexes, and a few entries were the gateway's own.
     expect(next.session.id - first.session.id).toBeLessThan(100n);
   } finally {
     await cut.close();
   }
 });
 
-test('while a client writes as much as it can, the gateway has time for others between any two slots', async () => {
+test('under a flood of writes, the gateway yields to the event loop between slots', async () => {
   const memory = cellInMemory();
   let turns = 0;
   let last = -1;

@@ -1,4 +1,4 @@
-/** A tree that moves out of a real ZooKeeper while its clients write. */
+/** Imports a tree from a real ZooKeeper while its clients write. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { cellInMemory } from '../../../lib/cell/options.js';
@@ -12,13 +12,13 @@ import { missingHere, type RealZooKeeper, startZooKeeper } from '../../robustnes
 import { until } from '../../support/until.js';
 
 const missing = await missingHere();
-if (missing !== undefined) console.log(`[import] no tree is moved out of a real ZooKeeper: ${missing}`);
+if (missing !== undefined) console.log(`[import] skipped, because no real ZooKeeper is available: ${missing}`);
 
 const OPEN: [number, string, string][] = [[31, 'world', 'anyone']];
 const ACL_OF_THREE = /^1:ip:10\.0\.0\.0\/8,31:world:anyone .* av=1 /;
 const EPHEMERAL = 1;
 const SEQUENTIAL = 2;
-/** Changes are counted anew in the cell, and sessions are others. */
+/** Zxids and session ids differ in the cell. */
 const NAMES: Names = { zxid: () => '', owner: (id) => (id === 0n ? 'none' : 'some') };
 
 const ask = (client: WireClient, request: Request) =>
@@ -26,7 +26,10 @@ const ask = (client: WireClient, request: Request) =>
 const create = (client: WireClient, path: string, mode = 0, data = 'x') =>
   ask(client, { ask: 'create', path, data, acl: OPEN, mode });
 
-/** What a client sees of a tree: data, versions, and names of children. Access lists changed at the source when writes were stopped there. */
+/**
+ * A client's view of a tree: data, versions and child names. ACLs are left out, because the cut-over changes them at
+ * the source.
+ */
 async function seen(client: WireClient, path: string): Promise<Map<string, string>> {
   const [data, children] = await Promise.all([
     ask(client, { ask: 'getData', path, watch: false }),
@@ -39,8 +42,8 @@ async function seen(client: WireClient, path: string): Promise<Map<string, strin
 }
 
 /**
- * Writes until it is refused, and knows what was acknowledged. It writes hundreds of times while a tree is copied once; without any
- * pause the tree would grow by thousands of nodes, of which each is read again in the end.
+ * Writes until it is rejected, and records what was acknowledged. It writes hundreds of times during one copy. Without
+ * its pauses the tree would grow by thousands of nodes, which the cut-over would all read again.
  */
 async function writeOn(port: number, root: string): Promise<Map<string, string>> {
   const client = await WireClient.connect(port);
@@ -64,7 +67,7 @@ async function writeOn(port: number, root: string): Promise<Map<string, string>>
   }
 }
 
-describe.skipIf(missing !== undefined)('a move out of a real ZooKeeper', () => {
+describe.skipIf(missing !== undefined)('an import from a real ZooKeeper', () => {
   const memory = cellInMemory();
   let real: RealZooKeeper;
   let gateway: Gateway;
@@ -83,7 +86,7 @@ describe.skipIf(missing !== undefined)('a move out of a real ZooKeeper', () => {
     await real?.stop();
   });
 
-  test('no acknowledged write is lost; versions, counters and access lists stay; ephemeral nodes end by themselves', async () => {
+  test('no acknowledged write is lost; versions, counters and ACLs are kept; ephemeral nodes expire', async () => {
     const roots = ['/one', '/two', '/three'];
     for (const root of roots) await create(old!, root);
     await ask(old!, { ask: 'setAcl', path: '/three', acl: [...OPEN, [1, 'ip', '10.0.0.0/8']], version: -1 });
@@ -121,7 +124,7 @@ describe.skipIf(missing !== undefined)('a move out of a real ZooKeeper', () => {
     await until('the lock to be free', async () => (await create(now!, '/lock', EPHEMERAL)).error === 0);
   });
 
-  test('a move that is undone leaves the old one as it was', async () => {
+  test('an undo restores the source', async () => {
     expect((await create(old!, '/again')).error).toBe(ERROR.NOAUTH);
     const moving = await Import.open({ host: '127.0.0.1', port: real.port }, { memory });
     expect(await moving.undo()).toBeGreaterThan(3);
@@ -131,7 +134,7 @@ describe.skipIf(missing !== undefined)('a move out of a real ZooKeeper', () => {
     expect(readAnswer('getAcl', body, NAMES)).toContain('1:ip:10.0.0.0/8,31:world:anyone ');
   });
 
-  test('what not everybody may read needs a user who may', async () => {
+  test('protected nodes need a user who may read them', async () => {
     const address = { host: '127.0.0.1', port: real.port };
     await ask(old!, { ask: 'auth', scheme: 'digest', proof: 'ada:secret' });
     await ask(old!, { ask: 'create', path: '/private', data: 'hers', acl: [[31, 'auth', '']], mode: 0 });
@@ -147,7 +150,7 @@ describe.skipIf(missing !== undefined)('a move out of a real ZooKeeper', () => {
   });
 });
 
-test('a place where no ZooKeeper answers is named', async () => {
+test('an unreachable source is named in the error', async () => {
   const opened = Import.open({ host: '127.0.0.1', port: 1 }, { memory: cellInMemory() });
   await expect(opened).rejects.toMatchObject({
     code: 'BadOption',

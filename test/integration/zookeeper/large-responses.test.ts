@@ -1,4 +1,4 @@
-/** Small requests with large answers: their client gets them, and the others do not pay for it. */
+/** Small requests with large responses: their client gets them, at no cost to other clients. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
@@ -12,7 +12,7 @@ const MB = 1_000_000;
 let gateway: Gateway;
 let client: WireClient;
 beforeEach(async () => {
-  // Nobody is hung up on here for a lease or a time-out.
+  // Long enough that no lease or session expires.
   const zookeeper = { port: 0, minSessionTimeoutMs: 600_000 };
   gateway = await startGateway(zookeeperProtocol, { leaseMs: 30_000, zookeeper, admin: { port: 0 } });
   client = await WireClient.connect(gateway.port);
@@ -33,12 +33,12 @@ async function figure(name: string): Promise<number> {
   return ((await answer.json()) as Record<string, number>)[name]!;
 }
 
-test('large reads that have waited for a write are all answered', async () => {
+test('large reads queued behind a write are all answered', async () => {
   const [, ...answers] = await Promise.all([set(Buffer.alloc(MB)), ...Array.from({ length: 99 }, get)]);
   expect(answers.map(({ body }) => body.bytes()!.length)).toEqual(Array(99).fill(MB));
 });
 
-test('clients that do not read share one limit, and the one with the most is hung up on', async () => {
+test('slow readers share one memory limit, and the slowest is disconnected', async () => {
   const stuck: WireClient[] = [];
   for (const megabytes of [65, 60]) {
     const reader = await WireClient.connect(gateway.port);
@@ -46,20 +46,20 @@ test('clients that do not read share one limit, and the one with the most is hun
     reader.pause();
     const sent = await figure('packets_sent');
     getMany(reader, megabytes).catch(() => {});
-    await until('the answer is made', async () => (await figure('packets_sent')) > sent);
+    await until('the response is queued', async () => (await figure('packets_sent')) > sent);
   }
   expect((await getMany(client, 15)).error).toBe(0);
   expect(await figure('num_alive_connections')).toBe(2);
   await Promise.all(stuck.map((reader) => reader.hangUp()));
 });
 
-test('answers that are too large are not made one after another while the others wait', async () => {
+test('a series of oversized responses does not starve other clients', async () => {
   const other = await WireClient.connect(gateway.port);
   const written = set(Buffer.alloc(MB));
   const refused = Array.from({ length: 99 }, () => getMany(client, 70));
   await written;
   await other.request(OPERATION.setData, (body) => body.text('/').bytes(null).int(-1));
   const errors = (await Promise.all(refused)).map(({ error }) => error);
-  // The last has seen the other's write, and is small.
+  // The last read sees the other client's write, so its response is small.
   expect([errors[0], errors.at(-1)]).toEqual([ERROR.MARSHALLINGERROR, 0]);
 });

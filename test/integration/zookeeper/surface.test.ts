@@ -1,4 +1,4 @@
-/** What docs/guides/zookeeper.md says that is answered and refused, asked of a gateway. */
+/** Checks the supported and unsupported requests in docs/guides/zookeeper.md against a gateway. */
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -13,7 +13,7 @@ const REQUESTS = [...PAGE.matchAll(/^\| `(\w+)` +\| (.*?) *\|$/gm)].map(([, name
   answered: answered!,
 }));
 
-/** The words in backticks of the sentence that begins like this. */
+/** The words in backticks of the sentence with this beginning. */
 function listed(beginning: string): string[] {
   const [sentence] = PAGE.split(beginning)[1]!.split(/\.\s/);
   return [...sentence!.matchAll(/`(\w+)`/g)].map(([, word]) => word!);
@@ -25,12 +25,12 @@ beforeAll(async () => {
 });
 afterAll(() => gateway.close());
 
-test('every request of the protocol has its line', () => {
+test('the guide lists every opcode', () => {
   expect(REQUESTS.map(({ name }) => name).sort()).toEqual(Object.keys(OPERATION).sort());
 });
 
 test.each(REQUESTS.filter(({ answered }) => answered.startsWith('no: ')))(
-  '$name is refused with the code that is written there',
+  '$name fails with the documented code',
   async ({ name, answered }) => {
     const client = await WireClient.connect(gateway.port);
     const code = /`(\w+)`/.exec(answered)![1] as ErrorName;
@@ -39,7 +39,7 @@ test.each(REQUESTS.filter(({ answered }) => answered.startsWith('no: ')))(
   },
 );
 
-test('a request that no server knows ends the connection, with an error before', async () => {
+test('an unknown opcode gets an error, and closes the connection', async () => {
   const client = await WireClient.connect(gateway.port);
   expect((await client.request(77)).error).toBe(ERROR.UNIMPLEMENTED);
   await client.closed;
@@ -62,7 +62,7 @@ test('four-letter words are answered or refused as listed', async () => {
   for (const word of refused) expect(await answerTo(word), word).toContain(`${word} is not executed`);
 });
 
-test('the commands over HTTP are those listed', async () => {
+test('the HTTP commands are those listed', async () => {
   const response = await fetch(`${gateway.adminUrl}/commands`);
   expect(await response.json()).toEqual({ commands: listed("as ZooKeeper's AdminServer: ") });
 });

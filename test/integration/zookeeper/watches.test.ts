@@ -1,4 +1,4 @@
-/** Clients that lose their connection again and again, and go on at another gateway, while others write: they miss no change that they watch for. */
+/** Clients that repeatedly fail over between gateways, while others write, miss no change that they watch. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
@@ -18,9 +18,9 @@ const WRITES = 150;
 const ask = (client: WireClient, request: Request, lastZxid = 0) =>
   client.request(OPERATION[request.ask], (body) => writeRequest(body, request, lastZxid));
 
-/** Does as stock clients do: it reads again what has changed, and sets its watches again where it connects next. */
+/** Behaves like a standard client: it rereads changed nodes, and restores its watches after reconnecting. */
 class Watcher {
-  /** The data of each node, as it has read it last; undefined if the node was not there. */
+  /** The last data read of each node; undefined if the node did not exist. */
   readonly known = new Map<string, string | undefined>();
   readonly #watched = new Map<string, 'there' | 'absent'>();
   #lastZxid = 0;
@@ -61,7 +61,7 @@ class Watcher {
   }
 
   async #look(client: WireClient, path: string): Promise<void> {
-    this.#watched.set(path, 'there'); // before its event can come
+    this.#watched.set(path, 'there'); // before its event can arrive
     const exists = await ask(client, { ask: 'exists', path, watch: true });
     if (exists.error !== 0 && this.#watched.has(path)) this.#watched.set(path, 'absent');
     const { error, zxid, body } = await ask(client, { ask: 'getData', path, watch: false });
@@ -84,7 +84,7 @@ async function write(port: number, chance: SeededRandom): Promise<void> {
   }
 }
 
-test(`WATCHES_SEED=${SEED}: each knows the last state in the end, wherever it was connected`, async () => {
+test(`WATCHES_SEED=${SEED}: every watcher converges on the final state, at whichever gateway`, async () => {
   const memory = cellInMemory();
   const gateways = await Promise.all(
     [1, 2].map(() => startGateway(zookeeperProtocol, { memory, zookeeper: { port: 0 } })),
@@ -103,7 +103,7 @@ test(`WATCHES_SEED=${SEED}: each knows the last state in the end, wherever it wa
       last.set(path, error === 0 ? body.bytes()!.toString() : undefined);
     }
     const knows = ({ known }: Watcher) => PATHS.every((path) => known.get(path) === last.get(path));
-    await Promise.race([until('each knows the last state', () => watchers.every(knows)), running]);
+    await Promise.race([until('every watcher has the final state', () => watchers.every(knows)), running]);
   } finally {
     end.abort();
     await running.finally(() => Promise.all(gateways.map((gateway) => gateway.close())));

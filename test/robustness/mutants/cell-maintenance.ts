@@ -1,11 +1,11 @@
-/** Known-bad variants of what operators do to a cell. */
+/** Mutants of upgrades, quotas and restores. */
 import { at, type Mutant } from './mutant.js';
 
 const fold = at('lib/cell/replicated-state.ts');
 const operations = at('lib/zookeeper/machine/operations.ts');
 
-const FULL = { scenario: 'a full tree refuses what adds to it, and lets clients make room' };
-const RESTORED = { scenario: 'a restore ends all sessions, also at a gateway that runs already' };
+const FULL = { scenario: 'a full tree rejects growth, and lets clients free space' };
+const RESTORED = { scenario: 'a restore ends all sessions, even at a running gateway' };
 const MISSED = { scenario: 'an older gateway that has missed an upgrade stops, and writes nothing' };
 
 export const UPKEEP_MUTANTS: readonly Mutant[] = [
@@ -18,7 +18,7 @@ export const UPKEEP_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 354,
-    name: 'a gateway writes after an upgrade that it does not know',
+    name: 'a gateway writes after an upgrade that it does not support',
     breaks: 'C2',
     patches: [fold('this.slot -= 1;', ';')],
     by: MISSED,
@@ -32,35 +32,35 @@ export const UPKEEP_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 356,
-    name: 'a snapshot is without the version',
+    name: 'a snapshot omits the version',
     breaks: 'one that loads it has the version',
     patches: [fold('yield { version: this.version };', ';')],
     by: { scenario: 'a new cell has the version of its first gateway, also after a snapshot' },
   },
   {
     number: 357,
-    name: 'the quota holds before the upgrade',
+    name: 'the quota applies before the upgrade',
     breaks: 'QUOTAEXCEEDED',
     patches: [operations('version >= 2 && ', '')],
     by: { scenario: 'a tree has no quota before the upgrade' },
   },
   {
     number: 358,
-    name: 'a full tree refuses what makes it smaller',
+    name: 'a full tree rejects writes that shrink it',
     breaks: 'QUOTAEXCEEDED',
     patches: [operations('more > 0 && ', '')],
     by: FULL,
   },
   {
     number: 359,
-    name: 'a snapshot is without the quota',
-    breaks: 'a snapshot leads to the same',
+    name: 'a snapshot omits the quota',
+    breaks: 'a restored snapshot gives the same result',
     patches: [at('lib/zookeeper/machine/snapshot.ts')('yield { quota: tree.quota };', ';')],
     by: FULL,
   },
   {
     number: 360,
-    name: 'zxids and session ids come again after a restore',
+    name: 'zxids and session ids are reused after a restore',
     breaks: 'the next session has skipped the numbers',
     patches: [fold('this.index += entry.skip;', '')],
     by: RESTORED,
@@ -74,7 +74,7 @@ export const UPKEEP_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 362,
-    name: 'sequence numbers come again after a restore',
+    name: 'sequence numbers are reused after a restore',
     breaks: 'the numbers were skipped once',
     patches: [at('lib/zookeeper/machine/machine.ts')('node.created + count', 'node.created')],
     by: { scenario: 'a restore raises all sequence numbers, or changes nothing' },

@@ -1,6 +1,6 @@
 /**
- * Known-bad variants of the cell: its log, who takes part, and what a snapshot holds. What has no place in
- * the code has no variant: nothing is deleted from the log, no gateway writes without taking part, and sessions are attached by the log alone.
+ * Mutants of the cell's log, membership and snapshots. Faults that the code cannot express have no mutant: nothing is deleted from the
+ * log, only members write, and sessions are attached only through the log.
  */
 import { at, type Mutant } from './mutant.js';
 
@@ -14,26 +14,26 @@ const ring = at('lib/log/ring.ts');
 const memory = at('lib/log/memory.ts');
 
 const CHAOS = { scenario: 'cells under faults of all kinds' };
-const TURNS = { scenario: 'two gateways that write without a pause both get their turn' };
+const TURNS = { scenario: 'two saturated gateways both win slots' };
 
 export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 301,
-    name: 'a slot of a cell is written over whatever stands there',
+    name: 'a slot is written without a condition',
     breaks: 'C1',
     patches: [memory('const applied = isNext &&', 'const applied = (isNext || true) &&')],
     by: CHAOS,
   },
   {
     number: 302,
-    name: 'the log goes round without a snapshot',
+    name: 'the ring wraps without a snapshot',
     breaks: 'C10',
     patches: [snapshotter('return slot - this.context.log.ring <=', 'return -this.context.log.ring <=')],
     by: CHAOS,
   },
   {
     number: 303,
-    name: 'a gateway does not notice that the log has gone round',
+    name: 'a gateway does not notice that the ring has wrapped',
     breaks: 'R3',
     patches: [
       ring("return found === awaited ? 'there' : 'lapped';", "return found === awaited ? 'there' : 'not yet';"),
@@ -44,13 +44,13 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 304,
     name: 'a slot that was read twice is applied twice',
-    breaks: 'had another state',
+    breaks: 'had a different state',
     patches: [replica('if (slot.slot === this.fold.slot + 1)', 'if (slot.slot >= this.fold.slot)')],
     by: CHAOS,
   },
   {
     number: 305,
-    name: 'a parcel that lands twice takes effect twice',
+    name: 'a duplicated batch is applied twice',
     breaks: 'C2',
     patches: [
       fold(
@@ -58,11 +58,11 @@ export const CELL_MUTANTS: readonly Mutant[] = [
         'if (gateway === undefined) return [];',
       ),
     ],
-    by: { scenario: 'a part of a long write that has landed without an answer, and is sent again, counts once' },
+    by: { scenario: 'a fragment that is resent after a lost response is applied once' },
   },
   {
     number: 306,
-    name: 'a write without an answer is taken for done',
+    name: 'a write without a response is assumed to have succeeded',
     breaks: 'C2',
     patches: [
       appender(
@@ -74,7 +74,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 307,
-    name: 'a parcel grows after it was sent',
+    name: 'a batch grows after it was sent',
     breaks: 'the second is',
     patches: [
       appender(
@@ -87,25 +87,25 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     return first!;`,
       ),
     ],
-    by: { scenario: 'what is asked while a write has no outcome is answered, and nothing takes effect twice' },
+    by: { scenario: 'commands submitted while a write is in doubt complete, and none is applied twice' },
   },
   {
     number: 308,
-    name: 'a parcel that the log has accepted is sent for ever',
+    name: 'an accepted batch is resent forever',
     breaks: 'R1',
     patches: [appender('this.#frozen[0]!.seq <= accepted', 'this.#frozen[0]!.seq < accepted')],
     by: CHAOS,
   },
   {
     number: 309,
-    name: 'commands that wait together run in another order',
+    name: 'the commands of a batch are reordered',
     breaks: 'C4',
     patches: [parcel('this.#entries.push(entry);', 'this.#entries.unshift(entry);')],
     by: CHAOS,
   },
   {
     number: 310,
-    name: 'the number of a gateway that has left is given again',
+    name: 'the id of a gateway that has left is reused',
     breaks: 'C13',
     patches: [
       fold('this.gateways.set(this.index, {', 'const id = 1 + this.gateways.size;\n    this.gateways.set(id, {'),
@@ -115,33 +115,33 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 311,
-    name: 'a gateway that was closed goes on writing',
+    name: 'an evicted gateway keeps writing',
     breaks: 'C14',
     patches: [fold('this.gateways.delete(id);', '')],
     by: CHAOS,
   },
   {
     number: 312,
-    name: 'a gateway is closed although it has written meanwhile',
+    name: 'a gateway is evicted although it has written since',
     breaks: 'C15',
     patches: [fold('(id !== by && gateway.accepted !== accepted)', '(id !== by && gateway.accepted < accepted)')],
     by: CHAOS,
   },
   {
     number: 326,
-    name: 'a sync takes the answer of a read that was under way',
-    breaks: 'it shows what was answered before',
+    name: 'a sync reuses a read that is in flight',
+    breaks: 'the sync includes the acknowledged write',
     patches: [
       replica(
         'this.#next = undefined;\n        return this.#readOn(false);',
         'return this.#readOn(false).finally(() => {\n          this.#next = undefined;\n        });',
       ),
     ],
-    by: { scenario: 'a sync asks anew, whatever read is under way' },
+    by: { scenario: 'a sync starts a new read, even if one is in flight' },
   },
   {
     number: 327,
-    name: 'a sync reads what may be stale',
+    name: 'a sync uses an eventually consistent read',
     breaks: 'C5',
     patches: [replica('return this.#readOn(false);', 'return this.#readOn(true);')],
     by: CHAOS,
@@ -161,7 +161,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 329,
-    name: 'a snapshot does not know which parcels were accepted',
+    name: 'a snapshot omits which batches were accepted',
     breaks: 'C10',
     patches: [
       fold(
@@ -173,7 +173,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 330,
-    name: 'a snapshot is without sessions',
+    name: 'a snapshot omits the sessions',
     breaks: 'C10',
     patches: [fold('yield { sessions: sessions.slice(from, from + 1_000) };', 'yield { sessions: [] };')],
     by: CHAOS,
@@ -192,35 +192,35 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 332,
-    name: 'the pieces of a long command stay for the next one',
+    name: 'the fragments of a large command leak into the next one',
     breaks: 'C3',
     patches: [fold('    gateway.pieces = [];\n', '')],
     by: CHAOS,
   },
   {
     number: 335,
-    name: 'a gateway that is closed while it loads its state never ends',
+    name: 'a gateway that is closed while loading its state never exits',
     breaks: 'it has ended',
     patches: [cell('if (this.#closing.isSet) return; //', '//')],
-    by: { scenario: 'a gateway that is closed while it loads its state ends' },
+    by: { scenario: 'a gateway that is closed while loading its state exits' },
   },
   {
     number: 336,
-    name: 'a gateway runs commands after it has left',
+    name: 'the entries of a gateway are applied after it has left',
     breaks: 'C14',
     patches: [fold('if (gateway !== 0 && !this.gateways.has(gateway)) break;', '')],
-    by: { scenario: 'a gateway that leaves runs nothing after that' },
+    by: { scenario: 'no entry of a gateway is applied after it leaves' },
   },
   {
     number: 337,
-    name: 'a gateway without clients writes nothing',
+    name: 'an idle gateway sends no heartbeats',
     breaks: 'they serve',
     patches: [appender('timings.leaseMs / 3 - clock.now().mono', 'timings.leaseMs * 3 - clock.now().mono')],
-    by: { scenario: 'gateways that have nothing to write keep their places' },
+    by: { scenario: 'idle gateways are not evicted' },
   },
   {
     number: 338,
-    name: 'a gateway that is near to the table leaves no slot to others',
+    name: 'the gateway with the lowest latency wins every slot',
     breaks: 'both write',
     patches: [appender('if (leftMs > 0) await sleep(clock, leftMs, stop);', 'void [leftMs, stop];')],
     by: TURNS,
@@ -230,18 +230,18 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     name: 'the winner of a slot waits until the others have read it and written the next one',
     breaks: 'together they write',
     patches: [appender('(missed(slot) + 1 / 8) * tookMs', '2 * tookMs')],
-    by: { scenario: 'two gateways that write without a pause write nearly as much as one' },
+    by: { scenario: 'two saturated gateways reach nearly the throughput of one' },
   },
   {
     number: 339,
-    name: 'a gateway that is behind learns one slot at a time',
+    name: 'a lagging gateway catches up one slot at a time',
     breaks: 'both write',
     patches: [appender('if (this.#refused > this.replica.fold.gateways.size) await this.replica.catchUp();', '')],
     by: TURNS,
   },
   {
     number: 342,
-    name: 'a snapshot counts before all of its parts are there',
+    name: 'a snapshot becomes current before all its parts are written',
     breaks: 'C10',
     patches: [
       at('test/support/simulation/cell/stores.ts')(
@@ -253,7 +253,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 343,
-    name: 'a snapshot is removed as soon as a newer one is there',
+    name: 'a snapshot is deleted as soon as a newer one exists',
     breaks: 'it serves',
     patches: [
       at('test/support/simulation/cell/stores.ts')('slot < pointer.slot - this.log.ring', 'slot < pointer.slot'),
@@ -262,21 +262,21 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 345,
-    name: 'a snapshot is saved at a slot that it does not hold',
+    name: 'a snapshot claims a slot that it does not cover',
     breaks: 'C10',
     patches: [snapshotter('const at = { slot: fold.slot,', 'const at = { slot: fold.slot + 1,')],
     by: CHAOS,
   },
   {
     number: 352,
-    name: 'a poke is trusted: the gateway reads on from the slot that it names',
-    breaks: 'had another state',
+    name: 'a notification is trusted: the gateway skips to the slot that it names',
+    breaks: 'had a different state',
     patches: [
       cell(
         'appender.writing) replica.poke();',
         'appender.writing) { if (slot < Infinity) replica.fold.slot = slot - 1; replica.poke(); }',
       ),
     ],
-    by: { scenario: 'C17: pokes that are lost, late, doubled or wrong change nothing' },
+    by: { scenario: 'C17: lost, late, duplicated or wrong notifications change nothing' },
   },
 ];

@@ -1,4 +1,4 @@
-/** Known-bad variants of the cell: how long a gateway is believed, and when a session moves and ends. */
+/** Mutants of gateway leases, and of how sessions move and expire. */
 import { at, type Mutant } from './mutant.js';
 
 const appender = at('lib/cell/appender.ts');
@@ -8,44 +8,44 @@ const silence = at('lib/cell/liveness.ts');
 
 const CHAOS = { scenario: 'cells under faults of all kinds' };
 const CUT_OFF = {
-  scenario: 'a gateway that is cut off shows nothing that is older than a lease, by the slowest clock',
+  scenario: 'a partitioned gateway serves nothing older than a lease, even with the slowest clock',
 };
-const HEARD = { scenario: 'a client that is heard within its time-out keeps its session, by the fastest clock' };
+const HEARD = { scenario: 'a client that pings within its timeout keeps its session, even with the fastest clock' };
 const OUTAGE = { scenario: 'an outage of the table ends no session' };
-const TAKEN_OVER = { scenario: 'a session is taken over by its secret alone, and its gateway before hears of that' };
+const TAKEN_OVER = { scenario: 'a session moves only with its secret, and its previous gateway stops serving it' };
 
 export const SESSION_MUTANTS: readonly Mutant[] = [
   {
     number: 313,
-    name: 'a gateway is closed after half of its lease',
+    name: 'a gateway is evicted after half of its lease',
     breaks: 'C15',
     patches: [silence('accepted}`, leaseMs))', 'accepted}`, leaseMs / 2))')],
     by: CHAOS,
   },
   {
     number: 314,
-    name: 'the sessions of a closed gateway stay its own',
+    name: 'an evicted gateway keeps its sessions',
     breaks: 'R2',
     patches: [fold('if (session.gateway !== id) continue;', 'if (session.gateway !== -id) continue;')],
     by: CHAOS,
   },
   {
     number: 315,
-    name: 'a gateway serves for as long as it does not know that it was closed',
+    name: 'a gateway serves until it learns of its eviction',
     breaks: 'C12',
     patches: [appender('leftOfLease(this.#provenAt, clock.now(), timings) > 0', '(clock, timings) !== undefined')],
     by: CUT_OFF,
   },
   {
     number: 316,
-    name: 'the lease of a gateway begins with the answer to its write',
+    name: 'the lease of a gateway starts at the response to its write',
     breaks: 'C12',
     patches: [appender('this.#provenAt = this.#sentAt;', 'this.#provenAt = this.context.clock.now();')],
     by: CUT_OFF,
   },
   {
     number: 317,
-    name: 'a gateway serves for the bare lease, without its half of the margin',
+    name: 'a gateway serves for the full lease, without the drift margin',
     breaks: 'C12',
     patches: [
       appender(
@@ -76,7 +76,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 320,
-    name: 'the sessions of a dead gateway end at once',
+    name: 'the sessions of a crashed gateway expire at once',
     breaks: 'its session lives',
     patches: [
       silence(
@@ -84,11 +84,11 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
         '>= (gateway === 0 ? patienceMs : ttlMs * (1 + drift))',
       ),
     ],
-    by: { scenario: 'a client whose gateway has died has all of its time to connect again' },
+    by: { scenario: 'a client whose gateway crashed has its full timeout to reconnect' },
   },
   {
     number: 321,
-    name: 'a gateway counts its own pause as the silence of its clients',
+    name: 'a gateway counts its own pause against its sessions',
     breaks: 'its session lives',
     patches: [
       silence(
@@ -97,27 +97,27 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
       ),
       cell('await sleep(this.context.clock, 0, end);', ''),
     ],
-    by: { scenario: 'a pause of a gateway is no silence of its clients' },
+    by: { scenario: 'a gateway\'s pause does not count against its sessions' },
   },
   {
     number: 322,
-    name: 'a client is answered while its session is about to end',
+    name: 'a client is answered while its session is expiring',
     breaks: 'but not this client',
     patches: [
       silence('if (heard === undefined || heard.isEnding) return false;', 'if (heard === undefined) return false;'),
     ],
-    by: { scenario: 'a client that comes back while its session is ending gets no answer' },
+    by: { scenario: 'a client gets no response while its session is expiring' },
   },
   {
     number: 323,
-    name: 'a session expires after its bare time-out, without a margin',
+    name: 'a session expires without the drift margin',
     breaks: 'its session of',
     patches: [silence('ttlMs * (1 + drift)', 'ttlMs * (drift / drift)')],
     by: HEARD,
   },
   {
     number: 324,
-    name: 'a session that has ended can be taken up again',
+    name: 'an ended session can be resumed',
     breaks: 'C11',
     patches: [
       fold(
@@ -140,7 +140,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 333,
-    name: 'a session that has moved is answered by its gateway before',
+    name: 'the previous gateway keeps answering a session that has moved',
     breaks: 'and no more here',
     patches: [
       cell("} else if (this.#served.delete(id)) this.#outside(() => this.listener.sessionLost(id, 'moved'));", '}'),
@@ -149,53 +149,53 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 334,
-    name: 'silence counts during an outage',
+    name: 'session timeouts keep running during an outage',
     breaks: 'its session lives',
     patches: [silence('if (isTrusted) this.#counted = this.#now();', 'this.#counted = this.#now();')],
     by: OUTAGE,
   },
   {
     number: 340,
-    name: 'clients stay connected to a gateway that may not serve',
-    breaks: 'it has hung up on its clients',
+    name: 'clients stay connected to a gateway whose lease has lapsed',
+    breaks: 'it has disconnected its clients',
     patches: [cell('if (wasTrusted && !isTrusted) this.#hangUp();', '')],
     by: OUTAGE,
   },
   {
     number: 346,
-    name: 'a session has no more time after it has moved than before',
+    name: 'a moved session gets no extra lease',
     breaks: 'its session lives',
     patches: [silence('(hasMoved ? waitMs(leaseMs, drift) : 0)', '(hasMoved ? 0 * waitMs(leaseMs, drift) : 0)')],
-    by: { scenario: 'a client that its gateway before still answers has all of its time after that' },
+    by: { scenario: 'a moved session has its full timeout after the previous gateway\'s last response' },
   },
   {
     number: 347,
-    name: 'a gateway that stood still answers before it knows whether it was closed',
-    breaks: 'its client was hung up on',
+    name: 'a paused gateway responds before it knows whether it was evicted',
+    breaks: 'its client was disconnected',
     patches: [
       cell('if (this.isServing) this.#outside(() => then(outcome));', 'if (this) this.#outside(() => then(outcome));'),
     ],
-    by: { scenario: 'a gateway that stood still opens no session after its lease' },
+    by: { scenario: 'a paused gateway opens no session after its lease has lapsed' },
   },
   {
     number: 348,
-    name: 'no session lasts longer than the longest lease',
+    name: 'session timeouts are capped at the longest lease',
     breaks: 'its session of',
     patches: [silence('ttlMs * (1 + drift)', 'waitMs(ttlMs, drift)')],
     by: HEARD,
   },
   {
     number: 349,
-    name: 'a gateway that leaves still answers the clients of its sessions',
+    name: 'a leaving gateway still answers its clients',
     breaks: 'it is answered no more',
     patches: [cell('!this.#closing.isSet && this.#served.has(session)', 'this.#served.has(session)')],
-    by: { scenario: 'a client is answered by no gateway that leaves' },
+    by: { scenario: 'a leaving gateway answers no client' },
   },
   {
     number: 350,
-    name: 'what a client had sent before it connected again takes effect after it',
+    name: 'requests on the old connection take effect after a reconnect',
     breaks: 'its older connection is lost',
     patches: [cell('if (isTheirs && this.#served.delete(session))', 'if (isTheirs && this.#served.has(-session))')],
-    by: { scenario: 'while a client connects again, nothing counts that comes over its older connection' },
+    by: { scenario: 'requests on the old connection are ignored while a client reconnects' },
   },
 ];

@@ -1,6 +1,7 @@
 /**
- * Logs of every kind of command, as version 1 has written them. Gateways of two versions work on one log, and a log outlives the version that
- * wrote it: so what it leads to may never change. A rule that must change needs a new version of its machine.
+ * Logs with every kind of command, as version 1 wrote them. Gateways of different releases share a log, and a log
+ * outlives the release that wrote it, so its replay must never change. A change of behaviour needs a new state machine
+ * version.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
@@ -43,7 +44,7 @@ describe.each(GOLDEN)('the golden log $name', ({ machine, file, ran, all }) => {
   const newFold = () => new Fold('the golden log', machine);
   const saved = (fold: ReturnType<typeof newFold>) => JSON.parse(JSON.stringify([...fold.save()]));
 
-  test('leads to the same state, slot by slot', () => {
+  test('replays to the same state, slot by slot', () => {
     const fold = newFold();
     fold.isCompared = true;
     const kinds = new Set<string>();
@@ -52,7 +53,7 @@ describe.each(GOLDEN)('the golden log $name', ({ machine, file, ran, all }) => {
     expect([...kinds].sort().join(', ')).toBe(all);
   });
 
-  test('a snapshot of any slot leads on to the same state', () => {
+  test('replays to the same state from a snapshot of any slot', () => {
     for (let at = 0; at < golden.slots.length; at += 1) {
       const first = newFold();
       for (const slot of golden.slots.slice(0, at)) first.apply(slot, () => {});
@@ -64,7 +65,7 @@ describe.each(GOLDEN)('the golden log $name', ({ machine, file, ran, all }) => {
     }
   });
 
-  test('what this version does not know is refused, and changes nothing', () => {
+  test('an unknown entry is rejected, and changes nothing', () => {
     const fold = newFold();
     const [slot] = golden.slots as [Slot];
     const later = { ...slot, body: { ...(slot.body as object), entries: [{ do: 'later' }] } };

@@ -1,4 +1,4 @@
-/** Cells in worlds of their own time. After every slot, and at every answer to a client, the promises of docs/internals/cell.md are asked. */
+/** Simulated cells in virtual time. The guarantees are checked after every slot and at every response. */
 import { expect, test } from 'vitest';
 import { importBundled } from '../../support/simulation/build.js';
 

@@ -1,4 +1,7 @@
-/** The other half of the golden log (`test/unit/cell/golden.test.ts`): what clients ask for is written into the log as version 1 did it. */
+/**
+ * The counterpart of `test/unit/cell/golden.test.ts`: client requests are written to the log exactly as version 1 wrote
+ * them.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Parcel } from '../../../lib/cell/batch.js';

@@ -1,11 +1,11 @@
-/** A cell under faults of all kinds, drawn from a seed. */
+/** A cell under random faults of all kinds, determined by a seed. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { mishapsOf } from '../cluster/faults.js';
 import type { Gateway } from './gateway.js';
 import { ledger } from './ledger.js';
 import { CellWorld, LEASE_MS } from './simulation.js';
 
-/** How often requests suffer what. */
+/** The probability of each fault per request. */
 export const RATES = {
   'request lost': 0.03,
   'reply lost': 0.03,
@@ -25,8 +25,8 @@ const INCIDENTS = [
   'start',
   'clock step',
   'client dies',
-  'client breaks off',
-  'pokes',
+  'client disconnects',
+  'notifications',
   'nothing',
 ] as const;
 
@@ -60,16 +60,19 @@ function incident(on: CellWorld, random: SeededRandom, gateway: Gateway, rate: n
     case 'client dies':
       if (clients.length > 2) random.pick(clients).kill();
       break;
-    case 'client breaks off':
+    case 'client disconnects':
       random.pick(clients).breakOff();
       break;
-    case 'pokes':
+    case 'notifications':
       for (let n = 0; n < 20; n += 1) on.world.after(random.between(0, LEASE_MS), () => gateway.cell?.poke());
       break;
   }
 }
 
-/** Twelve incidents, then peace: every client is served, those who have died hold nothing, and all gateways have the same state. */
+/**
+ * Injects twelve incidents, then checks recovery: clients are served, dead sessions end, replicas converge, closing
+ * ends.
+ */
 export async function chaos(seed: number, { hasPokes = false } = {}): Promise<CellWorld> {
   const random = new SeededRandom(seed);
   const on = new CellWorld(seed, RATES, random.pick([16, 40, 1_000]));
@@ -86,7 +89,7 @@ export async function chaos(seed: number, { hasPokes = false } = {}): Promise<Ce
   return on;
 }
 
-/** The same with gateways that poke each other. */
+/** The same, with notifications between gateways. */
 export const chaosWithPokes = (seed: number): Promise<CellWorld> => chaos(seed, { hasPokes: true });
 
 export async function settled(on: CellWorld): Promise<void> {
@@ -98,7 +101,7 @@ export async function settled(on: CellWorld): Promise<void> {
   await on.pass(LEASE_MS + longest * 1.03 + 2_000);
   const { fold } = on.truth;
   for (const client of living) client.kill();
-  await on.until('R4: who closes has ended', () => !on.gateways.some((one) => one.isClosing && one.machine.alive));
+  await on.until('R4: closing gateways exit', () => !on.gateways.some((one) => one.isClosing && one.machine.alive));
   const open = on.gateways.filter(({ machine }) => machine.alive);
   const stateOf = (state: typeof fold.state) => JSON.stringify([...ledger.save(state)]);
   const isSame = ({ cell }: Gateway) => cell?.index === fold.index && stateOf(cell.state) === stateOf(fold.state);

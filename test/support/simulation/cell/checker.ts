@@ -1,6 +1,6 @@
 /**
- * What a simulated log says, applied at the moment at which each slot is written; and what must never be, asked of every slot, of every
- * answer to a client, and of every event. The letters are those of docs/internals/cell.md.
+ * The checker of a simulated cell. It applies each slot at the moment it is written, and checks the guarantees against
+ * every slot, response and event. The ids are those of docs/concepts/guarantees.md.
  */
 import { Fold, type Ran } from '../../../../lib/cell/replicated-state.js';
 import type { Outcome } from '../../../../lib/cell/types.js';
@@ -10,26 +10,26 @@ import { type LedgerCommand, type LedgerEvent, ledger } from './ledger.js';
 type Told = Outcome<unknown>;
 
 export class Truth {
-  readonly fold = new Fold('the truth', { ...ledger, version: 2 });
+  readonly fold = new Fold('the checker', { ...ledger, version: 2 });
   readonly violations: string[] = [];
-  /** The last command whose outcome any client was told. */
+  /** The highest index that was acknowledged to any client. */
   acknowledged = 0;
-  /** Of the state after each slot. */
+  /** The digest after each slot. */
   readonly #digests: string[] = [''];
-  /** Of each command, by its number: when it was written, and its events. */
+  /** The write time and the events of each command, by index. */
   readonly #written: number[] = [0];
   readonly #events: string[] = [''];
-  /** The numbers of the commands that had events. */
+  /** The indexes of the commands that had events. */
   readonly eventful: number[] = [];
-  /** Where each line is, and the number of the last one of each writer. */
+  /** The position of each line, and the last line number of each writer. */
   readonly #lines = new Map<string, string>();
   readonly #lastOf = new Map<string, number>();
-  /** Lines of which it was told that they are not there. */
+  /** Lines whose clients were told that the write failed. */
   readonly #refused = new Set<string>();
   readonly #ended = new Set<number>();
   readonly #closed = new Set<number>();
   readonly #landed = new Map<number, number>();
-  /** Of each session: when its client was last answered, and the time-out that it was promised. */
+  /** By session: the time of its last response, and its granted timeout. */
   readonly #answered = new Map<number, number>();
   readonly #ttls = new Map<number, number>();
 
@@ -44,11 +44,14 @@ export class Truth {
     this.violations.push(`${what}, at ${Math.round(this.now())} ms`);
   }
 
-  /** A slot was written. @param covered the last slot that is in a snapshot */
+  /**
+   * Checks a slot that was just written.
+   * @param covered the last slot that a snapshot covers
+   */
   wrote(slot: Slot, ring: number, covered: number): void {
     const { fold } = this;
     if (slot.slot !== fold.slot + 1) this.wrong(`C1: slot ${slot.slot} was written after ${fold.slot}`);
-    if (slot.slot - ring > covered) this.wrong(`C10: slot ${slot.slot - ring} was overwritten, and is in no snapshot`);
+    if (slot.slot - ring > covered) this.wrong(`C10: slot ${slot.slot - ring} was overwritten before a snapshot covered it`);
     const { gateway: id } = slot.body as { gateway: number };
     const accepted = fold.gateways.get(id)?.accepted;
     try {
@@ -59,13 +62,13 @@ export class Truth {
     this.#digests[slot.slot] = fold.digest;
     if (fold.gateways.get(id)?.accepted !== accepted) this.#landed.set(id, this.now());
     const holders = [...fold.state.held.values()];
-    if (!holders.every((holder) => fold.sessions.has(holder))) this.wrong('C9: something is held without its session');
+    if (!holders.every((holder) => fold.sessions.has(holder))) this.wrong('C9: a name is held by a session that has ended');
   }
 
-  /** A snapshot after this slot became the present one. */
+  /** Checks a snapshot that has just become current. */
   covered(slot: number, parts: readonly string[]): void {
     const { digest } = JSON.parse(parts[0] ?? '{}');
-    if (digest !== this.#digests[slot]) this.wrong(`C10: the snapshot after slot ${slot} is not the state then`);
+    if (digest !== this.#digests[slot]) this.wrong(`C10: the snapshot at slot ${slot} differs from the state at that slot`);
   }
 
   #ran({ gateway, index, entry, outcome, events }: Ran<LedgerCommand, LedgerEvent>): void {
@@ -73,16 +76,16 @@ export class Truth {
     this.#written[index] = now;
     this.#events[index] = JSON.stringify(events);
     if (events.length > 0) this.eventful.push(index);
-    if (this.#closed.has(gateway)) this.wrong(`C14: gateway ${gateway} was closed, and writes`);
+    if (this.#closed.has(gateway)) this.wrong(`C14: gateway ${gateway} wrote after its eviction`);
     if (entry.do === 'leave' && outcome.ok && outcome.value === true) {
       const silentMs = now - this.#landed.get(entry.gateway)!;
       if (gateway !== entry.gateway && silentMs < this.leaseMs) {
-        this.wrong(`C15: gateway ${entry.gateway} was closed ${silentMs} ms after it had written`);
+        this.wrong(`C15: gateway ${entry.gateway} was evicted ${silentMs} ms after its last write`);
       }
       this.#closed.add(entry.gateway);
     }
     if ([...this.fold.gateways.values()].some(({ knows = 1 }) => knows < this.fold.version)) {
-      this.wrong('C2: a gateway takes part that does not know the rules');
+      this.wrong('C2: a member does not support the version of the cell');
     }
     if (entry.do === 'join' && outcome.ok) this.#landed.set(outcome.value as number, now);
     if (outcome.ok && (entry.do === 'end' || entry.do === 'expire')) this.#end(entry, now);
@@ -96,16 +99,16 @@ export class Truth {
     const silentMs = now - (this.#answered.get(session) ?? 0);
     const ttlMs = this.#ttls.get(session) ?? 0;
     if (entry.do === 'expire' && silentMs < ttlMs) {
-      this.wrong(`C13: session ${session} expired ${silentMs} ms after an answer, and its time-out is ${ttlMs}`);
+      this.wrong(`C13: session ${session} expired ${silentMs} ms after a response, but its timeout is ${ttlMs}`);
     }
   }
 
   #run({ session, command }: { session: number; command: LedgerCommand }, outcome: Told): void {
-    if (this.#ended.has(session)) this.wrong(`C9: session ${session} has ended, and writes`);
+    if (this.#ended.has(session)) this.wrong(`C9: session ${session} wrote after it had ended`);
     if (command.do !== 'write') return;
     const { line, page } = command;
     if (this.#lines.has(line)) this.wrong(`C3: ${line} was written twice`);
-    if (this.#refused.has(line)) this.wrong(`C3: ${line} was written after its client was told that it was not`);
+    if (this.#refused.has(line)) this.wrong(`C3: ${line} was written after its client was told that it had failed`);
     this.#lines.set(line, placeOf(page, outcome));
     const [writer, number] = line.split('.') as [string, string];
     if (Number(number) < (this.#lastOf.get(writer) ?? 0))
@@ -113,13 +116,13 @@ export class Truth {
     this.#lastOf.set(writer, Number(number));
   }
 
-  /** A client is told what came of something that it asked for in this session. */
+  /** Checks an outcome that is delivered to a client. */
   told(session: number, outcome: Told, command?: LedgerCommand): void {
     if (outcome.ok) {
       this.acknowledged = Math.max(this.acknowledged, outcome.index);
-      if (this.fold.index < outcome.index) this.wrong(`C3: command ${outcome.index} was answered, and is not there`);
+      if (this.fold.index < outcome.index) this.wrong(`C3: command ${outcome.index} was acknowledged, but is not in the log`);
     } else if (outcome.why === 'expired' && !this.#ended.has(session)) {
-      this.wrong(`C16: session ${session} lives, and its client was told that it had expired`);
+      this.wrong(`C16: session ${session} is alive, but its client was told that it had expired`);
     }
     if (command?.do !== 'write') return;
     const { line, page } = command;
@@ -129,18 +132,18 @@ export class Truth {
     if (there !== expected) this.wrong(`C3: ${line} is ${there ?? 'nowhere'}, and its client was told ${expected}`);
   }
 
-  /** A client is shown this state, or its ping is answered. */
+  /** Checks a response to a read or a ping. */
   shown(session: number, index: number): void {
     const next = this.#written[index + 1];
     const now = this.now();
     if (next !== undefined && now - next > this.leaseMs) {
-      this.wrong(`C12: a state was shown ${now - next} ms after a change that is not in it`);
+      this.wrong(`C12: a read missed a write that was ${now - next} ms old`);
     }
-    if (this.#ended.has(session)) this.wrong(`C11: session ${session} has ended, and gets answers`);
+    if (this.#ended.has(session)) this.wrong(`C11: session ${session} got a response after it had ended`);
     this.#answered.set(session, now);
   }
 
-  /** A session begins, or goes on, with this time-out. */
+  /** Records that a session was opened or resumed with this timeout. */
   answered(session: number, ttlMs: number): void {
     this.#ttls.set(session, ttlMs);
     this.#answered.set(session, this.now());

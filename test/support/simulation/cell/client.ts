@@ -1,4 +1,4 @@
-/** A client of a simulated cell: it keeps a session, writes lines, holds a name, reads, and connects again when it is hung up on. */
+/** A simulated client: it keeps a session, writes lines, holds names, reads, and reconnects when it is disconnected. */
 import type { SessionHandle } from '../../../../lib/cell/types.js';
 import { Connection, type Gateway } from './gateway.js';
 import type { LedgerCommand } from './ledger.js';
@@ -9,7 +9,7 @@ export class Client {
   session: SessionHandle | undefined;
   alive = true;
   connection: Connection | undefined;
-  /** The newest state that it was shown. */
+  /** The highest index that it has seen. */
   #seen = 0;
   #asked = 0;
   #answered = 0;
@@ -20,18 +20,18 @@ export class Client {
     private readonly on: CellWorld,
     readonly name: string,
     private readonly ttlMs: number,
-    /** How long it pauses between two requests, at most. */
+    /** The maximum pause between two requests. */
     private readonly pauseMs: number,
   ) {
     this.#turn();
   }
 
-  /** It falls silent, for good. */
+  /** Crashes the client permanently. */
   kill(): void {
     this.alive = false;
   }
 
-  /** Its connection breaks, and the gateway hears nothing of that. */
+  /** Drops the connection without the gateway noticing. */
   breakOff(): void {
     if (this.connection !== undefined) this.#closed(this.connection);
   }
@@ -84,7 +84,7 @@ export class Client {
 
   #line(): LedgerCommand {
     const { random } = this.on.world;
-    // Now and then one that does not fit into a slot.
+    // Occasionally larger than a slot.
     const filler = random.chance(0.005) ? 'x'.repeat(SLOT_BYTES * 1.2) : '';
     return { do: 'write', page: random.pick(['a', 'b']), line: `${this.name}.${this.#asked + 1}`, filler };
   }
@@ -105,7 +105,7 @@ export class Client {
     );
   }
 
-  /** One request. A client that gets no answer for most of its time-out tries another gateway. */
+  /** Sends one request. After two thirds of the session timeout without a response, the client reconnects. */
   #request(connection: Connection, send: (gateway: Gateway, answered: () => boolean) => void): void {
     this.#asked += 1;
     let isOver = false;
@@ -123,7 +123,7 @@ export class Client {
   }
 
   #saw(index: number): void {
-    if (index < this.#seen) this.on.truth.wrong(`C6: ${this.name} was shown ${index} after ${this.#seen}`);
+    if (index < this.#seen) this.on.truth.wrong(`C6: ${this.name} saw index ${index} after ${this.#seen}`);
     this.#seen = index;
   }
 

@@ -1,4 +1,4 @@
-/** What scenarios of a cell do by hand: gateways whose requests they decide about, and what heads ask of a cell. */
+/** Helpers for directed scenarios: gateways with scripted requests, and calls on their cells. */
 import type { Outcome, SessionHandle, Then } from '../../../../lib/cell/types.js';
 import type { Script } from '../../../../lib/simulation/kernel/network.js';
 import type { Gateway, LedgerCell } from './gateway.js';
@@ -7,7 +7,7 @@ import { type CellWorld, LEASE_MS } from './simulation.js';
 export const SECRET = Buffer.from('secret');
 export const TTL_MS = 20 * LEASE_MS;
 
-/** A gateway that serves, whose requests this script may decide about. */
+/** Starts a gateway whose requests follow the script, and waits until it serves. */
 export async function served(
   on: CellWorld,
   script?: (what: string) => Script | 'hangs' | undefined,
@@ -18,13 +18,13 @@ export async function served(
   return gateway;
 }
 
-/** What is answered to something that a head asks of a cell. */
+/** Runs the simulation until a call on a cell has an outcome. */
 export async function answer<T>(on: CellWorld, ask: (then: Then<T>) => void, limitMs?: number): Promise<Outcome<T>> {
   let outcome: Outcome<T> | undefined;
   ask((given) => {
     outcome = given;
   });
-  await on.until('an answer', () => outcome !== undefined, limitMs);
+  await on.until('a response', () => outcome !== undefined, limitMs);
   return outcome!;
 }
 
@@ -38,7 +38,7 @@ export async function session(on: CellWorld, { cell }: Gateway, ttlMs = TTL_MS):
   return opened.ok ? opened.value.id : 0;
 }
 
-/** Writes lines without a pause. */
+/** Writes lines back to back. */
 export function writeOn(on: CellWorld, { cell }: Gateway, name: string): { readonly lines: number } {
   const writer = { lines: 0 };
   const next = () => {

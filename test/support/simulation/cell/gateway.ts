@@ -1,4 +1,4 @@
-/** A gateway of a simulated cell: the code that ships, and a head that does what a client asks, and lets the truth judge it. */
+/** A simulated gateway: the production cell with a minimal protocol server that reports everything to the checker. */
 import type { Cell } from '../../../../lib/cell/cell.js';
 import type { CellListener, Outcome, SessionHandle } from '../../../../lib/cell/types.js';
 import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
@@ -9,21 +9,21 @@ import type { Truth } from './checker.js';
 
 export type LedgerCell = Cell<LedgerState, LedgerCommand, number, LedgerEvent>;
 
-/** A connection of a client. What goes over it keeps its order. */
+/** A client connection. Messages arrive in order. */
 export class Connection {
   isOpen = true;
-  /** Whether its client still listens: a gateway may answer for a while on a connection that was given up. */
+  /** Whether the client still listens. A gateway may keep responding on an abandoned connection for a while. */
   isUsed = true;
   session = 0;
-  /** The first event that it must have heard of, as a place in the truth's list. */
+  /** The next event that must have been delivered, as an index into the checker's list. */
   nextEvent = 0;
-  /** When the last message arrives in each direction. */
+  /** The arrival time of the last message in each direction. */
   readonly #last = { there: 0, back: 0 };
 
   constructor(
     private readonly world: World,
     readonly gateway: Gateway,
-    /** Called once it is closed by the gateway. */
+    /** Called when the gateway closes the connection. */
     private readonly closed: () => void,
   ) {}
 
@@ -35,7 +35,7 @@ export class Connection {
     this.#after('back', run);
   }
 
-  /** By the gateway. */
+  /** Closes the connection from the gateway's side. */
   hangUp(): void {
     if (!this.isOpen) return;
     this.isOpen = false;
@@ -54,11 +54,11 @@ export class Gateway implements CellListener<LedgerEvent> {
   readonly connections = new Set<Connection>();
   cell: LedgerCell | undefined;
   isClosing = false;
-  /** What it has said of rules that it does not know. */
+  /** Its `NewerFormat` error message, if any. */
   tooOld: string | undefined;
-  /** How often it has hung up on all of its clients. */
+  /** How often it has disconnected all its clients. */
   hangUps = 0;
-  /** The commands whose events it has passed on. */
+  /** The commands whose events it has delivered. */
   readonly #heard = new Set<number>();
 
   constructor(
@@ -71,7 +71,7 @@ export class Gateway implements CellListener<LedgerEvent> {
     return this.machine.alive && this.cell !== undefined && !this.isClosing;
   }
 
-  /** Leaves the cell, as a process does that is asked to end. */
+  /** Shuts down gracefully. */
   close(): void {
     this.isClosing = true;
     void this.cell!.close().then(() => {
@@ -81,7 +81,7 @@ export class Gateway implements CellListener<LedgerEvent> {
 
   events(events: readonly LedgerEvent[], index: number): void {
     this.truth.heard(events, index);
-    if (this.#heard.has(index)) this.truth.wrong(`C7: the events of command ${index} were heard twice`);
+    if (this.#heard.has(index)) this.truth.wrong(`C7: the events of command ${index} were delivered twice`);
     this.#heard.add(index);
   }
 
@@ -94,7 +94,7 @@ export class Gateway implements CellListener<LedgerEvent> {
     for (const connection of this.connections) connection.hangUp();
   }
 
-  /** A client begins a session, or goes on with one. */
+  /** Opens or resumes a session. */
   connect(
     connection: Connection,
     known: SessionHandle | undefined,
@@ -121,7 +121,7 @@ export class Gateway implements CellListener<LedgerEvent> {
     connection.nextEvent = next < 0 ? this.truth.eventful.length : next;
   }
 
-  /** Its client has said something. Hangs up if it may not be answered, or may not be shown the state where that is asked. */
+  /** Records client activity, and disconnects if the session may not be answered. A read also needs a valid lease. */
   #hears(connection: Connection, isShown = false): boolean {
     const isServed = this.cell!.heard(connection.session) && (!isShown || this.cell!.isServing);
     if (!isServed) connection.hangUp();
@@ -140,7 +140,7 @@ export class Gateway implements CellListener<LedgerEvent> {
     });
   }
 
-  /** A ping, or a read of what this gateway knows. */
+  /** A ping, or a local read. */
   read(connection: Connection, then: (index: number) => void): void {
     const { cell } = this;
     if (!this.#hears(connection, true)) return;
@@ -150,7 +150,7 @@ export class Gateway implements CellListener<LedgerEvent> {
     connection.toClient(() => then(index));
   }
 
-  /** A read that shows all that was acknowledged before. */
+  /** A read that reflects every acknowledged write. */
   sync(connection: Connection, then: (index: number) => void): void {
     if (!this.#hears(connection)) return;
     const { acknowledged } = this.truth;
@@ -172,12 +172,12 @@ export class Gateway implements CellListener<LedgerEvent> {
     });
   }
 
-  /** What this client is shown next holds the effects of these commands. */
+  /** Checks that the events up to `index` were delivered before the client sees their effects. */
   #mustHaveHeard(connection: Connection, index: number): void {
     const { eventful } = this.truth;
     for (; eventful[connection.nextEvent]! <= index; connection.nextEvent += 1) {
       const event = eventful[connection.nextEvent]!;
-      if (!this.#heard.has(event)) this.truth.wrong(`C8: command ${event} was shown before its events`);
+      if (!this.#heard.has(event)) this.truth.wrong(`C8: command ${event} was visible before its events`);
     }
   }
 }

@@ -1,10 +1,10 @@
-/** A machine for tests: pages on which sessions write lines, and names that they hold. What must come out can be said at a glance. */
+/** A small state machine for tests: sessions append lines to pages, and hold names. */
 import type { Machine } from '../../../../lib/cell/machine.js';
 
 export type LedgerCommand =
-  /** @param filler is not kept: it makes a command long, and no state */
+  /** `filler` is not stored. It makes the command large without growing the state. */
   | { readonly do: 'write'; readonly page: string; readonly line: string; readonly filler?: string }
-  /** Ends with its session. */
+  /** Released when the session ends. */
   | { readonly do: 'hold'; readonly name: string };
 export type LedgerEvent =
   | { readonly written: string; readonly on: string; readonly at: number }
@@ -14,7 +14,7 @@ export interface LedgerState {
   readonly held: Map<string, number>;
 }
 
-/** The result is how many lines the page has, or whether the name was free. From version 2 on, lines are kept in capitals. */
+/** The result is the page's line count, or whether the name was free. Version 2 stores lines in upper case. */
 export const ledger: Machine<LedgerState, LedgerCommand, number, LedgerEvent> = {
   name: 'ledger-1',
   version: 1,

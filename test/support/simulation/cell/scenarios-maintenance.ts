@@ -1,11 +1,11 @@
-/** Scenarios of what operators do to a cell. */
+/** Scenarios of upgrades and restores. */
 import { must, scenario } from '../cluster/scenarios.js';
 import { RATES, settled } from './chaos.js';
 import { answer, served, session, write, writeOn } from './directed.js';
 import type { Gateway } from './gateway.js';
 import { CellWorld, LEASE_MS } from './simulation.js';
 
-/** Resolves with the version of the cell after it. */
+/** Resolves with the resulting version of the cell. */
 async function upgrade(on: CellWorld, { cell }: Gateway, version = 2): Promise<number> {
   await answer(on, (then) => cell!.order({ do: 'upgrade', version }, then));
   return on.truth.fold.version;
@@ -23,10 +23,10 @@ export const UPKEEP_SCENARIOS = [
     await on.until('the older one has left', () => !old.machine.alive);
     write(young.cell!, 'before.2')(() => {});
     must('it is accepted', (await upgrade(on, young)) === 2);
-    must('there is no way back', (await upgrade(on, young, 1)) === 2);
+    must('there is no downgrade', (await upgrade(on, young, 1)) === 2);
     await answer(on, write(young.cell!, 'after.1'));
     const lines = young.cell!.state.pages.get('a')!.join();
-    must(`the new rules hold from there on: ${lines}`, lines === 'before.1,before.2,AFTER.1');
+    must(`the new version applies from then on: ${lines}`, lines === 'before.1,before.2,AFTER.1');
   }),
 
   scenario('an older gateway that has missed an upgrade stops, and writes nothing', async () => {
@@ -36,17 +36,17 @@ export const UPKEEP_SCENARIOS = [
     on.version = 2;
     const young = await served(on);
     open = [];
-    await on.until('its place has ended', () => on.truth.fold.gateways.size === 1);
+    await on.until('it is evicted', () => on.truth.fold.gateways.size === 1);
     await upgrade(on, young);
     young.machine.alive = false;
     const { slot } = on.truth.fold;
-    // It meets the upgrade in a sync, which tells nobody of its failures.
+    // It reads the upgrade during a sync, which does not report failures.
     open = ['read on'];
     old.cell!.sync(() => {});
     await on.pass(LEASE_MS);
     open = undefined;
     await on.pass(5 * LEASE_MS);
-    must(`it says why: ${old.tooOld}`, /at version 2, .* up to version 1/.test(old.tooOld ?? ''));
+    must(`it reports why: ${old.tooOld}`, /at version 2, .* up to version 1/.test(old.tooOld ?? ''));
     must('it neither serves nor writes', !old.cell!.isServing && on.truth.fold.slot === slot);
   }),
 
@@ -54,7 +54,7 @@ export const UPKEEP_SCENARIOS = [
     const on = new CellWorld(1, {}, 16);
     on.version = 2;
     const writer = writeOn(on, await served(on), 'first');
-    await on.until('the log has gone round', () => writer.lines > 40);
+    await on.until('the ring has wrapped', () => writer.lines > 40);
     on.gateways[0]!.machine.alive = false;
     must('one that loads it has the version', (await served(on)).cell!.fold.version === 2);
     on.version = 1;
@@ -83,13 +83,13 @@ export const UPKEEP_SCENARIOS = [
     }
   }),
 
-  scenario('a restore ends all sessions, also at a gateway that runs already', async () => {
+  scenario('a restore ends all sessions, even at a running gateway', async () => {
     const on = new CellWorld(1);
     const [early, operator] = [await served(on), await served(on)];
     const id = await session(on, early);
     await answer(on, (then) => early.cell!.write(id, { do: 'hold', name: 'lock' }, then));
     await answer(on, (then) => operator.cell!.order({ do: 'restore', skip: 1_000 }, then));
-    await on.until('its clients are hung up on', () => early.hangUps > 0, LEASE_MS);
+    await on.until('its clients are disconnected', () => early.hangUps > 0, LEASE_MS);
     must('nothing is held', early.cell!.state.held.size === 0 && on.truth.fold.sessions.size === 0);
     must('the next session has skipped the numbers', (await session(on, early)) > id + 1_000);
   }),

@@ -1,4 +1,4 @@
-/** Scenarios of a cell: whom a gateway answers, and when a session ends. */
+/** Scenarios of sessions: when a gateway may respond, and when a session expires. */
 import type { SessionHandle, Then } from '../../../../lib/cell/types.js';
 import { MAX_LEASE_MS } from '../../../../lib/lease/timing.js';
 import { must, scenario } from '../cluster/scenarios.js';
@@ -6,40 +6,40 @@ import { answer, SECRET, served, session, TTL_MS, write } from './directed.js';
 import { CellWorld, LEASE_MS } from './simulation.js';
 
 export const SESSION_SCENARIOS = [
-  scenario('a client that is heard within its time-out keeps its session, by the fastest clock', async () => {
+  scenario('a client that pings within its timeout keeps its session, even with the fastest clock', async () => {
     const on = new CellWorld(1);
     const gateway = await served(on, undefined, 1.0099);
-    // One session may last longer than any lease.
+    // A session timeout may exceed the longest lease.
     for (const ttlMs of [LEASE_MS, MAX_LEASE_MS + TTL_MS]) {
       const id = await session(on, gateway, ttlMs);
       for (let n = 0; n < 2; n += 1) {
         await on.pass(ttlMs - 1);
         must(`its session of ${ttlMs} ms lives`, gateway.cell!.heard(id));
       }
-      await on.until('it ends without a sign of life', () => on.truth.fold.sessions.size === 0, 1.1 * ttlMs);
+      await on.until('it expires without heartbeats', () => on.truth.fold.sessions.size === 0, 1.1 * ttlMs);
     }
   }),
 
-  scenario('a pause of a gateway is no silence of its clients', async () => {
+  scenario('a gateway\'s pause does not count against its sessions', async () => {
     const on = new CellWorld(1);
     const gateway = await served(on);
     const id = await session(on, gateway, LEASE_MS);
     await on.pass(LEASE_MS / 2);
     gateway.machine.freeze(false);
     await on.pass(0.6 * LEASE_MS);
-    gateway.machine.run(() => void gateway.cell!.heard(id)); // its client has said something, and nobody has read it yet
+    gateway.machine.run(() => void gateway.cell!.heard(id)); // a ping has arrived, but is still unread
     gateway.machine.thaw();
     await on.pass(LEASE_MS / 2);
     must('its session lives', gateway.cell!.heard(id));
   }),
 
-  scenario('a client that comes back while its session is ending gets no answer', async () => {
+  scenario('a client gets no response while its session is expiring', async () => {
     const on = new CellWorld(1);
     let isStuck = false;
     const { cell } = await served(on, (what) => (isStuck && what === 'put' ? 'hangs' : undefined));
     const opened = await answer<SessionHandle>(on, (then) => cell!.openSession(2 * LEASE_MS, SECRET, then));
     await on.pass(1.9 * LEASE_MS);
-    isStuck = true; // that it ends is on its way to the log, and nobody knows whether it has arrived
+    isStuck = true; // the write of the expiry hangs, so its outcome is unknown
     await on.pass(0.3 * LEASE_MS);
     must('the gateway serves', cell!.isServing);
     must('but not this client', opened.ok && !cell!.heard(opened.value.id));
@@ -52,14 +52,14 @@ export const SESSION_SCENARIOS = [
     on.outage = true;
     await on.pass(3 * LEASE_MS);
     must('it does not serve', !gateway.cell!.isServing);
-    must('it has hung up on its clients', gateway.hangUps > 0);
+    must('it has disconnected its clients', gateway.hangUps > 0);
     on.outage = false;
-    // One lease of its time-out has passed until the gateway stopped serving.
+    // One lease of its timeout had elapsed before the gateway stopped serving.
     await on.pass(0.9 * LEASE_MS);
     must('its session lives', on.truth.fold.sessions.has(id));
   }),
 
-  scenario('a session is taken over by its secret alone, and its gateway before hears of that', async () => {
+  scenario('a session moves only with its secret, and its previous gateway stops serving it', async () => {
     const on = new CellWorld(1);
     const [from, to] = [await served(on), await served(on)];
     const id = await session(on, from);
@@ -74,26 +74,26 @@ export const SESSION_SCENARIOS = [
     must('nor does it write here', !late.ok && late.why === 'moved');
   }),
 
-  scenario('a client whose gateway has died has all of its time to connect again', async () => {
+  scenario('a client whose gateway crashed has its full timeout to reconnect', async () => {
     const on = new CellWorld(1);
     const [dies] = [await served(on), await served(on)];
     const id = await session(on, dies, 2 * LEASE_MS);
     await on.pass(1.5 * LEASE_MS);
     dies.machine.alive = false;
-    await on.until('it is closed', () => on.truth.fold.gateways.size === 1);
+    await on.until('it is evicted', () => on.truth.fold.gateways.size === 1);
     await on.pass(2 * LEASE_MS - 1);
     must('its session lives', on.truth.fold.sessions.has(id));
     await on.until('it ends', () => !on.truth.fold.sessions.has(id), 0.1 * LEASE_MS);
   }),
 
-  scenario('a client that its gateway before still answers has all of its time after that', async () => {
+  scenario('a moved session has its full timeout after the previous gateway\'s last response', async () => {
     const on = new CellWorld(1);
     let isDeaf = false;
     const before = await served(on, () => (isDeaf ? 'hangs' : undefined));
     const after = await served(on);
     const id = await session(on, before, LEASE_MS);
     isDeaf = true;
-    // An earlier request of the client, which it has long given up.
+    // A delayed request that the client abandoned long ago.
     await answer(on, (then: Then<SessionHandle>) => after.cell!.attachSession(id, LEASE_MS, SECRET, then));
     let answeredAt = on.world.now;
     await on.until('it is answered no more', () => {
@@ -106,7 +106,7 @@ export const SESSION_SCENARIOS = [
     await on.until('it ends', () => !on.truth.fold.sessions.has(id), LEASE_MS);
   }),
 
-  scenario('a gateway that stood still opens no session after its lease', async () => {
+  scenario('a paused gateway opens no session after its lease has lapsed', async () => {
     const on = new CellWorld(1);
     const gateway = await served(on, () => ({ landsAfterMs: 1, answers: true, answersAfterMs: 50 }));
     await served(on);
@@ -116,13 +116,13 @@ export const SESSION_SCENARIOS = [
     });
     await on.until('it is in the log', () => on.truth.fold.sessions.size === 1);
     gateway.machine.freeze(false);
-    await on.until('the other has closed it', () => on.truth.fold.gateways.size === 1);
+    await on.until('the other has evicted it', () => on.truth.fold.gateways.size === 1);
     gateway.machine.thaw();
     await on.until('it serves again', () => on.truth.fold.gateways.size === 2 && gateway.cell!.isServing);
-    must('its client was hung up on', gateway.hangUps > 0 && !isAnswered);
+    must('its client was disconnected', gateway.hangUps > 0 && !isAnswered);
   }),
 
-  scenario('while a client connects again, nothing counts that comes over its older connection', async () => {
+  scenario('requests on the old connection are ignored while a client reconnects', async () => {
     const on = new CellWorld(1);
     const gateway = await served(on);
     const id = await session(on, gateway);
@@ -137,7 +137,7 @@ export const SESSION_SCENARIOS = [
     must('it is connected', (await right).ok && cell!.heard(id));
   }),
 
-  scenario('a client is answered by no gateway that leaves', async () => {
+  scenario('a leaving gateway answers no client', async () => {
     const on = new CellWorld(1);
     const gateway = await served(on);
     const id = await session(on, gateway);

@@ -1,4 +1,4 @@
-/** Scenarios of ZooKeeper's tree in a cell, slot by slot. */
+/** Scenarios of the ZooKeeper tree, applied slot by slot. */
 
 import type { Entry } from '../../../../lib/cell/batch.js';
 import { Fold } from '../../../../lib/cell/replicated-state.js';
@@ -7,7 +7,10 @@ import { zookeeper } from '../../../../lib/zookeeper/machine/machine.js';
 import type { AnyCommand, Create, Multi, Operation } from '../../../../lib/zookeeper/machine/types.js';
 import { must, scenario } from '../cluster/scenarios.js';
 
-/** The log of one gateway. Each slot is also applied to a snapshot of the state before it, and must do the same there. */
+/**
+ * The log of one gateway. Each slot is also applied to a restored snapshot of the previous state, with the same
+ * expected result.
+ */
 class TreeLog {
   readonly fold = new Fold('the tree', zookeeper);
 
@@ -32,7 +35,7 @@ class TreeLog {
     const slot = { slot: fold.slot + 1, by: '', body };
     const said: string[] = [];
     for (const one of [fold, loaded]) one.apply(slot, ({ outcome }) => said.push(JSON.stringify(outcome)));
-    must(`a snapshot leads to the same: ${said}`, said[0] === said[1] && loaded.state.weight === fold.state.weight);
+    must(`a restored snapshot gives the same result: ${said}`, said[0] === said[1] && loaded.state.weight === fold.state.weight);
     return said[0]!;
   }
 
@@ -59,7 +62,7 @@ const create = (path: string, more: Partial<Create> = {}): Create => ({
 const set = (path: string, data: string): Operation => ({ do: 'set', path, data, version: -1 });
 
 export const TREE_SCENARIOS = [
-  scenario('a full tree refuses what adds to it, and lets clients make room', async () => {
+  scenario('a full tree rejects growth, and lets clients free space', async () => {
     const log = new TreeLog();
     const acl = [...OPEN, { scheme: 'digest', id: 'ada:x', perms: 1 }];
     log.append({ do: 'upgrade', version: 2 });
@@ -79,9 +82,9 @@ export const TREE_SCENARIOS = [
     log.limit(room);
     log.expect('done', { do: 'setAcl', path: '/a', acl, version: -1 });
     log.expect(FULL, create('/b'));
-    // As a golden log: what version 2 makes of this may never change.
+    // Golden values: the behaviour of version 2 must never change.
     const golden = [log.fold.digest, log.fold.state.weight, zookeeper.create().quota].join();
-    must(`the rules are those of version 2: ${golden}`, golden === 'uFK5mpy5-3F,1930,64000000');
+    must(`version 2 has its golden values: ${golden}`, golden === 'uFK5mpy5-3F,1930,64000000');
   }),
 
   scenario('a tree has no quota before the upgrade', async () => {
@@ -99,7 +102,7 @@ export const TREE_SCENARIOS = [
     log.append({ do: 'restore', skip: 2_000_000_000 });
     log.expect('done', next);
     log.expect('done', next);
-    log.append({ do: 'restore', skip: 147_483_646 }); // too much for the queue alone
+    log.append({ do: 'restore', skip: 147_483_646 }); // overflows only the queue's counter
     log.expect('done', create('/', { sequential: true }));
     const { state, index } = log.fold;
     must(

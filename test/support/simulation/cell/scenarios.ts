@@ -1,6 +1,6 @@
 /**
- * Scenarios of a cell: worlds under faults of all kinds, and worlds in which one thing goes wrong at one moment. What they return was
- * violated. Known-bad variants of the code must break one of them (`npm run mutants`).
+ * Scenarios of a cell: runs with random faults, and runs in which one fault is injected at a chosen moment. Each
+ * returns the violation that it finds. Every mutant must fail one of them (`npm run mutants`).
  */
 import { firstWorlds, must, scenario } from '../cluster/scenarios.js';
 import type { Scenario } from '../election/directed-world.js';
@@ -15,11 +15,11 @@ import { CellWorld, LEASE_MS } from './simulation.js';
 const SCENARIOS = [
   scenario('cells under faults of all kinds', () => firstWorlds('cell', 150, chaos)),
 
-  scenario('C17: pokes that are lost, late, doubled or wrong change nothing', () =>
+  scenario('C17: lost, late, duplicated or wrong notifications change nothing', () =>
     firstWorlds('cell-with-pokes', 15, chaosWithPokes),
   ),
 
-  scenario('a gateway that is cut off shows nothing that is older than a lease, by the slowest clock', async () => {
+  scenario('a partitioned gateway serves nothing older than a lease, even with the slowest clock', async () => {
     const on = new CellWorld(1);
     let way: 'open' | 'ends with the next write' | 'cut' = 'open';
     const cut = await served(
@@ -28,14 +28,14 @@ const SCENARIOS = [
         if (way === 'cut') return 'hangs';
         if (way === 'open' || what !== 'put') return undefined;
         way = 'cut';
-        // It lands at once, the others write after it, and its answer takes long.
+        // The write lands at once and its response is slow, while the other gateway keeps writing.
         on.world.after(2, () => writeOn(on, other, 'other'));
         return { landsAfterMs: 1, answers: true, answersAfterMs: 600 };
       },
       0.9901,
     );
     const other = await served(on, () => ({ landsAfterMs: 1, answers: true }));
-    await on.pass(LEASE_MS / 6); // their heartbeats must not meet
+    await on.pass(LEASE_MS / 6); // so that their heartbeats do not collide
     const id = await session(on, cut);
     way = 'ends with the next write';
     await on.until('it is cut off', () => way === 'cut');
@@ -51,7 +51,7 @@ const SCENARIOS = [
     );
   }),
 
-  scenario('a sync asks anew, whatever read is under way', async () => {
+  scenario('a sync starts a new read, even if one is in flight', async () => {
     const on = new CellWorld(1);
     const slow = { landsAfterMs: 1, answers: true, answersAfterMs: 200 };
     const reader = await served(on, (what) => (what === 'follow' ? 'hangs' : what === 'read on' ? slow : undefined));
@@ -62,16 +62,16 @@ const SCENARIOS = [
         synced += 1;
       });
     sync();
-    await on.until('it has read what there is', () => synced === 1);
+    await on.until('the first sync completes', () => synced === 1);
     sync();
     await on.pass(10);
     const written = await answer(on, write(writer.cell!, 'new.1'));
     sync();
-    await on.until('both are answered', () => synced === 3);
-    must('it shows what was answered before', written.ok && reader.cell!.index >= written.index);
+    await on.until('both syncs complete', () => synced === 3);
+    must('the sync includes the acknowledged write', written.ok && reader.cell!.index >= written.index);
   }),
 
-  scenario('gateways that have nothing to write keep their places', async () => {
+  scenario('idle gateways are not evicted', async () => {
     const on = new CellWorld(1);
     const gateways = [await served(on), await served(on)];
     const places = [...on.truth.fold.gateways.keys()];
@@ -80,10 +80,10 @@ const SCENARIOS = [
       'they serve',
       gateways.every(({ cell }) => cell!.isServing),
     );
-    must('under the same numbers', places.join() === [...on.truth.fold.gateways.keys()].join());
+    must('under the same ids', places.join() === [...on.truth.fold.gateways.keys()].join());
   }),
 
-  scenario('what is asked while a write has no outcome is answered, and nothing takes effect twice', async () => {
+  scenario('commands submitted while a write is in doubt complete, and none is applied twice', async () => {
     const on = new CellWorld(1);
     let lost = 0;
     const script = (what: string) => {
@@ -101,14 +101,14 @@ const SCENARIOS = [
     }
   }),
 
-  scenario('a part of a long write that has landed without an answer, and is sent again, counts once', async () => {
+  scenario('a fragment that is resent after a lost response is applied once', async () => {
     const on = new CellWorld(1);
     const other = await served(on, () => ({ landsAfterMs: 1, answers: true }));
     let tries = 0;
     let isOn = false;
     const behind = await served(on, (what) => {
       if (!isOn) return undefined;
-      if (what === 'follow') return 'hangs'; // it hears of the log by its own writes alone
+      if (what === 'follow') return 'hangs'; // it learns of the log only from its own writes
       if (what !== 'put') return undefined;
       tries += 1;
       if (tries === 4) return { landsAfterMs: 1, answers: false, breaksAfterMs: 50 };
@@ -116,13 +116,13 @@ const SCENARIOS = [
       return { landsAfterMs: 20, answers: true };
     });
     isOn = true;
-    // After three refusals it reads the log before each write: it meets the part there that it is about to send.
+    // After three lost writes it reads before each write, and finds the fragment that it is about to resend.
     must('it is answered', (await answer(on, write(behind.cell!, `long.${'1'.repeat(2 * SLOT_BYTES)}`))).ok);
     const lines = behind.cell!.state.pages.get('a')!;
     must(`each line is there once, but there are ${lines.length}`, lines.length === 4);
   }),
 
-  scenario('a gateway that is closed while it loads its state ends', async () => {
+  scenario('a gateway that is closed while loading its state exits', async () => {
     const on = new CellWorld(1, {}, 16);
     let isSlow = false;
     const late = await served(on, (what) =>
@@ -131,7 +131,7 @@ const SCENARIOS = [
     const other = await served(on);
     late.link.sends = false;
     const writer = writeOn(on, other, 'other');
-    await on.until('the log has gone round', () => writer.lines > 50);
+    await on.until('the ring has wrapped', () => writer.lines > 50);
     isSlow = true;
     late.link.sends = true;
     await on.pass(700);
@@ -139,7 +139,7 @@ const SCENARIOS = [
     await on.until('it has ended', () => !late.machine.alive, 2 * LEASE_MS);
   }),
 
-  scenario('a gateway that leaves runs nothing after that', async () => {
+  scenario('no entry of a gateway is applied after it leaves', async () => {
     const on = new CellWorld(1);
     const [leaves, stays] = [await served(on), await served(on)];
     leaves.close();
@@ -148,7 +148,7 @@ const SCENARIOS = [
     await on.pass(LEASE_MS);
     const { sessions, gateways } = on.truth.fold;
     must(
-      'no session is left to a gateway that is gone',
+      'no session belongs to a gateway that has left',
       [...sessions.values()].every(({ gateway }) => gateways.has(gateway)),
     );
     must('the other serves', stays.cell!.isServing);
@@ -168,15 +168,15 @@ const SCENARIOS = [
     await on.until('it serves', () => late.cell?.isServing === true, 10 * LEASE_MS);
   }),
 
-  scenario('many small slots are in a snapshot soon', async () => {
+  scenario('many small slots trigger a snapshot early', async () => {
     const on = new CellWorld(1, {}, 65_536);
     writeOn(on, await served(on, () => ({ landsAfterMs: 1, answers: true })), 'near');
     await on.until('there is a snapshot', () => on.table.pointer !== undefined, 4 * LEASE_MS);
   }),
 
-  scenario('two gateways that write without a pause both get their turn', async () => {
+  scenario('two saturated gateways both win slots', async () => {
     const on = new CellWorld(1);
-    // One is so near to the table that it would win each slot.
+    // One gateway has such low latency that it could win every slot.
     const near = await served(on, () => ({ landsAfterMs: 1, answers: true }));
     const far = await served(on, () => ({ landsAfterMs: 8, answers: true, answersAfterMs: 8 }));
     const writers = [writeOn(on, near, 'near'), writeOn(on, far, 'far')];
@@ -188,7 +188,7 @@ const SCENARIOS = [
     must('both serve', near.cell!.isServing && far.cell!.isServing);
   }),
 
-  scenario('two gateways that write without a pause write nearly as much as one', async () => {
+  scenario('two saturated gateways reach nearly the throughput of one', async () => {
     const on = new CellWorld(1);
     const way = () => ({ landsAfterMs: 4, answers: true, answersAfterMs: 4 });
     const first = await served(on, way);

@@ -1,4 +1,4 @@
-/** A cell in a world of its own time: the code that ships, on the simulated network of the elections, with clients that connect again. */
+/** A cell in virtual time: the production code on the simulated network, with clients that reconnect. */
 
 import { TenureError } from '../../../../lib/base/errors.js';
 import { Cell } from '../../../../lib/cell/cell.js';
@@ -17,7 +17,10 @@ import { Truth } from './checker.js';
 export const LEASE_MS = 3_000;
 const TIMINGS: CellTimings = { leaseMs: LEASE_MS, drift: 0.01, pollMs: 250 };
 
-/** Asked about every request, by name (`put`, `follow`, `read on`, `pointer`, `save`), before all faults. */
+/**
+ * Scripts a request by its name (`put`, `follow`, `read on`, `pointer`, `save`). It takes precedence over random
+ * faults.
+ */
 type Ask = (what: string) => Script | 'hangs' | undefined;
 
 export class CellWorld extends NetworkWorld {
@@ -25,11 +28,11 @@ export class CellWorld extends NetworkWorld {
   readonly table: CellTable;
   readonly gateways: Gateway[] = [];
   readonly clients: Client[] = [];
-  /** What gateways have reported, by code. */
+  /** The number of errors that gateways have reported, by code. */
   readonly reported: Record<string, number> = {};
-  /** Whether gateways that start from now on poke the others. */
+  /** Whether gateways started from now on send notifications. */
   hasPokes = false;
-  /** The highest version that gateways know that start from now on. */
+  /** The highest state machine version of gateways started from now on. */
   version = 1;
   protected override readonly mostLeases = 20;
 
@@ -50,14 +53,14 @@ export class CellWorld extends NetworkWorld {
     return violations.length > 0 ? violations.join('\n') : undefined;
   }
 
-  /** @param rate how fast its clocks run */
+  /** @param rate the speed of its clocks */
   start(rate = 1, script: Ask = () => undefined): Gateway {
     const machine = new Machine(this.world, rate, 0);
     const link = { sends: true, hears: true };
     const gateway = new Gateway(machine, link, this.truth);
     this.gateways.push(gateway);
     const way = new Way(this.network, machine, link);
-    // As the client's own limit: an answer that never comes is an error.
+    // The client's request timeout.
     const send: Send = (what, serve) =>
       new Promise((resolve, reject) => {
         const fate = script(what);
@@ -90,7 +93,7 @@ export class CellWorld extends NetworkWorld {
     return gateway;
   }
 
-  /** As datagrams: each poke comes never, once or twice, some of them late, and some name a wrong slot. */
+  /** Like UDP: a notification may be lost, duplicated or delayed, and some name the wrong slot. */
   #pokesOf(from: Gateway): Pokes {
     const { random } = this.world;
     const deliver = (to: Gateway, slot: number) => {

@@ -1,4 +1,4 @@
-/** The table of a simulated cell: its log, and its snapshots, which are written and read part by part. */
+/** The table of a simulated cell: its log, and snapshots that are written and read one part at a time. */
 
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { CellEffects } from '../../../../lib/cell/context.js';
@@ -6,9 +6,9 @@ import type { Pointer } from '../../../../lib/cell/snapshot/store.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
 import type { Appended, Following, Slot } from '../../../../lib/log/store.js';
 
-/** How long a read that is eventually consistent may miss what was written. */
+/** How long an eventually consistent read may miss a write. */
 const STALE_MS = 200;
-/** Small slots: a write that does not fit into one costs no more than others. */
+/** Small slots make oversized writes cheap to simulate. */
 export const SLOT_BYTES = 2_500;
 
 export class CellTable {
@@ -22,7 +22,7 @@ export class CellTable {
     private readonly now: () => number,
     /** Called for each slot that is written. */
     private readonly wrote: (slot: Slot) => void,
-    /** Called for each snapshot that becomes the present one, with its parts. */
+    /** Called with the parts of each snapshot that becomes current. */
     private readonly covered: (slot: number, parts: readonly string[]) => void,
   ) {
     this.log = new MemoryLogStore(ring, SLOT_BYTES);
@@ -55,7 +55,7 @@ export class CellTable {
     return this.#parts.get(id)?.texts;
   }
 
-  /** Makes it the present snapshot, unless that is newer; and removes what the log does not go back to. */
+  /** Makes the snapshot current unless a newer one is, and deletes those that are older than the log. */
   present(pointer: Pointer): void {
     if (pointer.slot <= (this.pointer?.slot ?? 0)) return;
     this.pointer = pointer;
@@ -64,10 +64,13 @@ export class CellTable {
   }
 }
 
-/** Sends one request: it may be lost, late, or doubled. */
+/** Sends one request, which may be lost, delayed or duplicated. */
 export type Send = <T>(what: string, serve: () => T) => Promise<T>;
 
-/** What a gateway sees of the table. @param isStale whether this eventually consistent read is behind */
+/**
+ * The stores through which one gateway reaches the table.
+ * @param isStale decides whether an eventually consistent read lags
+ */
 export function storesOf(
   table: CellTable,
   send: Send,
