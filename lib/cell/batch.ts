@@ -103,7 +103,10 @@ export function bytesOf(entry: Entry): number {
   const { error } = ENTRY.safeParse(entry);
   if (error === undefined) return Buffer.byteLength(JSON.stringify(entry)) + 1;
   const [issue] = error.issues;
-  throw new TenureError('BadOption', `Invalid entry for a cell, ${show(entry)}: ${issue?.path.join('.')}: ${issue?.message}.`);
+  throw new TenureError(
+    'BadOption',
+    `Invalid entry for a cell, ${show(entry)}: ${issue?.path.join('.')}: ${issue?.message}.`,
+  );
 }
 
 /** Reassembles the entries from their fragments. */

@@ -153,8 +153,7 @@ export class Source {
     if (error === ERROR.NONODE) return false;
     if (error === 0) return true;
     const hint = 'Log in with --user as one who may read all nodes and change their ACLs, usually the super user.';
-    if (error === ERROR.NOAUTH)
-      throw new TenureError('BadOption', `${this.title} denies access to ${path}. ${hint}`);
+    if (error === ERROR.NOAUTH) throw new TenureError('BadOption', `${this.title} denies access to ${path}. ${hint}`);
     throw new TenureError(
       'RequestFailed',
       `${this.title} refused a request for ${path || 'a session'}: error ${error}.`,

@@ -93,7 +93,7 @@ test('notifications deliver a write to a watcher at another gateway long before 
   await until('the event', () => watcher.packets.some(({ xid }) => xid === -1), { limitMs: 15_000 });
 });
 
-test('the admin endpoint serves health, metrics and ZooKeeper\'s commands', async () => {
+test("the admin endpoint serves health, metrics and ZooKeeper's commands", async () => {
   const gateway = await start({ admin: { port: 0 } });
   const client = await WireClient.connect(gateway.port);
   await create(client, '/a');

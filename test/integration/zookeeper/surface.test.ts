@@ -8,10 +8,10 @@ import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, type ErrorName, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 
 const PAGE = readFileSync('docs/guides/zookeeper.md', 'utf8');
-const REQUESTS = [...PAGE.matchAll(/^\| `(\w+)` +\| (.*?) *\|$/gm)].map(([, name, answered]) => ({
-  name: name as keyof typeof OPERATION,
-  answered: answered!,
-}));
+const TABLE = PAGE.split('## Requests')[1]!.split('\n## ')[0]!;
+const REQUESTS = [...TABLE.matchAll(/^\| (`.*`) \| (.*) \|$/gm)].flatMap(([, names, answered]) =>
+  names!.split(', ').map((name) => ({ name: name.slice(1, -1) as keyof typeof OPERATION, answered: answered! })),
+);
 
 /** The words in backticks of the sentence with this beginning. */
 function listed(beginning: string): string[] {
@@ -56,7 +56,7 @@ const answerTo = (word: string): Promise<string> =>
   });
 
 test('four-letter words are answered or refused as listed', async () => {
-  const [answered, refused] = [listed('Answered are '), listed('not in its whitelist: ')];
+  const [answered, refused] = [listed('It supports '), listed('not whitelisted: ')];
   expect([answered.length, refused.length]).toEqual([9, 9]);
   for (const word of answered) expect(await answerTo(word), word).toMatch(/^(?!.*not executed)./s);
   for (const word of refused) expect(await answerTo(word), word).toContain(`${word} is not executed`);
@@ -64,5 +64,5 @@ test('four-letter words are answered or refused as listed', async () => {
 
 test('the HTTP commands are those listed', async () => {
   const response = await fetch(`${gateway.adminUrl}/commands`);
-  expect(await response.json()).toEqual({ commands: listed("as ZooKeeper's AdminServer: ") });
+  expect(await response.json()).toEqual({ commands: listed("like ZooKeeper's AdminServer: ") });
 });

@@ -97,7 +97,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
       ),
       cell('await sleep(this.context.clock, 0, end);', ''),
     ],
-    by: { scenario: 'a gateway\'s pause does not count against its sessions' },
+    by: { scenario: "a gateway's pause does not count against its sessions" },
   },
   {
     number: 322,
@@ -166,7 +166,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     name: 'a moved session gets no extra lease',
     breaks: 'its session lives',
     patches: [silence('(hasMoved ? waitMs(leaseMs, drift) : 0)', '(hasMoved ? 0 * waitMs(leaseMs, drift) : 0)')],
-    by: { scenario: 'a moved session has its full timeout after the previous gateway\'s last response' },
+    by: { scenario: "a moved session has its full timeout after the previous gateway's last response" },
   },
   {
     number: 347,

@@ -28,9 +28,9 @@ interface ServeFlags extends ProtocolFlags {
 export function registerServe(program: Command, toAction: ToAction): void {
   const command = program
     .command('serve')
-    .summary("run a ZooKeeper-compatible gateway")
+    .summary('run a ZooKeeper-compatible gateway')
     .description(
-      "Serves standard ZooKeeper clients until SIGTERM or Ctrl-C. By default the data is in memory, and is lost on exit. With " +
+      'Serves standard ZooKeeper clients until SIGTERM or Ctrl-C. By default the data is in memory, and is lost on exit. With ' +
         '--file it is stored in a file. With --cell it is stored in the table, and any number of gateways can serve it. On shutdown, a ' +
         'gateway hands its sessions over to the others.',
     )
@@ -38,7 +38,10 @@ export function registerServe(program: Command, toAction: ToAction): void {
     .option('--host <address>', 'the address to bind to; 0.0.0.0 for all interfaces', '127.0.0.1')
     .option('--cell <name>', 'store the data in the table, in the cell with this name')
     .option('--file <path>', 'store the data in this local file')
-    .option('--lease <duration>', 'evict a gateway that is unresponsive for this long; the same for all gateways of a cell (default: 3s)')
+    .option(
+      '--lease <duration>',
+      'evict a gateway that is unresponsive for this long; the same for all gateways of a cell (default: 3s)',
+    )
     .option('--admin <port>', 'serve /health, /metrics and /commands over HTTP on this port', parsePort)
     .option('--emf', 'print metrics each minute in CloudWatch Embedded Metric Format')
     .addHelpText('after', '\nExamples:\n  $ tenure serve\n  $ tenure serve --cell shop --host 0.0.0.0');

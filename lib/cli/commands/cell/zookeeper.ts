@@ -17,9 +17,15 @@ const MB = 1_000_000;
 
 /** The phases of an import. `state` is part of the `--json` output, so its values never change. */
 const PHASES = {
-  following: { state: 'the cell is alike. What changes is copied, until Ctrl-C', text: 'in sync; following changes until Ctrl-C' },
+  following: {
+    state: 'the cell is alike. What changes is copied, until Ctrl-C',
+    text: 'in sync; following changes until Ctrl-C',
+  },
   stopped: { state: 'the cell was alike just now', text: 'in sync as of the last change' },
-  cutOver: { state: 'all is in the cell, and nobody writes there any more', text: 'cut over; the source is now read-only' },
+  cutOver: {
+    state: 'all is in the cell, and nobody writes there any more',
+    text: 'cut over; the source is now read-only',
+  },
 };
 
 interface ServeFlags {
@@ -120,7 +126,10 @@ async function importTree(call: CommandCall<ImportFlags>): Promise<number> {
   await checkCellTable(call, name, 'refuse'); // an import deletes the nodes that the source lacks
   if (undo) await requireCell(call, name);
   const { Import } = await import('../../../zookeeper/import/import.js'); // on demand, for a fast startup
-  const migration = await Import.open({ host, port: Number(port), user }, { name, leaseMs, table: { tableName, client } });
+  const migration = await Import.open(
+    { host, port: Number(port), user },
+    { name, leaseMs, table: { tableName, client } },
+  );
   const report = (imported: Imported, phase: keyof typeof PHASES) => {
     const { state, text } = PHASES[phase];
     if (options.json) json({ ...imported, state });

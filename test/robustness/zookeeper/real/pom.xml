@@ -17,7 +17,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- The server needs these three to run, and does not name them. -->
+    <!-- The server needs these three to run, but does not declare them. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>

@@ -51,7 +51,8 @@ export class Truth {
   wrote(slot: Slot, ring: number, covered: number): void {
     const { fold } = this;
     if (slot.slot !== fold.slot + 1) this.wrong(`C1: slot ${slot.slot} was written after ${fold.slot}`);
-    if (slot.slot - ring > covered) this.wrong(`C10: slot ${slot.slot - ring} was overwritten before a snapshot covered it`);
+    if (slot.slot - ring > covered)
+      this.wrong(`C10: slot ${slot.slot - ring} was overwritten before a snapshot covered it`);
     const { gateway: id } = slot.body as { gateway: number };
     const accepted = fold.gateways.get(id)?.accepted;
     try {
@@ -62,13 +63,15 @@ export class Truth {
     this.#digests[slot.slot] = fold.digest;
     if (fold.gateways.get(id)?.accepted !== accepted) this.#landed.set(id, this.now());
     const holders = [...fold.state.held.values()];
-    if (!holders.every((holder) => fold.sessions.has(holder))) this.wrong('C9: a name is held by a session that has ended');
+    if (!holders.every((holder) => fold.sessions.has(holder)))
+      this.wrong('C9: a name is held by a session that has ended');
   }
 
   /** Checks a snapshot that has just become current. */
   covered(slot: number, parts: readonly string[]): void {
     const { digest } = JSON.parse(parts[0] ?? '{}');
-    if (digest !== this.#digests[slot]) this.wrong(`C10: the snapshot at slot ${slot} differs from the state at that slot`);
+    if (digest !== this.#digests[slot])
+      this.wrong(`C10: the snapshot at slot ${slot} differs from the state at that slot`);
   }
 
   #ran({ gateway, index, entry, outcome, events }: Ran<LedgerCommand, LedgerEvent>): void {
@@ -120,7 +123,8 @@ export class Truth {
   told(session: number, outcome: Told, command?: LedgerCommand): void {
     if (outcome.ok) {
       this.acknowledged = Math.max(this.acknowledged, outcome.index);
-      if (this.fold.index < outcome.index) this.wrong(`C3: command ${outcome.index} was acknowledged, but is not in the log`);
+      if (this.fold.index < outcome.index)
+        this.wrong(`C3: command ${outcome.index} was acknowledged, but is not in the log`);
     } else if (outcome.why === 'expired' && !this.#ended.has(session)) {
       this.wrong(`C16: session ${session} is alive, but its client was told that it had expired`);
     }

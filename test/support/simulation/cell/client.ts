@@ -2,8 +2,8 @@
 import type { SessionHandle } from '../../../../lib/cell/types.js';
 import { Connection, type Gateway } from './gateway.js';
 import type { LedgerCommand } from './ledger.js';
-import { SLOT_BYTES } from './stores.js';
 import type { CellWorld } from './simulation.js';
+import { SLOT_BYTES } from './stores.js';
 
 export class Client {
   session: SessionHandle | undefined;

@@ -4,8 +4,8 @@ import type { CellListener, Outcome, SessionHandle } from '../../../../lib/cell/
 import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
 import type { World } from '../../../../lib/simulation/kernel/scheduler.js';
-import type { LedgerCommand, LedgerEvent, LedgerState } from './ledger.js';
 import type { Truth } from './checker.js';
+import type { LedgerCommand, LedgerEvent, LedgerState } from './ledger.js';
 
 export type LedgerCell = Cell<LedgerState, LedgerCommand, number, LedgerEvent>;
 

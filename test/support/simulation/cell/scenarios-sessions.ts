@@ -20,7 +20,7 @@ export const SESSION_SCENARIOS = [
     }
   }),
 
-  scenario('a gateway\'s pause does not count against its sessions', async () => {
+  scenario("a gateway's pause does not count against its sessions", async () => {
     const on = new CellWorld(1);
     const gateway = await served(on);
     const id = await session(on, gateway, LEASE_MS);
@@ -86,7 +86,7 @@ export const SESSION_SCENARIOS = [
     await on.until('it ends', () => !on.truth.fold.sessions.has(id), 0.1 * LEASE_MS);
   }),
 
-  scenario('a moved session has its full timeout after the previous gateway\'s last response', async () => {
+  scenario("a moved session has its full timeout after the previous gateway's last response", async () => {
     const on = new CellWorld(1);
     let isDeaf = false;
     const before = await served(on, () => (isDeaf ? 'hangs' : undefined));

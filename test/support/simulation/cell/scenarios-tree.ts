@@ -35,7 +35,10 @@ class TreeLog {
     const slot = { slot: fold.slot + 1, by: '', body };
     const said: string[] = [];
     for (const one of [fold, loaded]) one.apply(slot, ({ outcome }) => said.push(JSON.stringify(outcome)));
-    must(`a restored snapshot gives the same result: ${said}`, said[0] === said[1] && loaded.state.weight === fold.state.weight);
+    must(
+      `a restored snapshot gives the same result: ${said}`,
+      said[0] === said[1] && loaded.state.weight === fold.state.weight,
+    );
     return said[0]!;
   }
 

@@ -6,11 +6,11 @@ import { firstWorlds, must, scenario } from '../cluster/scenarios.js';
 import type { Scenario } from '../election/directed-world.js';
 import { chaos, chaosWithPokes } from './chaos.js';
 import { answer, SECRET, served, session, TTL_MS, write, writeOn } from './directed.js';
+import { UPKEEP_SCENARIOS } from './scenarios-maintenance.js';
 import { SESSION_SCENARIOS } from './scenarios-sessions.js';
 import { TREE_SCENARIOS } from './scenarios-tree.js';
-import { UPKEEP_SCENARIOS } from './scenarios-maintenance.js';
-import { SLOT_BYTES } from './stores.js';
 import { CellWorld, LEASE_MS } from './simulation.js';
+import { SLOT_BYTES } from './stores.js';
 
 const SCENARIOS = [
   scenario('cells under faults of all kinds', () => firstWorlds('cell', 150, chaos)),

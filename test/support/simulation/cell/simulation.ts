@@ -8,11 +8,11 @@ import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import { type Script, Connection as Way } from '../../../../lib/simulation/kernel/network.js';
 import { NetworkWorld } from '../network-world.js';
+import { Truth } from './checker.js';
 import { Client } from './client.js';
 import { Gateway } from './gateway.js';
 import { ledger } from './ledger.js';
 import { CellTable, type Send, storesOf } from './stores.js';
-import { Truth } from './checker.js';
 
 export const LEASE_MS = 3_000;
 const TIMINGS: CellTimings = { leaseMs: LEASE_MS, drift: 0.01, pollMs: 250 };

@@ -22,7 +22,7 @@ import org.apache.curator.x.discovery.ServiceDiscoveryBuilder;
 import org.apache.curator.x.discovery.ServiceInstance;
 
 /**
- * Recipes of Apache Curator: each is asked for what it promises, and loses a gateway meanwhile.
+ * Checks the guarantees of Apache Curator's recipes, each while a gateway is killed.
  * Arguments: the connect string, and a seed. A line `kill gateway N` asks the parent to do so.
  */
 public class Curator {
@@ -39,10 +39,10 @@ public class Curator {
     caches(random);
     ttlNode();
     discovery();
-    System.exit(0); // some threads of its clients would go on
+    System.exit(0); // some client threads would keep running
   }
 
-  /** One leads at a time; when it goes, another one does. */
+  /** There is one leader at a time, and another takes over when it leaves. */
   static void leaderLatch() throws Exception {
     List<CuratorFramework> clients = clients(3);
     List<LeaderLatch> latches = new ArrayList<>();
@@ -55,7 +55,7 @@ public class Curator {
     killGateway();
     long end = System.currentTimeMillis() + 2_000;
     while (System.currentTimeMillis() < end) {
-      // Those that led at the first look and lead at the second one have led at the same time.
+      // Candidates that lead in both checks were leaders at the same time.
       List<LeaderLatch> both = leaders(leaders(latches));
       check(both.size() <= 1, "two latches lead");
     }
@@ -106,7 +106,7 @@ public class Curator {
     passed("LeaderSelector", clients);
   }
 
-  /** One holds it at a time, and all get it. */
+  /** The lock is exclusive, and every client acquires it. */
   static void mutex() throws Exception {
     List<CuratorFramework> clients = clients(4);
     AtomicInteger inside = new AtomicInteger();
@@ -137,7 +137,7 @@ public class Curator {
     passed("InterProcessMutex", clients);
   }
 
-  /** In the end caches have what there is. */
+  /** Caches converge on the final state. */
   static void caches(Random random) throws Exception {
     List<CuratorFramework> clients = clients(3);
     TreeCache tree = new TreeCache(clients.get(0), "/cached");
@@ -172,7 +172,7 @@ public class Curator {
     passed("TreeCache and CuratorCache", clients);
   }
 
-  /** It is there for as long as its client is, and comes back if others delete it. */
+  /** The node exists as long as its client does, and is recreated if others delete it. */
   static void ttlNode() throws Exception {
     List<CuratorFramework> clients = clients(2);
     PersistentTtlNode node = new PersistentTtlNode(clients.get(0), "/ttl", 1_000, "here".getBytes());
@@ -186,7 +186,7 @@ public class Curator {
     passed("PersistentTtlNode", clients);
   }
 
-  /** All instances are found, and those that have gone are not. */
+  /** All instances are found, and deregistered ones are not. */
   static void discovery() throws Exception {
     List<CuratorFramework> clients = clients(4);
     List<ServiceDiscovery<Void>> all = new ArrayList<>();
@@ -217,7 +217,7 @@ public class Curator {
     return clients;
   }
 
-  /** Another one each time: the one before has been started again. */
+  /** Kills a different gateway each time; the previous one has restarted by then. */
   static void killGateway() {
     System.out.println("kill gateway " + gateway++ % 3);
   }

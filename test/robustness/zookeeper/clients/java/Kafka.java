@@ -14,8 +14,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Uses a Kafka of two brokers that find each other, and elect their controller, through ZooKeeper's protocol. The controller is killed,
- * and a gateway. Argument: where the brokers are. Lines `kill broker N` and `kill gateway N` ask the parent to do so.
+ * Uses two Kafka brokers that discover each other and elect their controller through the gateways. The controller and a gateway are
+ * killed. Argument: the bootstrap servers. Lines `kill broker N` and `kill gateway N` ask the parent to do so.
  */
 public class Kafka {
   static final long LIMIT_MS = 120_000;
@@ -45,7 +45,7 @@ public class Kafka {
     System.exit(received.size() == sent ? 0 : 1);
   }
 
-  /** Each is confirmed by all brokers that are in step. */
+  /** Each record is acknowledged by all in-sync replicas. */
   static void send() {
     for (int n = 0; n < BATCH; n++) producer.send(new ProducerRecord<>(TOPIC, "payment " + sent++));
     producer.flush();

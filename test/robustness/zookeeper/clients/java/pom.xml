@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Programs in Java that need a ZooKeeper: Curator's recipes, and Kafka of the last version that keeps its brokers there. -->
+<!-- Java programs that depend on ZooKeeper: Curator's recipes, and the last Kafka release that supports it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>tenure</groupId>

@@ -1,4 +1,4 @@
-"""A plugin of pytest: tests that run at the same time start their servers on ports of their own, and all outcomes go to a file."""
+"""A pytest plugin that gives concurrent tests separate ports, and writes all outcomes to a file."""
 import json
 import os
 
@@ -11,7 +11,7 @@ if WORKER is not None:
 
 
 def pytest_runtest_logreport(report):
-    """Called for each phase of a test: its preparation and its end count only if they fail, or leave it out."""
+    """Called for each phase of a test: setup and teardown count only if they fail or skip."""
     if report.when == "call" or not report.passed:
         outcomes.setdefault(report.nodeid, report.outcome)
         if report.failed:
