@@ -131,10 +131,10 @@ function shownItem(attributes: Attributes, item: Item): Record<string, unknown> 
     const value = Object.hasOwn(item, name) ? item[name] : undefined;
     if (value === undefined) continue;
     const bounds = attributes[name]?.bounds;
-    const whole =
+    const complete =
       bounds?.type === 'M' && value.M !== undefined ? shownItem(bounds.of, value.M) : plain({ value }).value;
-    const text = show(whole);
-    shown[name] = text.length > LONGEST_SHOWN ? `${beginning(text, LONGEST_SHOWN)}...` : whole;
+    const text = show(complete);
+    shown[name] = text.length > LONGEST_SHOWN ? `${beginning(text, LONGEST_SHOWN)}...` : complete;
   }
   return shown;
 }

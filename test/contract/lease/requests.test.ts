@@ -164,7 +164,7 @@ describe('failures', () => {
   });
 
   test.each([
-    ['a string', '"a text"'],
+    ['a string', '"a string"'],
     [new Error('boom'), 'boom'],
   ])('a client that throws %s is quoted', async (thrown, quoted) => {
     const client = { send: () => Promise.reject(thrown) } as never;

@@ -39,7 +39,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   const scope = () => ({ tableName: given().tableName, cluster: 'shop', pool });
   const claimOf = (key: string, token: number, attempt = `${key}-${token}`, due = submission(key).due) =>
     tasks.claim(key, { due, token, attempt, worker: 'w.1', maxClaims: 100 });
-  /** As a careless operator would. */
+  /** Corrupts an attribute, as a manual edit might. */
   const spoil = ({ pk, sk }: { pk: string; sk: string }, attribute: string, text: string) =>
     given().client.send(
       new UpdateItemCommand({
