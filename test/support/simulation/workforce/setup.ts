@@ -1,8 +1,6 @@
 /** Setup and wait helpers for workforce scenarios. */
 import { LEASE_MS } from '../cluster/table.js';
-import { type Hand, WorkWorld } from './simulation.js';
-
-type HireOptions = Parameters<WorkWorld['hire']>[1];
+import { type Hand, type HireOptions, WorkWorld } from './simulation.js';
 
 export const owned = (world: WorkWorld) => world.until('every lane has an owner', () => world.isOwned(), 10 * LEASE_MS);
 /** Waits until all tasks have ended and delayed requests have landed. */

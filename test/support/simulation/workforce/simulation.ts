@@ -41,7 +41,7 @@ export interface Hand extends Process {
   readonly owned: Set<number>;
 }
 
-interface HireOptions {
+export interface HireOptions {
   readonly rate?: number;
   /** `lanes` owns lanes directly, without tasks. Default `tasks`. */
   readonly does?: 'tasks' | 'lanes';
