@@ -76,15 +76,15 @@ export interface ClusterContext extends ClusterEffects {
   /**
    * One predicate per membership with peers: whether they suspect this incarnation. Only a hint for choosing members.
    */
-  readonly doubts: Set<(incarnation: string) => boolean>;
+  readonly suspicionChecks: Set<(incarnation: string) => boolean>;
   /** Released when the cluster is closed; undefined in a simulation. */
   readonly lent: Lent | undefined;
   /** The effects of the registrar's election. Empty outside simulations, where it has its own client. */
   readonly ofElection: GivenEffects;
 }
 
-export const isDoubted = ({ doubts }: Pick<ClusterContext, 'doubts'>, incarnation: string): boolean =>
-  [...doubts].some((suspects) => suspects(incarnation));
+export const isDoubted = ({ suspicionChecks }: Pick<ClusterContext, 'suspicionChecks'>, incarnation: string): boolean =>
+  [...suspicionChecks].some((suspects) => suspects(incarnation));
 
 /** The name of the election whose leader is the registrar. */
 export const registrarOf = (cluster: string): string => `cluster.${cluster}`;
@@ -105,7 +105,15 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
   const timings = resolveTimings({ leaseMs, renewMs, drift });
   const { pollMs = Math.max(10, Math.min(1000, Math.floor(leaseMs / 10))) } = options;
   wholeMs('pollMs', pollMs, 10, Math.min(60_000, Math.floor(leaseMs / 5)));
-  const common = { name, tableName, client, timings, pollMs, emitter: new ClusterEmitter(), doubts: new Set<never>() };
+  const common = {
+    name,
+    tableName,
+    client,
+    timings,
+    pollMs,
+    emitter: new ClusterEmitter(),
+    suspicionChecks: new Set<never>(),
+  };
   if (effects !== undefined) {
     const { clock, chance, leaseAt } = effects;
     const ofElection = { clock, chance, store: leaseAt(electionPlace(registrarOf(name))) };

@@ -93,7 +93,7 @@ export class Peers {
     const isFirst = this.#incarnation === '';
     this.#incarnation = incarnation;
     if (isFirst) {
-      this.context.doubts.add(this.#doubts);
+      this.context.suspicionChecks.add(this.#doubts);
       void this.#follow();
     } else this.#begin();
   }
@@ -101,7 +101,7 @@ export class Peers {
   close(): void {
     this.#stop.set();
     this.#now?.detector.stop();
-    this.context.doubts.delete(this.#doubts);
+    this.context.suspicionChecks.delete(this.#doubts);
     this.#socket.close();
   }
 

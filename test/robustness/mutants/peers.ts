@@ -40,7 +40,7 @@ export const PEERS_MUTANTS: readonly Mutant[] = [
     patches: [
       expiry(
         'const silent = held.filter((entry) => this.isStill(entry, now));',
-        'const silent = held.filter((entry) => [...this.context.doubts].some((suspects) => suspects(entry.incarnation)));',
+        'const silent = held.filter((entry) => [...this.context.suspicionChecks].some((suspects) => suspects(entry.incarnation)));',
       ),
     ],
     by: PARTITIONED,
