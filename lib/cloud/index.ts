@@ -40,7 +40,6 @@ export {
 } from './election/leadership-events.js';
 export { LeaseApi, type LeaseApiProps } from './election/lease-api.js';
 export type { Mode } from './election/mode.js';
-export type { AlarmName } from './election/monitoring/alarm-table.js';
 export type { MonitoredFunctions, MonitoredQueues } from './election/monitoring/monitored-parts.js';
 export {
   Monitoring,
@@ -59,6 +58,7 @@ export {
   type StandbyCounterProps as RollCallProps,
 } from './election/standby-counter.js';
 export { Watchdog, type WatchdogProps } from './election/watchdog.js';
+export type { AlarmName } from './monitoring/alarm-names.js';
 export type { AlarmSettings, AlarmsSettings } from './monitoring/alarms.js';
 export type { DashboardSettings } from './monitoring/monitor.js';
 export type { StackTemplate } from './rules/deployment.js';

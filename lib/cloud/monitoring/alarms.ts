@@ -5,8 +5,8 @@ import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
 import type { ITopic } from 'aws-cdk-lib/aws-sns';
 import { Duration, Lazy } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
-import type { AlarmName } from '../election/monitoring/alarm-table.js';
 import { checkWhole, refusal, show } from '../shared/errors.js';
+import type { AlarmName } from './alarm-names.js';
 import { describeWithin } from './description.js';
 import { letAlarmsIn } from './topics.js';
 

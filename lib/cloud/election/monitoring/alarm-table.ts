@@ -7,6 +7,7 @@ import { ComparisonOperator, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch
 import { Duration } from 'aws-cdk-lib/core';
 import { waitMs } from '../../../lease/timing.js';
 import { DUTY_RESERVED_MS } from '../../../names/limits.js';
+import type { AlarmName } from '../../monitoring/alarm-names.js';
 import { type AlarmSpec, above, belowOrMissing, minutes } from '../../monitoring/alarms.js';
 import type { MonitoredElection } from './monitored-parts.js';
 
@@ -119,10 +120,7 @@ export const ALARMS = {
       `--expression-attribute-values '{":t":{"N":"..."}}'. The leader steps down, and a new one follows within a lease. ` +
       'The cause is in CloudTrail: RestoreTable..., UpdateItem.',
   }),
-} as const satisfies Record<string, (monitored: MonitoredElection) => AlarmSpec | undefined>;
-
-/** The name of an alarm. When each rings and what it means is in [operating](../../../docs/operating.md). */
-export type AlarmName = keyof typeof ALARMS;
+} satisfies Record<AlarmName, (monitored: MonitoredElection) => AlarmSpec | undefined>;
 
 /** No standby, where candidates are on a roster: a function that is not a candidate itself counts them. */
 const nobodyInLine = (monitored: MonitoredElection): AlarmSpec => ({

@@ -14,9 +14,9 @@ import {
 } from 'aws-cdk-lib/aws-cloudwatch';
 import { Duration } from 'aws-cdk-lib/core';
 import { METRICS } from '../../../names/metrics.js';
+import type { AlarmName } from '../../monitoring/alarm-names.js';
 import type { DashboardContent } from '../../monitoring/monitor.js';
 import { type Draw, graph, row } from '../../monitoring/widgets.js';
-import type { AlarmName } from './alarm-table.js';
 import { changesOfLeader, leadsNow } from './changes.js';
 import { functionRows, queueGraphs, tableRow } from './health.js';
 import type { MonitoredElection } from './monitored-parts.js';

@@ -2,9 +2,9 @@
 
 import type { Metric, MetricOptions } from 'aws-cdk-lib/aws-cloudwatch';
 import { METRIC_DIMENSION, METRICS, type MetricName } from '../../../names/metrics.js';
+import type { AlarmName } from '../../monitoring/alarm-names.js';
 import { tenureMetric } from '../../monitoring/metrics.js';
 import { Monitor } from '../../monitoring/monitor.js';
-import type { AlarmName } from './alarm-table.js';
 
 /** A metric of the table without a method, or a method without a metric, does not compile. */
 type MetricMethods = { [Name in MetricName as `metric${Name}`]: (options?: MetricOptions) => Metric };
