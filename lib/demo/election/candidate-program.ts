@@ -2,9 +2,12 @@
  * One candidate on this machine, in a process of its own: it uses the library as a user would, and reports to its
  * parent. Started by `candidate-process.ts` with its settings; its first order is the address of the engine.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Election } from '../../election/election.js';
+import type { Fence } from '../../election/fence.js';
 import { guardianProcess } from '../../election/guardian/guardian-process.js';
-import { Election, type Fence, type Leadership } from '../../index.js';
+import type { Leadership } from '../../election/term/leadership.js';
 import { ENDPOINT_VARIABLE } from '../../local/engine/client.js';
 import { hostMs } from '../../local/process/host-clock.js';
 import { givenTask, SupervisorChannel } from '../../local/process/supervisor-channel.js';

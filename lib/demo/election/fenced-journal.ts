@@ -2,6 +2,7 @@
  * The work that a leader on this machine does: an item that it goes on writing, fenced in both ways, so that anyone
  * can see that no write of an old term ever follows one of a new term.
  */
+
 import {
   type AttributeValue,
   ConditionalCheckFailedException,
@@ -15,7 +16,8 @@ import {
   type TransactWriteCommandInput,
   UpdateCommand,
 } from '@aws-sdk/lib-dynamodb';
-import { type Fence, leaseClientConfig } from '../../index.js';
+import { leaseClientConfig } from '../../dynamo/client.js';
+import type { Fence } from '../../election/fence.js';
 import type { FencedBy } from './candidate-messages.js';
 
 /** What came of a fenced write. */
