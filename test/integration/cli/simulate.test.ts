@@ -21,7 +21,7 @@ describe('one seed', () => {
   test('prints its settings, timeline and result', async () => {
     const { code, out, err } = await simulate('--seed 3 --lease 10s --heartbeat 3s --fault kill');
     expect(err).toBe('');
-    expect(out).toContain('timings        lease 10 s, heartbeat 3.0 s, drift 0.01');
+    expect(out).toContain('timings         lease 10 s, heartbeat 3.0 s, drift 0.01');
     expect(out).toMatch(/kill: the machine of p\d, the leader, is lost/);
     expect(out).toMatch(/p\d is restarted/);
     expect(out).toMatch(/p\d leads term 2/);
@@ -46,7 +46,7 @@ describe('one seed', () => {
     expect(Object.keys(result.world.faults).length).toBe(1);
     expect(result.timeline[0]).toMatchObject({
       kind: 'record',
-      what: expect.stringMatching(/^the record: term 1 is of p\d$/),
+      what: expect.stringMatching(/^the record: term 1 is led by p\d$/),
     });
     expect(result.failovers[0]).toMatchObject({ cause: 'crash', withoutLeaderMs: expect.any(Number) });
   });
