@@ -23,7 +23,7 @@ const Shape = z.strictObject({
   drift: z.number().positive().optional(),
   /** The timeout of one heartbeater invocation. */
   timeoutSeconds: z.int().positive().max(900).default(900),
-  /** In MB, for each heartbeater. */
+  /** The memory of each heartbeater, in MB. */
   memorySize: z.int().min(128).max(10_240).optional(),
   notices: z.enum(['on', 'off']).optional(),
   /** Revokes leaders whose ECS task has stopped. */
@@ -36,15 +36,18 @@ const Shape = z.strictObject({
       replicas: z.array(region).min(1),
       witness: region.optional(),
       protectReplicas: z.boolean().optional(),
-      /** Deprecated, and ignored. */
+      /** Deprecated and ignored. */
       allowOtherRegions: z.boolean().optional(),
     })
     .optional(),
-  /** `false`: no dashboard and no alarms. */
+  /** `false` disables the dashboard and the alarms. */
   monitoring: z.boolean().default(true),
   /** The email address for alarms. It receives a request to confirm the subscription. */
   alarmEmail: z.email().optional(),
-  /** `destroy`: `cdk destroy` leaves nothing. `retain`: tables and logs stay, and the tables cannot be deleted. */
+  /**
+   * `destroy`: `cdk destroy` deletes everything. `retain`: tables and logs are kept, and the tables have deletion
+   * protection.
+   */
   removal: z.enum(['retain', 'destroy']).default('retain'),
 });
 
@@ -122,10 +125,10 @@ function hasNoCandidates({ candidates }: Config): boolean {
   return (Array.isArray(candidates) ? candidates.length : candidates) === 0;
 }
 
-/** The defaults that cdk.json spells out: they get no warning. */
+/** Defaults that cdk.json spells out. They cause no warning. */
 const DEFAULTS: Partial<Config> = { ...Shape.parse({}), leaseMs: 10_000 };
 
-/** CDK's own context has a colon or a slash in its names, except for these. */
+/** The only keys of CDK's own context without a colon or a slash. */
 const CDK_CONTEXT = new Set(['acknowledged-issue-numbers', 'cli-telemetry']);
 
 function ignoredSettings(context: Record<string, unknown>, config: Config): string[] {

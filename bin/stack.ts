@@ -66,7 +66,7 @@ export class TenureStack extends Stack {
       },
     ] of heartbeaters.entries()) {
       const letter = String.fromCharCode('A'.charCodeAt(0) + index);
-      this.#output(`Heartbeater${letter}`, functionName, `The function that is candidate ${candidate}`);
+      this.#output(`Heartbeater${letter}`, functionName, `The function of candidate ${candidate}`);
     }
     this.#output('Watchdog', watchdog?.function.functionName, 'The function that handles expiry timers');
     this.#output('Publisher', leadershipEvents.function.functionName, 'The function that publishes leadership changes');

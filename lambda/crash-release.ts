@@ -1,15 +1,16 @@
-/** Removes a leader from office when its ECS task is reported as stopped. */
+/** Revokes the leader when its ECS task is reported as stopped. */
 import { Election } from '../lib/election/election.js';
 import { buryLeader, parseTaskState } from '../lib/serverless/task-stopped.js';
 import { deadLettersOf } from './shared/dead-letters.js';
 import { loggerOf } from './shared/telemetry.js';
 
+// Logs and dead letters keep this function's original name, which queries may filter on.
 const logger = loggerOf('undertaker');
 const bury = deadLettersOf('undertaker', logger);
 const election = Election.fromEnvironment({ id: 'undertaker', noticeQueueUrl: undefined });
 election.on('error', (error) => logger.error(error.message, { code: error.code }));
 
-/** For calls by hand, the result says what it did. */
+/** Returns the outcome, for manual invocations. */
 export const handler = async (event: unknown): Promise<{ revoked: boolean; why: string }> => {
   const task = parseTaskState(event);
   if ('malformed' in task) {

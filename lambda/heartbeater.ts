@@ -1,4 +1,4 @@
-/** A candidate that is a function: woken by the minute tick and by vacancies, it leads with the work of its bundle. */
+/** The Lambda candidate. The minute tick and vacancy events invoke it, and it runs the bundled work while it leads. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -23,7 +23,9 @@ export const handler = heartbeater(lead, {
   onMalformed: deadLettersOf('heartbeater', logger),
 });
 
-/** A hash of this bundle's code and settings: an invocation of another build relieves this one at the next tick. */
+/**
+ * A hash of the bundle and its settings. An invocation with a different hash takes over from this one at the next tick.
+ */
 function buildOfThis(): string {
   const settings = Object.entries(process.env)
     .filter(([name]) => name.startsWith('TENURE_'))

@@ -1,4 +1,4 @@
-/** The lease API as a Lambda function behind a function URL, with access by IAM. */
+/** The lease API as a Lambda function behind an IAM-authenticated function URL. */
 import { handle } from 'hono/aws-lambda';
 import { leaseApi } from '../lib/http/api/app.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
@@ -7,7 +7,7 @@ import { loggerOf } from './shared/telemetry.js';
 
 const logger = loggerOf('lease-api');
 const names = process.env[ENVIRONMENT.elections] || undefined;
-/** A text that is not a number is refused by `leaseApi`. */
+/** `leaseApi` rejects the `NaN` of a non-numeric value. */
 const numberIn = (variable: string) => (process.env[variable] ? Number(process.env[variable]) : undefined);
 
 const { app } = leaseApi(

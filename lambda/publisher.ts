@@ -1,4 +1,4 @@
-/** Puts changes of office, and of the members of clusters, from the table's stream on the event bus, in their order. */
+/** Publishes leadership and membership changes from the table's stream to the event bus, in order. */
 
 import type { DynamoDBBatchResponse, DynamoDBStreamEvent } from 'aws-lambda';
 import { ENVIRONMENT } from '../lib/names/environment.js';

@@ -1,4 +1,7 @@
-/** Looks after a cluster: it counts once a minute, is the registrar where no member is, and expires what a stopped ECS task leaves. */
+/**
+ * Maintains a cluster: emits its metrics once a minute, acts as the registrar if no member does, and expires the
+ * members of stopped ECS tasks.
+ */
 import { Cluster } from '../lib/cluster/cluster.js';
 import { CLUSTER_EVENTS } from '../lib/names/cluster-events.js';
 import { CLUSTER_METRICS, POOL_METRICS } from '../lib/names/cluster-metrics.js';
@@ -15,16 +18,16 @@ cluster.on('error', ({ message, code, details }) => logger.error(message, { code
 const bus = process.env[ENVIRONMENT.bus];
 const put = bus ? busOf(bus, logger) : undefined;
 
-/** For calls by hand (`{}`), which only count, the result has the numbers. */
+/** A manual invocation with `{}` only counts, and returns the counts. */
 export const handler = async (
   event: unknown,
   context: LambdaContext,
 ): Promise<CountedCluster | { readonly expired: readonly string[] }> => {
   const task = parseTaskState(event);
   if (!('malformed' in task)) {
-    // Elsewhere than on Fargate, a process may outlive its task.
+    // Outside Fargate, a process may outlive its task.
     const expired = task.stopped && task.isProof ? await expireMembersOf(cluster, task.taskId) : [];
-    if (expired.length > 0) logger.info('Expired: their task has stopped', { cluster: cluster.name, expired });
+    if (expired.length > 0) logger.info('Expired the members of a stopped task', { cluster: cluster.name, expired });
     return { expired };
   }
   const counted = await countCluster(cluster);
@@ -32,7 +35,8 @@ export const handler = async (
   const isTick = Object.keys(event ?? {}).length > 0;
   if (isTick) {
     const { signal, cancel } = beforeTheEnd(context);
-    if (await keepRegistry(cluster, signal).finally(cancel)) logger.info('Was the registrar: no member was');
+    if (await keepRegistry(cluster, signal).finally(cancel))
+      logger.info('Acted as the registrar, because no member did');
   }
   return counted;
 };
@@ -47,6 +51,8 @@ async function report({ members, suspects, silent, isBraked, pools }: CountedClu
   }
   if (!isBraked) return;
   const detail = { format: 1 as const, cluster: name, at: Date.now(), silent, members };
-  // The alarm rings all the same, and the registry must be kept.
-  await put?.({ type: CLUSTER_EVENTS.brake, detail }).catch((error) => logger.error('The event is lost', { error }));
+  // The alarm fires without the event, and the registrar must still run.
+  await put?.({ type: CLUSTER_EVENTS.brake, detail }).catch((error) =>
+    logger.error('Could not publish the brake event', { error }),
+  );
 }

@@ -1,4 +1,4 @@
-/** Takes post-dated notices from their queue, and expires the leases of holders that have died. */
+/** Consumes expiry timers and expires the leases of dead leaders. */
 
 import type { SQSBatchResponse, SQSEvent, SQSRecord } from 'aws-lambda';
 import { DynamoDBClient } from '#dynamodb';
@@ -14,16 +14,16 @@ import { deadLettersOf } from './shared/dead-letters.js';
 import { required } from './shared/environment.js';
 import { loggerOf, sinkOf } from './shared/telemetry.js';
 
-/** The time limit of one request: well within the time of the function, which handles its batch concurrently. */
+/** The timeout of one request. It is well within the function's timeout, because a batch is handled concurrently. */
 const REQUEST_MS = 4_000;
 
 const logger = loggerOf('watchdog');
 const bury = deadLettersOf('watchdog', logger);
 const client = new DynamoDBClient(leaseClientConfig(REQUEST_MS));
 const table = required(ENVIRONMENT.table);
-/** The candidates' timings are not known here, and are in the records: these are so small that only the drift is checked. */
+/** The candidates' timings are in the records. These placeholders are so small that only the drift can be invalid. */
 const LEAST = { renewMs: 10, stepDownMs: 0, requestTimeoutMs: 5 };
-// With a drift that is not a number, every notice would be due at once.
+// With a drift of `NaN`, every timer would be due at once.
 const { drift } = resolveTimings({ ...LEAST, drift: numberOf(process.env[ENVIRONMENT.drift]) });
 
 export const handler = async ({ Records }: SQSEvent): Promise<SQSBatchResponse> => {
@@ -31,7 +31,7 @@ export const handler = async ({ Records }: SQSEvent): Promise<SQSBatchResponse> 
   return { batchItemFailures: failures.filter((failure) => failure !== undefined) };
 };
 
-/** Judges one message; returns it as a failure if another try may help. */
+/** Handles one message. Returns it as a batch failure if a retry may succeed. */
 async function judge(record: SQSRecord): Promise<{ itemIdentifier: string } | undefined> {
   try {
     const due = parseNotice(record);
@@ -39,7 +39,7 @@ async function judge(record: SQSRecord): Promise<{ itemIdentifier: string } | un
     else await settle(due, record);
     return undefined;
   } catch (error) {
-    logger.error('A notice is tried again', { error: error as Error, messageId: record.messageId });
+    logger.error('An expiry timer failed and will be retried', { error: error as Error, messageId: record.messageId });
     return { itemIdentifier: record.messageId };
   }
 }
@@ -49,15 +49,15 @@ async function settle(due: DueNotice, record: SQSRecord): Promise<void> {
   const store = new DynamoLeaseStore(client, table, electionPlace(notice.election));
   try {
     const outcome = await heed(due, { store, clock: realClock, drift });
-    if (outcome === 'void' || outcome === 'renewed') return; // the usual end of a notice: not worth a log line
-    const said = outcome === 'expired' ? 'expired' : 'a notice came too early and is discarded';
+    if (outcome === 'void' || outcome === 'renewed') return; // the usual outcome, not worth a log line
+    const said = outcome === 'expired' ? 'expired' : 'discarded an expiry timer that fired too early';
     logger.info(said, { election: notice.election, waitedMs });
     if (outcome !== 'early') return;
     const sink = sinkOf(notice.election);
     sink.add('EarlyNotices', 1);
     sink.flush();
   } catch (error) {
-    // A record that cannot be read does not become readable by trying again.
+    // Retrying cannot fix an unreadable record.
     const isHopeless = isTenureError(error, 'MalformedRecord') || isTenureError(error, 'NewerFormat');
     if (!isHopeless) throw error;
     await bury(record.body, error.message);

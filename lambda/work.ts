@@ -1,7 +1,7 @@
 /**
- * The demo's work: a counter that only the leader raises, in a table of its own, every few seconds or once for each duty.
- * Each write carries the term as its fence, so that the counter's term never goes back. Replace it by your own module
- * that exports `lead`. Without a table (`WORK_TABLE`) it only holds the office.
+ * The demo's work: the leader increments a counter in a separate table, every few seconds or once per scheduled run.
+ * Each write is fenced by the term, so the counter's term never decreases. Without `WORK_TABLE` it only holds the
+ * lease. Replace it with your own module that exports `lead`.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { DynamoDBClient, UpdateItemCommand } from '#dynamodb';
@@ -9,7 +9,7 @@ import { toItem } from '../lib/dynamo/item.js';
 import type { Leadership } from '../lib/index.js';
 import type { Handler } from '../lib/workforce/index.js';
 
-/** The demo's task, for a worker of a pool: it returns what it was given. */
+/** The demo's task handler, which returns its payload. */
 export const work: Handler = ({ payload }) => payload;
 
 const EVERY_MS = 5_000;
@@ -18,7 +18,7 @@ let client: DynamoDBClient | undefined;
 export async function lead(leadership: Leadership): Promise<void> {
   const isScheduled = ['scheduled', 'duty'].includes(process.env.TENURE_MODE ?? 'always');
   if (!process.env.WORK_TABLE) return isScheduled ? undefined : aborted(leadership);
-  client ??= new DynamoDBClient({}); // not at the start: a standby never needs it
+  client ??= new DynamoDBClient({}); // created lazily, because a standby never needs it
   while (!leadership.signal.aborted) {
     const { Key, ExpressionAttributeValues, ...step } = leadership.fence.stamp({
       TableName: process.env.WORK_TABLE,
@@ -27,7 +27,7 @@ export async function lead(leadership: Leadership): Promise<void> {
       ExpressionAttributeNames: { '#leader': 'leader', '#at': 'at', '#count': 'count' },
       ExpressionAttributeValues: { ':leader': leadership.id, ':at': new Date().toISOString(), ':one': 1 },
     });
-    // By the SDK's document client it would be `new UpdateCommand(stamped)`: a second client, at each start.
+    // The document client would take `new UpdateCommand(stamped)`, but loading it would slow every cold start.
     const raw = { ...step, Key: toItem(Key), ExpressionAttributeValues: toItem(ExpressionAttributeValues) };
     try {
       await client.send(new UpdateItemCommand(raw), { abortSignal: leadership.signal });

@@ -1,4 +1,4 @@
-/** A worker that is a function: woken by the minute tick, it does the tasks of its pool with the work of its bundle. */
+/** The Lambda worker. The minute tick invokes it, and it runs its pool's tasks with the bundled handler. */
 import { work } from 'tenure-work';
 import { taskWorker } from '../lib/serverless/task-worker.js';
 import { loggerOf } from './shared/telemetry.js';

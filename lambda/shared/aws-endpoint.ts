@@ -1,14 +1,14 @@
-/** Where a function finds the services of AWS: by its Region, or where its variables say. */
+/** Resolves the endpoints of AWS services from the Region and the environment. */
 
-/** One service, as endpoints and variables name it. */
+/** The names of one service. */
 export interface Service {
-  /** In endpoints and signatures. */
+  /** The endpoint prefix and signing name. */
   readonly name: 'dynamodb' | 'sqs' | 'events';
-  /** The end of `AWS_ENDPOINT_URL_...`. */
+  /** The suffix of `AWS_ENDPOINT_URL_...`. */
   readonly variable: 'DYNAMODB' | 'SQS' | 'EVENTBRIDGE';
 }
 
-/** The partitions of AWS: how their Regions begin, and the domains of their endpoints, for IPv4 alone and with IPv6. */
+/** The AWS partitions: the prefix of their Regions, and their IPv4 and dual-stack domains. */
 const PARTITIONS: readonly (readonly [regions: RegExp, domain: string, dualStack: string])[] = [
   [/^cn-/, 'amazonaws.com.cn', 'api.amazonwebservices.com.cn'],
   [/^us-iso-/, 'c2s.ic.gov', 'api.aws.ic.gov'],
@@ -20,9 +20,9 @@ const PARTITIONS: readonly (readonly [regions: RegExp, domain: string, dualStack
 ];
 
 /**
- * The endpoint of a service: `AWS_ENDPOINT_URL_<service>` or `AWS_ENDPOINT_URL`, else that of `AWS_REGION`, as
- * `AWS_USE_FIPS_ENDPOINT` and `AWS_USE_DUALSTACK_ENDPOINT` want it.
- * @throws Error without a Region; for an endpoint of one's own beside one of the two wishes, which nobody could fulfil
+ * Returns `AWS_ENDPOINT_URL_<service>` or `AWS_ENDPOINT_URL` if set. Otherwise derives the endpoint from `AWS_REGION`,
+ * `AWS_USE_FIPS_ENDPOINT` and `AWS_USE_DUALSTACK_ENDPOINT`.
+ * @throws Error if the Region is missing, or if a custom endpoint is combined with FIPS or dual-stack
  */
 export function endpointOf({ name, variable }: Service, env = process.env): { region: string; url: URL } {
   const region = env.AWS_REGION;
@@ -36,7 +36,8 @@ export function endpointOf({ name, variable }: Service, env = process.env): { re
   }
   if (own) return { region, url: new URL(own) };
   const [, domain, dualStack] = PARTITIONS.find(([regions]) => regions.test(region))!;
-  // In GovCloud the usual endpoints are those of FIPS, most of them without IPv6 alone.
+  // GovCloud's standard endpoints are already FIPS endpoints. Except for EventBridge, that does not hold for
+  // dual-stack.
   const isUsual = region.startsWith('us-gov-') && (!isDual || name === 'events');
   return {
     region,

@@ -1,8 +1,10 @@
 /**
- * AWS's SDK, as far as Tenure's own functions need it: a few requests to DynamoDB, SQS and EventBridge, all of one kind. Its
- * clients are two thirds of a bundle, and a candidate's start is part of its failover. Signature and connections are the
- * SDK's here too. A bundle has this in place of `#dynamodb`, `#sqs` and `#eventbridge` (`lib/cloud/shared/function.ts`); what users
- * import of the SDK is the real one.
+ * A minimal replacement for the AWS SDK clients, for the few JSON requests that Tenure's functions send to DynamoDB,
+ * SQS and EventBridge. The real clients are two thirds of a bundle, and a candidate's cold start is part of its
+ * failover time. Signing and HTTP still come from the SDK.
+ *
+ * Bundles alias `#dynamodb`, `#sqs` and `#eventbridge` to this file (see `lib/cloud/shared/function.ts`). Users' own
+ * imports get the real SDK.
  */
 import { createHash, createHmac } from 'node:crypto';
 import { text } from 'node:stream/consumers';
@@ -14,13 +16,13 @@ import { SignatureV4 } from '@smithy/signature-v4';
 import { endpointOf, type Service } from './aws-endpoint.js';
 import { defaultProvider } from './credentials.js';
 
-/** A service, and how its requests name their operations. */
+/** A service, and how its requests name operations. */
 interface Protocol extends Service {
   readonly target: string;
   readonly contentType: string;
 }
 
-/** The settings of the SDK's clients that are honoured; they mean the same. */
+/** The supported subset of the SDK's client options, with the same meaning. */
 interface Config {
   /** Default: 3. */
   readonly maxAttempts?: number;
@@ -36,11 +38,11 @@ interface CallOptions {
   readonly abortSignal?: AbortSignal;
 }
 
-/** Credentials that end are asked for again this long before. */
+/** Credentials are refreshed this long before they expire. */
 const RENEWED_MS = 300_000;
-/** From this difference on, AWS refuses a signature for its time. */
+/** The clock skew at which AWS is assumed to reject a signature. */
 const SKEW_MS = 240_000;
-/** Before the second attempt; before each further one it doubles. */
+/** The delay before the first retry. It doubles with each retry. */
 const PAUSE_MS = 100;
 
 class Client {
@@ -52,7 +54,7 @@ class Client {
     ({ expiration }) => expiration!.getTime() - Date.now() < RENEWED_MS,
     ({ expiration }) => expiration !== undefined,
   );
-  /** How far AWS's clock is ahead of this one, as the last answer showed. */
+  /** How far AWS's clock is ahead of ours, according to the last response. */
   #offsetMs = 0;
 
   constructor(protocol: Protocol, { maxAttempts = 3, requestHandler }: Config = {}) {
@@ -80,7 +82,7 @@ class Client {
     const { name, target, contentType } = this.#protocol;
     const { region, url } = endpointOf(this.#protocol);
     const signer = new SignatureV4({ service: name, region, credentials: this.#credentials, sha256: Sha256 });
-    const trace = process.env._X_AMZN_TRACE_ID; // by which Lambda sees functions that call each other in a circle
+    const trace = process.env._X_AMZN_TRACE_ID; // Lambda uses it to detect recursive loops
     const sentAt = Date.now();
     const offsetMs = this.#offsetMs;
     const request = await signer.sign(
@@ -105,7 +107,7 @@ class Client {
     const { response } = await this.#handler.handle(request as never, { abortSignal });
     const { statusCode, headers, body } = response;
     const aheadMs = Date.parse(headers.date ?? '') - Date.now();
-    // A function may have been frozen since: then the answer's time is long past.
+    // If the function was frozen in between, the response's date is stale.
     if (Math.abs(Date.now() - sentAt) < SKEW_MS && !Number.isNaN(aheadMs)) this.#offsetMs = aheadMs;
     const said = await text(body);
     if (statusCode < 300) return JSON.parse(said, read);
@@ -118,7 +120,7 @@ type ServiceError = Error & {
   readonly $metadata?: { readonly httpStatusCode: number; readonly clockSkewCorrected: boolean };
 };
 
-/** As the SDK throws it: by its name, with all that the service says. */
+/** Builds an error like the SDK's: named after the error code, with all fields of the response. */
 function errorOf(
   said: string,
   response: { statusCode: number; headers: Record<string, string> },
@@ -127,15 +129,17 @@ function errorOf(
   let answer: { message?: string; Message?: string } = {};
   try {
     answer = JSON.parse(said, read);
-  } catch {} // of something on the way, in HTML
+  } catch {} // for example a proxy's HTML page
   const { statusCode, headers } = response;
-  const message = answer.message ?? answer.Message ?? `The answer has status ${statusCode}`;
+  const message = answer.message ?? answer.Message ?? `The response has status ${statusCode}`;
   const $metadata = { httpStatusCode: statusCode, requestId: headers['x-amzn-requestid'], clockSkewCorrected };
   const name = loadJsonRpcErrorCode(response as never, answer) ?? 'UnknownError';
   return Object.assign(new Error(message), answer, { name, message, $metadata });
 }
 
-/** Whether another attempt may help: there was no answer, the service is at fault or busy, or the signature's time was wrong. */
+/**
+ * Whether a retry may succeed: there was no response, the service failed or throttled, or the clock skew was corrected.
+ */
 function mayPass({ name, $metadata }: ServiceError): boolean {
   if ($metadata === undefined) return name !== 'AbortError';
   const { httpStatusCode, clockSkewCorrected } = $metadata;
@@ -144,20 +148,23 @@ function mayPass({ name, $metadata }: ServiceError): boolean {
   );
 }
 
-/** Bytes go as base64, and times in seconds. */
+/** A JSON replacer that encodes bytes as base64 and dates as epoch seconds. */
 function written(this: Record<string, unknown>, key: string, value: unknown): unknown {
-  const raw = this[key]; // `value` has been through toJSON
+  const raw = this[key]; // `value` has already been through toJSON
   if (raw instanceof Uint8Array) return Buffer.from(raw).toString('base64');
   return raw instanceof Date ? raw.getTime() / 1000 : value;
 }
 
-/** A text under `B` is always bytes, and a list under `BS`: an attribute by that name holds an object. */
+/**
+ * A JSON reviver for binary values. A string under `B` or a list under `BS` is always binary, because an attribute with
+ * that name would hold an object.
+ */
 function read(key: string, value: unknown): unknown {
   if (key === 'B' && typeof value === 'string') return Uint8Array.from(Buffer.from(value, 'base64'));
   return key === 'BS' && Array.isArray(value) ? value.map((one) => read('B', one)) : value;
 }
 
-/** For the signature. */
+/** The hash interface that the signer needs. */
 class Sha256 {
   readonly #hash;
 
@@ -174,7 +181,7 @@ class Sha256 {
   }
 
   reset(): void {
-    throw new Error('A hash is used once.');
+    throw new Error('A hash cannot be reused.');
   }
 }
 

@@ -5,13 +5,13 @@ import { buryMalformed } from '../../lib/serverless/dead-letters.js';
 import { required } from './environment.js';
 import { type Logger, ownSink } from './telemetry.js';
 
-/** Made with the first message: next to nothing is malformed. */
+/** Created on first use, because malformed input is rare. */
 let sqs: SQSClient | undefined;
 
-/** Makes the function that sends malformed input to the dead-letter queue, whole and with its reason, logs and counts it. */
+/** Returns a function that logs and counts malformed input, and sends it to the dead-letter queue with the reason. */
 export function deadLettersOf(source: string, logger: Logger): (what: unknown, reason: string) => Promise<void> {
   return async (what, reason) => {
-    logger.warn('Malformed input goes to the dead-letter queue', { reason: reason.slice(0, 1_000) });
+    logger.warn('Sending malformed input to the dead-letter queue', { reason: reason.slice(0, 1_000) });
     await buryMalformed(
       async (body, attributes) => {
         const texts = Object.entries(attributes).map(([name, value]) => [

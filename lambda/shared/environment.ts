@@ -1,10 +1,10 @@
-/** The environment variables that a function needs. */
+/** Reads a function's required environment variables. */
 
-/** @throws Error that names the variable and what sets it */
+/** @throws Error if the variable is unset or empty */
 export function required(name: string): string {
   const value = process.env[name];
   if (value !== undefined && value !== '') return value;
   throw new Error(
-    `The environment variable ${name} must be set for this function: the constructs of tenure/cloud do that.`,
+    `The environment variable ${name} must be set for this function. The constructs of tenure/cloud set it.`,
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Logs and metrics of the functions: lines of JSON, and metrics within them in CloudWatch's embedded metric format (EMF).
- * By hand, because a candidate's start is part of its failover, and a library for this takes a tenth of it.
+ * JSON logs and Embedded Metric Format (EMF) metrics for the functions. Written by hand, because a library would add a
+ * tenth to a candidate's cold start, which is part of its failover time.
  */
 import { visible } from '../../lib/base/plain-text.js';
 import { ENVIRONMENT } from '../../lib/names/environment.js';
@@ -8,10 +8,10 @@ import { METRIC_DIMENSION, METRICS, type MetricName } from '../../lib/names/metr
 import type { MetricSink } from '../../lib/serverless/meter.js';
 import { metricLine } from '../../lib/serverless/metric-line.js';
 
-/** EMF takes this many values of a metric in one line. */
+/** EMF's limit on the values of one metric per line. */
 const MAX_VALUES = 100;
 
-/** Writes one line: a message, and what belongs to it. */
+/** Writes one log line with a message and additional fields. */
 type Say = (message: string, more?: object) => void;
 
 export interface Logger {
@@ -20,16 +20,18 @@ export interface Logger {
   readonly error: Say;
 }
 
-/** Past `console`, into whose lines Lambda writes a time and a request id: a line is whole JSON, or no metric. */
+/** Bypasses `console`, to which Lambda adds a timestamp and a request id. EMF requires the whole line to be JSON. */
 const write = (line: object): void => void process.stdout.write(`${JSON.stringify(line, readable)}\n`);
 
-/** No text in a line of a log is longer: what candidates have written is among them. */
+/** The maximum length of a logged string. Some strings come from candidates. */
 const MOST_CHARS = 4_000;
 
-/** JSON writes line feeds as text, and a stack keeps them. */
+/** Keeps line feeds for stack traces; JSON escapes them. */
 const logged = (text: string): string => text.slice(0, MOST_CHARS).split('\n').map(visible).join('\n');
 
-/** Lines are safe to show, whatever they quote. An error has no fields that JSON would show. */
+/**
+ * A JSON replacer that makes untrusted strings safe to display, and serialises errors, whose fields are not enumerable.
+ */
 function readable(_key: string, value: unknown): unknown {
   if (typeof value === 'string') return logged(value);
   if (typeof value === 'bigint') return String(value);
@@ -38,7 +40,7 @@ function readable(_key: string, value: unknown): unknown {
   return { ...value, name, message, stack, ...(cause !== undefined && { cause }) };
 }
 
-/** @param service the name of the function in its log lines */
+/** @param service the function's name in its log lines */
 export function loggerOf(service: string): Logger {
   const at =
     (level: string): Say =>
@@ -54,7 +56,7 @@ export function writeMetrics<Name extends string>(...metrics: Parameters<typeof 
 
 const sinks = new Map<string, MetricSink>();
 
-/** Where an election's metrics go. */
+/** Returns the sink for an election's metrics. */
 export function sinkOf(election: string): MetricSink {
   const sink = sinks.get(election) ?? makeSink(election);
   sinks.set(election, sink);
@@ -76,5 +78,8 @@ function makeSink(election: string): MetricSink {
   return { add, flush };
 }
 
-/** Malformed input cannot be attributed to the election that it names: it is counted for the function's own election. */
+/**
+ * The sink of the function's own election. Malformed input is counted here, because the election that it names cannot
+ * be trusted.
+ */
 export const ownSink = (): MetricSink => sinkOf(process.env[ENVIRONMENT.election] ?? 'unknown');

@@ -1,5 +1,5 @@
 /**
- * The entry `tenure/cloud`: CDK constructs. The runtime, `tenure`, never imports them.
+ * `tenure/cloud`: the CDK constructs. The runtime never imports them.
  * @module
  */
 export type { CellAlarmName } from './cell/alarm-table.js';

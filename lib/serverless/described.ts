@@ -1,4 +1,4 @@
-/** Descriptions of fields, which stand in the JSON schemas of the events. */
+/** Attaches a description that appears in the event's JSON schema. */
 import * as z from 'zod/mini';
 
 export const described = <T extends z.core.$ZodType>(schema: T, description: string): T => {

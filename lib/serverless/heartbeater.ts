@@ -1,6 +1,7 @@
 /**
- * A candidate that is a Lambda function (section 8). The minute tick and the vacancy events wake it; it leads for as long
- * as its invocation lasts, and hands over to its own next invocation (relay), or does the work that is due and ends (duty).
+ * A Lambda candidate, invoked by the minute tick and by vacancy events. In mode `always` it leads for the whole
+ * invocation and then hands over to its own next invocation (a relay). In mode `scheduled` it runs its work once and
+ * resigns.
  */
 
 import { show, TenureError } from '../base/errors.js';
@@ -14,21 +15,24 @@ import { DUTY_RESERVED_MS, RELAY_WINDOW_MS } from '../names/limits.js';
 import { beforeTheEnd, failIfUnled, type LambdaContext } from './lambda.js';
 import { checkSink, type MetricSink, meter } from './meter.js';
 
-/** `always`: leads for as long as the invocation lasts. `duty`: leads during its work, then reserves the office for itself. */
+/**
+ * `always`: leads for as long as the invocation lasts. `scheduled`: leads while its work runs, then reserves the lease
+ * for its next invocation. `duty` is the deprecated name of `scheduled`.
+ */
 export type HeartbeaterMode = 'always' | 'scheduled' | 'duty';
 
-/** What woke it: the tick, a lost leader (`vacancy`), a leader that resigned (`resignation`), or a call by hand. */
+/** The trigger of an invocation: the minute tick, a failed leader (`vacancy`), a resignation, or a manual `call`. */
 export type Wake = 'tick' | 'vacancy' | 'resignation' | 'call';
 
-/** What sends the minute tick: EventBridge Scheduler, or a scheduled rule. */
+/** The sources of the minute tick: EventBridge Scheduler and scheduled rules. */
 const CLOCKS: readonly unknown[] = ['aws.scheduler', 'aws.events'];
 
 /**
- * Reads the event that woke a heartbeater of this election: the tick, a vacancy, or a call by hand with `{}`.
- * @returns what it is, or, for any other event, what was expected and what came
+ * Parses the event that invoked a heartbeater: the tick, a vacancy in this election, or `{}` for a manual invocation.
+ * @returns the trigger, or the reason why the event is malformed
  */
 export function parseWake(event: unknown, election: string): Wake | { readonly malformed: string } {
-  // By hand: a library for this would be an eighth of a candidate's own code, at each start.
+  // Parsed by hand, because a schema library would add an eighth to the code that each cold start loads.
   const { source, 'detail-type': type, detail } = fieldsOf(event);
   if (type === 'Scheduled Event' && CLOCKS.includes(source)) return 'tick';
   if (isPlain(event) && Object.keys(event).length === 0) return 'call';
@@ -37,8 +41,8 @@ export function parseWake(event: unknown, election: string): Wake | { readonly m
   if (!isVacancy || typeof name !== 'string' || !isInRange(term, 1) || !isInRange(beat, 0)) {
     return {
       malformed:
-        'expects the minute tick (`Scheduled Event`), a vacancy event of Tenure with `detail` {election, term, beat}, ' +
-        `or {} for a call by hand, but got ${show(event)}`,
+        'expects the minute tick (`Scheduled Event`), a Tenure vacancy event with `detail` {election, term, beat}, ' +
+        `or {} for a manual invocation, but got ${show(event)}`,
     };
   }
   if (name === election) return type === OFFICE_EVENTS.resigned ? 'resignation' : 'vacancy';
@@ -49,35 +53,36 @@ const isPlain = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 const fieldsOf = (value: unknown): Record<string, unknown> => (isPlain(value) ? value : {});
 
-/** An invocation that has led for this long is relieved by the next tick: the window before its end holds three ticks. */
+/** How long an invocation leads before the next tick takes over from it. The remaining window contains three ticks. */
 export function relayAfterMs(timeoutMs: number): number {
   return Math.floor(Math.max(timeoutMs - RELAY_WINDOW_MS, timeoutMs / 3));
 }
 
-/** How a {@link heartbeater} is made. */
+/** Options of {@link heartbeater}. */
 export interface HeartbeaterOptions {
-  /** Default: {@link Election.fromEnvironment}, made at the first invocation. */
+  /** Default: {@link Election.fromEnvironment}, called at the first invocation. */
   readonly election?: Election | undefined;
   /** Default: `TENURE_MODE`, or `always`. */
   readonly mode?: HeartbeaterMode | undefined;
-  /** Where its metrics go. Default: nowhere. */
+  /** Receives the metrics. Default: they are discarded. */
   readonly sink?: MetricSink | undefined;
-  /** Called with an event that a heartbeater does not know. Default: throws, so that the invocation fails. */
+  /** Called for an unrecognised event. Default: the invocation fails. */
   readonly onMalformed?: ((event: unknown, reason: string) => void | Promise<void>) | undefined;
-  /** Called at each invocation, with what woke it; returns a function that is called at its end. */
+  /** Called at the start of each invocation with its trigger. The returned function is called at the end. */
   readonly onWake?: ((election: Election, wake: Wake) => () => void) | undefined;
 }
 
 /**
- * Makes a Lambda handler that is a candidate, woken by the minute tick and by vacancies. It ends at once if there is a
- * leader. Otherwise it stands, leads for as long as its invocation lasts, and hands over to its own next invocation.
+ * Creates a Lambda handler that is a candidate, invoked by the minute tick and by vacancy events. It returns at once if
+ * there is a leader. Otherwise it campaigns, leads for as long as the invocation lasts, and hands over to its own next
+ * invocation.
  *
- * @param work gets the leadership, and stops when its `signal` aborts
+ * @param work receives the leadership, and must stop when its `signal` aborts
  * @param options see {@link HeartbeaterOptions}
- * @returns a handler whose result says whether it led: `{ led: true, term, reason }` or `{ led: false, why }`. It throws
- *   TenureError `RequestFailed` if the table cannot be read, or if nobody leads because requests have failed (the next tick
- *   tries again), `BadOption` for its environment
- * @throws TenureError `BadOption` for the work and the options, at once
+ * @returns a handler that resolves to `{ led: true, term, reason }` or `{ led: false, why }`. It rejects with
+ * TenureError `RequestFailed` if the table cannot be read or failed requests left no leader (the next tick retries),
+ * and with `BadOption` for an invalid environment
+ * @throws TenureError `BadOption` for invalid arguments
  * @example
  * export const handler = heartbeater(async (leadership) => {
  *   while (!leadership.signal.aborted) await nextStep(leadership.fence);
@@ -99,8 +104,9 @@ export function heartbeater(
       await options.onMalformed(event, wake.malformed);
       return { led: false, why: wake.malformed };
     }
-    // Each duty ends with a resignation. If that woke candidates, they would begin the next duty at once, and so on for ever.
-    if (mode === 'scheduled' && wake === 'resignation') return { led: false, why: 'a duty begins with the tick' };
+    // Every scheduled run ends with a resignation. If that started the next run, the runs would loop forever.
+    if (mode === 'scheduled' && wake === 'resignation')
+      return { led: false, why: 'a scheduled run starts with the tick' };
     const atTheEnd = options.onWake?.(election, wake);
     try {
       return await beat(election, work, { mode, wake, sink: options.sink ?? NOWHERE }, context);
@@ -110,14 +116,14 @@ export function heartbeater(
   };
 }
 
-/** The result of an invocation: the term that it led and how it ended, or why it did not lead, in words. */
+/** The result of an invocation: the term that it led and how that ended, or a sentence on why it did not lead. */
 export type HeartbeaterResult =
   | { readonly led: true; readonly term: number; readonly reason: LostReason }
   | { readonly led: false; readonly why: string };
 
 const NOWHERE: MetricSink = { add: () => {}, flush: () => {} };
 
-/** One invocation. */
+/** Runs one invocation. */
 async function beat(
   election: Election,
   work: Work,
@@ -145,19 +151,19 @@ async function beat(
   }
 }
 
-/** There, the invocation that is to relieve the leader may run in the leader's own process, where it cannot stand. */
+/** On Managed Instances the next invocation may run in the leader's own process, where it cannot campaign. */
 function refuseManagedInstances(): void {
   if (process.env.AWS_LAMBDA_MAX_CONCURRENCY === undefined) return;
   throw new TenureError(
     'BadOption',
     'A heartbeater needs an execution environment for each invocation, but this one is a Lambda Managed Instance, which runs ' +
-      'several at a time. Take its function off the capacity provider, or use election.run() in a server.',
+      'several at a time. Remove the function from the capacity provider, or use election.run() in a server.',
   );
 }
 
 function checkOptions(work: unknown, options: HeartbeaterOptions): void {
   if (typeof work !== 'function')
-    throw bad('The work of heartbeater()', 'a function that is given the leadership', work);
+    throw bad('The work of heartbeater()', 'a function that receives the leadership', work);
   warnOfUnknownKeys('heartbeater()', options, ['election', 'mode', 'sink', 'onMalformed', 'onWake']);
   const { election, sink, onMalformed, onWake } = options;
   if (election !== undefined && typeof election?.tryRun !== 'function')

@@ -1,5 +1,5 @@
 /**
- * The entry `tenure/lambda`: candidates that are Lambda functions, their metrics, and the events of a deployed election.
+ * `tenure/lambda`: Lambda candidates and workers, their metrics, and the events of a deployed election.
  * @module
  */
 

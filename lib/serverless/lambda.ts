@@ -1,18 +1,19 @@
-/** What the functions need of AWS Lambda: the remaining time of an invocation, and when it has failed. */
+/** Helpers for the deadline and the failure of a Lambda invocation. */
 
 import { realClock } from '../base/clock.js';
 import type { TryResult } from '../election/campaign/try-run.js';
 import { END_MARGIN_MS } from '../names/limits.js';
 
-/** The part of a function's context that is needed. */
+/** The part of the Lambda context that Tenure uses. */
 export interface LambdaContext {
-  /** What is left of the invocation, in ms. */
+  /** The remaining time of the invocation, in ms. */
   getRemainingTimeInMillis(): number;
 }
 
 /**
- * A signal that aborts early enough before the invocation's end for the work to stop and the office to be given back:
- * 10 s, or a quarter of the time if that is less. If a leader is cut off instead, the others have to wait for its lease.
+ * A signal that aborts 10 s before the invocation times out, or a quarter of the remaining time before if that is less.
+ * This leaves time to stop the work and release the lease. If the leader were cut off instead, the others would have to
+ * wait for its lease to expire.
  */
 export function beforeTheEnd(context: LambdaContext): { readonly signal: AbortSignal; cancel(): void } {
   const leftMs = context.getRemainingTimeInMillis();
@@ -21,7 +22,7 @@ export function beforeTheEnd(context: LambdaContext): { readonly signal: AbortSi
   return { signal: controller.signal, cancel };
 }
 
-/** Throws the failure that a try ended with where nobody is seen to lead: the invocation has failed. */
+/** Fails the invocation if the attempt ended with an error and no leader was seen. */
 export function failIfUnled(tried: TryResult): void {
   if (!tried.led && tried.cause !== undefined && tried.office.holder === undefined) throw tried.cause;
 }

@@ -1,4 +1,4 @@
-/** A user's own function that runs in the leader alone (section 8, duty). */
+/** Wraps a Lambda handler so that it runs only in the leader. */
 
 import { isTenureError } from '../base/errors.js';
 import { bad, warnOfUnknownKeys } from '../base/option-checks.js';
@@ -9,26 +9,25 @@ import { EVENT_SOURCE, OFFICE_EVENTS } from '../names/leadership-events.js';
 import { DUTY_RESERVED_MS } from '../names/limits.js';
 import { beforeTheEnd, failIfUnled, type LambdaContext } from './lambda.js';
 
-/** What {@link leaderOnly} calls in the leader. */
+/** The handler that {@link leaderOnly} calls in the leader. */
 export type LeaderHandler<E, R> = (event: E, leadership: Leadership, context: LambdaContext) => R | Promise<R>;
 
 /**
- * Makes a Lambda handler that does its work only in the leader. If several functions, Regions or overlapping invocations
- * are woken for the same thing, one works, and the others end at once. The candidate holds the office during the
- * invocation. The office is then reserved for it for 150 s (two and a half minute ticks). So the same candidate works the
- * next time, and another takes over if it does not come.
+ * Creates a Lambda handler that does its work only in the leader. If several functions, Regions or overlapping
+ * invocations receive the same trigger, one does the work and the others return at once. The candidate holds the lease
+ * during the invocation, and the lease then stays reserved for it for 150 s (two and a half ticks). The same candidate
+ * therefore runs next time, and another takes over if it does not.
  *
- * The handler gets the leadership. Its `signal` aborts when the office is lost, and before the invocation's time is
- * up (10 s, or a quarter of the time). What it writes goes through `leadership.fence`, so that an invocation that was
- * frozen in the middle does no harm when it wakes up. If the handler throws, the office is given back, and then the
- * invocation fails.
+ * The handler receives the leadership. Its `signal` aborts when the lease is lost, and shortly before the invocation
+ * times out (10 s, or a quarter of the time). Fence all writes with `leadership.fence`, so that a frozen invocation
+ * does no harm when it resumes. If the handler throws, the lease is released and the invocation fails.
  *
- * @param election stands at each invocation; give it an id that stays the same, such as the Region
- * @param handler gets the event, the leadership and Lambda's context
- * @param options.otherwise makes the result of an invocation that does not lead, also of one that overlaps with another of
- *   the same process. Default: the result is `undefined`
- * @throws TenureError `BadOption`, at once; in an invocation, what the handler throws, and TenureError `RequestFailed` (or
- *   `AccessDenied`, and so on) if nobody leads because requests to the table have failed
+ * @param election campaigns at each invocation. Give it a stable id, such as the Region
+ * @param handler receives the event, the leadership and the Lambda context
+ * @param options.otherwise computes the result of an invocation that does not lead, including one that overlaps with
+ * another in the same process. Default: the result is `undefined`
+ * @throws TenureError `BadOption` for invalid arguments. An invocation rejects with the handler's error, or with
+ * TenureError `RequestFailed` (or `AccessDenied`, and so on) if failed requests left no leader
  * @example
  * const election = Election.fromEnvironment({ id: process.env.AWS_REGION });
  * export const handler = leaderOnly(election, async (event, leadership) => {
@@ -50,7 +49,7 @@ export function leaderOnly<E, R, O = undefined>(
   if (otherwise !== undefined && typeof otherwise !== 'function') throw bad('`otherwise`', 'a function', otherwise);
   return async (event, context) => {
     const notLeading = async () => otherwise?.(await election.leader(), event) as O;
-    // If it listens to the event bus, each of its own resignations would wake it again, and so on for ever.
+    // If the function subscribes to the event bus, its own resignations would otherwise invoke it in a loop.
     if (isResignation(event, election.name)) return notLeading();
     const end = beforeTheEnd(context);
     let outcome: { readonly result: R } | { readonly failure: unknown } | undefined;
@@ -68,13 +67,13 @@ export function leaderOnly<E, R, O = undefined>(
       failIfUnled(tried);
       if (!tried.led) return otherwise?.(tried.office, event) as O;
     } catch (error) {
-      if (isTenureError(error, 'Busy')) return await notLeading(); // another invocation of this process is at it
+      if (isTenureError(error, 'Busy')) return await notLeading(); // another invocation in this process is running
       throw error;
     } finally {
       end.cancel();
     }
     if (outcome === undefined)
-      throw new Error('The work did not stop when its signal aborted: its invocation has no time left.');
+      throw new Error('The work did not stop when its signal aborted, and the invocation is out of time.');
     if ('failure' in outcome) throw outcome.failure;
     return outcome.result;
   };

@@ -1,7 +1,7 @@
 /**
- * Changes of office as events (section 8): made from the images of the table's stream, described by one schema each. The
- * bus promises no order and may deliver twice, so each carries (election, term, beat), by which consumers put events in
- * order and drop duplicates. Pure.
+ * Derives leadership events from the table's stream records, and defines their schemas. The bus delivers at least once
+ * and in any order, so each event carries (election, term, beat) for ordering and deduplication. This module has no
+ * side effects.
  */
 
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
@@ -20,59 +20,59 @@ import { described } from './described.js';
 const ELECTION = z.string().check(z.regex(/^[A-Za-z0-9._-]{1,64}$/));
 
 const COMMON = {
-  format: described(z.literal(1), 'The format of this detail. A change that breaks readers raises it.'),
-  election: described(ELECTION, 'The election.'),
-  term: described(z.int().check(z.minimum(1)), 'The term that began or ended: the fencing token. It only rises.'),
+  format: described(z.literal(1), 'The format version of this detail. It increases with each breaking change.'),
+  election: described(ELECTION, 'The name of the election.'),
+  term: described(
+    z.int().check(z.minimum(1)),
+    'The term that began or ended, which is the fencing token. It only increases.',
+  ),
   beat: described(
     z.int().check(z.minimum(0)),
-    'The number of the write within its term. Order events by (term, beat); an equal pair is the same event again.',
+    'The heartbeat counter within the term. Order events by (term, beat); an equal pair is a duplicate.',
   ),
-  at: described(
-    z.int().check(z.minimum(0)),
-    'When it was written, epoch ms by the clock of the process that wrote it.',
-  ),
+  at: described(z.int().check(z.minimum(0)), 'The time of the write, in epoch ms by the clock of the writer.'),
 };
 
-/** The details by detail-type. Readers must accept fields that they do not know: fields may be added. */
+/** The schema of the detail for each detail-type. Consumers must accept unknown fields, because fields may be added. */
 export const OFFICE_EVENT_SCHEMAS = {
   'Leader Elected': z.object({
     ...COMMON,
-    holder: described(z.string(), 'The candidate that leads now.'),
-    previous: described(z.optional(z.string()), 'The leader before; absent in a first term.'),
+    holder: described(z.string(), 'The new leader.'),
+    previous: described(z.optional(z.string()), 'The previous leader. Absent in the first term.'),
     reason: described(
       z.optional(z.string()),
-      'How the last term ended: resigned, yielded (handed over in this write), expired, revoked. Absent in a first term.',
+      'How the previous term ended: resigned, yielded (handed over in this write), expired or revoked. Absent in the first term.',
     ),
     relay: described(
       z.optional(z.literal(true)),
-      'Handed over from one invocation to the next of the same candidate: no change of leader.',
+      'A hand-over between two invocations of the same candidate, so the leader did not change.',
     ),
     withoutLeaderMs: described(
       z.optional(z.number().check(z.minimum(0))),
-      'How long nobody led before, in ms. It compares two wall clocks, so it is a hint. Absent in a first term.',
+      'The preceding time without a leader, in ms. Approximate, because it compares two wall clocks. Absent in the first term.',
     ),
     failoverMs: described(
       z.optional(z.number().check(z.minimum(0))),
-      'From the last heartbeat of a leader that was lost (expired, revoked) to this election, in ms. A hint.',
+      'The time from the last heartbeat of an expired or revoked leader to this election, in ms. Approximate.',
     ),
   }),
   'Leader Resigned': z.object({
     ...COMMON,
     previous: described(z.string(), 'The leader that resigned.'),
-    successor: described(z.optional(z.string()), 'The candidate for which the vacancy is reserved.'),
+    successor: described(z.optional(z.string()), 'The candidate for which the lease is reserved.'),
   }),
-  'Leader Expired': z.object({ ...COMMON, previous: described(z.string(), 'The leader whose lease ran out.') }),
+  'Leader Expired': z.object({ ...COMMON, previous: described(z.string(), 'The leader whose lease expired.') }),
   'Leader Revoked': z.object({
     ...COMMON,
     previous: described(z.string(), 'The leader that was revoked.'),
     dead: described(
       z.optional(z.literal(true)),
-      'It is proved dead, and the office is free at once; else its lease must run out first.',
+      'The leader is confirmed dead, so the lease is free at once. Otherwise the lease must expire first.',
     ),
   }),
 } as const satisfies Record<OfficeEventType, z.ZodMiniType>;
 
-/** One change of office, as it goes on the bus. [Events](../../docs/events.md) explains each type. */
+/** A leadership change, as it is published on the bus. [Events](../../docs/operating/events.md) explains each type. */
 export interface LeadershipEvent {
   /** The detail-type: `Leader Elected`, `Leader Resigned`, `Leader Expired` or `Leader Revoked`. */
   readonly type: OfficeEventType;
@@ -89,17 +89,19 @@ interface StreamRecord {
   };
 }
 
-/** The content of a stream record: events in their order, and the metrics of the change. */
+/** The events and the metrics that one stream record yields. */
 export interface Change {
   readonly election: string;
   readonly events: readonly LeadershipEvent[];
   readonly metrics: readonly (readonly [MetricName, number])[];
 }
 
-/** The bus takes 256 KB for an event; a detail is a few hundred bytes. */
+/** EventBridge allows 256 KB per event. A normal detail has a few hundred bytes. */
 const MAX_DETAIL_BYTES = 16_384;
 
-/** Reads a stream record, or says what was expected and what came. Every event that it returns is one that the bus takes. */
+/**
+ * Parses a stream record, or returns the reason why it is malformed. EventBridge accepts every event that this returns.
+ */
 export function changeOf(record: unknown): Change | { readonly malformed: string } {
   const { Keys, OldImage, NewImage } = (record as StreamRecord | null)?.dynamodb ?? {};
   const key = (Keys?.pk as AttributeValue | undefined)?.S;
@@ -124,7 +126,7 @@ export function changeOf(record: unknown): Change | { readonly malformed: string
   }
 }
 
-/** What is wrong with an event that a faulty record has made; undefined if nothing is. */
+/** The reason why an event derived from a corrupt record is invalid, if it is. */
 function faultOf({ type, detail }: LeadershipEvent): string | undefined {
   const { error } = OFFICE_EVENT_SCHEMAS[type].safeParse(detail);
   const [issue] = error?.issues ?? [];
@@ -134,7 +136,7 @@ function faultOf({ type, detail }: LeadershipEvent): string | undefined {
   return `expected an event of at most ${MAX_DETAIL_BYTES} bytes, but "${type}" has ${bytes}`;
 }
 
-/** The record before; `undefined` if it could not be read, because an operator has just repaired it. */
+/** The old image, or `undefined` if it is malformed, as when an operator has just repaired the record. */
 function readable(election: string, image: Record<string, unknown> | undefined): LeaseRecord | undefined {
   try {
     return image === undefined ? undefined : parseRecord(electionPlace(election), image as Item);
@@ -143,9 +145,9 @@ function readable(election: string, image: Record<string, unknown> | undefined):
   }
 }
 
-/** What has changed between two images of the record. */
+/** Derives the change from the old and the new record. */
 function compared(election: string, was: LeaseRecord | undefined, now: LeaseRecord): Change {
-  // A challenge leaves the version and the transition as they are: that change of office was published before.
+  // A challenge leaves the version and the transition unchanged, so this transition has already been published.
   if (was !== undefined && compareVersions(was, now) === 0) return { election, events: [], metrics: [] };
   const fell: (readonly [MetricName, number])[] = was !== undefined && now.term < was.term ? [['TermFell', 1]] : [];
   const { transition } = now;
@@ -171,7 +173,7 @@ function vacated(election: string, transition: Transition, now: LeaseRecord): Om
 
 function elected(election: string, was: LeaseRecord | undefined, now: LeaseRecord): Omit<Change, 'election'> {
   const { term, beat, holder = 'unknown', previous, reason, acquiredAt } = now;
-  // A standby that takes over at an expiry writes no `expire` first. The event is published all the same.
+  // A standby that takes over an expired lease does not write the expiry separately, but it is still published.
   const takenOver = was?.holder !== undefined && reason === 'expired' ? was : undefined;
   const expired =
     takenOver &&
@@ -206,12 +208,12 @@ function elected(election: string, was: LeaseRecord | undefined, now: LeaseRecor
   };
 }
 
-/** The end of the year 9999: later times are no date to the bus. */
+/** The end of the year 9999. EventBridge rejects later times. */
 const LATEST_AT = Date.UTC(9999, 11, 31);
 
 const dateOf = (at: number): number => Math.min(at, LATEST_AT);
 
-/** Until when there was a leader, as far as the vacancy shows: a lease had run out before this was noticed. */
+/** The time at which the previous leadership ended. An expired lease ended before the expiry was recorded. */
 function ledUntil(was: LeaseRecord, reason: string | undefined): number | undefined {
   const endAt = was.renewedAt + Math.min(was.leaseMs, MAX_LEASE_MS);
   return reason === 'expired' ? Math.min(endAt, was.vacatedAt ?? endAt) : was.vacatedAt;

@@ -1,6 +1,6 @@
 /**
- * The events of a cluster: its joins and leaves, read from the slots of its log in the table's stream, and the brake. The bus promises
- * no order and may deliver twice, so each join and leave carries its cursor.
+ * The events of a cluster: joins and leaves, derived from its log slots in the table's stream, and the brake. The bus
+ * delivers at least once and in any order, so each join and leave carries its cursor.
  */
 import * as z from 'zod/mini';
 import { show } from '../base/errors.js';
@@ -11,46 +11,46 @@ import { CLUSTER_EVENTS, type ClusterEventType } from '../names/cluster-events.j
 import { described } from './described.js';
 
 const COMMON = {
-  format: described(z.literal(1), 'The format of this detail. A change that breaks readers raises it.'),
-  cluster: described(z.string(), 'The cluster.'),
-  at: described(z.number(), 'When it was written, epoch ms.'),
+  format: described(z.literal(1), 'The format version of this detail. It increases with each breaking change.'),
+  cluster: described(z.string(), 'The name of the cluster.'),
+  at: described(z.number(), 'The time of the write, in epoch ms.'),
 };
 
 const MEMBER = {
   ...COMMON,
   cursor: described(
     z.int().check(z.minimum(1)),
-    'Order events by it; an equal one is the same event again. `Cluster.watch({ from })` goes on after it.',
+    'Order events by this; an equal cursor is a duplicate. `Cluster.watch({ from })` resumes after it.',
   ),
   member: z.object({
-    id: described(z.string(), 'The name of the process.'),
-    incarnation: described(z.string(), 'Drawn for this registration, and never used again.'),
-    joinedAt: described(z.number(), 'When it joined, epoch ms by its own clock.'),
+    id: described(z.string(), 'The id of the member.'),
+    incarnation: described(z.string(), 'A random id of this registration, never reused.'),
+    joinedAt: described(z.number(), 'The time at which it joined, in epoch ms by its own clock.'),
     status: z.enum(['starting', 'up', 'draining', 'down']),
-    address: described(z.optional(z.string()), 'How callers reach it.'),
+    address: described(z.optional(z.string()), 'The address at which callers reach it.'),
     zone: z.optional(z.string()),
     metadata: z.record(z.string(), z.string()),
   }),
 };
 
-/** The details by detail-type. Readers must accept fields that they do not know: fields may be added. */
+/** The schema of the detail for each detail-type. Consumers must accept unknown fields, because fields may be added. */
 export const CLUSTER_EVENT_SCHEMAS = {
   'Member Joined': z.object(MEMBER),
   'Member Left': z.object({
     ...MEMBER,
     why: described(
       z.optional(z.enum(['left', 'expired', 'superseded'])),
-      'It said so (left), its lease ran out or its task has stopped (expired), or a later registration has its id (superseded).',
+      'left: it deregistered. expired: its lease expired or its task stopped. superseded: a later registration has its id.',
     ),
   }),
   'Brake On': z.object({
     ...COMMON,
-    silent: described(z.int().check(z.minimum(0)), 'So many members are silent.'),
-    members: described(z.int().check(z.minimum(0)), 'So many members there are, the silent ones among them.'),
+    silent: described(z.int().check(z.minimum(0)), 'The number of unresponsive members.'),
+    members: described(z.int().check(z.minimum(0)), 'The number of members, including the unresponsive ones.'),
   }),
 } as const satisfies Record<ClusterEventType, z.ZodMiniType>;
 
-/** A join or a leave, as it goes on the bus. */
+/** A join or a leave, as it is published on the bus. */
 export interface MemberEvent {
   readonly type: 'Member Joined' | 'Member Left';
   readonly detail: z.infer<(typeof CLUSTER_EVENT_SCHEMAS)['Member Left']>;
@@ -66,13 +66,13 @@ interface StreamRecord {
   };
 }
 
-/** The cluster to whose partition a stream record belongs, if it is one of a cluster. */
+/** The name of the cluster that a stream record belongs to, if any. */
 export function clusterOf(record: unknown): string | undefined {
   const key = (record as StreamRecord | null)?.dynamodb?.Keys?.pk?.S;
   return key?.startsWith('cluster#') ? key.slice('cluster#'.length) : undefined;
 }
 
-/** Reads the record of a slot of this cluster's log, or says what was expected and what came. */
+/** Parses the stream record of a log slot, or returns the reason why it is malformed. */
 export async function memberEventsOf(
   cluster: string,
   { dynamodb: { NewImage = {}, ApproximateCreationDateTime: seconds } = {} }: StreamRecord,
@@ -89,13 +89,13 @@ export async function memberEventsOf(
   }
 }
 
-/** What a member says else of itself is no event. */
+/** Updates to a member's details are not published. */
 function eventOf({ what, member, why }: Change, common: Omit<MemberEvent['detail'], 'member' | 'why'>): MemberEvent[] {
   if (what === 'changed') return [];
   return [{ type: CLUSTER_EVENTS[what], detail: { ...common, member, ...(why !== undefined && { why }) } }];
 }
 
-/** In the events of a stream, Lambda gives bytes as base64. */
+/** Lambda encodes binary attributes of stream records as base64. */
 function decoded(item: Item): Item {
   const B = (item.body as { B?: unknown } | undefined)?.B;
   return typeof B === 'string' ? { ...item, body: { B: Buffer.from(B, 'base64') } } : item;

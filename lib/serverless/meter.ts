@@ -1,4 +1,4 @@
-/** The metrics of a candidate for CloudWatch: collected from the election's events, flushed once a minute. */
+/** Collects a candidate's CloudWatch metrics from its election's events, and flushes them once a minute. */
 
 import { type Clock, realClock } from '../base/clock.js';
 import { show } from '../base/errors.js';
@@ -6,27 +6,31 @@ import { bad, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
 import type { Election } from '../election/election.js';
 import type { MetricName } from '../names/metrics.js';
 
-/** How often a running candidate's values are flushed: one line of log a minute, whatever the heartbeats. */
+/** One log line per minute, regardless of the heartbeat rate. */
 const FLUSH_MS = 60_000;
 
-/** Where values go. A name may come several times: its values are kept as a list until they are flushed. */
+/**
+ * A destination for metric values. A metric may be added several times; the sink buffers its values until the next
+ * flush.
+ */
 export interface MetricSink {
-  /** Takes one value, in the unit of {@link METRICS}. */
+  /** Adds one value, in the unit given by {@link METRICS}. */
   add(name: MetricName, value: number): void;
-  /** Sends all values since the last flush; nothing if there are none. */
+  /** Sends the buffered values, if there are any. */
   flush(): void;
 }
 
 /**
- * Counts what happens in an election, until the returned function is called, which flushes once more.
+ * Records an election's metrics and flushes them once a minute.
  *
- * @param election the election whose events are counted
- * @param sink where the values go
- * @param options.alive whether to count this process as a candidate once a minute. Default `true`; functions are counted
- *   by their ticks instead
- * @param options.clock counts the minutes. Default: the real clock
- * @returns a function that stops it
- * @throws TenureError `BadOption`. What the sink throws at a minute is a warning of the process, once; the counting goes on
+ * @param election the election to measure
+ * @param sink receives the values
+ * @param options.alive whether to count this process as a candidate once a minute. Default `true`; Lambda candidates
+ * are counted by their ticks instead
+ * @param options.clock times the flushes. Default: the real clock
+ * @returns a function that stops recording and flushes once more
+ * @throws TenureError `BadOption`. If the sink throws during a periodic flush, one process warning is emitted and
+ * recording continues
  * @example
  * const stop = meter(election, { add: (name, value) => metrics.addMetric(name, METRICS[name].unit, value), flush });
  */
@@ -61,7 +65,7 @@ export function meter(
       if (alive) sink.add('Candidates', 1);
       sink.flush();
     } catch (cause) {
-      // Thrown out of a timer, it would end the process, and the leader's work with it.
+      // An exception in a timer would crash the process, and the leader's work with it.
       const message = `The sink of meter() threw: ${cause instanceof Error ? cause.message : show(cause)}`;
       if (!warned) process.emitWarning(message, { type: 'TenureWarning' });
       warned = true;
@@ -75,7 +79,7 @@ export function meter(
   };
 }
 
-/** @throws TenureError `BadOption` for what is no sink */
+/** @throws TenureError `BadOption` if the value is not a sink */
 export function checkSink(sink: unknown): void {
   const { add, flush } = (sink ?? {}) as Partial<MetricSink>;
   if (typeof add !== 'function' || typeof flush !== 'function')

@@ -1,8 +1,8 @@
-/** Metrics as CloudWatch takes them out of a log: its embedded metric format (EMF). */
+/** Formats metrics in CloudWatch Embedded Metric Format (EMF). */
 import { METRIC_NAMESPACE } from '../names/metrics.js';
 
 /**
- * What to log as one line of JSON, and nothing else in that line.
+ * Returns an EMF object, which must be logged as JSON on a line of its own.
  * @param table the unit of each metric
  */
 export function metricLine<Name extends string>(

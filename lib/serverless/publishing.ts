@@ -1,27 +1,27 @@
 /**
- * The publisher (section 8): a batch of the table's stream is published one change after another, because the events of an
- * election, or of a cluster, must keep the order of the stream. What can never be published goes to the dead letters, and holds up nobody.
+ * The publisher. It publishes a stream batch sequentially, to keep the events of each election and cluster in order.
+ * Records that can never be published go to the dead-letter queue, so that they block nothing.
  */
 import { show } from '../base/errors.js';
 import { type Change, changeOf, type LeadershipEvent } from './leadership-event.js';
 import { clusterOf, type MemberEvent, memberEventsOf } from './member-event.js';
 
-/** The effects of the publisher. */
+/** The publisher's effects. */
 export interface Publishing {
-  /** Puts an event on the bus. Rejects with an error whose name is the bus's own code. */
+  /** Puts an event on the bus. Rejects with an error named after EventBridge's error code. */
   put(event: LeadershipEvent | MemberEvent): Promise<void>;
-  /** Emits the metrics of a change whose events are on the bus. */
+  /** Emits the metrics of a change that has been published. */
   count(change: Change): void;
-  /** Takes a record to the dead letters. */
+  /** Sends a record to the dead-letter queue. */
   bury(record: unknown, reason: string): Promise<void>;
   /** Reports a failure. */
   failed(what: string, error: unknown): void;
 }
 
-/** The bus says so of an event itself: the same event is refused again. Anything else may pass. */
+/** Error codes that reject the event itself, so that a retry cannot succeed. Any other error may be transient. */
 const FOR_GOOD: ReadonlySet<string> = new Set(['ValidationException', 'InvalidArgument', 'MalformedDetail']);
 
-/** @returns the index of the record from which on the batch must be tried again; undefined if all is done */
+/** @returns the index from which the batch must be retried, or `undefined` if it is complete */
 export async function publishBatch(records: readonly unknown[], to: Publishing): Promise<number | undefined> {
   for (const [index, record] of records.entries()) {
     try {
@@ -30,14 +30,14 @@ export async function publishBatch(records: readonly unknown[], to: Publishing):
       const reason = 'malformed' in change ? change.malformed : await publish(change, to);
       if (reason !== undefined) await bury(record, reason, to);
     } catch (error) {
-      to.failed('A change of office is tried again', error);
+      to.failed('Publishing failed and will be retried', error);
       return index;
     }
   }
   return undefined;
 }
 
-/** @returns why the bus will never take it */
+/** @returns the reason, if the bus rejects an event permanently */
 async function publish(
   change: Change | { readonly events: readonly MemberEvent[] },
   to: Publishing,
@@ -46,17 +46,17 @@ async function publish(
     for (const event of change.events) await to.put(event);
   } catch (error) {
     if (!(error instanceof Error && FOR_GOOD.has(error.name))) throw error;
-    return `the event bus refuses it: ${show(error.message)}`;
+    return `the event bus rejected it: ${show(error.message)}`;
   }
   if ('election' in change) to.count(change);
   return undefined;
 }
 
-/** Where not even the dead letters take it, the log has the reason: tried again, it would hold up all other elections. */
+/** If the dead-letter queue fails too, only the log keeps the reason. A retry would block all other elections. */
 async function bury(record: unknown, reason: string, to: Publishing): Promise<void> {
   try {
     await to.bury(record, reason);
   } catch (error) {
-    to.failed(`A record is lost, which could not be published: ${reason}`, error);
+    to.failed(`Dropped a record that could not be published: ${reason}`, error);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What a function does for a cluster once a minute: it counts members and tasks, for metrics, and is the registrar where no member
- * is. And it expires members whose ECS task has stopped.
+ * The work of a cluster's function. Once a minute it counts members and tasks, and acts as the registrar if no member
+ * does. It also expires members whose ECS task has stopped.
  */
 
 import { sleep } from '../base/clock.js';
@@ -15,39 +15,41 @@ import { waitMs } from '../lease/timing.js';
 import { listPools, Workforce } from '../workforce/workforce.js';
 import { belongsTo } from './task-stopped.js';
 
-/** After so many periods without a heartbeat, a member is a suspect: `discover` leaves it out by then. */
+/** A member is a suspect after this many missed heartbeats, which is when `discover` omits it. */
 const SILENT_PERIODS = 2;
-/** For so long a dead task is counted: an alarm that has rung is quiet after it. */
+/** A dead task is counted for this long, after which its alarm clears. */
 const DEAD_FOR_MS = 3_600_000;
 const MOST_DEAD = 100;
 
-/** One pool, counted. */
+/** The counts of one pool. */
 interface CountedPool {
   readonly name: string;
   readonly lanesUnowned: number;
   readonly openTasks: number;
-  /** For how long the oldest open task is due, in ms. */
+  /** How long the oldest open task has been due, in ms. */
   readonly oldestMs: number;
-  /** Tasks that were given up within the last hour, because too many workers had died at them. */
+  /** Tasks abandoned in the last hour because too many of their workers crashed. */
   readonly deadTasks: number;
 }
 
-/** A cluster, counted. */
+/** The counts of a cluster. */
 export interface CountedCluster {
   readonly members: number;
   /** Members that have missed two heartbeats. */
   readonly suspects: number;
-  /** Members that have sent none for a whole lease, and were not expired. */
+  /** Members that have sent no heartbeat for a whole lease, but have not been expired. */
   readonly silent: number;
-  /** More are silent than the registrar takes for dead. */
+  /** Whether too many members are unresponsive for the registrar to expire them. */
   readonly isBraked: boolean;
   readonly pools: readonly CountedPool[];
 }
 
 /**
- * Counts members and tasks. Whether a member is silent it tells by comparing wall clocks, so that is a hint.
+ * Counts members and tasks. Unresponsive members are detected by comparing wall clocks, so those counts are
+ * approximate.
  *
- * @throws TenureError `RequestFailed`, or a permanent failure. A pool that cannot be read is an `error` event of the cluster, and left out
+ * @throws TenureError `RequestFailed`, or a permanent failure. An unreadable pool is skipped and reported as an `error`
+ * event of the cluster
  */
 export async function countCluster(cluster: Cluster): Promise<CountedCluster> {
   const { store, clock, timings, emitter } = cluster.context;
@@ -93,9 +95,9 @@ async function countPools(cluster: Cluster): Promise<CountedPool[]> {
 }
 
 /**
- * Is the registrar if no member is: until `signal` aborts, or the cluster has no members and its log says so.
+ * Acts as the registrar if no member does, until `signal` aborts or the cluster is empty and its log is complete.
  *
- * @returns whether it was: not in an empty cluster
+ * @returns whether it became the registrar; `false` for an empty cluster
  * @throws TenureError `RequestFailed`, or a permanent failure
  */
 export async function keepRegistry({ context }: Cluster, signal: AbortSignal): Promise<boolean> {
@@ -114,12 +116,12 @@ export async function keepRegistry({ context }: Cluster, signal: AbortSignal): P
   }
 }
 
-/** Resolves when the cluster has no items of members any more: the registrar removes them once their leaving is in the log. */
+/** Resolves when no member items are left. The registrar deletes each once its departure is in the log. */
 async function emptied({ store, clock, timings }: ClusterContext, signal: AbortSignal): Promise<void> {
   let isEmpty = false;
   while (!isEmpty && !signal.aborted) {
     await sleep(clock, timings.renewMs, signal);
-    // What cannot be read now is looked at again. The registrar's own rounds report it.
+    // A failed read is retried in the next round. The registrar reports such errors itself.
     isEmpty = await store.list().then(
       ({ entries }) => entries.length === 0,
       () => false,
@@ -128,8 +130,8 @@ async function emptied({ store, clock, timings }: ClusterContext, signal: AbortS
 }
 
 /**
- * Expires the members of an ECS task that is proved dead: the others need not wait for the end of their leases.
- * @returns their ids
+ * Expires the members of an ECS task that is confirmed dead, without waiting for their leases.
+ * @returns the ids of the expired members
  * @throws TenureError `RequestFailed`, or a permanent failure
  */
 export async function expireMembersOf({ context }: Cluster, taskId: string): Promise<string[]> {
@@ -139,7 +141,7 @@ export async function expireMembersOf({ context }: Cluster, taskId: string): Pro
   const dead = entries.filter(({ id, record }) => record.holder !== undefined && belongsTo(id, taskId));
   const expired = dead.map(async ({ id, place, record }) => {
     const { applied } = await leaseAt(place).expire({ seen: record, at });
-    return applied ? [id] : []; // else a last heartbeat has just landed, and its lease has to run out
+    return applied ? [id] : []; // otherwise a last heartbeat just arrived, and the lease must expire normally
   });
   return (await Promise.all(expired)).flat();
 }

@@ -1,23 +1,22 @@
 /**
- * The roll call: counts the standbys on the roster (section 6). A function that is not a candidate does it, because a
- * candidate could not report its own silence.
+ * Counts the standbys on the roster. A separate function does this, because a candidate cannot report its own absence.
  */
 import type { Election } from '../election/election.js';
 import type { MetricSink } from './meter.js';
 
-/** The result of a roll call. */
+/** The leader and the standbys on the roster. */
 export interface Present {
-  /** The holder by the record, alive or not; absent if nobody leads, or if the leader is not on the roster. */
+  /** The holder on record, alive or not. Absent if there is no leader, or the leader is not on the roster. */
   readonly holder?: string;
-  /** The standbys in the line of succession: each has given a sign of life within three of its periods. */
+  /** The standbys in order of succession. Each has renewed its entry within three roster periods. */
   readonly standbys: readonly string[];
 }
 
 /**
- * Reads the roster and emits the number of standbys. It compares the wall clocks of both sides, so the number is a hint:
- * it is wrong only if clocks differ by three periods of the roster (90 s by default).
+ * Reads the roster and emits the number of standbys. It compares its wall clock with theirs, so the number is wrong if
+ * the clocks differ by three roster periods (90 s by default).
  *
- * @throws TenureError `RequestFailed` and so on, and then emits nothing: silence rings the alarm
+ * @throws TenureError `RequestFailed` and others. Nothing is emitted then, and the missing data fires the alarm
  */
 export async function callRoll(election: Election, sink: MetricSink): Promise<Present> {
   const roster = await election.roster();

@@ -1,6 +1,6 @@
 /**
- * Proof of death (section 8): an ECS task that is reported as stopped, and holds the office, is removed from it. It is
- * proved dead only where the host cannot go on running it, which is Fargate. Elsewhere its lease must run out first.
+ * Release on crash: revokes the leader when its ECS task is reported as stopped. Only on Fargate does that prove that
+ * the process is dead. Elsewhere the host may still be running it, so its lease must expire first.
  */
 import * as z from 'zod/mini';
 import { show } from '../base/errors.js';
@@ -18,15 +18,15 @@ const STOPPED = z.object({
   }),
 });
 
-/** A task that has stopped, or is about to. */
+/** The state of an ECS task. */
 export interface TaskState {
   readonly taskId: string;
   readonly stopped: boolean;
-  /** Whether it is proved dead: its host cannot go on running it. */
+  /** Whether a stop proves that the process is dead, because no host can still be running it. */
   readonly isProof: boolean;
 }
 
-/** Reads an event `ECS Task State Change`, or says what was expected and what came. */
+/** Parses an `ECS Task State Change` event, or returns the reason why it is malformed. */
 export function parseTaskState(event: unknown): TaskState | { readonly malformed: string } {
   const { data } = STOPPED.safeParse(event);
   if (data === undefined) {
@@ -38,7 +38,7 @@ export function parseTaskState(event: unknown): TaskState | { readonly malformed
   return { taskId: taskArn.slice(taskArn.lastIndexOf('/') + 1), stopped: lastStatus === 'STOPPED', isProof };
 }
 
-/** The outcome, in words. */
+/** The outcome of a task event, with a sentence for the log. */
 export interface Burial {
   readonly revoked: boolean;
   readonly why: string;
@@ -46,27 +46,27 @@ export interface Burial {
 
 /**
  * Revokes the term that a stopped task holds.
- * @throws TenureError `RequestFailed` if another try may help
+ * @throws TenureError `RequestFailed` if a retry may succeed
  */
 export async function buryLeader(election: Election, { taskId, stopped, isProof }: TaskState): Promise<Burial> {
   if (!stopped) return { revoked: false, why: `task ${taskId} has not stopped yet` };
   const { holder, term, reason, previous, dead } = await election.leader();
-  // A revoke without the proof may have come before: the proof is added to the vacancy.
+  // If the leader was already revoked without proof of its death, add the proof to that vacancy.
   const isOfTask = (id: string | undefined) => id !== undefined && belongsTo(id, taskId);
   const late = isProof && !dead && holder === undefined && reason === 'revoked' && isOfTask(previous);
   const leader = late ? previous : holder;
   if (leader === undefined || !isOfTask(leader)) {
-    return { revoked: false, why: `task ${taskId} does not hold the office: ${holder ?? 'nobody'} does` };
+    return { revoked: false, why: `task ${taskId} is not the leader: ${holder ?? 'nobody'} is` };
   }
   const { revoked } = await election.revoke({ term, holder: leader, dead: isProof });
-  const proof = isProof ? 'proved dead' : 'not proved dead, so its lease must run out first';
+  const proof = isProof ? 'confirmed dead' : 'not confirmed dead, so its lease must expire first';
   return {
     revoked,
-    why: revoked ? `${leader} is revoked from term ${term}, ${proof}` : `${leader} has lost term ${term} already`,
+    why: revoked ? `revoked term ${term} of ${leader}, ${proof}` : `${leader} has already lost term ${term}`,
   };
 }
 
-/** Whether the id is of this task: the id that the library makes, or exactly the task's id. */
+/** Whether a candidate id belongs to the task: either the library's default id, or exactly the task id. */
 export function belongsTo(id: string, taskId: string): boolean {
   return id === taskId || id === `${TASK_PREFIX}${taskId}` || id.startsWith(`${TASK_PREFIX}${taskId}-`);
 }

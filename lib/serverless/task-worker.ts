@@ -1,4 +1,4 @@
-/** A worker of a pool that is a Lambda function: it does tasks for as long as some are due, within its invocation. */
+/** A Lambda worker of a pool. It runs tasks while any are due, until its invocation ends. */
 
 import { realClock, sleep } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
@@ -8,31 +8,33 @@ import type { Handler } from '../workforce/tasks/claim.js';
 import type { Workforce } from '../workforce/workforce.js';
 import type { LambdaContext } from './lambda.js';
 
-/** How often it looks whether anything is due still, in ms. */
+/** The interval between checks for due tasks. */
 const LOOK_MS = 5_000;
-/** Of the time of an invocation, in this part nothing new is begun: what is running can end. */
+/** The final fraction of an invocation, in which no task starts, so that running tasks can finish. */
 const REST = 1 / 3;
-/** What is still running so long before the end is aborted, in ms; at most an eighth of the time. */
+/** Tasks still running this long before the timeout are aborted. Capped at an eighth of the invocation. */
 const END_MS = 15_000;
 
-/** How a {@link taskWorker} is made. All of it is optional. */
+/** Options of {@link taskWorker}. */
 export interface TaskWorkerOptions {
-  /** How many tasks it does at a time: 1 to 1 000. Default: `TENURE_CONCURRENCY`, or 10. */
+  /** The number of concurrent tasks, from 1 to 1 000. Default: `TENURE_CONCURRENCY`, or 10. */
   readonly concurrency?: number | undefined;
-  /** Called with what went wrong while it goes on. Default: its message is logged. */
+  /** Called for errors that the worker recovers from. Default: the message is logged. */
   readonly onError?: ((error: TenureError) => void) | undefined;
 }
 
 /**
- * Makes a Lambda handler that works in a pool. If no task is due, it ends at once. Else it joins the cluster and works until none is due any
- * more, or its time is up. In the last third of its time it begins nothing new. What is still running shortly before the end (15 s, or an
- * eighth of the time) is aborted by its `signal` and handed back. It reads its settings from the environment, which
- * `WorkPool.addLambdaWorker()` sets.
+ * Creates a Lambda handler that is a worker of a pool. It returns at once if no task is due. Otherwise it joins the
+ * cluster and runs tasks until none is due or its time is up. It starts no task in the last third of its time. Tasks
+ * still running shortly before the timeout (15 s, or an eighth of the time) are aborted through their `signal` and
+ * released. Its settings come from the environment that `WorkPool.addLambdaWorker()` sets.
  *
- * @param work does one task, as in `Workforce.work`. It must throw when its `signal` aborts: a task whose handler returns is done
+ * @param work handles one task, as in `Workforce.work`. It must throw when its `signal` aborts, because returning
+ * completes the task
  * @param options see {@link TaskWorkerOptions}
- * @returns a handler whose result says how many tasks it has begun
- * @throws TenureError `BadOption`, at once; in an invocation, `BadOption` for its environment, or what keeps it from working
+ * @returns a handler that resolves to the number of tasks that it started
+ * @throws TenureError `BadOption` for invalid arguments. An invocation rejects with `BadOption` for an invalid
+ * environment, or with the error that stopped it
  * @example
  * export const handler = taskWorker(async ({ payload, signal }) => print(payload, { signal }));
  */
@@ -40,7 +42,7 @@ export function taskWorker(
   work: Handler,
   options: TaskWorkerOptions = {},
 ): (event: unknown, context: LambdaContext) => Promise<{ begun: number }> {
-  if (typeof work !== 'function') throw bad('The work of taskWorker()', 'a function that is given a task', work);
+  if (typeof work !== 'function') throw bad('The work of taskWorker()', 'a function that receives a task', work);
   checkKeys('taskWorker()', options, ['concurrency', 'onError']);
   const { onError = ({ message }) => console.error(message) } = options;
   if (typeof onError !== 'function') throw bad('`onError`', 'a function', onError);
@@ -49,7 +51,7 @@ export function taskWorker(
     const { concurrency = number('concurrency') } = options;
     const place = { name: required('pool'), tableName: required('workTable') };
     const leftMs = context.getRemainingTimeInMillis();
-    // Loaded here: the other functions of this entry have no use for them.
+    // Loaded lazily, because the other exports of this entry do not need them.
     const [{ Cluster }, { Workforce }] = await Promise.all([
       import('../cluster/cluster.js'),
       import('../workforce/workforce.js'),
@@ -74,7 +76,7 @@ export function taskWorker(
       return { begun };
     } finally {
       cancel();
-      await pool.close(); // a function that has returned is frozen
+      await pool.close(); // Lambda freezes the process once the handler returns
       await cluster.close();
     }
   };

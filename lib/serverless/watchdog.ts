@@ -1,7 +1,7 @@
 /**
- * The watchdog (section 8): a death notice that comes out of its queue says that a version's lease is over. The record
- * shows by its seal whether it is still at the version that the notice was mailed for, and the queue's own two times show
- * whether the time has really passed.
+ * The watchdog. An expiry timer that leaves its queue claims that the lease of one version of the record has expired.
+ * The record's seal shows whether it is still at that version, and the queue's two timestamps show whether the time has
+ * really passed.
  */
 import * as z from 'zod/mini';
 import { type Clock, sleep } from '../base/clock.js';
@@ -11,13 +11,13 @@ import type { LeaseStore } from '../lease/store.js';
 import { waitMs } from '../lease/timing.js';
 import { MAX_WATCHDOG_WAIT_MS } from '../names/limits.js';
 
-/** Far above what any version of tenure writes. */
+/** Far longer than any key that Tenure writes. */
 const MAX_KEY = 256;
 
 const NOTICE = z.strictObject({
   election: z.string().check(z.regex(/^[A-Za-z0-9._-]{1,64}$/)),
   key: z.optional(z.string().check(z.minLength(1), z.maxLength(MAX_KEY))),
-  // Of an older version of tenure, without a key. They could be anybody's, and are not looked at.
+  // Fields of older releases, whose timers had no key. Anyone could forge them, so they are ignored.
   term: z.optional(z.int().check(z.minimum(1))),
   beat: z.optional(z.int().check(z.minimum(0))),
   attempt: z.optional(z.string().check(z.maxLength(MAX_KEY))),
@@ -31,16 +31,16 @@ export interface NoticeMessage {
   readonly attributes: { readonly SentTimestamp?: string; readonly ApproximateFirstReceiveTimestamp?: string };
 }
 
-/** A notice, and how long the queue held it by its own clock. */
+/** An expiry timer, and how long the queue held it by its own clock. */
 export interface DueNotice {
-  /** One without a key proves nothing. */
+  /** A timer without a key proves nothing. */
   readonly notice: Pick<ExpiryTimer, 'election'> & { readonly key?: string | undefined };
   readonly waitedMs: number;
 }
 
-const EXPECTED = 'expected a notice {election, key}';
+const EXPECTED = 'expected an expiry timer {election, key}';
 
-/** Reads a message, or says what was expected and what came. */
+/** Parses a message, or returns the reason why it is malformed. */
 export function parseNotice({ body, attributes }: NoticeMessage): DueNotice | { readonly malformed: string } {
   let value: unknown;
   try {
@@ -51,7 +51,7 @@ export function parseNotice({ body, attributes }: NoticeMessage): DueNotice | { 
   const { data, error } = NOTICE.safeParse(value);
   if (error !== undefined) {
     const [issue] = error.issues;
-    const where = issue?.path.join('.') || 'the whole';
+    const where = issue?.path.join('.') || 'the body';
     return {
       malformed: `${EXPECTED}, but ${where} is wrong: ${show(issue?.message)}`,
     };
@@ -61,20 +61,22 @@ export function parseNotice({ body, attributes }: NoticeMessage): DueNotice | { 
   const waitedMs = received - sent;
   const { election, key } = data;
   if (Number.isFinite(waitedMs)) return { notice: { election, key }, waitedMs };
-  return { malformed: `expected the queue's two times with a notice, but got ${show(attributes)}` };
+  return { malformed: `expected the queue's two timestamps with an expiry timer, but got ${show(attributes)}` };
 }
 
 /**
- * The outcome of a notice. `void`: it proves nothing, the record is not at the version that it was mailed for, or nobody
- * holds the office. `early`: the time has not passed, and the rest is too long to wait for. `renewed`: a heartbeat came while the watchdog waited.
+ * The outcome of an expiry timer.
+ * - `void`: it has no key, the record is at another version, or there is no leader.
+ * - `early`: the lease has not expired, and the remainder is too long to wait for.
+ * - `renewed`: a heartbeat arrived while the watchdog waited.
  */
 export type NoticeOutcome = 'void' | 'early' | 'expired' | 'renewed';
 
 /**
- * Judges one notice by the record, and expires its lease if that has run out.
+ * Checks an expiry timer against the record, and expires the lease if it has run out.
  *
- * @param drift the part of a lease by which clocks may err; the same as the candidates'
- * @throws TenureError `RequestFailed` if another try may help; `MalformedRecord`, `NewerFormat`, `TableMissing`
+ * @param drift the maximum clock drift, which must match the candidates'
+ * @throws TenureError `RequestFailed` if a retry may succeed; `MalformedRecord`, `NewerFormat`, `TableMissing`
  */
 export async function heed(
   { notice, waitedMs }: DueNotice,
@@ -84,12 +86,12 @@ export async function heed(
   if (key === undefined) return 'void';
   const seen = await store.read();
   if (seen?.holder === undefined || seen.mark !== sealOf(key, seen)) return 'void';
-  // A version's lease counts from before its notice was sent, so the time in the queue is part of the lease.
+  // The lease started before its timer was sent, so the time in the queue counts towards it.
   const missingMs = waitMs(seen.leaseMs, drift) - waitedMs;
   if (missingMs > MAX_WATCHDOG_WAIT_MS) return 'early';
   if (missingMs > 0) await sleep(clock, missingMs * (1 + drift));
   const { applied, record } = await store.expire({ seen, at: Math.round(clock.now().wall) });
-  // Refused, and expired all the same: the request came twice, or another expiry of that version was quicker.
+  // The write may be rejected although the lease is expired: the request was duplicated, or another expiry came first.
   const isDone = record?.term === seen.term && record.holder === undefined && record.reason === 'expired';
   return applied || isDone ? 'expired' : 'renewed';
 }

@@ -1,4 +1,4 @@
-/** The table of a cell, as it should be in production, and what a gateway does with it. */
+/** A cell's table, with production defaults, and the permissions that a gateway needs on it. */
 import { type ITable, type ITableV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { Grant, IGrantable, IResourceWithPolicyV2 } from 'aws-cdk-lib/aws-iam';
 import type { Construct } from 'constructs';
@@ -7,14 +7,14 @@ import { type KeyedTableProps, keyedTable } from '../shared/keyed-table.js';
 import { onItemsOf } from '../shared/lease-table-grants.js';
 import { permit } from '../shared/permit.js';
 
-/** All that a gateway sends. It deletes old snapshots, and nothing else. */
+/** Every action that a gateway uses. It deletes only old snapshots. */
 const ACTIONS = ['GetItem', 'Query', 'PutItem', 'UpdateItem', 'DeleteItem'].map((action) => `dynamodb:${action}`);
 
-/** Makes the table. It has no time to live and no stream: a cell needs neither. */
+/** Creates the table. A cell needs neither a TTL nor a stream. */
 export const makeCellTable = (scope: Construct, props: KeyedTableProps): TableV2 =>
   new TableV2(scope, 'Table', keyedTable(scope, props));
 
-/** Lets `grantee` be a gateway of this cell, and of no other in the table. */
+/** Lets `grantee` act as a gateway of this cell, and of no other cell in the table. */
 export function grantCell(scope: Construct, table: ITable | ITableV2, cell: string, grantee: IGrantable): Grant {
   grantTableKey(table.encryptionKey, grantee, 'write');
   const owner: ITable & Partial<IResourceWithPolicyV2> = table;
@@ -28,6 +28,6 @@ export function grantCell(scope: Construct, table: ITable | ITableV2, cell: stri
       env: table.env,
       addToResourcePolicy: (statement) => owner.addToResourcePolicy?.(statement) ?? { statementAdded: false },
     },
-    selfArns: ['*'], // its own ARN in its own policy would be a cycle
+    selfArns: ['*'], // the table's ARN in its own policy would be a dependency cycle
   });
 }

@@ -1,4 +1,4 @@
-/** A cell with all of its parts: ZooKeeper's clients connect to it, and no server of it holds data. */
+/** A complete cell: a table that holds all state, and stateless gateways that clients connect to. */
 
 import type { ITable, ITableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { Connections, type IConnectable, type IVpc, Port, type SubnetSelection } from 'aws-cdk-lib/aws-ec2';
@@ -23,70 +23,73 @@ import { gatewayImage } from './gateway-image.js';
 import { ADMIN_PORT, Gateways } from './gateways.js';
 import { CellMonitoring, type CellMonitoringOptions } from './monitoring.js';
 
-/** How a {@link Cell} is made. Only `cell` is needed. */
+/** Properties of {@link Cell}. Only `cell` is required. */
 export interface CellProps {
-  /** Its name: 1 to 64 letters, digits, `.`, `_`, `-`. */
+  /** The name of the cell: 1 to 64 letters, digits, `.`, `_` or `-`. */
   readonly cell: string;
   /** The protocol that the gateways serve. It cannot change once the cell exists. Default `'zookeeper'`. */
   readonly protocol?: ProtocolName;
   /**
-   * The network in which gateways run, behind a load balancer that only this network reaches. It must let them reach DynamoDB, best by a
-   * gateway endpoint, which is free. Default: none run by themselves. Add one to each of your tasks by `addSidecar()`.
+   * The VPC in which gateways run behind an internal load balancer. It needs access to DynamoDB, ideally through a free
+   * gateway endpoint. Default: no standalone gateways; add one to each of your tasks with `addSidecar()`.
    */
   readonly vpc?: IVpc;
-  /** Which of its subnets. Default: the private ones. */
+  /** The subnets to run in. Default: the private subnets. */
   readonly vpcSubnets?: SubnetSelection;
-  /** How many gateways run: 1 to 100. Default 2. One is enough to serve; with two, clients go on at once when one is lost. */
+  /** The number of gateways, from 1 to 100. One is enough to serve; with two, clients fail over at once. Default 2. */
   readonly gateways?: number;
-  /** The ECS cluster of the gateways. Default: one of their own. */
+  /** The ECS cluster for the gateways. Default: a new cluster. */
   readonly cluster?: ICluster;
-  /** The processor of each gateway, in units of which 1024 are a whole one. Default 256. */
+  /** The CPU of each gateway, in units of 1/1024 vCPU. Default 256. */
   readonly cpu?: number;
-  /** The memory of each gateway, in MB: each holds the whole tree. Default 512. */
+  /** The memory of each gateway in MiB. Every gateway holds the entire state. Default 512. */
   readonly memoryLimitMiB?: number;
-  /** How long a silent gateway is believed, in ms: 500 to 60 000. Default 3 000. No session's time-out is shorter. */
+  /**
+   * The time after which an unresponsive gateway is evicted, from 500 to 60 000 ms. It is also the minimum session
+   * timeout. Default 3 000.
+   */
   readonly leaseMs?: number;
-  /** An existing table with the key `pk` and `sk`, both text: several cells can share one. Default: one of its own. */
+  /** An existing table with the string keys `pk` and `sk`. Several cells can share one. Default: a new table. */
   readonly table?: ITable | ITableV2;
-  /** The image of the gateways: its entry point is the command line `tenure`. Default: one that is built from this package by Docker. */
+  /** The gateways' image, whose entry point must be the `tenure` CLI. Default: built from this package with Docker. */
   readonly image?: ContainerImage;
-  /** A key of your own for the table and the logs. Default: keys that AWS owns. */
+  /** A customer managed key for the table and the logs. Default: AWS owned keys. */
   readonly encryptionKey?: IKey;
-  /** How long logs are kept. Default: two weeks. */
+  /** The retention of logs. Default: two weeks. */
   readonly logRetention?: RetentionDays;
-  /** Tunes the dashboard and the alarms. `false`: neither. Default: both, with alarms that are sent nowhere. */
+  /** Settings of the dashboard and the alarms, or `false` for neither. Default: both, without notifications. */
   readonly monitoring?: CellMonitoringOptions | false;
-  /** What happens to the table and the logs when they are removed from the stack. Default: `RETAIN`, and the table is protected. */
+  /** The removal policy of the table and the logs. Default: `RETAIN`, with deletion protection on the table. */
   readonly removalPolicy?: RemovalPolicy;
 }
 
 const SIGN_IN = {
   id: 'AwsSolutions-IAM5[Resource::*]',
   reason:
-    'ECS signs in to the registry of the image by ecr:GetAuthorizationToken, which AWS allows on all resources or on none. Only that ' +
+    'ECS authenticates to the image registry with ecr:GetAuthorizationToken, which cannot be restricted to a resource. Only that ' +
     'action is allowed on any resource.',
 };
 
 /**
- * A cell on AWS: a table, and gateways that speak ZooKeeper's protocol. No gateway is special: run as many as the clients need, and
- * replace any of them at any time.
+ * A cell on AWS: a table, and gateways that serve the ZooKeeper protocol. Gateways are interchangeable, so you can run
+ * as many as the clients need and replace any of them at any time.
  *
- * @throws Error at synthesis, for what could not work; it names the construct, what was expected, what came, what to do
+ * @throws Error at synthesis if the configuration cannot work. The message names the construct, the problem and the fix
  * @example
  * const coordination = new Cell(this, 'Coordination', { cell: 'shop', vpc });
  * coordination.connections.allowDefaultPortFrom(service);
  * container.addEnvironment('ZOOKEEPER', coordination.connectString!);
  */
 export class Cell extends Construct implements IConnectable {
-  /** Its name. */
+  /** The name of the cell. */
   readonly cell: string;
-  /** Where the state is. */
+  /** The table that holds the cell's state. */
   readonly table: ITable | ITableV2;
-  /** Who may connect to the load balancer: at first nobody. `allowDefaultPortFrom(service)` lets a service in. */
+  /** Network access to the load balancer, which is closed by default. Open it with `allowDefaultPortFrom(service)`. */
   readonly connections: Connections;
-  /** The service, the load balancer and their parts; `undefined` without `vpc`. */
+  /** The gateways' service and load balancer. `undefined` without `vpc`. */
   readonly gateways: Gateways | undefined;
-  /** The alarms and the dashboard; `undefined` if there are none. */
+  /** Metrics, alarms and the dashboard. `undefined` if disabled. */
   readonly monitoring: CellMonitoring | undefined;
   readonly #props: CellProps;
   readonly #protocol: ProtocolDescription;
@@ -122,22 +125,23 @@ export class Cell extends Construct implements IConnectable {
     });
   }
 
-  /** What clients are given as their servers, e.g. `name.elb.eu-west-1.amazonaws.com:2181`; `undefined` without `vpc`. */
+  /** The address for clients, such as `name.elb.eu-west-1.amazonaws.com:2181`. `undefined` without `vpc`. */
   get connectString(): string | undefined {
     return this.gateways && `${this.gateways.loadBalancer.loadBalancerDnsName}:${this.#protocol.ports[0].port}`;
   }
 
   /**
-   * Adds a gateway to a task of your own: its containers connect to `127.0.0.1:2181`, and no load balancer is needed. Let them wait for
-   * it: `container.addContainerDependencies({ container: sidecar, condition: ContainerDependencyCondition.HEALTHY })`.
+   * Adds a gateway to your own task, whose containers then connect to `127.0.0.1:2181` without a load balancer. Make
+   * them wait for it: `container.addContainerDependencies({ container: sidecar, condition:
+   * ContainerDependencyCondition.HEALTHY })`.
    *
-   * @returns the container of the gateway
+   * @returns the gateway's container
    */
   addSidecar(task: TaskDefinition): ContainerDefinition {
     return this.#addGateway(task, '127.0.0.1');
   }
 
-  /** Lets `grantee` run a gateway of this cell, wherever it runs. It is then trusted with all that is in the cell. */
+  /** Lets `grantee` run a gateway of this cell anywhere. This gives it full access to the cell's data. */
   grantGateway(grantee: IGrantable): Grant {
     return grantCell(this, this.table, this.cell, grantee);
   }

@@ -1,4 +1,6 @@
-/** The container image of a gateway: Node.js, the command line `tenure` as one file, and its snapshot thread. It is built when the app is deployed. */
+/**
+ * The gateway's container image: Node.js, the bundled `tenure` CLI, and its snapshot worker. It is built at deployment.
+ */
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -10,22 +12,22 @@ import type { Construct } from 'constructs';
 import type { ProtocolDescription } from '../../names/protocols.js';
 import { refusal } from '../shared/errors.js';
 
-/** No step runs anything, so any machine can build it for any processor. */
+/** There is no `RUN` step, so any machine can build the image for any architecture. */
 const DOCKERFILE = `FROM public.ecr.aws/docker/library/node:24-slim
 COPY *.mjs /
 USER node
 ENTRYPOINT ["node", "/tenure.mjs"]
 `;
 
-/** CommonJS packages call \`require\`, which a module does not have. */
+/** CommonJS packages call `require`, which an ES module lacks. */
 const REQUIRE = "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);";
 
-/** Makes the image from this package, as it is installed here. */
+/** Builds the image from the installed copy of this package. */
 export function gatewayImage(scope: Construct, protocol: ProtocolDescription): DockerImageAsset {
   const folder = mkdtempSync(join(tmpdir(), 'tenure-gateway-'));
   try {
     writeFileSync(join(folder, 'Dockerfile'), DOCKERFILE);
-    // Not for `cdk list` and the like, which build nothing.
+    // Commands such as `cdk list` skip bundling.
     if (Stack.of(scope).bundlingRequired) bundle(scope, protocol, folder);
     return new DockerImageAsset(scope, 'Image', { directory: folder, platform: Platform.LINUX_ARM64 });
   } finally {
@@ -33,7 +35,7 @@ export function gatewayImage(scope: Construct, protocol: ProtocolDescription): D
   }
 }
 
-/** A module of this package, in the sources or built. */
+/** Resolves a module of this package, in the sources or in the build. */
 function moduleOf(scope: Construct, path: string): string {
   const base = fileURLToPath(new URL(`../../../${path}`, import.meta.url));
   const entry = [`${base}.ts`, `${base}.js`].find((file) => existsSync(file));
@@ -57,13 +59,12 @@ function bundle(scope: Construct, protocol: ProtocolDescription, outdir: string)
   });
 }
 
-/** An optional dependency: an app without functions may not have it. */
+/** esbuild is an optional dependency, which an app without functions may lack. */
 function esbuildOf(scope: Construct): typeof import('esbuild') {
   try {
     return createRequire(import.meta.url)('esbuild');
   } catch (cause) {
-    const message =
-      'the image of the gateways is bundled by esbuild, which is not installed: npm install --save-dev esbuild.';
+    const message = 'bundling the gateway image needs esbuild, which is not installed: npm install --save-dev esbuild.';
     throw Object.assign(refusal(scope, message), { cause });
   }
 }

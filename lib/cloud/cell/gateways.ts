@@ -1,4 +1,4 @@
-/** Gateways on Fargate, behind a load balancer of their network. */
+/** Gateways on Fargate, behind an internal network load balancer. */
 
 import { type IVpc, Port, SecurityGroup, type SubnetSelection } from 'aws-cdk-lib/aws-ec2';
 import {
@@ -16,7 +16,7 @@ import { Duration, Validations } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import type { ProtocolDescription, ProtocolPort } from '../../names/protocols.js';
 
-/** Where a gateway says whether it serves. */
+/** The port of a gateway's health endpoint. */
 export const ADMIN_PORT = 8080;
 
 interface GatewaysProps {
@@ -27,13 +27,13 @@ interface GatewaysProps {
   readonly count: number;
   readonly cpu: number;
   readonly memoryLimitMiB: number;
-  /** Adds the container of a gateway. */
+  /** Adds the gateway's container. */
   readonly addGateway: (task: FargateTaskDefinition) => ContainerDefinition;
 }
 
-/** Made by `Cell`. */
+/** A cell's Fargate service and load balancer. Created by `Cell`. */
 export class Gateways extends Construct {
-  /** How many there should be. */
+  /** The desired number of gateways. */
   readonly count: number;
   readonly service: FargateService;
   readonly taskDefinition: FargateTaskDefinition;
@@ -63,13 +63,14 @@ export class Gateways extends Construct {
     this.loadBalancer = new NetworkLoadBalancer(this, 'LoadBalancer', {
       vpc,
       vpcSubnets,
-      // When the gateway of one zone is lost, clients of that zone reach another at once.
+      // If a zone loses its gateway, its clients reach another zone at once.
       crossZoneEnabled: true,
+      // Changing the description would replace the security group.
       securityGroups: [new SecurityGroup(this, 'Clients', { vpc, description: 'Who may connect to the cell' })],
     });
     this.targets = props.ports.map((port) => this.#listen(containerName, port))[0]!;
     const { connections } = this.service;
-    connections.allowInternally(Port.allUdp(), 'Gateways tell each other that they have written');
+    connections.allowInternally(Port.allUdp(), 'Gateways notify each other of writes');
     for (const port of [...props.ports.map(({ port }) => port), ADMIN_PORT])
       connections.allowFrom(this.loadBalancer, Port.tcp(port));
     this.#acknowledge();
@@ -81,7 +82,7 @@ export class Gateways extends Construct {
     return listener.addTargets('Gateways', {
       port,
       targets: [service.loadBalancerTarget({ containerName, containerPort: port })],
-      // ZooKeeper's access by address looks at the client's own.
+      // ZooKeeper's `ip` ACLs need the client's own address.
       preserveClientIp: true,
       deregistrationDelay: Duration.seconds(10),
       healthCheck: {
@@ -100,8 +101,8 @@ export class Gateways extends Construct {
     Validations.of(this.loadBalancer).acknowledge({
       id: 'AwsSolutions-ELB2',
       reason:
-        'A network load balancer logs only connections that it decrypts, and it decrypts none here: the log would stay empty. ' +
-        'The flow logs of the network have the connections.',
+        'A network load balancer logs only TLS connections that it terminates, and this one terminates none. ' +
+        'VPC flow logs record the connections.',
     });
   }
 }

@@ -66,15 +66,15 @@ export class CellMonitoring extends Monitor<CellAlarmName> {
       rows: [
         row(6, [
           graph('Gateways and clients', { left: [this.metric('Gateways')], right: [this.metric('Clients')] }),
-          graph('Answers a minute', { left: [this.metric('Answers'), this.metric('Outstanding')] }),
-          graph('Mean time of an answer (ms)', { left: [this.metric('MeanLatency')] }),
+          graph('Responses per minute', { left: [this.metric('Answers'), this.metric('Outstanding')] }),
+          graph('Mean latency (ms)', { left: [this.metric('MeanLatency')] }),
         ]),
         row(6, [
-          graph('Table: units a minute', {
+          graph('Table: capacity units per minute', {
             left: [units('ConsumedWriteCapacityUnits', 'Writes'), units('ConsumedReadCapacityUnits', 'Reads')],
           }),
           graph('Table: throttled writes', { left: [throttledWrites(table)] }),
-          graph('The tree', { left: [this.metric('Nodes')], right: [this.metric('StateSize')] }),
+          graph('Nodes and state size', { left: [this.metric('Nodes')], right: [this.metric('StateSize')] }),
         ]),
         ...(gateways ? [gatewayRow(gateways)] : []),
       ],
@@ -87,8 +87,8 @@ function gatewayRow(gateways: MonitoredGateways): Row {
   const max = { period: Duration.minutes(1), statistic: Stats.MAXIMUM };
   const { service } = gateways;
   return row(6, [
-    graph('Gateways that the load balancer finds healthy', { left: [healthyGateways(gateways)] }),
-    graph('Gateways: processor and memory (%)', {
+    graph('Healthy gateways at the load balancer', { left: [healthyGateways(gateways)] }),
+    graph('Gateways: CPU and memory (%)', {
       left: [service.metricCpuUtilization(max), service.metricMemoryUtilization(max)],
     }),
   ]);

@@ -1,4 +1,4 @@
-/** The alarms of a cluster and its pools: what each watches, when it rings, and what its description says to do. */
+/** The alarms of a cluster and its pools. */
 
 import type { Metric } from 'aws-cdk-lib/aws-cloudwatch';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
@@ -7,7 +7,7 @@ import type { ClusterMetricName, PoolMetricName } from '../../names/cluster-metr
 import { type AlarmSpec, above, belowOrMissing, minutes } from '../monitoring/alarms.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 
-/** What is watched. */
+/** The parts of a cluster that alarms watch or name. */
 export interface MonitoredCluster {
   readonly cluster: string;
   readonly leaseMs: number;
@@ -20,19 +20,19 @@ export interface MonitoredCluster {
 }
 
 const count = ({ registrar }: MonitoredCluster): string =>
-  `count by hand: aws lambda invoke --function-name ${registrar.functionName} out.json`;
+  `invoke the registrar: aws lambda invoke --function-name ${registrar.functionName} out.json`;
 
-/** Those of the cluster itself. */
+/** Alarms for the cluster as a whole. */
 export const CLUSTER_ALARMS = {
   noMembers: (monitored: MonitoredCluster): AlarmSpec => ({
     metric: monitored.metrics.metric('Members'),
-    // Silence: nothing is counted, and nobody would hear of the other alarms' causes either.
+    // Missing data means that the registrar is not counting, which would also silence the other alarms.
     ...belowOrMissing(1),
     ...minutes(3),
     describe: ({ threshold }, when) =>
-      `Fewer than ${threshold} members were counted ${when}, or nothing was counted at all. ` +
-      'FIRST: do the processes run? Those that run and are no members say why in their logs (denied, throttled, no such table). ' +
-      `THEN ${count(monitored)}. If that fails, its log has the error. Also rings once after a first deployment.`,
+      `Fewer than ${threshold} members were counted ${when}, or no count was reported. ` +
+      'FIRST check that the processes run. One that cannot join logs the reason (access denied, throttling, missing table). ' +
+      `THEN ${count(monitored)}. If that fails, check its log. Also fires once after the first deployment.`,
   }),
 
   brakeOn: (monitored: MonitoredCluster): AlarmSpec => ({
@@ -40,23 +40,23 @@ export const CLUSTER_ALARMS = {
     ...above(0),
     ...minutes(1),
     describe: () =>
-      'More than a fifth of the members fell silent at once. As a rule the network or the table has failed then, and not they: so ' +
-      `none is taken for dead for two leases (${2 * monitored.leaseMs} ms), and after that a fifth in each lease. ` +
-      `FIRST: throttles and errors of table ${monitored.table.tableName}, and the way to it. ` +
-      'THEN, if you know that they are dead: `cluster.releaseBrake()` expires them within a lease.',
+      'More than a fifth of the members became unresponsive at once, which usually means a network or table failure. ' +
+      `No member is expired for two leases (${2 * monitored.leaseMs} ms); after that, at most a fifth per lease. ` +
+      `FIRST check throttles and errors of table ${monitored.table.tableName}, and the network path to it. ` +
+      'THEN, if the members really are down, call `cluster.releaseBrake()` to expire them within one lease.',
   }),
 } as const satisfies Record<string, (monitored: MonitoredCluster) => AlarmSpec>;
 
-/** Those of each pool. */
+/** Alarms for each pool. */
 export const POOL_ALARMS = {
   lanesUnowned: (monitored: MonitoredCluster, pool: string): AlarmSpec => ({
     metric: monitored.metrics.metricOfPool(pool, 'LanesUnowned'),
     ...above(0),
     ...minutes(5),
     describe: (_, when) =>
-      `Lanes had no owner ${when}: their tasks are not begun. ` +
-      `FIRST: do workers run, and is their status \`up\`? ${count(monitored)}. ` +
-      'THEN: if some run and lanes stay without an owner, nobody deals them; the logs of the workers name the error.',
+      `Lanes had no owner ${when}, so their tasks do not start. ` +
+      `FIRST check that workers run and have the status \`up\`, and ${count(monitored)}. ` +
+      'THEN, if workers run and lanes stay unowned, the assigner is failing: check the logs of the workers.',
   }),
 
   oldestTask: (monitored: MonitoredCluster, pool: string): AlarmSpec => ({
@@ -64,9 +64,9 @@ export const POOL_ALARMS = {
     ...above(Duration.minutes(15).toMilliseconds()),
     ...minutes(5),
     describe: ({ threshold }, when) =>
-      `A task was due for more than ${threshold / 1000} s, ${when}. It waits, or it runs for so long. ` +
-      'FIRST: lanes without an owner, and open tasks, on the dashboard. Many open tasks: too few workers, or slow ones. ' +
-      'THEN: a handler that never ends keeps its task. Give what it waits for a time limit.',
+      `A task was overdue by more than ${threshold / 1000} s ${when}. It is either waiting or still running. ` +
+      'FIRST check unowned lanes and open tasks on the dashboard. A large backlog means too few workers, or slow ones. ' +
+      'THEN look for a handler that hangs, since it keeps its task. Put a timeout on whatever it waits for.',
   }),
 
   deadTasks: (monitored: MonitoredCluster, pool: string): AlarmSpec => ({
@@ -74,11 +74,11 @@ export const POOL_ALARMS = {
     ...above(0),
     ...minutes(1),
     describe: () =>
-      'A task was given up: worker after worker died at it, or lost it. It is quiet again an hour after the last one. ' +
-      `FIRST: which ones? tenure tasks ${monitored.cluster}/${pool} --dead. ` +
-      'THEN: what ended the workers? Out of memory, a crash, process.exit(). Mend that, and submit the task again under a new key.',
+      'A task was abandoned because its workers repeatedly crashed or lost it. The alarm clears an hour after the last such task. ' +
+      `FIRST list them: tenure tasks ${monitored.cluster}/${pool} --dead. ` +
+      'THEN find what stopped the workers (out of memory, a crash, process.exit()), fix it, and resubmit the task under a new key.',
   }),
 } as const satisfies Record<string, (monitored: MonitoredCluster, pool: string) => AlarmSpec>;
 
-/** The name of an alarm. When each rings and what it means is in [clusters on AWS](../../../docs/cluster-on-aws.md). */
+/** The name of a cluster's alarm. The [runbook](../../../docs/operating/runbook.md) explains each. */
 export type ClusterAlarmName = keyof typeof CLUSTER_ALARMS | keyof typeof POOL_ALARMS;

@@ -1,4 +1,4 @@
-/** A worker of a pool that is a Lambda function: woken by the minute tick, it does tasks within its invocations. */
+/** A Lambda worker of a pool. The minute tick invokes it, and it runs tasks within its invocations. */
 
 import type { IGrantable, IPrincipal } from 'aws-cdk-lib/aws-iam';
 import type { Function as Handler } from 'aws-cdk-lib/aws-lambda';
@@ -9,32 +9,32 @@ import { checkWhole } from '../shared/errors.js';
 import { lambdaEntry, makeFunction, ONCE, workEntry } from '../shared/function.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 
-/** What can be chosen for a worker that is a function. All of it is optional. */
+/** Optional settings of a Lambda worker. */
 export interface LambdaWorkerOptions extends FunctionSettings {
-  /** What it does for a task. Default: a demonstration that returns the payload. */
+  /** The task handler. Default: a demo that returns the payload. */
   readonly work?: TaskWork;
-  /** How many tasks an invocation does at a time: 1 to 1 000. Default 10. */
+  /** The number of tasks that one invocation runs concurrently, from 1 to 1 000. Default 10. */
   readonly concurrency?: number;
   /**
-   * How long an invocation may last: 60 to 900 s. Default 5 minutes. A task should take less than a third of it: what is still running
-   * at the end is handed back, and begun anew.
+   * The function's timeout, from 60 to 900 s. A task should take less than a third of it, because tasks still running
+   * at the end are released and restarted. Default 5 minutes.
    */
   readonly timeout?: Duration;
-  /** In MB. Default 256. */
+  /** The function's memory in MB. Default 256. */
   readonly memorySize?: number;
 }
 
-/** What a worker does: your own module. */
+/** Your module that handles tasks. */
 export interface TaskWork {
-  /** The file that exports `work(task)`, relative to where the app runs. It is bundled into the function. */
+  /** The file that exports `work(task)`, relative to the app's working directory. It is bundled into the function. */
   readonly entry: string;
-  /** More environment variables for it. Default: none. */
+  /** Additional environment variables. Default: none. */
   readonly environment?: Record<string, string>;
 }
 
-/** Made by `WorkPool.addLambdaWorker`. Grant it what its tasks need. */
+/** A Lambda worker, created by `WorkPool.addLambdaWorker()`. Grant it whatever its tasks need. */
 export class LambdaWorker extends Construct implements IGrantable {
-  /** The function itself. */
+  /** The Lambda function. */
   readonly function: Handler;
   /** The function's role. */
   readonly grantPrincipal: IPrincipal;
@@ -53,7 +53,7 @@ export class LambdaWorker extends Construct implements IGrantable {
       ...settingsOf(props),
       file: 'worker',
       part: `${cluster}-${pool}-${id.toLowerCase()}`,
-      description: `Tenure, cluster ${cluster}: does tasks of pool ${pool}`,
+      description: `Tenure, cluster ${cluster}: runs the tasks of pool ${pool}`,
       environment: {
         ...work?.environment,
         [ENVIRONMENT.pool]: pool,
@@ -63,7 +63,7 @@ export class LambdaWorker extends Construct implements IGrantable {
       memorySize,
       work: work ? workEntry(this, work.entry, 'work(task)') : lambdaEntry(this, 'work'),
       async: ONCE,
-      losesEvents: 'The next tick, a minute later, wakes it again. Tasks are in the table, and none is lost.',
+      losesEvents: 'The next tick invokes it again a minute later. Tasks are stored in the table, so none is lost.',
     });
     this.grantPrincipal = this.function.grantPrincipal;
   }

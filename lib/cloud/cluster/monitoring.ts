@@ -97,7 +97,7 @@ export class ClusterMonitoring extends Monitor<ClusterAlarmName> {
       rows: [
         row(6, [
           graph('Members', { left: [this.metric('Members'), this.metric('Suspects')] }),
-          graph('Brake: so many are silent that none is taken for dead', { left: [this.metric('BrakeOn')] }),
+          graph('Brake (1: member expiry is held back)', { left: [this.metric('BrakeOn')] }),
           graph('Functions: errors', { left: errors }),
         ]),
         ...(this.#pools.size > 0 ? [this.#poolRow()] : []),
@@ -111,9 +111,9 @@ export class ClusterMonitoring extends Monitor<ClusterAlarmName> {
     const byPool = (name: PoolMetricName) => ({ left: pools.map((pool) => this.metricOfPool(pool, name)) });
     return row(6, [
       graph('Open tasks', byPool('OpenTasks')),
-      graph('The oldest task is due for (ms)', byPool('OldestTask')),
-      graph('Lanes without an owner', byPool('LanesUnowned')),
-      graph('Dead tasks of the last hour', byPool('DeadTasks')),
+      graph('Age of the oldest due task (ms)', byPool('OldestTask')),
+      graph('Unowned lanes', byPool('LanesUnowned')),
+      graph('Dead tasks in the last hour', byPool('DeadTasks')),
     ]);
   }
 

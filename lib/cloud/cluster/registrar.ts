@@ -1,4 +1,7 @@
-/** The function that looks after a cluster: it counts, keeps the registry where no process does, and reports the dead. */
+/**
+ * The function that maintains a cluster: it emits metrics, expires dead members, and acts as the registrar when no
+ * member does.
+ */
 
 import { type IEventBus, Rule } from 'aws-cdk-lib/aws-events';
 import { LambdaFunction } from 'aws-cdk-lib/aws-events-targets';
@@ -17,7 +20,7 @@ import type { Timings } from '../shared/timings.js';
 
 interface RegistrarProps extends FunctionSettings {
   readonly cluster: string;
-  /** What every member has in its environment. */
+  /** The variables common to all members. */
   readonly variables: Record<string, string>;
   readonly timings: Required<Timings>;
   readonly tick: MinuteTick;
@@ -25,12 +28,12 @@ interface RegistrarProps extends FunctionSettings {
   readonly deadLetterQueue: IQueue;
 }
 
-/** Lambda's longest. */
+/** Lambda's maximum. */
 const MAX_TIMEOUT_S = 900;
 
-/** Made by `TenureCluster`. */
+/** Emits a cluster's metrics and acts as its registrar when no member does. Created by `TenureCluster`. */
 export class Registrar extends Construct {
-  /** The function. Called by hand, it returns what it has counted. */
+  /** The Lambda function. Invoked manually, it returns its counts. */
   readonly function: Handler;
   readonly #props: RegistrarProps;
   #rule: Rule | undefined;
@@ -40,13 +43,13 @@ export class Registrar extends Construct {
     super(scope, id);
     this.#props = props;
     const { cluster, variables, timings, tick, bus } = props;
-    // As the registrar it has to see a lease run out, and where many members are silent, three of them.
+    // As the registrar it must observe one lease expire, and three more if the brake is on.
     const neededS = 20 + (4 * waitMs(timings.leaseMs, timings.drift)) / 1000;
     if (neededS > MAX_TIMEOUT_S) {
       Annotations.of(this).addWarningV2(
         'tenure:lease-too-long-for-registrar',
         `With a lease of ${timings.leaseMs} ms the registrar's function may never expire a member: it needs up to ${Math.ceil(neededS)} s, ` +
-          `and Lambda ends it after ${MAX_TIMEOUT_S} s. Let some members stand as the registrar, as they do by default.`,
+          `and Lambda stops it after ${MAX_TIMEOUT_S} s. Let some members campaign for registrar, as they do by default.`,
       );
     }
     this.function = makeFunction(this, 'Registrar', {
@@ -58,7 +61,7 @@ export class Registrar extends Construct {
       timeout: Duration.seconds(Math.min(MAX_TIMEOUT_S, Math.ceil(neededS))),
       memorySize: 128,
       async: ONCE,
-      losesEvents: 'It counts again a minute later, and a dead member is expired when its lease has run out.',
+      losesEvents: 'It counts again a minute later, and a dead member is expired when its lease runs out.',
     });
     if (bus) {
       const grant = { actions: ['events:PutEvents'], resourceArns: [bus.eventBusArn] };
@@ -67,7 +70,7 @@ export class Registrar extends Construct {
     tick.wake(this);
   }
 
-  /** Calls it when an ECS task has stopped: a member that ran there need not wait for the end of its lease. */
+  /** Invokes the function when an ECS task stops, so that its members are expired without waiting for their leases. */
   enableCrashRelease(): void {
     if (this.#rule !== undefined) return;
     const { deadLetterQueue, cluster } = this.#props;

@@ -1,4 +1,4 @@
-/** A cluster with all of its parts, with defaults that can be left alone. */
+/** A complete cluster, with production defaults. */
 
 import { type ITable, type ITableV2, TableEncryptionV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { BaseService, TaskDefinition } from 'aws-cdk-lib/aws-ecs';
@@ -23,60 +23,60 @@ import { Registrar } from './registrar.js';
 import { WorkPool } from './work-pool.js';
 import { checkWorkTable, makeWorkTable } from './work-table.js';
 
-/** How a {@link TenureCluster} is made. Only `cluster` is needed. */
+/** Properties of {@link TenureCluster}. Only `cluster` is required. */
 export interface TenureClusterProps extends Pick<Timings, 'leaseMs' | 'renewMs' | 'drift'>, FunctionSettings {
-  /** Its name: 1 to 56 letters, digits, `.`, `_`, `-`. */
+  /** The name of the cluster: 1 to 56 letters, digits, `.`, `_` or `-`. */
   readonly cluster: string;
-  /** The table of the members. Default: one of its own. It may be that of your elections. */
+  /** The lease table for the members, which your elections may share. Default: a new table. */
   readonly table?: ILeaseTable;
   /**
-   * The table of the tasks, with the key and the index that [workforce](../../../docs/workforce.md#the-table) names. Default: one of its
-   * own, made with the first pool.
+   * The task table, with the key and the index described in [tasks](../../../docs/guides/tasks.md). Default: a new
+   * table, created with the first pool.
    */
   readonly workTable?: ITable | ITableV2;
-  /** After how long without a heartbeat a member counts as gone, in ms. Default 30 000. */
+  /** The time without a heartbeat after which a member expires, in ms. Default 30 000. */
   readonly leaseMs?: number;
-  /** How often a member renews its lease, in ms. Default `leaseMs * 0.3`. */
+  /** The interval between a member's heartbeats, in ms. Default `leaseMs * 0.3`. */
   readonly renewMs?: number;
-  /** The bus on which joins and leaves are published: one for all that is in the table. Default: one of the table's own. */
+  /** The event bus for membership events. Everything in a table shares one. Default: a new bus for the table. */
   readonly bus?: IEventBus;
-  /** Where events and ticks go that cannot be delivered. Default: that of the table, if it is in the same stack. */
+  /** The queue for undeliverable events and ticks. Default: the table's queue, if it is in the same stack. */
   readonly deadLetterQueue?: IQueue;
-  /** Tunes the dashboard and the alarms. `false`: neither. Default: both, with alarms that are sent nowhere. */
+  /** Settings of the dashboard and the alarms, or `false` for neither. Default: both, without notifications. */
   readonly monitoring?: ClusterMonitoringOptions | false;
-  /** What happens to tables and log groups that are removed from the stack. Default: `RETAIN`, and the tables are protected. */
+  /** The removal policy of tables and log groups. Default: `RETAIN`, with deletion protection on the tables. */
   readonly removalPolicy?: RemovalPolicy;
 }
 
-/** As the runtime has it: a cluster has longer leases than an election. */
+/** The runtime's default, which is longer for clusters than for elections. */
 const LEASE_MS = 30_000;
 
 /**
- * A cluster whose members know each other, and pools of work that they share. Members are your own services and functions; they use
+ * Cluster membership and shared pools of work. The members are your own services and functions, which use
  * `tenure/cluster` and `tenure/workforce`.
  *
- * @throws Error at synthesis, for what could not work; it names the construct, what was expected, what came, what to do
+ * @throws Error at synthesis if the configuration cannot work. The message names the construct, the problem and the fix
  * @example
  * const shop = new TenureCluster(this, 'Shop', { cluster: 'shop' });
- * shop.connect(web); // its tasks join by `Cluster.fromEnvironment()`
+ * shop.connect(web); // its tasks join with `Cluster.fromEnvironment()`
  * const sums = shop.addPool('sums');
  * sums.connect(workers);
  */
 export class TenureCluster extends Construct {
-  /** Its name. */
+  /** The name of the cluster. */
   readonly cluster: string;
-  /** The table of the members. */
+  /** The lease table for the members. */
   readonly table: ILeaseTable;
-  /** Where events and ticks go that cannot be delivered. */
+  /** The queue for undeliverable events and ticks. */
   readonly deadLetterQueue: IQueue;
   /**
-   * The bus on which `Member Joined`, `Member Left` and `Brake On` are published, with the changes of office of all elections in the
-   * table. `undefined` if the stream of an existing table is not known here.
+   * The event bus for `Member Joined`, `Member Left` and `Brake On`, and for the leadership events of the table's
+   * elections. `undefined` if the table was imported without its stream.
    */
   readonly bus: IEventBus | undefined;
-  /** Counts members and tasks once a minute, and is the registrar where no member is. */
+  /** Counts members and tasks once a minute, and acts as the registrar when no member does. */
   readonly registrar: Registrar;
-  /** Metrics, alarms and the dashboard; `undefined` if switched off. */
+  /** Metrics, alarms and the dashboard. `undefined` if disabled. */
   readonly monitoring: ClusterMonitoring | undefined;
   readonly #props: TenureClusterProps;
   readonly #timings: Required<Timings>;
@@ -88,7 +88,7 @@ export class TenureCluster extends Construct {
     super(scope, id);
     const { cluster, removalPolicy } = props;
     if (typeof cluster !== 'string' || Token.isUnresolved(cluster) || !/^[A-Za-z0-9._-]{1,56}$/.test(cluster)) {
-      const expected = '1 to 56 letters, digits, `.`, `_` or `-`, written out';
+      const expected = 'a literal of 1 to 56 letters, digits, `.`, `_` or `-`';
       throw refusal(this, `the name of a cluster must be ${expected}, but is ${show(cluster)}.`);
     }
     this.cluster = cluster;
@@ -98,7 +98,7 @@ export class TenureCluster extends Construct {
     this.table = props.table ?? this.#makeTable();
     this.#workTable = props.workTable && checkWorkTable(this, props.workTable, this.table);
     const shared = SharedParts.of(this.table, this.#props, this);
-    // The queue's policy names the rules that send to it, so a queue of another stack would make a cycle.
+    // The queue's policy names the rules that send to it, so a queue in another stack would create a dependency cycle.
     const isNear = Stack.of(this) === Stack.of(shared);
     this.deadLetterQueue =
       isNear && !props.deadLetterQueue ? shared.deadLetterQueue : deadLetters(this, props, props.deadLetterQueue);
@@ -117,22 +117,22 @@ export class TenureCluster extends Construct {
     }
   }
 
-  /** The table of the tasks; `undefined` without a pool. */
+  /** The task table. `undefined` until there is a pool. */
   get workTable(): ITable | ITableV2 | undefined {
     return this.#workTable;
   }
 
-  /** The pools, in the order in which they were added. */
+  /** The pools, in the order they were added. */
   get pools(): readonly WorkPool[] {
     return [...this.#pools.values()];
   }
 
   /**
-   * Makes an ECS service, a task definition or a function a member: sets the environment that `Cluster.fromEnvironment()` reads, and
-   * grants what a member needs. For any other principal it makes only the grants. A member on Fargate is expired as soon as its task
-   * has stopped, if it keeps the id that it is given by default.
+   * Makes an ECS service, a task definition or a function a member: sets the variables that `Cluster.fromEnvironment()`
+   * reads and grants a member's permissions. Any other principal receives only the permissions. A member on Fargate
+   * that keeps its default id is expired as soon as its task stops.
    *
-   * @returns the environment, for targets on which it is not set
+   * @returns the variables, for targets on which they cannot be set
    */
   connect(target: Connectable): Record<string, string> {
     this.#expect(target);
@@ -142,10 +142,10 @@ export class TenureCluster extends Construct {
 
   /**
    * Adds a pool of work.
-   * @param pool its name: letters, digits, `_`, `-`; with the name of the cluster 58 at most
+   * @param pool its name: letters, digits, `_` or `-`, at most 58 characters together with the cluster's name
    */
   addPool(pool: string): WorkPool {
-    if (this.#pools.has(pool)) throw refusal(this, `there is a pool ${show(pool)} already.`);
+    if (this.#pools.has(pool)) throw refusal(this, `the pool ${show(pool)} already exists.`);
     const { cluster, table } = this;
     const variables = this.#variables;
     this.#workTable ??= makeWorkTable(this, this.#props);
@@ -164,7 +164,7 @@ export class TenureCluster extends Construct {
     return made;
   }
 
-  /** Lets `grantee` join, watch and discover members, and be the registrar. */
+  /** Lets `grantee` join the cluster, watch and discover members, and act as the registrar. */
   grantMember(grantee: IGrantable): Grant {
     const { table, cluster } = this;
     const ofMembers = ['dynamodb:GetItem', 'dynamodb:Query', 'dynamodb:UpdateItem', 'dynamodb:DeleteItem'];
@@ -174,12 +174,12 @@ export class TenureCluster extends Construct {
       .combine(table.grantItems(grantee, ofRegistrar, [`election#cluster.${cluster}`]));
   }
 
-  /** Lets `grantee` watch and discover members, without being one. */
+  /** Lets `grantee` watch and discover members without joining. */
   grantObserve(grantee: IGrantable): Grant {
     return this.table.grantItems(grantee, ['dynamodb:GetItem', 'dynamodb:Query'], [`cluster#${this.cluster}`]);
   }
 
-  /** What every member has in its environment. */
+  /** The variables common to all members. */
   get #variables(): Record<string, string> {
     const { leaseMs, renewMs, drift } = this.#timings;
     return {
@@ -190,7 +190,7 @@ export class TenureCluster extends Construct {
     };
   }
 
-  /** There are members all the time now; those that are tasks of ECS can be seen to stop. */
+  /** Adds the alarm for continuously running members, and crash release for ECS tasks. */
   #expect(target: Connectable): void {
     this.monitoring?.expectMembers();
     if (target instanceof BaseService || target instanceof TaskDefinition) this.registrar.enableCrashRelease();

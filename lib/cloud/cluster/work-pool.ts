@@ -1,4 +1,4 @@
-/** A pool of work that the members of a cluster share: which processes may submit tasks to it, and which do them. */
+/** A pool of work that a cluster's members share, and the permissions to submit and run its tasks. */
 import type { ITable, ITableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
@@ -12,42 +12,43 @@ import type { MinuteTick } from '../shared/minute-tick.js';
 import { LambdaWorker, type LambdaWorkerOptions } from './lambda-worker.js';
 import { Tasks } from './work-table.js';
 
-/** What a pool needs of its cluster. */
+/** The parts of the cluster that a pool uses. */
 export interface PoolSite {
   readonly cluster: string;
   readonly table: ILeaseTable;
   readonly workTable: ITable | ITableV2;
-  /** How its functions are made. */
+  /** The default settings of its functions. */
   readonly settings: FunctionSettings;
   readonly tick: MinuteTick;
-  /** What every member has in its environment. */
+  /** The variables common to all members. */
   readonly variables: Record<string, string>;
   readonly grantMember: (grantee: IGrantable) => Grant;
-  /** Called for what is there all the time, and not only while there is work. */
+  /** Called for a worker that runs continuously, unlike a Lambda worker. */
   readonly expect: (target: Connectable) => void;
   /** Shows a function on the dashboard. */
   readonly watch: (worker: IFunction) => void;
 }
 
 /**
- * A pool of a `TenureCluster`. The processes use it by `new Workforce({ cluster, name, tableName })`.
+ * A pool of a `TenureCluster`. Processes use it through `new Workforce({ cluster, name, tableName })`.
  *
  * @example
  * const sums = cluster.addPool('sums');
- * sums.connect(service); // its tasks work
+ * sums.connect(service); // its tasks are workers
  * sums.grantSubmit(api);
  */
 export class WorkPool extends Construct {
-  /** Its name. */
+  /** The name of the pool. */
   readonly pool: string;
   readonly #site: PoolSite;
   readonly #tasks: Tasks;
   readonly #workers: LambdaWorker[] = [];
 
-  /** @internal Made by `TenureCluster.addPool`. */
+  /** @internal Created by `TenureCluster.addPool()`. */
   constructor(scope: Construct, pool: string, site: PoolSite) {
     if (typeof pool !== 'string' || !/^[A-Za-z0-9_-]+$/.test(pool) || site.cluster.length + pool.length > 58) {
-      const expected = 'letters, digits, `_` or `-`, written out: with the name of the cluster 58 at most';
+      const expected =
+        'a literal of letters, digits, `_` or `-`, at most 58 characters together with the name of the cluster';
       throw refusal(scope, `the name of a pool must be ${expected}, but is ${show(pool)}.`);
     }
     super(scope, `Pool-${pool}`);
@@ -56,16 +57,16 @@ export class WorkPool extends Construct {
     this.#tasks = new Tasks(this, site.workTable, site.cluster, pool);
   }
 
-  /** The workers that are functions. */
+  /** The Lambda workers. */
   get lambdaWorkers(): readonly LambdaWorker[] {
     return this.#workers;
   }
 
   /**
-   * Makes a function, an ECS service or a task definition a worker: a member of the cluster that also knows the table of the tasks, as
-   * `TENURE_WORK_TABLE`. For any other principal it makes only the grants.
+   * Makes a function, an ECS service or a task definition a worker: a cluster member that also gets the task table, as
+   * `TENURE_WORK_TABLE`. Any other principal receives only the permissions.
    *
-   * @returns the environment, for targets on which it is not set
+   * @returns the variables, for targets on which they cannot be set
    */
   connect(target: Connectable): Record<string, string> {
     this.#site.expect(target);
@@ -73,8 +74,8 @@ export class WorkPool extends Construct {
   }
 
   /**
-   * Adds a function that works while tasks are due. It is woken once a minute, and ends at once if there are none. As long as there are
-   * some, one more invocation begins each minute, and works until its time is up or nothing is due any more.
+   * Adds a function that runs while tasks are due. It is invoked once a minute and returns at once if there are none.
+   * While there is a backlog, another invocation starts each minute and runs until it times out or nothing is due.
    *
    * @example sums.addLambdaWorker({ work: { entry: 'sums.ts' } });
    */
@@ -109,7 +110,7 @@ export class WorkPool extends Construct {
       );
   }
 
-  /** Lets `grantee` join the cluster, do tasks (`Workforce.work`), and own lanes (`Workforce.own`). */
+  /** Lets `grantee` join the cluster, run tasks (`Workforce.work`) and own lanes (`Workforce.own`). */
   grantWork(grantee: IGrantable): Grant {
     const actions = ['dynamodb:GetItem', 'dynamodb:UpdateItem', 'dynamodb:ConditionCheckItem'];
     const { table, cluster, grantMember } = this.#site;
@@ -121,7 +122,7 @@ export class WorkPool extends Construct {
     ].reduce((all, one) => all.combine(one), grantMember(grantee));
   }
 
-  /** Lets `grantee` see which member has which lane, and what is open there (`Workforce.lanes`). */
+  /** Lets `grantee` read lane owners and open tasks (`Workforce.lanes`). */
   grantObserve(grantee: IGrantable): Grant {
     const { table, cluster } = this.#site;
     const actions = ['dynamodb:GetItem', 'dynamodb:Query'];

@@ -1,4 +1,4 @@
-/** The table of the tasks, as it should be in production. It is another than that of the leases: a flood of tasks must slow no heartbeat. */
+/** The task table. It is separate from the lease table, so that a flood of tasks cannot slow heartbeats. */
 import { AttributeType, type ITable, type ITableV2, ProjectionType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { Grant, IGrantable, IResourceWithPolicyV2 } from 'aws-cdk-lib/aws-iam';
 import type { Construct } from 'constructs';
@@ -9,10 +9,10 @@ import { type ILeaseTable, onItemsOf } from '../shared/lease-table-grants.js';
 import { permit } from '../shared/permit.js';
 import { shapeOf } from '../shared/table-rules.js';
 
-/** The index of open tasks, by lane and by when they are due. */
+/** The index of open tasks, by lane and due time. */
 const INDEX = 'open';
 
-/** Makes the table. Tasks that have ended leave it a week later, by their time to live. */
+/** Creates the table. Its TTL deletes finished tasks after a week. */
 export function makeWorkTable(scope: Construct, props: KeyedTableProps): TableV2 {
   const text = (name: string) => ({ name, type: AttributeType.STRING });
   return new TableV2(scope, 'Work', {
@@ -24,12 +24,12 @@ export function makeWorkTable(scope: Construct, props: KeyedTableProps): TableV2
   });
 }
 
-/** Refuses a table that cannot hold tasks, as far as this app knows it. */
+/** Rejects a table that cannot hold tasks, as far as this app can tell. */
 export function checkWorkTable(scope: Construct, table: ITable | ITableV2, leases: ILeaseTable): ITable | ITableV2 {
   if (table === leases.table) {
     throw refusal(
       scope,
-      '`workTable` must be another table than that of the members: many tasks would slow their heartbeats.',
+      '`workTable` must not be the table of the members: a flood of tasks would slow their heartbeats.',
     );
   }
   scope.node.addValidation({
@@ -38,14 +38,14 @@ export function checkWorkTable(scope: Construct, table: ITable | ITableV2, lease
       const has = shape?.GlobalSecondaryIndexes?.some(({ IndexName }) => IndexName === INDEX);
       if (shape === undefined || has) return [];
       return [
-        `A table of tasks needs an index \`${INDEX}\` with the key lane (HASH, S) and due (RANGE, S), but this one has none.`,
+        `A task table needs an index \`${INDEX}\` with the key lane (HASH, S) and due (RANGE, S), but this one has none.`,
       ];
     },
   });
   return table;
 }
 
-/** The tasks of one pool, as a resource of grants. */
+/** Grants access to the tasks of one pool. */
 export class Tasks {
   readonly #keys: string;
 
@@ -58,12 +58,12 @@ export class Tasks {
     this.#keys = `${cluster}#${pool}#*`;
   }
 
-  /** Lets `grantee` do this with them. */
+  /** Allows these actions on the pool's tasks. */
   grant(grantee: IGrantable, actions: string[]): Grant {
     return this.#grant(grantee, actions, this.table.tableArn, `task#${this.#keys}`);
   }
 
-  /** Lets `grantee` see which of them are open. */
+  /** Allows querying the pool's open tasks. */
   grantOpen(grantee: IGrantable): Grant {
     return this.#grant(grantee, ['dynamodb:Query'], `${this.table.tableArn}/index/${INDEX}`, `lane#${this.#keys}`);
   }
@@ -78,7 +78,7 @@ export class Tasks {
         env: table.env,
         addToResourcePolicy: (statement) => table.addToResourcePolicy?.(statement) ?? { statementAdded: false },
       },
-      selfArns: ['*'], // its own ARN in its own policy would be a cycle
+      selfArns: ['*'], // the table's ARN in its own policy would be a dependency cycle
     });
   }
 }

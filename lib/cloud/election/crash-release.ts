@@ -1,4 +1,4 @@
-/** Revokes a leader as soon as its ECS task has stopped, and not when the lease has run out. */
+/** Revokes a leader as soon as its ECS task stops, without waiting for the lease to expire. */
 
 import type { ICluster } from 'aws-cdk-lib/aws-ecs';
 import { Rule } from 'aws-cdk-lib/aws-events';
@@ -17,33 +17,33 @@ import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { deadLetters } from '../shared/queues.js';
 import { checkDrift } from '../shared/timings.js';
 
-/** How a {@link CrashRelease} is made. */
+/** Properties of {@link CrashRelease}. */
 export interface CrashReleaseProps extends FunctionSettings {
-  /** The election whose leaders it removes from office. */
+  /** The name of the election. */
   readonly election: string;
-  /** Where the elections are. */
+  /** The lease table. */
   readonly table: ILeaseTable;
-  /** The cluster whose tasks are candidates. Default: every cluster of the account, in this Region. */
+  /** The ECS cluster whose tasks are candidates. Default: every cluster of the account in this Region. */
   readonly cluster?: ICluster;
-  /** By what part of a lease a clock may err; the same as that of the candidates. Default 0.01. */
+  /** The maximum clock drift, as a fraction of the lease. It must match the candidates'. Default 0.01. */
   readonly drift?: number;
-  /** Where events go that are malformed or cannot be delivered. Default: a queue of its own. */
+  /** The queue for malformed and undeliverable events. Default: a new queue. */
   readonly deadLetterQueue?: IQueue;
 }
 
 /**
- * Failover in seconds for candidates that are ECS tasks. It identifies a leader by its id, so tasks must keep the id that
- * names their task, which `Election.fromEnvironment()` makes if no id is set.
+ * Releases the lease when the leader's ECS task stops, for failover within seconds. It recognises the leader by its id,
+ * so tasks must keep the default id of `Election.fromEnvironment()`, which contains the task id.
  *
  * @example
- * new CrashRelease(this, 'ProofOfDeath', { election: 'billing', table, cluster });
+ * new CrashRelease(this, 'CrashRelease', { election: 'billing', table, cluster });
  */
 export class CrashRelease extends Construct {
-  /** Where events go that are malformed or cannot be delivered. */
+  /** The queue for malformed and undeliverable events. */
   readonly deadLetterQueue: IQueue;
-  /** The undertaker: the function that revokes. */
+  /** The function that revokes the leader. */
   readonly function: Handler;
-  /** The rule that calls the undertaker when a task has stopped. */
+  /** The rule that invokes the function when a task stops. */
   readonly rule: Rule;
 
   constructor(scope: Construct, id: string, props: CrashReleaseProps) {
@@ -70,14 +70,15 @@ export class CrashRelease extends Construct {
     grantSend(this.deadLetterQueue, this.function);
     letEventsUseKey(this.deadLetterQueue);
     this.rule = new Rule(this, 'TaskStopped', {
-      description: `Tenure, election ${election}: calls the undertaker when an ECS task has stopped`,
+      description: `Tenure, election ${election}: invokes the crash release function when an ECS task has stopped`,
       eventPattern: {
         source: ['aws.ecs'],
         detailType: ['ECS Task State Change'],
         detail: { lastStatus: ['STOPPED'], ...(cluster && { clusterArn: [cluster.clusterArn] }) },
       },
       targets: [
-        // Tried for a day, as EventBridge does by itself: a task that has stopped stays stopped, so its event is never too old.
+        // Keeps EventBridge's default of retrying for a day: a stopped task stays stopped, so the event never goes
+        // stale.
         new LambdaFunction(this.function, { deadLetterQueue: this.deadLetterQueue }),
       ],
     });

@@ -1,4 +1,4 @@
-/** What every election offers to candidates that are made elsewhere: their environment and their permissions. */
+/** The environment and permissions that an election gives to candidates defined elsewhere. */
 
 import { Port } from 'aws-cdk-lib/aws-ec2';
 import { BaseService } from 'aws-cdk-lib/aws-ecs';
@@ -13,50 +13,53 @@ import { checkCandidateId, refusal, show } from '../shared/errors.js';
 import { grantSend } from '../shared/grants.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 
-/** An election that candidates can join, made by this app or by another. */
+/** An election that candidates can join, whether this app or another one created it. */
 export interface IElection extends IConstruct {
-  /** The office. */
+  /** The name of the election. */
   readonly election: string;
-  /** The table of the elections. */
+  /** The lease table. */
   readonly table: ILeaseTable;
   /**
-   * Makes a function, an ECS service or a task definition a candidate: sets its environment (in all containers of a task
-   * definition), which `Election.fromEnvironment()` reads, and grants what a candidate needs. For any other principal it makes only
-   * the grants.
+   * Makes a function, an ECS service or a task definition a candidate. Sets the variables that
+   * `Election.fromEnvironment()` reads (in every container of a task definition) and grants the permissions that a
+   * candidate needs.
    *
-   * @param target a function, a service, a task definition, or any other principal, which only gets the grants
+   * @param target a function, a service or a task definition. Any other principal receives only the permissions
    * @param options see {@link ConnectOptions}
-   * @returns the environment, for targets on which it is not set
+   * @returns the variables, for targets on which they cannot be set
    * @example
    * const billing = new ServerlessElection(this, 'Billing', { election: 'billing' });
    * billing.connect(service, { wakePort: 7655 });
    */
   connect(target: Connectable, options?: ConnectOptions): Record<string, string>;
-  /** The variables that `Election.fromEnvironment()` reads. */
+  /** Returns the variables that `Election.fromEnvironment()` reads. */
   environment(candidate?: string): Record<string, string>;
-  /** Lets `grantee` stand for this election, be listed on its roster if it has one, and send its notices. */
+  /** Lets `grantee` campaign in this election, join its roster if it has one, and send expiry timers. */
   grantCandidate(grantee: IGrantable): Grant;
   /** Lets `grantee` read the leader. */
   grantObserve(grantee: IGrantable): Grant;
-  /** Lets `grantee` remove the leader from office. */
+  /** Lets `grantee` revoke the leader. */
   grantRevoke(grantee: IGrantable): Grant;
-  /** Lets `grantee` send notices: part of `grantCandidate`. Refused with notices off: there is no queue. */
+  /**
+   * Lets `grantee` send expiry timers. Included in `grantCandidate`. Throws if `notices` is `off`, because there is no
+   * queue.
+   */
   grantSendTimers(grantee: IGrantable): Grant;
   /** @deprecated Use {@link grantSendTimers}. */
   grantMail(grantee: IGrantable): Grant;
 }
 
-/** The same for every election. */
+/** The implementation that created and imported elections share. */
 export abstract class ElectionBase extends Construct implements IElection {
-  /** The office. */
+  /** The name of the election. */
   abstract readonly election: string;
-  /** The table of the elections. */
+  /** The lease table. */
   abstract readonly table: ILeaseTable;
-  /** The environment of every candidate, without its id. */
+  /** The variables common to all candidates. */
   protected abstract readonly variables: Record<string, string>;
-  /** The queue of death notices, if there are any. */
+  /** The queue of expiry timers, unless they are disabled. */
   protected abstract readonly noticeQueue: IQueue | undefined;
-  /** Whether candidates may stand on a roster. */
+  /** Whether candidates may join a roster. */
   protected abstract readonly hasRoster: boolean;
 
   connect(target: Connectable, { candidate, wakePort }: ConnectOptions = {}): Record<string, string> {
@@ -69,10 +72,11 @@ export abstract class ElectionBase extends Construct implements IElection {
     return environment;
   }
 
-  /** Its tasks reach each other by that port, and say on the roster where. */
+  /** Lets the service's tasks reach each other on the port and publish their addresses on the roster. */
   #letWake(target: Connectable, port: number): void {
     if (!(target instanceof BaseService)) {
-      const remedy = 'connect the service itself. Other candidates take the option `wake`, and a rule of their own';
+      const remedy =
+        'connect the service itself. Other candidates need the option `wake` and their own security group rule';
       throw refusal(this, `\`wakePort\` is for the tasks of an ECS service: ${remedy}.`);
     }
     if (Token.isUnresolved(port) || !isInRange(port, 1, 65_535)) {
@@ -105,7 +109,7 @@ export abstract class ElectionBase extends Construct implements IElection {
 
   grantSendTimers(grantee: IGrantable): Grant {
     if (this.noticeQueue) return grantSend(this.noticeQueue, grantee);
-    throw refusal(this, 'there is no queue of notices to grant: `notices` are off.');
+    throw refusal(this, "there is no queue of expiry timers to grant access to, because `notices` is 'off'.");
   }
 
   /** @deprecated Use {@link grantSendTimers}. */

@@ -1,4 +1,4 @@
-/** How a {@link ServerlessElection} is made. */
+/** The properties of a {@link ServerlessElection}. */
 
 import type { ICluster } from 'aws-cdk-lib/aws-ecs';
 import type { IEventBus } from 'aws-cdk-lib/aws-events';
@@ -13,50 +13,57 @@ import type { Timings } from '../shared/timings.js';
 import type { HeartbeaterOptions } from './heartbeater.js';
 import type { MonitoringOptions } from './monitoring.js';
 
-/** One candidate of a {@link ServerlessElection}. */
+/** Settings of one Lambda candidate of a {@link ServerlessElection}. */
 export interface CandidateSettings extends HeartbeaterOptions {
-  /** Its id. Default: `<election>-a`, `-b` and so on. */
+  /** The candidate's id. Default: `<election>-a`, `<election>-b` and so on. */
   readonly id?: string;
 }
 
-/** How a {@link ServerlessElection} is made. Only `election` is needed. */
+/** Properties of {@link ServerlessElection}. Only `election` is required. */
 export interface ServerlessElectionProps extends Omit<HeartbeaterOptions, 'function'>, Timings, FunctionSettings {
-  /** The office: 1 to 64 letters, digits, `.`, `_`, `-`. */
+  /** The name of the election: 1 to 64 letters, digits, `.`, `_` or `-`. */
   readonly election: string;
   /**
-   * The candidates that are functions: a number, or a list. What is left out of one is taken from these properties.
-   * Default 3. With 0 there are none: connect your own.
+   * The Lambda candidates, as a number or a list. Each inherits omitted settings from these properties. Pass 0 to
+   * connect only your own. Default 3.
    */
   readonly candidates?: number | readonly CandidateSettings[];
-  /** The table of the elections. Default: one of its own. */
+  /** The lease table. Default: a new table. */
   readonly table?: ILeaseTable;
   /**
-   * The order in which a vacancy passes to the connected processes. They are listed on a roster, and get its grants.
-   * Functions are not in the line: they are woken after it. With `monitoring`, a roll call counts the standbys once a
-   * minute. Default: no roster.
+   * The order in which connected processes succeed the leader. They are listed on a roster and receive its permissions.
+   * Lambda candidates are not on the roster and come after it. With `monitoring`, a standby counter reads the roster
+   * once a minute. Default: no roster.
    */
   readonly succession?: Order;
-  /** Makes its own table a strongly consistent one of three Regions. Default: only the stack's Region. */
+  /** Creates the table as a strongly consistent global table in three Regions. Default: only the stack's Region. */
   readonly multiRegion?: MultiRegion;
-  /** The bus on which changes of office are published: one for all elections of the table. Default: one of the table's own. */
+  /** The event bus for leadership events. All elections of a table share one. Default: a new bus for the table. */
   readonly bus?: IEventBus;
-  /** Where messages and events go that could not be handled. Default: that of the table, if it is in the same stack. */
+  /**
+   * The queue for messages and events that could not be handled. Default: the table's queue, if it is in the same
+   * stack.
+   */
   readonly deadLetterQueue?: IQueue;
-  /** Post-dated death notices: failover within the lease and a second or two. Default `on`, for leases under 890 s. */
+  /**
+   * Whether to use expiry timers: delayed SQS messages that trigger failover a second or two after the lease expires.
+   * Default `on` for leases under 890 s.
+   */
   readonly notices?: 'on' | 'off';
   /**
-   * Revokes a leader whose ECS task has stopped, in any cluster or in one. Default: on as soon as a task definition is connected.
+   * Revokes a leader whose ECS task has stopped, in any cluster or in the given one. Default: enabled once a task
+   * definition is connected.
    */
   readonly crashRelease?: boolean | { readonly cluster?: ICluster };
   /** @deprecated Use `crashRelease`. */
   readonly proofOfDeath?: boolean | { readonly cluster?: ICluster };
-  /** Tunes the dashboard and the alarms. `false`: neither. Default: both, with alarms that are sent nowhere. */
+  /** Settings of the dashboard and the alarms, or `false` for neither. Default: both, without notifications. */
   readonly monitoring?: MonitoringOptions | false;
-  /** What happens to the table and to log groups that are removed from the stack. Default: `RETAIN`, and the table is protected. */
+  /** The removal policy of the table and the log groups. Default: `RETAIN`, with deletion protection on the table. */
   readonly removalPolicy?: RemovalPolicy;
   /**
-   * Acknowledges, with reasons, what these packs of cdk-nag find and no setting can mend. The rest goes with `vpc`,
-   * `encryptionKey` and a `topic` for the alarms. Default: none. The pack AwsSolutions finds nothing.
+   * The cdk-nag packs whose unavoidable findings are acknowledged, with reasons. Setting `vpc`, `encryptionKey` and an
+   * alarm `topic` resolves the others. AwsSolutions has no findings. Default: none.
    */
   readonly nagPacks?: readonly NagPackName[];
 }

@@ -1,4 +1,4 @@
-/** A candidate that is a Lambda function: woken by ticks and vacancies, it leads within its invocations. */
+/** A Lambda candidate. The minute tick and vacancy events invoke it, and it leads within its invocations. */
 
 import type { IGrantable, IPrincipal } from 'aws-cdk-lib/aws-iam';
 import { type IFunction, Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
@@ -17,52 +17,57 @@ import { checkTimeout, resolveTimings, type Timings } from '../shared/timings.js
 import { MODE_VARIABLE, type Mode, resolveMode } from './mode.js';
 import type { Watchdog } from './watchdog.js';
 
-/** What a leader does: your own module. */
+/** Your module that runs while the candidate leads. */
 export interface Work {
-  /** The file that exports `lead(leadership)`, relative to where the app runs. It is bundled into the function. */
+  /**
+   * The file that exports `lead(leadership)`, relative to the app's working directory. It is bundled into the function.
+   */
   readonly entry: string;
-  /** More environment variables for it. Default: none. */
+  /** Additional environment variables. Default: none. */
   readonly environment?: Record<string, string>;
 }
 
-/** What can be chosen for each candidate; every property is optional. */
+/** Optional settings of a Lambda candidate. */
 export interface HeartbeaterOptions {
-  /** Default `always`; for a `function` of your own `duty`, because it is usually made by `leaderOnly()`. */
+  /** Default `always`, or `scheduled` for your own `function`, which usually comes from `leaderOnly()`. */
   readonly mode?: Mode;
-  /** What its leader does. Default: a demonstration, which needs the environment variable `WORK_TABLE`. */
+  /** The leader's work. Default: a demo, which needs the environment variable `WORK_TABLE`. */
   readonly work?: Work;
   /**
-   * Your own function instead, made by `leaderOnly()` or `heartbeater()`. If it belongs to this app, it gets its
-   * environment, its grants, and one try per event. If it is imported, a warning says what to set.
+   * Your own function, built with `leaderOnly()` or `heartbeater()`. A function of this app receives its environment
+   * and permissions, and its asynchronous retries are disabled. For an imported one, a warning lists what to set.
    */
   readonly function?: IFunction;
-  /** Rank among the candidates: 0 to 1 000 000, higher first. Default 0. */
+  /** The candidate's priority, from 0 to 1 000 000. Higher wins. Default 0. */
   readonly priority?: number;
-  /** How long one invocation may last. Default 900 s, Lambda's longest. Mode `always` needs 150 s or more. */
+  /** The function's timeout. Mode `always` needs at least 150 s. Default 900 s, Lambda's maximum. */
   readonly timeout?: Duration;
-  /** In MB. Default 128: it waits nearly all of its time, and Lambda bills time by memory. Work may need more. */
+  /**
+   * The function's memory in MB. Default 128, because it is mostly idle and Lambda bills by memory. Your work may need
+   * more.
+   */
   readonly memorySize?: number;
 }
 
-/** How a {@link Heartbeater} is made. */
+/** Properties of {@link Heartbeater}. */
 export interface HeartbeaterProps extends HeartbeaterOptions, Timings, FunctionSettings {
-  /** The office that it stands for. */
+  /** The name of the election. */
   readonly election: string;
-  /** Its id, 1 to 128 bytes, e.g. `billing-a`. */
+  /** The candidate's id, 1 to 128 bytes, such as `billing-a`. */
   readonly candidate: string;
-  /** Where the elections are. */
+  /** The lease table. */
   readonly table: ILeaseTable;
-  /** The watchdog of its death notices. Default: it sends no notices, and a dead leader is found by the minute tick. */
+  /** The watchdog that receives its expiry timers. Default: none, and the minute tick detects a dead leader. */
   readonly watchdog?: Watchdog;
-  /** Where it sends events that are malformed. */
+  /** The queue for malformed events. */
   readonly deadLetterQueue: IQueue;
 }
 
-/** The same holds for a vacancy: the next tick finds it. */
-const LOSES_TICKS = 'A tick is replaced by the next one, a minute later. A late re-election would be of no use.';
+/** This also covers a lost vacancy event, because the next tick finds the vacancy. */
+const LOSES_TICKS = 'The next tick, a minute later, replaces a lost one. A delayed re-election would be useless.';
 
 /**
- * A candidate of one election. It does nothing until {@link ReElection} wakes it.
+ * A Lambda function that is a candidate in one election. It does nothing until {@link ReElection} invokes it.
  *
  * @example
  * const a = new Heartbeater(this, 'A', { election: 'billing', candidate: 'billing-a', table, watchdog, deadLetterQueue });
@@ -71,19 +76,22 @@ const LOSES_TICKS = 'A tick is replaced by the next one, a minute later. A late 
 export class Heartbeater extends Construct implements IGrantable {
   /** The candidate's id. */
   readonly candidate: string;
-  /** The election that it stands for. */
+  /** The name of the election. */
   readonly election: string;
-  /** How it leads. */
+  /**
+   * The mode, spelled as it was given. The default for your own `function` reads `duty`, the earlier name of
+   * `scheduled`.
+   */
   readonly mode: Mode;
-  /** The function itself. */
+  /** The Lambda function. */
   readonly function: IFunction;
-  /** The function's role: grant it what its work needs. */
+  /** The function's role. Grant it whatever the work needs. */
   readonly grantPrincipal: IPrincipal;
 
   constructor(scope: Construct, id: string, props: HeartbeaterProps) {
     super(scope, id);
     const { priority, table, watchdog, deadLetterQueue } = props;
-    // `leaderOnly()` is a duty: in mode `always` its own resignations would wake it.
+    // `leaderOnly()` resigns after each run. In mode `always` its own resignation would invoke it again.
     const { mode = MODE_VARIABLE[props.function ? 'scheduled' : 'always'] } = props;
     const resolvedMode = resolveMode(this, mode);
     if (priority !== undefined) checkWhole(this, 'priority', priority, 0, 1_000_000);
@@ -132,18 +140,18 @@ export class Heartbeater extends Construct implements IGrantable {
     if (clash.length > 0) {
       throw refusal(
         this,
-        `\`function\` brings its own ${clash.map((key) => `\`${key}\``).join(', ')}: set it there instead.`,
+        `\`function\` has its own ${clash.map((key) => `\`${key}\``).join(', ')}: set it there instead.`,
       );
     }
     if (!(given instanceof LambdaFunction)) {
       Annotations.of(this).addWarningV2(
         'tenure:imported-function',
-        `The environment and the limits of ${given.node.path} cannot be set from here. It needs a time-out longer than its ` +
+        `The environment and the limits of ${given.node.path} cannot be set from here. It needs a timeout longer than its ` +
           `lease, no retries of asynchronous invocations, and these variables: ${Object.keys(environment).join(', ')}.`,
       );
       return given;
     }
-    // Without a time-out, Lambda's own three seconds apply.
+    // Lambda's default timeout is three seconds.
     checkTimeout(this, given.timeout ?? Duration.seconds(3), this.mode, timings);
     for (const [name, value] of Object.entries(environment)) given.addEnvironment(name, value);
     if (given.node.tryFindChild('EventInvokeConfig') === undefined) {

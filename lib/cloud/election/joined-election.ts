@@ -1,4 +1,4 @@
-/** An election that another app has deployed, for candidates of this one. */
+/** An election that another app deployed, imported so that this app's candidates can join it. */
 
 import { TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
@@ -15,29 +15,29 @@ import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { resolveTimings, type Timings } from '../shared/timings.js';
 import { ElectionBase } from './election-base.js';
 
-/** What is known of an election of another app. Its timings must be those with which it was deployed. */
+/** The attributes of another app's election. The timings must match those it was deployed with. */
 export interface ElectionAttributes extends Timings {
-  /** The office. */
+  /** The name of the election. */
   readonly election: string;
-  /** Its table: `LeaseTable.fromTable(...)`. */
+  /** The lease table, from `LeaseTable.fromTable()`. */
   readonly table: ILeaseTable;
-  /** The queue of its death notices. Default: its candidates here send none. */
+  /** The queue of expiry timers. Default: this app's candidates send none. */
   readonly noticeQueue?: IQueue;
-  /** Its order of succession. Default: no roster. */
+  /** The order of succession. Default: no roster. */
   readonly succession?: Order;
 }
 
-/** Where an election's own app has written what candidates need: see `ServerlessElection.shareAt`. */
+/** The SSM parameter that another app wrote with `ServerlessElection.shareAt()`. */
 export interface ElectionParameter {
-  /** The office. */
+  /** The name of the election. */
   readonly election: string;
-  /** The name of the parameter in Systems Manager, e.g. `/tenure/billing`. */
+  /** The name of the parameter, such as `/tenure/billing`. */
   readonly parameterName: string;
-  /** The key of table and queue, if they have one. */
+  /** The KMS key of the table and the queue, if any. */
   readonly encryptionKey?: IKey;
 }
 
-/** The order of the values in the parameter. After the first two, they are the variables of a candidate. */
+/** The parameter holds the table's ARN, the queue's ARN, and then these variables in this order. */
 const VARIABLES = [
   ENVIRONMENT.table,
   ENVIRONMENT.noticeQueue,
@@ -51,7 +51,7 @@ const VARIABLES = [
 ];
 const BETWEEN = '|';
 
-/** Writes what {@link joinByParameter} reads. A variable that is empty counts as not set. */
+/** Writes the parameter that {@link JoinedElection} reads. An empty variable counts as unset. */
 export function writeParameter(
   scope: Construct,
   parameterName: string,
@@ -62,17 +62,17 @@ export function writeParameter(
     variables,
   }: Omit<ElectionAttributes, keyof Timings> & { variables: Record<string, string> },
 ): StringParameter {
-  // Without notices it names a queue that does not exist, so that the grant of it is harmless.
+  // Without expiry timers, name a queue that does not exist, so that granting access to it is harmless.
   const noQueue = Stack.of(scope).formatArn({ service: 'sqs', resource: 'tenure-without-notices' });
   const values = [table.tableArn, noticeQueue?.queueArn ?? noQueue, ...VARIABLES.map((name) => variables[name] ?? '')];
   return new StringParameter(scope, 'Parameter', {
     parameterName,
-    description: `Tenure, election ${election}: what candidates of other apps need`,
+    description: `Tenure, election ${election}: settings for candidates in other apps`,
     stringValue: values.join(BETWEEN),
   });
 }
 
-/** An election by its attributes, or by its parameter. */
+/** An election imported from its attributes or its parameter. */
 export class JoinedElection extends ElectionBase {
   readonly election: string;
   readonly table: ILeaseTable;
@@ -95,7 +95,7 @@ export class JoinedElection extends ElectionBase {
         keyArn: encryptionKey?.keyArn,
         fifo: false,
       });
-      // Whether there is a roster is known at deployment only. The grant is of this election's own.
+      // Whether there is a roster is known only at deployment. The grant covers only this election's roster.
       this.hasRoster = true;
       const variables = VARIABLES.map((name, at) => [name, value(2 + at)]);
       this.variables = { [ENVIRONMENT.election]: this.election, ...Object.fromEntries(variables) };

@@ -1,4 +1,4 @@
-/** Changes of office on an event bus: the table's stream, a publisher, the bus (protocol, section 8). */
+/** Publishes leadership changes from the table's stream to an event bus. */
 
 import { EventBus, type IEventBus } from 'aws-cdk-lib/aws-events';
 import {
@@ -22,35 +22,34 @@ import { permit } from '../shared/permit.js';
 import { deadLetters } from '../shared/queues.js';
 import { streamProblemsOf } from '../shared/table-rules.js';
 
-/** How {@link LeadershipEvents} are made. */
+/** Properties of {@link LeadershipEvents}. */
 export interface LeadershipEventsProps extends FunctionSettings {
-  /** Where the elections are. It must have a stream of new and old images. */
+  /** The lease table. It needs a stream with new and old images. */
   readonly table: ILeaseTable;
-  /** The one election whose changes are published. Default: all elections of the table. */
+  /** Publishes only this election's changes. Default: all elections of the table. */
   readonly election?: string;
-  /** The bus on which they are published. Default: one of its own. */
+  /** The event bus. Default: a new bus. */
   readonly bus?: IEventBus;
-  /** Where records go that are malformed, or could not be published. Default: a queue of its own. */
+  /** The queue for records that are malformed or could not be published. Default: a new queue. */
   readonly deadLetterQueue?: IQueue;
 }
 
 /**
- * Puts `Leader Elected`, `Leader Resigned`, `Leader Expired` and `Leader Revoked` on a bus, at least once each. The bus
- * promises no order. Each event carries `(election, term, beat)`, by which consumers put events in order and drop
- * duplicates.
+ * Publishes `Leader Elected`, `Leader Resigned`, `Leader Expired` and `Leader Revoked` to an event bus. Delivery is at
+ * least once and unordered, so consumers should order and deduplicate events by `(election, term, beat)`.
  *
  * @example
- * const events = new LeadershipEvents(this, 'OfficeEvents', { table });
+ * const events = new LeadershipEvents(this, 'Events', { table });
  * new Rule(this, 'NewLeader', { eventBus: events.bus, eventPattern: { detailType: ['Leader Elected'] }, targets });
  */
 export class LeadershipEvents extends Construct {
-  /** The bus on which changes are published. */
+  /** The event bus. */
   readonly bus: IEventBus;
-  /** Where records go that could not be published. */
+  /** The queue for records that could not be published. */
   readonly deadLetterQueue: IQueue;
-  /** The publisher. */
+  /** The publisher function. */
   readonly function: LambdaFunction;
-  /** Its log group, with one line for each change of office. */
+  /** The publisher's log group, with one line per leadership change. */
   readonly logGroup: ILogGroup;
 
   constructor(scope: Construct, id: string, props: LeadershipEventsProps) {
@@ -61,8 +60,8 @@ export class LeadershipEvents extends Construct {
     if (tableStreamArn === undefined) {
       throw refusal(
         this,
-        'changes of office are read from the stream of the table, but no stream of this table is known: switch it on with new and ' +
-          'old images, and name it (`TableV2.fromTableAttributes(..., { tableStreamArn })`).',
+        'leadership events are read from the stream of the table, which is not known here. Enable it with new and ' +
+          'old images, and pass its ARN (`TableV2.fromTableAttributes(..., { tableStreamArn })`).',
       );
     }
     this.node.addValidation({ validate: () => streamProblemsOf(table.table) });
@@ -71,13 +70,13 @@ export class LeadershipEvents extends Construct {
       (props.bus && checkBus(this, props.bus)) ??
       new EventBus(this, 'Bus', {
         eventBusName: physicalName(this, namePrefix, 'office', 256) ?? ownName(this),
-        description: `Tenure: changes of office${election ? ` of election ${election}` : ''}`,
+        description: `Tenure: leadership events${election ? ` of election ${election}` : ''}`,
         kmsKey: encryptionKey,
       });
     const publisher = makeFunction(this, 'Publisher', {
       ...settingsOf(props),
       file: 'publisher',
-      description: `Tenure: publishes changes of office on the event bus${election ? `, election ${election}` : ''}`,
+      description: `Tenure: publishes leadership events to the event bus${election ? `, election ${election}` : ''}`,
       environment: {
         ...(election !== undefined && { [ENVIRONMENT.election]: election }),
         [ENVIRONMENT.bus]: this.bus.eventBusName,
@@ -97,8 +96,8 @@ export class LeadershipEvents extends Construct {
     grantTableKey(table.table.encryptionKey, publisher, 'read');
     permit({ scope: this, grantee: publisher, actions: ['events:PutEvents'], resourceArns: [this.bus.eventBusArn] });
     grantSend(this.deadLetterQueue, publisher);
-    // From the oldest on a new table: a change before this mapping was made must not be missed. On a table with a past, that
-    // would publish a whole day again.
+    // A new table is read from the start, so that changes made before the mapping exists are not missed. On an existing
+    // table that would republish a whole day.
     this.#read(tableStreamArn, election, table.isNew ? StartingPosition.TRIM_HORIZON : StartingPosition.LATEST);
   }
 
@@ -107,16 +106,16 @@ export class LeadershipEvents extends Construct {
       target: this.function,
       eventSourceArn: tableStreamArn,
       startingPosition,
-      // Ten events are one call to the bus. They are taken as they come, with no window to wait for more.
+      // No batching window: records are delivered as they arrive.
       batchSize: 10,
-      // One at a time for each shard: a shard holds all changes of an election, so they stay in order.
+      // One batch at a time per shard. A shard holds all changes of an election, so they stay in order.
       parallelizationFactor: 1,
       reportBatchItemFailures: true,
-      // The defaults retry for ever, and block all elections of the shard in the meantime.
+      // The default retries forever, which blocks every election on the shard.
       retryAttempts: 10,
       bisectBatchOnError: true,
       maxRecordAge: Duration.hours(1),
-      // Not CDK's SqsDlq, which grants more than sending.
+      // CDK's `SqsDlq` would grant more than `sqs:SendMessage`.
       onFailure: { bind: () => ({ destination: this.deadLetterQueue.queueArn }) },
       filters: [
         FilterCriteria.filter({ dynamodb: changesOfOffice(election) }),
@@ -127,12 +126,12 @@ export class LeadershipEvents extends Construct {
 }
 
 /**
- * A name for the bus, which CloudFormation does not make. CDK's own is made of the place in the app alone, and would be the
- * same in another deployment of that app; the name of a stack is unique in its account and Region.
+ * A name for the bus, since CloudFormation does not generate one. CDK's default derives from the construct path and
+ * collides when the app is deployed twice. A stack name is unique in its account and Region.
  */
 const ownName = (scope: Construct): string => `${Aws.STACK_NAME}-${scope.node.addr.slice(-8)}`;
 
-/** Rules that wake candidates are on the bus, and must be where the functions are. */
+/** The rules that invoke candidates are on the bus, so it must be in the functions' account and Region. */
 function checkBus(scope: Construct, bus: IEventBus): IEventBus {
   const { account, region } = Stack.of(scope);
   const isElsewhere = [
@@ -142,13 +141,13 @@ function checkBus(scope: Construct, bus: IEventBus): IEventBus {
   if (!isElsewhere) return bus;
   throw refusal(
     scope,
-    `the bus must be in the account and Region of the stack (${account}, ${region}), because the rules on it wake candidates; ` +
-      `but it is in ${bus.env.account}, ${bus.env.region}. Leave out \`bus\`, and forward from the new one by a rule whose ` +
+    `the bus must be in the account and Region of the stack (${account}, ${region}), because its rules invoke the candidates, ` +
+      `but it is in ${bus.env.account}, ${bus.env.region}. Omit \`bus\`, and forward events from the new bus with a rule whose ` +
       'target is your bus (`EventBus` of aws-events-targets).',
   );
 }
 
-/** Only a write that changes the office has a `transition`: heartbeats never wake the publisher. */
+/** Only a write that changes leadership has a `transition`, so heartbeats never invoke the publisher. */
 function changesOfOffice(election: string | undefined): object {
   return {
     Keys: {
@@ -159,7 +158,7 @@ function changesOfOffice(election: string | undefined): object {
   };
 }
 
-/** The log of a cluster: heartbeats of its members do not touch it. */
+/** Matches a cluster's membership log, which heartbeats do not write to. */
 const CHANGES_OF_MEMBERS = {
   Keys: { pk: { S: FilterRule.beginsWith('cluster#') }, sk: { S: FilterRule.beginsWith('slot#') } },
 };

@@ -1,4 +1,4 @@
-/** The lease API behind a function URL, for candidates in any language, with access by IAM (protocol, sections 3 to 5). */
+/** The lease API behind an IAM-authenticated function URL, for candidates in any language. */
 
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam';
 import {
@@ -20,40 +20,40 @@ import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { permit } from '../shared/permit.js';
 import { checkDrift } from '../shared/timings.js';
 
-/** How a {@link LeaseApi} is made. */
+/** Properties of {@link LeaseApi}. */
 export interface LeaseApiProps extends FunctionSettings {
-  /** Where the elections are. */
+  /** The lease table. */
   readonly table: ILeaseTable;
   /**
-   * The elections that it serves, one or more. A caller of the URL can act as any candidate of any of them: give
-   * elections that must be kept apart an API each.
+   * The elections to serve; at least one. A caller of the URL can act as any candidate in any of them, so use separate
+   * APIs for elections that must be isolated.
    */
   readonly elections: readonly string[];
-  /** By what part of a lease a clock may err; the same as that of all other candidates. Default 0.01. */
+  /** The maximum clock drift, as a fraction of the lease. It must match the other candidates'. Default 0.01. */
   readonly drift?: number;
-  /** How many requests are answered at a time; each waiting one counts. Default: the limit of the account. */
+  /** The maximum number of concurrent requests, including long polls. Default: the account's limit. */
   readonly reservedConcurrentExecutions?: number;
-  /** In MB. Default 256: it decides the price of requests that wait. */
+  /** The function's memory in MB, which determines the cost of long polls. Default 256. */
   readonly memorySize?: number;
 }
 
-/** The longest wait, and time for the reads and writes around it. */
+/** The longest long poll, plus time for its reads and writes. */
 const TIMEOUT = Duration.millis(MAX_REQUEST_WAIT_MS + 20_000);
 
 /**
- * Makes the conditional writes of candidates that use HTTP. It keeps no state, and decides by its own clock only within
- * one request that waits.
+ * Performs the conditional writes for candidates that use HTTP. It is stateless, and relies on its own clock only
+ * within a single long poll.
  *
  * @example
  * const api = new LeaseApi(this, 'LeaseApi', { table, elections: ['billing'] });
  * api.grantInvoke(workerRole);
  */
 export class LeaseApi extends Construct {
-  /** The function that answers. */
+  /** The function that serves the API. */
   readonly function: LambdaFunction;
-  /** Its address: `https://...lambda-url.<Region>.on.aws/`. */
+  /** The API's address: `https://...lambda-url.<Region>.on.aws/`. */
   readonly url: string;
-  /** The function's URL, which accepts only requests signed for IAM. */
+  /** The function URL. It accepts only SigV4-signed requests. */
   readonly functionUrl: FunctionUrl;
 
   constructor(scope: Construct, id: string, props: LeaseApiProps) {
@@ -72,7 +72,7 @@ export class LeaseApi extends Construct {
       memorySize,
     });
     this.function = made;
-    // It only reads and updates: `grantCandidate` would add what transactions need, and it sends none.
+    // It only reads and updates. `grantCandidate` would add the permission for transactions, which it does not use.
     for (const election of elections) table.grantRevoke(made, election);
     if (reservedConcurrentExecutions !== undefined) {
       const most = checkWhole(this, 'reservedConcurrentExecutions', reservedConcurrentExecutions, 1, 100_000);
@@ -83,8 +83,8 @@ export class LeaseApi extends Construct {
   }
 
   /**
-   * Lets `grantee` call the URL, and call the function only by the URL. A principal of another account needs a
-   * permission on the function as well.
+   * Lets `grantee` invoke the function, through its URL only. A principal in another account also needs a
+   * resource-based permission on the function.
    */
   grantInvoke(grantee: IGrantable): Grant {
     const permitted = { scope: this, grantee, resourceArns: [this.function.functionArn] };
@@ -107,7 +107,8 @@ export class LeaseApi extends Construct {
       throw refusal(this, `\`elections\` must be the names of one or more elections, but is ${show(names)}.`);
     }
     const twice = names.find((name, at) => names.indexOf(name) !== at);
-    if (twice !== undefined) throw refusal(this, `\`elections\` must name each once, but has ${show(twice)} twice.`);
+    if (twice !== undefined)
+      throw refusal(this, `\`elections\` must not contain duplicates, but has ${show(twice)} twice.`);
     return names.map((name) => checkName(this, 'an election', name));
   }
 }

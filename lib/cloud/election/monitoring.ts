@@ -1,4 +1,4 @@
-/** The watch over an election: metrics, alarms and a dashboard, all from the one table of metrics in lib/names. */
+/** Metrics, alarms and a dashboard for an election. */
 
 import type { Alarm } from 'aws-cdk-lib/aws-cloudwatch';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
@@ -21,41 +21,50 @@ import type { MonitoredElection, MonitoredFunctions, MonitoredQueues } from './m
 
 /** Settings of an election's alarms and dashboard. */
 export interface MonitoringOptions extends MonitorOptions {
-  /** Tunes single alarms, leaves them out, or sends them elsewhere. `false`: no alarms. Default: all that apply here. */
+  /** Tunes, disables or reroutes individual alarms. `false` disables all of them. Default: every alarm that applies. */
   readonly alarms?: false | AlarmsSettings;
   /**
-   * How many candidates stand, functions and others. With only one, no standby is expected, and there is no alarm
-   * noStandby unless you set it. Default: the number of heartbeaters; with a roll call, more than one.
+   * The number of candidates of any kind. With one, the alarm `noStandby` is created only if you configure it. Default:
+   * the number of heartbeaters, or more than one if there is a standby counter.
    */
   readonly candidatesExpected?: number;
 }
 
-/** Which monitoring has the alarm of a queue of dead letters. */
+/** The monitoring that owns the alarm of each dead-letter queue. */
 const WATCHED = processWide('watched-queues', () => new WeakMap<IQueue, IConstruct>());
 
-/** The timings are those of the candidates: thresholds and windows are computed from them. */
+/**
+ * Properties of {@link Monitoring}. The timings must match the candidates', because thresholds and windows are derived
+ * from them.
+ */
 export interface MonitoringProps extends MonitoringOptions, Timings {
-  /** The election to watch. Its name is the one dimension of the metrics. */
+  /** The name of the election, which is the only dimension of its metrics. */
   readonly election: string;
-  /** Default `always`. In `duty`, an election a minute is normal: no alarm flapping unless you set it. */
+  /**
+   * Default `always`. Mode `scheduled` elects every minute, so the alarm `flapping` is created only if you configure
+   * it.
+   */
   readonly mode?: Mode;
-  /** The functions whose health is shown. Default: none; they can be added later. */
+  /** The functions to show on the dashboard. More can be added later. Default: none. */
   readonly functions?: MonitoredFunctions;
-  /** The queues whose health is shown; the alarm `deadLetters` needs the second. */
+  /** The queues to show on the dashboard. The alarm `deadLetters` needs the dead-letter queue. */
   readonly queues?: MonitoredQueues;
-  /** The table of the elections. */
+  /** The lease table. */
   readonly table?: ILeaseTable;
-  /** The log group of the publisher: the leader, since when it leads and why it changed are read from it. */
+  /** The publisher's log group, from which the dashboard reads the current leader and the history of changes. */
   readonly changes?: ILogGroup;
 }
 
 /**
- * Metrics, alarms and a dashboard for one election. For the alarms noLeader, noStandby and noTick silence is bad:
- * they ring after a first deployment until the first tick has come, which takes a minute or two. CloudWatch looks a few
- * periods further back before it takes missing values for silence.
+ * Metrics, alarms and a dashboard for one election.
  *
- * A candidate that is a server reports by `meter()`. Without it, switch off noLeader and noStandby if no function stands.
- * If candidates are on a roster, a `StandbyCounter` counts the standbys, and noStandby depends on its count.
+ * The alarms `noLeader`, `noStandby` and `noTick` treat missing data as breaching, so they fire after the first
+ * deployment until the first tick, a minute or two later. CloudWatch looks back a few extra periods before it treats
+ * data as missing.
+ *
+ * Candidates that are servers report through `meter()`. If there are no Lambda candidates and the servers do not use
+ * it, disable `noLeader` and `noStandby`. If candidates are on a roster, `noStandby` uses the count of a
+ * `StandbyCounter`.
  *
  * @example
  * const monitoring = new Monitoring(this, 'Monitoring', {
@@ -68,7 +77,7 @@ export interface MonitoringProps extends MonitoringOptions, Timings {
  * monitoring.metricFailoverTime({ period: Duration.hours(1) });
  */
 export class Monitoring extends ElectionMetrics {
-  /** The election that is watched. */
+  /** The name of the election. */
   readonly election: string;
   readonly #alarms: Partial<Record<AlarmName, Alarm>> = {};
   readonly #heartbeaters: IFunction[] = [];
@@ -97,12 +106,12 @@ export class Monitoring extends ElectionMetrics {
     this.addFunctions(props.functions ?? {});
   }
 
-  /** The existing alarms, by their names. */
+  /** The alarms that were created, by name. */
   get alarms(): Readonly<Partial<Record<AlarmName, Alarm>>> {
     return this.#alarms;
   }
 
-  /** Watches more functions: heartbeaters are added to the present ones, any other replaces the present one of its kind. */
+  /** Monitors more functions. Heartbeaters are appended; any other function replaces the previous one of its kind. */
   addFunctions(functions: MonitoredFunctions): void {
     const { heartbeaters = [], undertaker, rollCall, ...others } = functions;
     if (undertaker) others.crashRelease = aliased(this, functions, 'crashRelease', 'undertaker');
@@ -110,7 +119,7 @@ export class Monitoring extends ElectionMetrics {
     if (others.standbyCounter && this.#alarms.noStandby && !this.#monitored.functions.standbyCounter) {
       throw refusal(
         this,
-        'the alarm noStandby exists already, and counts signs of life: pass `standbyCounter` with the first `functions`.',
+        'the alarm noStandby already exists and uses the metric Candidates. Pass `standbyCounter` to the constructor, in `functions`.',
       );
     }
     this.#heartbeaters.push(...heartbeaters);
@@ -135,17 +144,17 @@ export class Monitoring extends ElectionMetrics {
     if (name === 'deadLetters' && deadLetters) WATCHED.set(deadLetters, this);
   }
 
-  /** Whether an alarm makes sense here by default. */
+  /** Whether an alarm applies by default. */
   #isExpected(name: AlarmName): boolean {
-    // Elections share the queue of dead letters: one alarm for it is enough.
+    // Elections share a dead-letter queue, and one alarm for it is enough.
     const { deadLetters } = this.#monitored.queues;
     if (name === 'deadLetters' && deadLetters) return (WATCHED.get(deadLetters) ?? this) === this;
     if (name === 'flapping') return this.#monitored.mode !== 'scheduled';
     const { candidatesExpected } = this.#props;
     const candidates = candidatesExpected ?? this.#heartbeaters.length;
-    // Servers report only if they use a meter: without heartbeaters, there may be nothing but silence.
+    // Servers report only through `meter()`, so without heartbeaters there may never be any data.
     if (name === 'noLeader') return candidates > 0 || this.#heartbeaters.length > 0;
-    // With a line of succession, a standby is expected.
+    // A roster implies standbys.
     if (name === 'noStandby')
       return this.#monitored.functions.standbyCounter ? candidatesExpected !== 1 : candidates > 1;
     return true;

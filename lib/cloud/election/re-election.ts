@@ -1,4 +1,7 @@
-/** What wakes the heartbeaters: rules, at once when an office becomes vacant; and the tick, once a minute, whatever was lost. */
+/**
+ * Invokes heartbeaters: through rules as soon as the lease is free, and through the minute tick in case an event is
+ * lost.
+ */
 import { type IEventBus, Rule } from 'aws-cdk-lib/aws-events';
 import { LambdaFunction } from 'aws-cdk-lib/aws-events-targets';
 import type { Schedule } from 'aws-cdk-lib/aws-scheduler';
@@ -12,25 +15,25 @@ import { moveTick, tickRule } from '../shared/tick-rule.js';
 import type { Heartbeater } from './heartbeater.js';
 import { type ResolvedMode, resolveMode } from './mode.js';
 
-/** How a {@link ReElection} is made. */
+/** Properties of {@link ReElection}. */
 export interface ReElectionProps extends MinuteTickProps {
-  /** The bus on which changes of office are published. */
+  /** The event bus for leadership events. */
   readonly bus: IEventBus;
-  /** The heartbeaters to wake. More can be added later. Default: none. */
+  /** The heartbeaters to invoke. More can be added later. Default: none. */
   readonly heartbeaters?: readonly Heartbeater[];
 }
 
-/** EventBridge allows this many targets per rule. */
+/** EventBridge's limit per rule. */
 const MAX_TARGETS = 5;
 
-/** The rules of one kind, each with at most that many targets. */
+/** A series of identical rules that grows as targets are added. */
 class Rules {
   readonly rules: Rule[] = [];
   #targets = 0;
 
   constructor(private readonly make: (number: number) => Rule) {}
 
-  /** The rule that has room for one more. */
+  /** Returns a rule with room for one more target. */
   next(): Rule {
     if (this.#targets % MAX_TARGETS === 0) this.rules.push(this.make(this.rules.length + 1));
     this.#targets += 1;
@@ -39,8 +42,8 @@ class Rules {
 }
 
 /**
- * Wakes the heartbeaters of one election. An event is tried once and is void after a minute, because the next tick has
- * come by then.
+ * Invokes the heartbeaters of one election. An event is not retried and expires after a minute, when the next tick
+ * replaces it.
  *
  * @example
  * const reElection = new ReElection(this, 'ReElection', { election: 'billing', bus: events.bus, deadLetterQueue });
@@ -58,23 +61,21 @@ export class ReElection extends Construct {
     checkName(this, 'an election', props.election);
     this.#props = props;
     this.#vacancies = {
-      always: new Rules((number) =>
-        this.#onTheBus(`Vacancy${number}`, VACANCY_EVENTS, 'when the office becomes vacant'),
-      ),
+      always: new Rules((number) => this.#onTheBus(`Vacancy${number}`, VACANCY_EVENTS, 'when there is no leader')),
       scheduled: new Rules((number) =>
-        this.#onTheBus(`Loss${number}`, LOSS_EVENTS, 'in mode duty when their leader is lost'),
+        this.#onTheBus(`Loss${number}`, LOSS_EVENTS, 'in mode scheduled when the leader fails'),
       ),
     };
     letEventsUseKey(props.deadLetterQueue);
     for (const heartbeater of props.heartbeaters ?? []) this.addHeartbeater(heartbeater);
   }
 
-  /** The rules on the bus: one for every five heartbeaters in mode `always`, and for every five in mode `duty`. */
+  /** The rules on the bus: one per five heartbeaters of each mode. */
   get vacancyRules(): readonly Rule[] {
     return [...this.#vacancies.always.rules, ...this.#vacancies.scheduled.rules];
   }
 
-  /** Wakes them once a minute. It is made when it is first used: servers need none. */
+  /** The minute tick. It is created on first use, because servers do not need it. */
   get tick(): MinuteTick {
     this.#tick ??= new MinuteTick(this, 'Tick', this.#props);
     return this.#tick;
@@ -94,13 +95,13 @@ export class ReElection extends Construct {
     return this.#tickRules.rules;
   }
 
-  /** Adds a heartbeater to wake. */
+  /** Adds a heartbeater to invoke. */
   addHeartbeater(heartbeater: Heartbeater): void {
     if (heartbeater.election !== this.#props.election) {
       throw refusal(
         this,
-        `${heartbeater.node.path} stands for election ${heartbeater.election}, but these rules are of election ` +
-          `${this.#props.election}: add it to the rules of its own.`,
+        `${heartbeater.node.path} is a candidate in election ${heartbeater.election}, but these rules belong to election ` +
+          `${this.#props.election}. Add it to the ReElection of its own election.`,
       );
     }
     const schedule = this.tick.wake(heartbeater);

@@ -1,4 +1,4 @@
-/** One election with all of its parts, with defaults that can be left alone. */
+/** A complete election, with production defaults. */
 
 import { TableEncryptionV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { BaseService, TaskDefinition } from 'aws-cdk-lib/aws-ecs';
@@ -29,32 +29,35 @@ import { SharedParts } from './shared-parts.js';
 import { StandbyCounter } from './standby-counter.js';
 import type { Watchdog } from './watchdog.js';
 
-/** Ids end in one letter, a to z. This is far more than any election needs. */
+/** Default ids end in a letter from a to z, which is far more than an election needs. */
 const MAX_CANDIDATES = 26;
 
 /**
- * An election that needs no server: a table, candidates that are functions, events of every change, and monitoring.
- * What runs elsewhere can stand for the same office by {@link ServerlessElection.connect}.
+ * An election without servers: a lease table, Lambda candidates, leadership events and monitoring. Other workloads can
+ * join through {@link ServerlessElection.connect}.
  *
- * @throws Error at synthesis, for what could not work; it names the construct, what was expected, what came, what to do
+ * @throws Error at synthesis if the configuration cannot work. The message names the construct, the problem and the fix
  * @example
  * const billing = new ServerlessElection(this, 'Billing', { election: 'billing', work: { entry: 'billing.ts' } });
- * billing.connect(service.taskDefinition); // a server may stand as well
+ * billing.connect(service.taskDefinition); // a server can be a candidate too
  */
 export class ServerlessElection extends ElectionBase {
   readonly election: string;
   readonly table: ILeaseTable;
-  /** The queue of what could not be handled. */
+  /** The queue for messages and events that could not be handled. */
   readonly deadLetterQueue: IQueue;
-  /** The bus and the publisher, which all elections of the table share. */
+  /** The event bus and its publisher, shared by all elections of the table. */
   readonly leadershipEvents: LeadershipEvents;
-  /** The queue of notices and its consumer, which all elections of the table share; `undefined` with notices off. */
+  /**
+   * The queue of expiry timers and its consumer, shared by all elections of the table. `undefined` if `notices` is
+   * `off`.
+   */
   readonly watchdog: Watchdog | undefined;
-  /** The rules and the schedules that wake the heartbeaters. */
+  /** The rules and schedules that invoke the heartbeaters. */
   readonly reElection: ReElection;
-  /** Metrics, alarms and the dashboard; `undefined` if switched off. */
+  /** Metrics, alarms and the dashboard. `undefined` if disabled. */
   readonly monitoring: Monitoring | undefined;
-  /** Counts the standbys; `undefined` without `succession`, or with monitoring switched off. */
+  /** Counts the standbys. `undefined` without `succession` or without monitoring. */
   readonly standbyCounter: StandbyCounter | undefined;
   readonly #props: ServerlessElectionProps;
   readonly #timings: Required<Timings>;
@@ -62,7 +65,7 @@ export class ServerlessElection extends ElectionBase {
   #crashRelease: CrashRelease | undefined;
 
   /**
-   * An election that another app has deployed, for candidates of this app.
+   * Imports an election that another app deployed, so that this app's candidates can join it.
    *
    * @example
    * const billing = ServerlessElection.fromAttributes(this, 'Billing', { election: 'billing', table, noticeQueue });
@@ -73,8 +76,8 @@ export class ServerlessElection extends ElectionBase {
   }
 
   /**
-   * The same by the parameter that the other app writes with {@link ServerlessElection.shareAt}. Its value is read at each
-   * deployment, so new timings reach this app's candidates with its next deployment.
+   * Imports an election from the parameter that another app wrote with {@link ServerlessElection.shareAt}. The
+   * parameter is read at each deployment, so new timings reach this app's candidates when it is next deployed.
    *
    * @example
    * const given = { election: 'billing', parameterName: '/tenure/billing' };
@@ -92,10 +95,13 @@ export class ServerlessElection extends ElectionBase {
     this.election = checkName(this, 'an election', props.election);
     this.table = props.table ?? this.#makeTable();
     if (props.table && props.multiRegion) {
-      throw refusal(this, '`multiRegion` is for its own table: with `table`, set it where that table is made.');
+      throw refusal(
+        this,
+        '`multiRegion` applies only to a table that the election creates. With `table`, set it on that table.',
+      );
     }
     const shared = SharedParts.of(this.table, this.#props, this);
-    // The queue's policy names the rules that send to it, so a queue of another stack would make a cycle.
+    // The queue's policy names the rules that send to it, so a queue in another stack would create a dependency cycle.
     const isNear = Stack.of(this) === Stack.of(shared);
     this.deadLetterQueue =
       isNear && !props.deadLetterQueue ? shared.deadLetterQueue : deadLetters(this, props, props.deadLetterQueue);
@@ -113,17 +119,17 @@ export class ServerlessElection extends ElectionBase {
     for (const part of [this, shared]) acknowledgePacks(part, props.nagPacks ?? []);
   }
 
-  /** The candidates that are functions, in the order in which they were added. */
+  /** The Lambda candidates, in the order they were added. */
   get heartbeaters(): readonly Heartbeater[] {
     return this.#heartbeaters;
   }
 
-  /** The bus on which changes of office are published. */
+  /** The event bus for leadership events. */
   get bus(): IEventBus {
     return this.leadershipEvents.bus;
   }
 
-  /** Revokes leaders whose ECS task has stopped, if this is on. */
+  /** Revokes a leader whose ECS task has stopped. `undefined` if disabled. */
   get crashRelease(): CrashRelease | undefined {
     return this.#crashRelease;
   }
@@ -143,11 +149,11 @@ export class ServerlessElection extends ElectionBase {
     return this.standbyCounter;
   }
 
-  /** Adds a candidate that is a function, and lets ticks and vacancies wake it. */
+  /** Adds a Lambda candidate, invoked by the minute tick and by vacancy events. */
   addHeartbeater(candidate: CandidateSettings = {}): Heartbeater {
     const number = this.#heartbeaters.length;
     const { mode, work, priority, timeout, memorySize } = this.#props;
-    // A user's own function has its own settings for these: the shared ones are not for it.
+    // A user's function brings its own work, timeout and memory.
     const shared = candidate.function ? { mode, priority } : { mode, work, priority, timeout, memorySize };
     const letter = String.fromCharCode('a'.charCodeAt(0) + number);
     if (number >= MAX_CANDIDATES) throw refusal(this, `an election has at most ${MAX_CANDIDATES} heartbeaters.`);
@@ -155,7 +161,7 @@ export class ServerlessElection extends ElectionBase {
     if (this.#heartbeaters.some((other) => other.candidate === id)) {
       throw refusal(
         this,
-        `two candidates have the id ${show(id)}: a relay between functions of one id would never end.`,
+        `two candidates have the id ${show(id)}. Functions with the same id would relay to each other forever.`,
       );
     }
     const heartbeater = new Heartbeater(this, placeOf(this.election, id), {
@@ -175,11 +181,12 @@ export class ServerlessElection extends ElectionBase {
   }
 
   /**
-   * Makes a function or a task definition a candidate: sets its environment and grants what it needs. For any other principal
-   * it makes only the grants. The first task definition switches proof of death on, unless `crashRelease` says otherwise.
+   * Makes a function, an ECS service or a task definition a candidate: sets its environment and grants its permissions.
+   * Any other principal receives only the permissions. Connecting ECS tasks enables `crashRelease`, unless it is set
+   * explicitly.
    *
-   * @param options.candidate its id. Default: the process makes one of its own; tasks of ECS should keep that
-   * @returns the environment, for targets on which it is not set
+   * @param options.candidate the candidate's id. Default: generated by the process, which ECS tasks should keep
+   * @returns the variables, for targets on which they cannot be set
    */
   override connect(target: Connectable, options: ConnectOptions = {}): Record<string, string> {
     const environment = super.connect(target, options);
@@ -189,8 +196,8 @@ export class ServerlessElection extends ElectionBase {
   }
 
   /**
-   * Writes what candidates of other apps need to a parameter of Systems Manager. They join by
-   * {@link ServerlessElection.fromParameter}. If they are ECS tasks, set `crashRelease` to true here.
+   * Writes the election's settings to an SSM parameter, from which other apps import it with
+   * {@link ServerlessElection.fromParameter}. If their candidates are ECS tasks, set `crashRelease` to `true` here.
    */
   shareAt(parameterName: string): StringParameter {
     const { election, table, noticeQueue, variables } = this;
@@ -228,7 +235,7 @@ export class ServerlessElection extends ElectionBase {
     if (encryptionKey && multiRegion) {
       throw refusal(
         this,
-        'a multi-Region table needs a key in each of its Regions, but `encryptionKey` is of one: make the table yourself, with ' +
+        'a multi-Region table needs a key in each of its Regions, but `encryptionKey` covers only one. Create the table yourself, with ' +
           '`encryption: TableEncryptionV2.customerManagedKey(key, { <Region>: <ARN> })`, and pass it as `table`.',
       );
     }
@@ -276,8 +283,8 @@ export class ServerlessElection extends ElectionBase {
 }
 
 /**
- * Where a candidate is in the tree, by its own id: if another one is removed, it stays as it is. The ids that are made by
- * default keep their short place.
+ * The construct id of a candidate. It derives from the candidate's id, so removing one candidate does not replace the
+ * others. Default ids keep their short form.
  */
 function placeOf(election: string, id: string): string {
   const letter = /^-([a-z])$/.exec(id.startsWith(election) ? id.slice(election.length) : '')?.[1];

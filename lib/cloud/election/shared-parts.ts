@@ -1,6 +1,6 @@
 /**
- * What all elections of one table share: the publisher with its bus, the watchdog with its queue, and the dead letters. A
- * stream has room for two readers, and on a global table for one, so each table has one publisher, however many elections.
+ * The resources that all elections of a table share. A stream supports two readers, or one on a global table, so a
+ * table has a single publisher however many elections it holds.
  */
 
 import type { IEventBus } from 'aws-cdk-lib/aws-events';
@@ -17,17 +17,17 @@ import { checkDrift } from '../shared/timings.js';
 import { LeadershipEvents } from './leadership-events.js';
 import { Watchdog } from './watchdog.js';
 
-/** The parts by table, for each stage: what is deployed apart cannot be shared. */
+/** The parts of each table, per stage. Separately deployed stages cannot share resources. */
 const KNOWN = processWide('shared-parts', () => new WeakMap<IConstruct, Map<string, SharedParts>>());
 
 /**
- * The publisher, the watchdog and the dead-letter queue of a table. Each is made when it is first used.
+ * The publisher, the watchdog and the dead-letter queue of a table. The first two are created on first use.
  *
  * @example
- * SharedParts.of(leases).leadershipEvents.bus; // all changes of office, of every election on the table
+ * SharedParts.of(leases).leadershipEvents.bus; // the events of every election in the table
  */
 export class SharedParts extends Construct {
-  /** Where messages and events go that could not be handled. */
+  /** The queue for messages and events that could not be handled. */
   readonly deadLetterQueue: IQueue;
   readonly #table: ILeaseTable;
   readonly #settings: SharedSettings;
@@ -35,10 +35,11 @@ export class SharedParts extends Construct {
   #watchdog: Watchdog | undefined;
 
   /**
-   * The parts of this table, made if there are none.
-   * @param table where the elections are
-   * @param wishes the settings of an election that uses them. They count if the table has none of its own (`shared`) and is in
-   * the same stack, and if no other election came first. A `bus` or a `drift` that differs from that of the parts is refused
+   * Returns the table's shared parts, creating them if necessary.
+   * @param table the lease table
+   * @param requested the settings of an election that uses the parts. They apply if this is the table's first election,
+   * it is in the table's stack, and the table's `shared` does not override them. A `bus` or `drift` that differs from
+   * the existing one is an error
    */
   static of(table: ILeaseTable, wishes: SharedSettings = {}, user: IConstruct = table): SharedParts {
     const stage = Stage.of(table) ?? table.node.root;
@@ -62,7 +63,7 @@ export class SharedParts extends Construct {
     this.deadLetterQueue = deadLetters(this, settings, settings.deadLetterQueue);
   }
 
-  /** The publisher of changes of office, and its bus. */
+  /** The event bus and its publisher. */
   get leadershipEvents(): LeadershipEvents {
     this.#leadershipEvents ??= new LeadershipEvents(this, 'OfficeEvents', {
       ...settingsOf(this.#settings),
@@ -78,7 +79,7 @@ export class SharedParts extends Construct {
     return this.leadershipEvents;
   }
 
-  /** The consumer of death notices, and their queue. */
+  /** The queue of expiry timers and its consumer. */
   get watchdog(): Watchdog {
     this.#watchdog ??= new Watchdog(this, 'Watchdog', {
       ...settingsOf(this.#settings),
@@ -89,21 +90,21 @@ export class SharedParts extends Construct {
     return this.#watchdog;
   }
 
-  // Not `#check`: the package's other copy calls it too.
+  // Not `#check`, because a second loaded copy of the package calls it too.
   private check({ bus, drift }: SharedSettings, user: IConstruct): void {
     if (bus !== undefined && !isSame(bus, this.#settings.bus)) {
       throw refusal(
         user,
-        `all elections of the table ${this.#table.node.path} publish on one bus, and that is another one than this \`bus\`. ` +
-          'Pass it where the table is made: `shared: { bus }`.',
+        `all elections of the table ${this.#table.node.path} publish on one bus, and this \`bus\` is a different one. ` +
+          'Pass it to the table instead: `shared: { bus }`.',
       );
     }
     const [wanted, own] = [checkDrift(user, drift), checkDrift(this, this.#settings.drift)];
     if (drift === undefined || wanted === own) return;
     throw refusal(
       user,
-      `all elections of the table ${this.#table.node.path} have one watchdog, so they have the same \`drift\`; but here it is ` +
-        `${show(wanted)}, and there ${show(own)}. Pass it where the table is made (\`shared: { drift }\`) and to every election.`,
+      `all elections of the table ${this.#table.node.path} share one watchdog, so they need the same \`drift\`, but it is ` +
+        `${show(wanted)} here and ${show(own)} for the table. Pass it to the table (\`shared: { drift }\`) and to every election.`,
     );
   }
 }
@@ -111,7 +112,7 @@ export class SharedParts extends Construct {
 const isSame = (one: IEventBus, other: IEventBus | undefined): boolean =>
   one === other || (other !== undefined && resolved(one, one.eventBusArn) === resolved(other, other.eventBusArn));
 
-/** A table of this app is known by its place, and an imported one by its ARN, however often it is imported. */
+/** Identifies a table of this app by its path, and an imported one by its ARN, so that repeated imports match. */
 function identityOf({ table }: ILeaseTable): string {
   if (isOwn(table)) return table.node.path;
   const { account, region } = Stack.of(table);

@@ -1,4 +1,4 @@
-/** The roll call: a function that counts the standbys once a minute, so that no candidate has to report its own silence. */
+/** A function that counts standbys once a minute. A candidate cannot report its own absence. */
 
 import type { Rule } from 'aws-cdk-lib/aws-events';
 import type { Function as Handler } from 'aws-cdk-lib/aws-lambda';
@@ -17,34 +17,37 @@ import { deadLetters } from '../shared/queues.js';
 import { moveTick, tickRule } from '../shared/tick-rule.js';
 import { checkDrift } from '../shared/timings.js';
 
-/** How a {@link StandbyCounter} is made. */
+/** Properties of {@link StandbyCounter}. */
 export interface StandbyCounterProps extends FunctionSettings {
-  /** The election whose candidates stand on a roster (`succession`). */
+  /** The name of an election whose candidates are on a roster (`succession`). */
   readonly election: string;
-  /** Where the elections are. */
+  /** The lease table. */
   readonly table: ILeaseTable;
-  /** The same as that of the candidates. Default 0.01. */
+  /** The maximum clock drift, as a fraction of the lease. It must match the candidates'. Default 0.01. */
   readonly drift?: number;
-  /** Where ticks go that EventBridge cannot deliver. Default: a queue of its own. */
+  /** The queue for undeliverable ticks. Default: a new queue. */
   readonly deadLetterQueue?: IQueue;
-  /** What wakes it: `reElection.tick` of the same election, so that all its schedules are in one group. Default: one of its own. */
+  /**
+   * The tick that invokes it. Pass the election's `reElection.tick` to keep all schedules in one group. Default: a new
+   * tick.
+   */
   readonly tick?: MinuteTick;
 }
 
 /**
- * Emits the metric `Standbys` once a minute: how many candidates stand on the roster, are alive and do not lead. It only
- * reads. `ServerlessElection` with `succession` has one.
+ * Emits the metric `Standbys` once a minute: the number of live candidates on the roster, excluding the leader. It has
+ * read-only access. `ServerlessElection` creates one if `succession` is set.
  *
  * @example
- * const standbyCounter = new StandbyCounter(this, 'RollCall', { election: 'billing', table });
- * new Monitoring(this, 'Monitoring', { election: 'billing', functions: { standbyCounter: standbyCounter.function } });
+ * const counter = new StandbyCounter(this, 'Standbys', { election: 'billing', table });
+ * new Monitoring(this, 'Monitoring', { election: 'billing', functions: { standbyCounter: counter.function } });
  */
 export class StandbyCounter extends Construct {
-  /** Where events go that are malformed or cannot be delivered. */
+  /** The queue for malformed and undeliverable events. */
   readonly deadLetterQueue: IQueue;
   /** The function that reads the roster. */
   readonly function: Handler;
-  /** Wakes it once a minute. */
+  /** The schedule that invokes the function once a minute. */
   readonly schedule: Schedule;
   readonly #election: string;
   #rule: Rule | undefined;
@@ -67,7 +70,8 @@ export class StandbyCounter extends Construct {
       timeout: Duration.seconds(15),
       memorySize: 128,
       async: ONCE,
-      losesEvents: 'The roll is called again a minute later. If that fails too, silence rings an alarm.',
+      losesEvents:
+        'The standbys are counted again a minute later. If that keeps failing, the missing data fires an alarm.',
     });
     table.grantObserve(this.function, election);
     table.grantReadRoster(this.function, election);

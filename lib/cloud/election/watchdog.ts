@@ -1,4 +1,4 @@
-/** The queue of post-dated death notices, and the function that receives them when they come due (protocol, section 8). */
+/** The queue of expiry timers, and the function that handles them when they fire. */
 
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam';
 import { EventSourceMapping, type Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
@@ -14,35 +14,35 @@ import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { deadLetters, makeQueue } from '../shared/queues.js';
 import { checkDrift } from '../shared/timings.js';
 
-/** How a {@link Watchdog} is made. */
+/** Properties of {@link Watchdog}. */
 export interface WatchdogProps extends FunctionSettings {
-  /** Where the elections are. */
+  /** The lease table. */
   readonly table: ILeaseTable;
-  /** The one election that it may expire. Default: all elections of the table. */
+  /** Restricts the watchdog to this election. Default: all elections of the table. */
   readonly election?: string;
-  /** By what part of a lease a clock may err; the same as that of the candidates. Default 0.01. */
+  /** The maximum clock drift, as a fraction of the lease. It must match the candidates'. Default 0.01. */
   readonly drift?: number;
-  /** Where notices go that are malformed or failed five times. Default: a queue of its own. */
+  /** The queue for timers that are malformed or failed five times. Default: a new queue. */
   readonly deadLetterQueue?: IQueue;
 }
 
-/** Ten notices, one of them up to two seconds early, with time for a slow table. */
+/** Enough for a batch of ten timers, a wait of up to two seconds for an early one, and a slow table. */
 const TIMEOUT = Duration.seconds(10);
 
 /**
- * Ends the term of a leader whose death notice came due. It only receives notices: its role has no permission to send
- * them, so no loop of invocations can form.
+ * Ends the term of a leader whose expiry timer fires before it renews. Its role can receive timers but not send them,
+ * so it cannot invoke itself in a loop.
  *
  * @example
  * const watchdog = new Watchdog(this, 'Watchdog', { table });
- * watchdog.grantSendTimers(candidate); // and its environment: TENURE_NOTICE_QUEUE_URL = watchdog.queue.queueUrl
+ * watchdog.grantSendTimers(candidate); // also set TENURE_NOTICE_QUEUE_URL to watchdog.queue.queueUrl
  */
 export class Watchdog extends Construct {
-  /** The queue of notices. */
+  /** The queue of expiry timers. */
   readonly queue: Queue;
-  /** Where notices go that are malformed or failed five times. */
+  /** The queue for timers that are malformed or failed five times. */
   readonly deadLetterQueue: IQueue;
-  /** The function that receives the notices. */
+  /** The function that handles the timers. */
   readonly function: LambdaFunction;
 
   constructor(scope: Construct, id: string, props: WatchdogProps) {
@@ -52,16 +52,16 @@ export class Watchdog extends Construct {
     this.deadLetterQueue = deadLetters(this, props, props.deadLetterQueue);
     this.queue = makeQueue(this, 'Notices', encryptionKey, {
       queueName: physicalName(this, props.namePrefix, 'notices', 80),
-      // Six times the consumer's time-out, so that Lambda can retry after a throttle without a second receipt.
+      // Six times the function's timeout, so that Lambda can retry after a throttle without a second receive.
       visibilityTimeout: Duration.seconds(TIMEOUT.toSeconds() * 6),
-      // Longer than the longest delay (900 s) and its tries. The tick has dealt with the lease of an older notice.
+      // Covers the longest delay (900 s) and its retries. The minute tick has already handled anything older.
       retentionPeriod: Duration.hours(1),
       deadLetterQueue: { queue: this.deadLetterQueue, maxReceiveCount: 5 },
     });
     this.function = makeFunction(this, 'Watchdog', {
       ...settingsOf(props),
       file: 'watchdog',
-      description: `Tenure: ends the term of a leader whose lease has run out${election ? `, election ${election}` : ''}`,
+      description: `Tenure: ends the term of a leader whose lease has expired${election ? `, election ${election}` : ''}`,
       environment: {
         ...tableEnvironment(table, drift),
         ...(election !== undefined && { [ENVIRONMENT.election]: election }),
@@ -76,12 +76,15 @@ export class Watchdog extends Construct {
     new EventSourceMapping(this, 'Deliveries', {
       target: this.function,
       eventSourceArn: this.queue.queueArn,
-      batchSize: 10, // as they come, without waiting for more: a notice is due when it comes out of the queue
+      batchSize: 10, // no batching window: a timer is due as soon as it is visible
       reportBatchItemFailures: true,
     });
   }
 
-  /** Lets `grantee` send notices. Grant it only to candidates: a notice can only cause a check, but each check costs a read. */
+  /**
+   * Lets `grantee` send expiry timers. Grant this only to candidates: a timer only triggers a check, but each check
+   * costs a read.
+   */
   grantSendTimers(grantee: IGrantable): Grant {
     return grantSend(this.queue, grantee);
   }

@@ -1,9 +1,11 @@
-/** The description of an alarm, within the 1,024 characters that CloudWatch allows, however long names turn out to be. */
+/**
+ * Keeps an alarm's description within CloudWatch's 1,024 characters, including names that are resolved at deployment.
+ */
 import { CfnResource, Reference, Tokenization } from 'aws-cdk-lib/core';
 
 const MOST = 1_024;
 
-/** What names may take that CloudFormation makes at the deployment, by type: the name itself, and its ARN or URL. */
+/** The lengths to reserve for a generated name and for its ARN or URL, by resource type. */
 const NAMES: Readonly<Record<string, { readonly name: number; readonly address: number }>> = {
   'AWS::Lambda::Function': { name: 64, address: 130 },
   'AWS::SQS::Queue': { name: 80, address: 135 },
@@ -11,8 +13,8 @@ const NAMES: Readonly<Record<string, { readonly name: number; readonly address: 
 const OTHER = { name: 100, address: 180 };
 
 /**
- * Joins the parts. Of `text`, the steps at the end (`FIRST ...`, `THEN ...`) are left out if there is no room for them: they
- * are in the documentation as well.
+ * Joins the parts. If the result is too long, trailing steps of `text` (`FIRST ...`, `THEN ...`) are dropped. The
+ * runbook has them too.
  */
 export function describeWithin(before: string, text: string, after: string): string {
   const parts = text.split(/(?= (?:FIRST|THEN)\b)/);
@@ -20,7 +22,7 @@ export function describeWithin(before: string, text: string, after: string): str
   return [before, ...parts, after].join('');
 }
 
-/** How long a text may become when its names are known. */
+/** The length of a text once its tokens are resolved, estimated from above. */
 function lengthOf(text: string): number {
   const named = Tokenization.reverseString(text).mapTokens({ mapToken: (token) => 'x'.repeat(lengthOfName(token)) });
   return String(named.join({ join: (left, right) => `${left ?? ''}${right ?? ''}` })).length;
@@ -30,7 +32,7 @@ function lengthOfName(token: unknown): number {
   if (!Reference.isReference(token) || !CfnResource.isCfnResource(token.target)) return OTHER.name;
   const type = token.target.cfnResourceType;
   const { name, address } = NAMES[type] ?? OTHER;
-  // The reference of a queue is its URL.
+  // `Ref` of a queue returns its URL.
   const isName = token.displayName === 'Ref' && type !== 'AWS::SQS::Queue';
   return isName ? name : address;
 }

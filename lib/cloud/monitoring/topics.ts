@@ -1,4 +1,7 @@
-/** Lets CloudWatch publish alarms to a topic. A topic with a policy of its own, such as one that enforces TLS, does not. */
+/**
+ * Lets CloudWatch publish alarms to a topic. A custom topic policy, such as one that enforces TLS, blocks that by
+ * default.
+ */
 
 import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { type ITopic, TopicPolicy } from 'aws-cdk-lib/aws-sns';
@@ -9,10 +12,13 @@ import { refusal } from '../shared/errors.js';
 import { grantKeyToService, isOwn } from '../shared/grants.js';
 
 const CLOUDWATCH = 'cloudwatch.amazonaws.com';
-/** The accounts whose alarms a topic lets in already. */
+/** The accounts that each topic already allows. */
 const OPEN = processWide('open-topics', () => new WeakMap<ITopic, Set<string>>());
 
-/** Lets the alarms of the account of `scope` reach the topic and its key. What cannot be done from here is a warning. */
+/**
+ * Allows alarms in the account of `scope` to use the topic and its key. Warns about changes that only the topic's owner
+ * can make.
+ */
 export function letAlarmsIn(scope: IConstruct, topic: ITopic): void {
   const { account, region } = Stack.of(scope);
   if (!Token.isUnresolved(region) && !Token.isUnresolved(topic.env.region) && topic.env.region !== region) {
@@ -37,16 +43,16 @@ export function letAlarmsIn(scope: IConstruct, topic: ITopic): void {
   else {
     Annotations.of(scope).addWarningV2(
       'tenure:imported-topic',
-      'The policy of an imported topic cannot be changed from here. If the topic has a policy of its own that does not let ' +
-        `CloudWatch publish yet, its owner must add: ${JSON.stringify(Stack.of(scope).resolve(statement.toStatementJson()))}`,
+      'The policy of an imported topic cannot be changed from here. If the topic has a custom policy that does not let ' +
+        `CloudWatch publish, its owner must add: ${JSON.stringify(Stack.of(scope).resolve(statement.toStatementJson()))}`,
     );
   }
   grantKeyToService(topic.masterKey, CLOUDWATCH, ['kms:Decrypt', 'kms:GenerateDataKey*'], conditions);
 }
 
 /**
- * Adds the statement to a policy that exists at the end. A topic without one is left as it is: its default policy lets in the
- * alarms of its account, and all else that its owner may rely on.
+ * Adds the statement if the topic has a policy at synthesis. A topic without one keeps SNS's default policy, which
+ * allows the account's alarms and other access that its owner may rely on.
  */
 class AddToPolicy implements IAspect {
   readonly #statement: PolicyStatement;

@@ -1,4 +1,4 @@
-/** The grid of a dashboard: rows of widgets that fill its 24 columns. Their contents are read at synthesis. */
+/** Dashboard widgets, and their layout in rows that fill the 24 columns. */
 import {
   Column,
   GRID_WIDTH,
@@ -10,16 +10,15 @@ import {
 } from 'aws-cdk-lib/aws-cloudwatch';
 import { labelOf } from './metrics.js';
 
-/** The size of a widget. */
 interface Size {
   readonly width: number;
   readonly height: number;
 }
 
-/** Makes a widget of the given size. */
+/** Creates a widget of the given size. */
 export type Draw = (size: Size) => IWidget;
 
-/** A graph that starts at zero: a line that looks high is high. */
+/** A graph whose axis starts at zero, so that small changes are not exaggerated. */
 export const graph =
   (title: string, props: GraphWidgetProps): Draw =>
   (size) =>
@@ -31,14 +30,14 @@ export const text =
   (size) =>
     new TextWidget({ markdown, ...size });
 
-/** Widgets side by side, in equal parts of the width or in `parts` of it (`[1, 2]`: a third and two thirds). */
+/** Lays out widgets side by side, with equal widths or in the ratio `parts` (`[1, 2]` is one third and two thirds). */
 export function row(height: number, draws: readonly Draw[], parts: readonly number[] = draws.map(() => 1)): Row {
   const whole = parts.reduce((sum, part) => sum + part, 0);
   let used = 0;
   let passed = 0;
   const widgets = draws.map((draw, index) => {
     passed += parts[index] ?? 0;
-    // Rounded edges, not rounded widths: so that they always add up to the whole.
+    // Rounding the edges instead of the widths makes the widths add up exactly.
     const width = Math.round((GRID_WIDTH * passed) / whole) - used;
     used += width;
     return draw({ width, height });
@@ -60,7 +59,7 @@ export function legendRow(metrics: MetricTable): Row {
   );
 }
 
-/** Rows that are made again at each reading, so that they show what was added after the dashboard was made. */
+/** Rows that are rebuilt each time they are read, so that they include parts added after the dashboard was created. */
 export class LazyRows implements IWidget {
   readonly width = GRID_WIDTH;
   readonly #rows: () => readonly Row[];

@@ -1,15 +1,15 @@
-/** The templates of an app as one estate: every resource, with references resolved to names that are the same in all stacks. */
+/** All templates of an app as one deployment, with references resolved to names that are the same in every stack. */
 
 /** One synthesised stack. */
 export interface StackTemplate {
-  /** The stack's place in the app, or its name. */
+  /** The stack's construct path or name. */
   readonly name: string;
   readonly region?: string;
   readonly account?: string;
   readonly template: Template;
 }
 
-/** The parts of a template that are read. */
+/** The parts of a template that the rules read. */
 export interface Template {
   readonly Resources?: Readonly<Record<string, Resource>>;
   readonly Outputs?: Readonly<
@@ -17,16 +17,15 @@ export interface Template {
   >;
 }
 
-/** A resource of a template. */
 interface Resource {
   readonly Type: string;
   readonly Properties?: Readonly<Record<string, unknown>>;
   readonly Metadata?: Readonly<Record<string, unknown>>;
 }
 
-/** A resource and where it is. */
+/** A resource, with its stack. */
 export interface Placed {
-  /** `<stack>.<logical id>`: how texts refer to it. */
+  /** `<stack>.<logical id>`, as it appears in resolved references. */
   readonly id: string;
   readonly logicalId: string;
   readonly type: string;
@@ -66,13 +65,13 @@ export class Estate {
     return this.resources.filter(({ type }) => types.includes(type));
   }
 
-  /** The resource that a value refers to, by its reference or by one of its attributes. */
+  /** Returns the resource that a `Ref` or an attribute refers to. */
   behind(stack: StackTemplate, value: unknown): Placed | undefined {
     const [, id] = /^\{(.+?)(?:!.*)?\}$/.exec(this.text(stack, value)) ?? [];
     return id === undefined ? undefined : this.#byId.get(id);
   }
 
-  /** A value as text. `{stack.id}` stands for a resource, `{stack.id!Arn}` for its attribute. */
+  /** Resolves a value to text, with `{stack.id}` for a resource and `{stack.id!Arn}` for an attribute. */
   text(stack: StackTemplate, value: unknown): string {
     if (typeof value !== 'object' || value === null) return String(value ?? '');
     const {
@@ -100,7 +99,7 @@ export class Estate {
   }
 }
 
-/** Whether it is a function of an election: these have settings of Tenure. */
+/** Whether a resource is a function with `TENURE_` variables. */
 export const isOurs = (one: Placed | undefined): boolean =>
   JSON.stringify((one?.properties.Environment as { Variables?: object } | undefined)?.Variables ?? {}).includes(
     '"TENURE_',

@@ -1,16 +1,16 @@
-/** What a function uses is named by its environment, and what a schedule wakes by its target: their roles must be allowed to. */
+/** Checks that a role may use the resources named in its function's environment, or in its schedule's target. */
 import { ENVIRONMENT } from '../../names/environment.js';
 import { type Estate, isOurs, type Placed } from './deployment.js';
 import { isAllowed, type Request } from './policies.js';
 
-/** Something that runs, with its settings and its role. */
+/** A function or container, with its environment and its role. */
 interface Process {
   readonly resource: Placed;
   readonly variables: Readonly<Record<string, unknown>>;
   readonly role: Placed;
 }
 
-/** What a setting demands of the role: the actions on what it names. */
+/** The action that a role needs on the resource that each variable names. */
 const DEMANDS: readonly { variable: string; action: string; attribute: string }[] = [
   { variable: ENVIRONMENT.noticeQueue, action: 'sqs:SendMessage', attribute: 'Arn' },
   { variable: ENVIRONMENT.deadLetterQueue, action: 'sqs:SendMessage', attribute: 'Arn' },
@@ -24,13 +24,13 @@ interface Missing {
   readonly message: string;
 }
 
-/** The permissions that functions, tasks and schedules need by their own settings, and do not have. */
+/** Finds functions, tasks and schedules that lack a permission their own settings require. */
 export const grantsTookEffect = (estate: Estate): Missing[] => [
   ...missingOfProcesses(estate),
   ...missingOfSchedules(estate),
 ];
 
-/** EventBridge Scheduler does all in the name of the role that the schedule names. */
+/** EventBridge Scheduler does everything with the role that the schedule names. */
 function missingOfSchedules(estate: Estate): Missing[] {
   return estate.of('AWS::Scheduler::Schedule').flatMap((resource) => {
     const { Arn, RoleArn, DeadLetterConfig } = resource.properties.Target as Record<string, unknown>;
@@ -70,7 +70,10 @@ function missingOfProcesses(estate: Estate): Missing[] {
   });
 }
 
-/** What it must read in the lease table: its election, its cluster. If these are in two tables, one of them is not in the one that is named. */
+/**
+ * The partitions that a process must be able to read in its lease table: those of its election and its cluster. If the
+ * two are in different tables, one of them is not in the table that the environment names.
+ */
 function partitionsOf(variables: Readonly<Record<string, unknown>>): string[] {
   const { election, elections, cluster } = ENVIRONMENT;
   const name = variables[election] ?? variables[elections];
@@ -83,7 +86,7 @@ function processesOf(estate: Estate): Process[] {
   return estate.of('AWS::Lambda::Function', 'AWS::ECS::TaskDefinition').flatMap((resource) => {
     const { stack, properties } = resource;
     const role = estate.behind(stack, properties.Role ?? properties.TaskRoleArn);
-    if (role === undefined) return []; // an imported role, of which nothing is known here
+    if (role === undefined) return []; // an imported role, whose policies are unknown
     const environments =
       resource.type === 'AWS::Lambda::Function'
         ? [(properties.Environment as { Variables?: Record<string, unknown> } | undefined)?.Variables ?? {}]

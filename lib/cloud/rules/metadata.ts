@@ -1,7 +1,7 @@
-/** What a construct says of a resource to the rules, in its metadata: a reason for what would be a finding otherwise. */
+/** Metadata keys with which a construct explains a resource that the rules would otherwise report. */
 
-/** Why a function needs no place for the events on which it fails. */
+/** The reason why a function needs no on-failure destination. */
 export const NO_DESTINATION = 'tenure:no-failure-destination';
 
-/** The replicas of a table exist already, so they may be given a policy. */
+/** The table's replicas already exist, so they may have a policy. */
 export const REPLICAS_EXIST = 'tenure:replicas-exist';

@@ -1,15 +1,15 @@
 /**
- * Judges requests by policies as IAM does, as far as the policies of elections need it: a deny decides, else one allow is
- * enough, by the role's own policies or by those of the resource. Permissions boundaries and managed policies are not read.
+ * Evaluates requests like IAM, as far as Tenure's policies require: an explicit deny wins; otherwise one allow in an
+ * identity or resource policy is enough. Permissions boundaries and managed policies are ignored.
  */
 import type { Estate, Placed, StackTemplate } from './deployment.js';
 
-/** A request to be judged. */
+/** A request to evaluate. */
 export interface Request {
-  /** The id of a role in the estate, or `service:` and the name of an AWS service. */
+  /** The id of a role in the deployment, or `service:` followed by an AWS service principal. */
   readonly by: string;
   readonly action: string;
-  /** The ARN as the estate writes it, e.g. `{stack.Table!Arn}`. */
+  /** The resource as a resolved reference, such as `{stack.Table!Arn}`. */
   readonly on: string;
   /** The condition keys of the request, each with its values. */
   readonly context?: Readonly<Record<string, readonly string[]>>;
@@ -23,11 +23,11 @@ interface Statement {
   readonly Condition?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 }
 
-/** A statement, and whose stack its references are of. */
+/** A statement, and the stack in which its references resolve. */
 interface Applied {
   readonly statement: Statement;
   readonly stack: StackTemplate;
-  /** A policy of a resource may call that resource `*`. */
+  /** For a resource policy, the resource, which the policy may call `*`. */
   readonly self?: string;
 }
 
@@ -38,7 +38,7 @@ export function isAllowed(estate: Estate, request: Request): boolean {
   return effects.includes('Allow') && !effects.includes('Deny');
 }
 
-/** The policies of the resource itself; `undefined` if it has none, so that the service's default decides. */
+/** The statements of the resource's own policies. Empty if it has none, in which case the service's default applies. */
 export function policiesOfResource(estate: Estate, arn: string): readonly Applied[] {
   const self = estate.resources.find(({ id }) => arn === `{${id}}` || arn.startsWith(`{${id}!`));
   const documents: [Placed, unknown][] = [];
@@ -93,7 +93,7 @@ function isMeant(principal: Statement['Principal'], texts: (value: unknown) => s
   return texts(principal.AWS).some((one) => one === '*' || one === `{${by}!Arn}`);
 }
 
-/** Every operator and every key must hold. A negated operator holds for a key that the request does not have. */
+/** Every operator and key must match. A negated operator matches a key that the request lacks. */
 function holds(
   condition: Statement['Condition'],
   texts: (value: unknown) => string[],
@@ -113,7 +113,7 @@ function holds(
   );
 }
 
-/** `*` is any text, and `?` any character. */
+/** IAM wildcards: `*` matches any text and `?` any character. */
 function matches(pattern: string, text: string, flags = ''): boolean {
   const escaped = pattern
     .replace(/[.+^${}()|[\]\\]/g, '\\$&')

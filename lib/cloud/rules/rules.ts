@@ -1,6 +1,6 @@
 /**
- * What AWS enforces, or punishes later, and no synthesis sees: rules for the templates of any app. They are written from
- * AWS's documentation, and know nothing of how the constructs make their parts.
+ * Rules that AWS enforces at deployment or at run time, and that CDK does not check. They follow AWS's documentation
+ * and apply to any app's templates, independently of Tenure's constructs.
  */
 import { type Estate, isOurs, type Placed } from './deployment.js';
 import { grantsTookEffect } from './grants-rule.js';
@@ -8,19 +8,19 @@ import { invalidHealthChecks } from './health-check-rule.js';
 import { NO_DESTINATION, REPLICAS_EXIST } from './metadata.js';
 import { isAllowed, policiesOfResource } from './policies.js';
 
-/** Something that breaks a rule. */
+/** A resource that breaks a rule. */
 export interface Finding {
   readonly resource: Placed;
   readonly message: string;
 }
 
-/** A rule, with what to do about a finding. */
+/** A rule, and the fix for its findings. */
 export interface Rule {
   readonly fix: string;
   readonly find: (estate: Estate) => readonly Finding[];
 }
 
-/** The rules by their ids. */
+/** The rules by id. */
 export const RULES = {
   TopicLetsCloudWatchPublish: {
     fix: 'Allow cloudwatch.amazonaws.com `sns:Publish` in the policy of the topic, with `aws:SourceAccount`, and the use of its key.',
@@ -44,7 +44,7 @@ export const RULES = {
         const protectedIn = replicas
           .filter(({ ResourcePolicy }) => ResourcePolicy !== undefined)
           .map(({ Region }) => estate.text(table.stack, Region));
-        // Where the stack's Region is not known, a single policy is taken to be there.
+        // If the stack's Region is unknown, assume that a single policy belongs to it.
         if (own === undefined && protectedIn.length === 1) return [];
         return protectedIn
           .filter((region) => region !== (own ?? '<Region>'))
@@ -68,14 +68,14 @@ export const RULES = {
         return [
           {
             resource,
-            message: `it is reader ${before.length + 1} of a stream that has room for ${room}: all of them are throttled`,
+            message: `it is reader ${before.length + 1} of a stream that supports ${room}, so all readers are throttled`,
           },
         ];
       });
     },
   },
   NamesDoNotCollide: {
-    fix: 'Leave the name to CloudFormation, or begin it with the name of the stack.',
+    fix: 'Let CloudFormation generate the name, or prefix it with the name of the stack.',
     find: (estate) => {
       const named = estate.resources.flatMap((resource) => {
         const name = resource.properties[NAMES[resource.type] ?? ''];
@@ -91,14 +91,14 @@ export const RULES = {
         return [
           {
             resource,
-            message: `its name ${name} is made of its place in the app, and collides if that is deployed twice`,
+            message: `its name ${name} is derived from its construct path, and collides if the app is deployed twice`,
           },
         ];
       });
     },
   },
   TargetHasFailureDestination: {
-    fix: `Give the target a dead-letter queue, and the function \`onFailure\`; or say why not, in the metadata \`${NO_DESTINATION}\`.`,
+    fix: `Give the target a dead-letter queue, and the function \`onFailure\`; or give a reason in the metadata \`${NO_DESTINATION}\`.`,
     find: (estate) => [...targetsWithoutQueue(estate), ...functionsWithoutDestination(estate)],
   },
   GrantTookEffect: {
@@ -127,14 +127,14 @@ const NAMES: Readonly<Record<string, string>> = {
   'AWS::CloudWatch::Dashboard': 'DashboardName',
 };
 
-/** Whether a name is what CDK makes of a path: its parts without signs, one after another. */
+/** Whether CDK derived the name from the construct path, by joining its alphanumeric characters. */
 function isPath(name: string, path: string): boolean {
   const parts = path.split('/').filter((part) => part !== 'Resource' && part !== 'Default');
   const joined = parts.map((part) => part.replace(/[^A-Za-z0-9]/g, '')).join('');
   return parts.length > 1 && name.replace(/[^A-Za-z0-9]/g, '').startsWith(joined.slice(0, 200));
 }
 
-/** The topics of this estate that an alarm is sent to. */
+/** The topics in this deployment that an alarm notifies. */
 function actionsOf(estate: Estate, { stack, properties }: Placed): Placed[] {
   const { AlarmActions = [], OKActions = [], InsufficientDataActions = [] } = properties;
   const behind = [AlarmActions, OKActions, InsufficientDataActions]
@@ -143,7 +143,7 @@ function actionsOf(estate: Estate, { stack, properties }: Placed): Placed[] {
   return [...new Set(behind)].filter((one) => one?.type === 'AWS::SNS::Topic') as Placed[];
 }
 
-/** Why CloudWatch cannot publish to a topic. Without a policy, the topic's default lets the alarms of its account. */
+/** The reason why CloudWatch cannot publish to a topic, if any. SNS's default policy allows the account's alarms. */
 function topicProblem(estate: Estate, topic: Placed): string | undefined {
   const { stack, properties } = topic;
   const by = 'service:cloudwatch.amazonaws.com';
@@ -185,7 +185,7 @@ function targetsWithoutQueue(estate: Estate): Finding[] {
   });
 }
 
-/** A function that is called without anybody waiting for it loses what it fails on. */
+/** Without an on-failure destination, an asynchronously invoked function loses the events that it fails on. */
 function functionsWithoutDestination(estate: Estate): Finding[] {
   const configs = estate.of('AWS::Lambda::EventInvokeConfig').map((config) => ({
     config,

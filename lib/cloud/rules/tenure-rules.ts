@@ -1,4 +1,4 @@
-/** The rules as a plugin of CDK's validation: they run at each synthesis, over the templates as they will be deployed. */
+/** The rules as a CDK validation plugin, which checks the final templates at each synthesis. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import type {
@@ -13,18 +13,18 @@ import { RULES, type Rule } from './rules.js';
 /** The id of a rule, for `Validations.of(construct).acknowledge({ id, reason })`. */
 export type RuleId = keyof typeof RULES;
 
-/** What breaks a rule, and how to mend it. */
+/** A violation of a rule, and its fix. */
 export interface Violation {
   readonly rule: RuleId;
   readonly stack: string;
   readonly logicalId: string;
-  /** The construct, if the template has paths. */
+  /** The construct path, if the template has path metadata. */
   readonly path?: string;
   readonly message: string;
   readonly fix: string;
 }
 
-/** Judges templates, of this app or of any other. All stacks of an app together, because they refer to one another. */
+/** Checks the templates of any app. Pass all of its stacks together, because they refer to each other. */
 export function checkTemplates(stacks: readonly StackTemplate[]): readonly Violation[] {
   const estate = new Estate(stacks);
   return (Object.entries(RULES) as [RuleId, Rule][]).flatMap(([rule, { fix, find }]) =>
@@ -40,9 +40,9 @@ export function checkTemplates(stacks: readonly StackTemplate[]): readonly Viola
 }
 
 /**
- * Fails the synthesis of an app that AWS would refuse, throttle or leave silent: alarms that cannot reach their topic, a
- * policy on a new replica, too many readers of a stream, names that collide, events that are lost, permissions without effect,
- * invalid health checks.
+ * Fails synthesis for problems that AWS would reject or that would go unnoticed: alarms that cannot reach their topic,
+ * a policy on a new replica, too many readers of a stream, colliding names, lost events, ineffective grants and invalid
+ * health checks.
  *
  * @example
  * Validations.of(app).addPlugins(new TenureRules());
@@ -78,7 +78,7 @@ export class TenureRules implements IPolicyValidationPlugin {
 
 const known = (value: string | undefined): string | undefined => (value?.startsWith('unknown-') ? undefined : value);
 
-/** Older versions of CDK name only the files. */
+/** Older versions of CDK provide only the template paths. */
 function stacksOf({ stackTemplates, templatePaths }: IPolicyValidationContext): readonly PolicyValidationStack[] {
   return (
     (stackTemplates as IPolicyValidationContext['stackTemplates'] | undefined) ??

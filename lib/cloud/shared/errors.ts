@@ -1,39 +1,39 @@
-/** The errors of the constructs: at synthesis, with the place in the tree, what is wrong, and what to do. */
+/** Synthesis errors and the checks that raise them. */
 
 import { Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { isInRange } from '../../base/option-checks.js';
 
-/** An error that names the construct. `message` says what was expected, what came, and what to do. */
+/** Creates an error that names the construct. `message` gives the expected value, the actual value and the fix. */
 export function refusal(scope: IConstruct, message: string): Error {
   return new Error(`Tenure, at ${scope.node.path || 'the app'}: ${message}`);
 }
 
-/** A value as it is shown in a message. */
+/** Formats a value for a message. */
 export const show = (value: unknown): string =>
-  Token.isUnresolved(value) ? 'a value that is known at deployment only' : (JSON.stringify(value) ?? String(value));
+  Token.isUnresolved(value) ? 'a token that is resolved at deployment' : (JSON.stringify(value) ?? String(value));
 
 /**
- * Checks the name of an election, or of a cell. It becomes a key of the table and a condition of IAM, so wildcards and separators are
- * refused, and so is a token, whose value is not known at synthesis.
- * @param what as messages call it: `an election`
+ * Validates the name of an election or a cell. It becomes a partition key and an IAM condition, so wildcards,
+ * separators and unresolved tokens are rejected.
+ * @param what the noun for messages, such as `an election`
  */
 export function checkName(scope: IConstruct, what: string, name: string): string {
   if (typeof name === 'string' && !Token.isUnresolved(name) && /^[A-Za-z0-9._-]{1,64}$/.test(name)) return name;
   throw refusal(
     scope,
-    `the name of ${what} must be 1 to 64 letters, digits, \`.\`, \`_\` or \`-\`, written out, but is ${show(name)}.`,
+    `the name of ${what} must be a literal of 1 to 64 letters, digits, \`.\`, \`_\` or \`-\`, but is ${show(name)}.`,
   );
 }
 
-/** Checks a candidate's id as the runtime does. */
+/** Validates a candidate's id as the runtime does. */
 export function checkCandidateId(scope: IConstruct, id: string): string {
   const bytes = typeof id === 'string' ? Buffer.byteLength(id) : 0;
   if (bytes >= 1 && bytes <= 128 && !Token.isUnresolved(id)) return id;
-  throw refusal(scope, `the id of a candidate must be a text of 1 to 128 bytes, written out, but is ${show(id)}.`);
+  throw refusal(scope, `the id of a candidate must be a literal string of 1 to 128 bytes, but is ${show(id)}.`);
 }
 
-/** Checks a whole number within its range. */
+/** Validates an integer and its range. */
 export function checkWhole(scope: IConstruct, name: string, value: unknown, least: number, most: number): number {
   if (isInRange(value, least, most)) return value;
   throw refusal(scope, `\`${name}\` must be a whole number from ${least} to ${most}, but is ${show(value)}.`);

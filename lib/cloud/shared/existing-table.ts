@@ -9,15 +9,15 @@ import { LeaseTableBase, type SharedSettings } from './lease-table-grants.js';
 import type { MultiRegion } from './regions.js';
 import { problemsOf } from './table-rules.js';
 
-/** What an existing table does not say by itself. */
+/** Facts about an existing table that CDK cannot discover. */
 export interface ExistingTableOptions {
-  /** Its other Regions, if it is a strongly consistent global table. Default: the table of one Region. */
+  /** The table's other Regions, if it is a strongly consistent global table. Default: a single Region. */
   readonly multiRegion?: MultiRegion;
   /** The settings of the parts that all elections of the table share. Default: those of the first election. */
   readonly shared?: SharedSettings;
 }
 
-/** Made by `LeaseTable.fromTable`. */
+/** Created by `LeaseTable.fromTable()`. */
 export class ExistingLeaseTable extends LeaseTableBase {
   readonly multiRegion: boolean;
   readonly isNew = false;
@@ -44,7 +44,7 @@ export class ExistingLeaseTable extends LeaseTableBase {
   }
 
   #replica(region: string): { readonly tableArn: string; readonly encryptionKey?: IKey } {
-    // A replica has the same account and name; one in this app knows its own key as well.
+    // A replica has the same account and name. One defined in this app also knows its key.
     if (this.table instanceof TableV2) return this.table.replica(region);
     const { account } = this.table.env;
     return {

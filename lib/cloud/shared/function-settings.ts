@@ -1,4 +1,4 @@
-/** Where and how functions run, and how they are named: what users choose for all of them. */
+/** The settings that users can apply to all of Tenure's functions. */
 
 import type { ISecurityGroup, IVpc, SubnetSelection } from 'aws-cdk-lib/aws-ec2';
 import type { IManagedPolicy } from 'aws-cdk-lib/aws-iam';
@@ -9,44 +9,44 @@ import { type RemovalPolicy, Token } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { refusal, show } from './errors.js';
 
-/** Where and how the functions run. Every setting is optional. */
+/** Optional settings for the network, encryption, IAM, names and logs of the functions. */
 export interface FunctionSettings {
-  /** The network they run in, which must let them reach DynamoDB, SQS and EventBridge. Default: none. */
+  /** The VPC to run in. It needs access to DynamoDB, SQS and EventBridge. Default: none. */
   readonly vpc?: IVpc;
-  /** Which of its subnets. Default: the private ones. */
+  /** The subnets to run in. Default: the private subnets. */
   readonly vpcSubnets?: SubnetSelection;
-  /** Their security groups in the VPC. Default: one for each function, which allows only outgoing traffic. */
+  /** The security groups in the VPC. Default: one per function, allowing only outbound traffic. */
   readonly securityGroups?: ISecurityGroup[];
-  /** A key of your own for logs, environments and queues. Default: keys that AWS owns. */
+  /** A customer managed key for logs, environment variables and queues. Default: AWS owned keys. */
   readonly encryptionKey?: IKey;
   /** The permissions boundary of every role. Default: none. */
   readonly permissionsBoundary?: IManagedPolicy;
-  /** The path of every role, e.g. `/teams/billing/`. Default: `/`. */
+  /** The path of every role, such as `/teams/billing/`. Default: `/`. */
   readonly rolePath?: string;
   /**
-   * Begins the name of each function, queue, bus and group of schedules that is made, e.g. `acme-billing` for
-   * `acme-billing-watchdog`. It must be unique in the account and Region. Default: names of this deployment's own.
+   * A prefix for the names of functions, queues, buses and schedule groups, such as `acme-billing` in
+   * `acme-billing-watchdog`. It must be unique in the account and Region. Default: generated names.
    */
   readonly namePrefix?: string;
   /**
-   * Any other property of `lambda.Function`: `tracing`, `layers`, `runtime`, `architecture`, `codeSigningConfig`, `role`,
-   * `reservedConcurrentExecutions` and so on. They replace the defaults; `environment` is added to the construct's own.
+   * Other properties of `lambda.Function`, such as `tracing`, `layers`, `runtime`, `architecture`, `codeSigningConfig`,
+   * `role` and `reservedConcurrentExecutions`. They override the defaults, except that `environment` is merged.
    */
   readonly functionProps?: PassedProps;
-  /** How long logs are kept. Default: two weeks. */
+  /** The retention of logs. Default: two weeks. */
   readonly logRetention?: RetentionDays;
-  /** What happens to log groups that are removed from the stack. Default: CDK's own, `RETAIN`. */
+  /** The removal policy of log groups. Default: `RETAIN`. */
   readonly logRemovalPolicy?: RemovalPolicy;
 }
 
-/** What has a setting of its own here, and is therefore not passed through. */
+/** Properties that have a dedicated setting and are not passed through. */
 type OwnSettings = 'timeout' | 'logGroup' | 'vpc' | 'vpcSubnets' | 'securityGroups' | 'environmentEncryption';
 
-/** What is passed through to `lambda.Function`. */
+/** Properties that are passed through to `lambda.Function`. */
 export interface PassedProps extends Omit<FunctionOptions, OwnSettings> {
-  /** Default: Node.js 24. Another one must be a Node.js runtime. */
+  /** A Node.js runtime. Default: Node.js 24. */
   readonly runtime?: Runtime;
-  /** Where it logs. Default: a group of its own. */
+  /** The log group. Default: a new group. */
   readonly logGroup?: ILogGroup;
 }
 
@@ -63,19 +63,19 @@ const SETTINGS = [
   'logRemovalPolicy',
 ] as const satisfies (keyof FunctionSettings)[];
 
-/** The settings of functions among other properties: what else these have must not reach a function. */
+/** Picks the function settings out of a construct's properties, so that the others do not reach a function. */
 export function settingsOf(props: FunctionSettings): FunctionSettings {
   return Object.fromEntries(SETTINGS.map((name) => [name, props[name]]));
 }
 
-/** The name of a part, if names have a prefix; `undefined` leaves it to CloudFormation. */
+/** The prefixed name of a resource, or `undefined` to let CloudFormation generate one. */
 export function physicalName(scope: Construct, prefix: string | undefined, part: string, most: number) {
   if (prefix === undefined) return undefined;
   const name = `${prefix}-${part.replace(/[^A-Za-z0-9_-]/g, '-')}`;
   if (Token.isUnresolved(prefix) || (/^[A-Za-z0-9_-]+$/.test(name) && name.length <= most)) return name;
   throw refusal(
     scope,
-    `\`namePrefix\` must be letters, digits, \`-\` and \`_\`, and short enough for names of ${most} characters, but makes ` +
+    `\`namePrefix\` must be letters, digits, \`-\` and \`_\`, and short enough for names of ${most} characters, but produces ` +
       `${show(name)}, which has ${name.length}.`,
   );
 }

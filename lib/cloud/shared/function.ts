@@ -1,4 +1,4 @@
-/** What all functions of Tenure have in common: how they are bundled, which permissions they all have, where they log. */
+/** The bundling, base permissions and logging that all of Tenure's functions share. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,11 +15,10 @@ import { refusal } from './errors.js';
 import { type FunctionSettings, physicalName } from './function-settings.js';
 import { grantKey, grantKeyToService } from './grants.js';
 
-/** One function. */
 interface FunctionProps extends FunctionSettings {
-  /** The end of its name, if names have a prefix. Default: its file. */
+  /** The suffix of its name, if `namePrefix` is set. Default: `file`. */
   readonly part?: string;
-  /** Which file of `lambda/`, without its extension. */
+  /** The entry in `lambda/`, without its extension. */
   readonly file:
     | 'heartbeater'
     | 'watchdog'
@@ -35,28 +34,28 @@ interface FunctionProps extends FunctionSettings {
   readonly memorySize: number;
   /** The module that a heartbeater or a worker imports as `tenure-work`. */
   readonly work?: string;
-  /** How asynchronous invocations are tried again. Default: the function has none. */
+  /** The retry policy of asynchronous invocations. Default: not configured. */
   readonly async?: EventInvokeConfigOptions;
-  /** Why events on which it fails may be lost. */
+  /** The reason why losing failed events is acceptable. */
   readonly losesEvents?: string;
 }
 
-/** How old an event may be that the next tick repeats: by then a later one is of no use. */
+/** The maximum age of an event that the next tick supersedes. */
 export const MAX_EVENT_AGE = Duration.seconds(60);
-/** For such events. They need no place for failures: the next tick is the second try. */
+/** For events that the next tick supersedes. They need neither retries nor a failure destination. */
 export const ONCE: EventInvokeConfigOptions = { retryAttempts: 0, maxEventAge: MAX_EVENT_AGE };
 
-/** For events that nothing repeats, and that stay true: tried for as long as Lambda can, and then kept in the queue. */
+/** For events that are sent once and never go stale: retried for as long as Lambda allows, then kept in the queue. */
 export function untilHandled(queue: IQueue): EventInvokeConfigOptions {
   return {
     retryAttempts: 2,
     maxEventAge: Duration.hours(6),
-    // Not CDK's own destination, which would let the function do more with the queue than send.
+    // CDK's `SqsDestination` would grant more than `sqs:SendMessage`.
     onFailure: { bind: () => ({ destination: queue.queueArn }) },
   };
 }
 
-/** Makes a function with a role and a log group of its own. */
+/** Creates a function with its own role and log group. */
 export function makeFunction(parent: Construct, id: string, props: FunctionProps): NodejsFunction {
   const scope = new Construct(parent, id);
   const { environment, ...passed } = props.functionProps ?? {};
@@ -75,9 +74,9 @@ export function makeFunction(parent: Construct, id: string, props: FunctionProps
       path: props.rolePath,
     });
   if (props.vpc) letJoinNetwork(role);
-  logGroup.grantWrite(role); // CreateLogStream and PutLogEvents, in this group
+  logGroup.grantWrite(role); // CreateLogStream and PutLogEvents on this group only
   if (props.encryptionKey) {
-    grantKey(props.encryptionKey, role, 'kms:Decrypt'); // its environment
+    grantKey(props.encryptionKey, role, 'kms:Decrypt'); // for its environment variables
     letLogsUseKey(scope, props.encryptionKey);
   }
   const made = new NodejsFunction(scope, 'Function', {
@@ -89,7 +88,7 @@ export function makeFunction(parent: Construct, id: string, props: FunctionProps
     memorySize: props.memorySize,
     environment: { ...environment, ...props.environment },
     environmentEncryption: props.encryptionKey,
-    awsSdkConnectionReuse: false, // a setting of the SDK's version 2
+    awsSdkConnectionReuse: false, // applies only to version 2 of the SDK
     vpc: props.vpc,
     vpcSubnets: props.vpc && props.vpcSubnets,
     securityGroups: props.vpc && props.securityGroups,
@@ -100,18 +99,19 @@ export function makeFunction(parent: Construct, id: string, props: FunctionProps
     logGroup,
     bundling: {
       format: OutputFormat.ESM,
-      // `module` first: the SDK's CommonJS files would call `require`, which an ESM bundle does not have.
+      // `module` first, because the SDK's CommonJS files call `require`, which an ESM bundle lacks.
       mainFields: ['module', 'main'],
-      // The SDK that was tested, and not the one that Lambda happens to have. Tree-shaken, it also starts faster.
+      // Ships the tested SDK version instead of the runtime's. Tree-shaken, it also starts faster.
       bundleAwsSDK: true,
       minify: true,
-      // A stack trace has the names of the functions. A source map would weigh more than the code, and be read at each start.
+      // Keeps function names in stack traces. A source map would be larger than the code and be read at every cold
+      // start.
       keepNames: true,
       define: { TENURE_IN_FUNCTION: 'true' },
       esbuildArgs: {
-        // In place of the SDK's chain, a third of a small bundle: a function has but its role.
+        // Replaces the SDK's provider chain, which is a third of a small bundle. A function needs only its role.
         '--alias:@aws-sdk/credential-provider-node': lambdaEntry(scope, 'shared/credentials'),
-        // What Tenure itself sends needs no whole client. Users' own imports of the SDK are not touched by this.
+        // Tenure's own requests use minimal clients. Users' imports of the SDK are not affected.
         '--alias:#dynamodb': lambdaEntry(scope, 'shared/aws'),
         '--alias:#sqs': lambdaEntry(scope, 'shared/aws'),
         '--alias:#eventbridge': lambdaEntry(scope, 'shared/aws'),
@@ -124,7 +124,7 @@ export function makeFunction(parent: Construct, id: string, props: FunctionProps
   return made;
 }
 
-/** A capacity provider takes functions in after they are made: this is asked at synthesis. */
+/** Checks at synthesis, because a function can be added to a capacity provider after it is created. */
 function refuseManagedInstances(heartbeater: NodejsFunction): void {
   heartbeater.node.addValidation({
     validate: () =>
@@ -132,7 +132,7 @@ function refuseManagedInstances(heartbeater: NodejsFunction): void {
         ? []
         : [
             'A heartbeater cannot run on Lambda Managed Instances: they run several invocations in one environment, and the ' +
-              'relay needs one for each. Take the function off the capacity provider.',
+              'relay needs one for each. Remove the function from the capacity provider.',
           ],
   });
 }
@@ -179,7 +179,7 @@ export function letLogsUseKey(scope: Construct, key: IKey): void {
   );
 }
 
-/** A file of `lambda/`, beside `lib/`: TypeScript in the sources, JavaScript in the built package. */
+/** Resolves a file in `lambda/`: TypeScript in the sources, JavaScript in the built package. */
 export function lambdaEntry(scope: Construct, file: string): string {
   const base = fileURLToPath(new URL(`../../../lambda/${file}`, import.meta.url));
   const found = [`${base}.ts`, `${base}.js`].find((path) => existsSync(path));
@@ -188,8 +188,8 @@ export function lambdaEntry(scope: Construct, file: string): string {
 }
 
 /**
- * The user's own work, as an absolute path.
- * @param exported what the file must export
+ * Resolves the user's work module to an absolute path.
+ * @param exported the required export, for the error message
  */
 export function workEntry(scope: Construct, entry: string, exported = 'lead(leadership)'): string {
   const path = resolve(entry);

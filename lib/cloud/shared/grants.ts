@@ -1,4 +1,4 @@
-/** The few permissions of which grants are made, each in full: no action and no resource is a wildcard. */
+/** The building blocks of grants. Each lists its actions and resources without wildcards. */
 
 import { type Grant, type IGrantable, PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
@@ -7,26 +7,26 @@ import { Annotations, CfnResource, Stack } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { permit } from './permit.js';
 
-/** What DynamoDB does with a table's own key in the name of a reader, and of a writer. */
+/** The KMS actions that DynamoDB performs on behalf of readers and writers of a table with a customer managed key. */
 const KEY_READ = ['kms:Decrypt', 'kms:DescribeKey'];
 const KEY_WRITE = [...KEY_READ, 'kms:Encrypt', 'kms:GenerateDataKey', 'kms:ReEncryptFrom', 'kms:ReEncryptTo'];
 
-/** Whether it is made by this app, so that its own policy can be changed. */
+/** Whether this app defines the resource, and so can change its policy. */
 export const isOwn = (construct: IConstruct): boolean => CfnResource.isCfnResource(construct.node.defaultChild);
 
-/** Lets `grantee` read or write through a table's own key. Without such a key, nothing is needed. */
+/** Lets `grantee` read or write a table that has a customer managed key. Does nothing without a key. */
 export function grantTableKey(key: IKey | undefined, grantee: IGrantable, use: 'read' | 'write'): void {
   grantKey(key, grantee, ...(use === 'read' ? KEY_READ : KEY_WRITE));
 }
 
-/** Lets `grantee` use a key. For an imported one, a warning has what its owner must allow. */
+/** Lets `grantee` use a key. For an imported key, a warning shows what its owner must allow. */
 export function grantKey(key: IKey | undefined, grantee: IGrantable, ...actions: string[]): void {
   if (key === undefined) return;
   key.grant(grantee, ...actions);
   if (!isOwn(key)) askForAccount(key);
 }
 
-/** Lets an AWS service use a key, under `conditions`. Only the key's own policy can allow that. */
+/** Lets an AWS service use a key under `conditions`. Only the key policy can allow that. */
 export function grantKeyToService(
   key: IKey | undefined,
   service: string,
@@ -39,7 +39,7 @@ export function grantKeyToService(
   else ask(key, service, new PolicyStatement({ actions, resources: ['*'], principals: [principal] }));
 }
 
-/** The usual beginning of a key's policy. Without it, no policy of a role counts for the key. */
+/** Warns about the usual first statement of a key policy. Without it, IAM policies have no effect on the key. */
 function askForAccount(key: IKey): void {
   const root = `arn:${Stack.of(key).partition}:iam::${Stack.of(key).account}:root`;
   const statement = { Effect: 'Allow', Principal: { AWS: root }, Action: 'kms:*', Resource: '*' };
@@ -58,7 +58,7 @@ function say(key: IKey, id: string, who: string, statement: object): void {
   );
 }
 
-/** Lets `grantee` send to a queue, and nothing else: a sender need not look at the queue. */
+/** Lets `grantee` send to a queue. Unlike CDK's grant, it does not allow reading the queue's attributes. */
 export function grantSend(queue: IQueue, grantee: IGrantable): Grant {
   grantKey(queue.encryptionMasterKey, grantee, 'kms:Decrypt', 'kms:GenerateDataKey');
   return permit({
@@ -82,7 +82,7 @@ export function grantConsume(queue: IQueue, grantee: IGrantable): Grant {
   });
 }
 
-/** Lets EventBridge use the queue's own key, because it sends there what it could not deliver. */
+/** Lets EventBridge use the queue's key, so that it can store undeliverable events there. */
 export function letEventsUseKey(queue: IQueue): void {
   const conditions = { StringEquals: { 'aws:SourceAccount': Stack.of(queue).account } };
   grantKeyToService(

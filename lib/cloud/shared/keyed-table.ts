@@ -1,4 +1,4 @@
-/** What the tables of tasks and of cells have in common: the key, the bill, and how they are protected. */
+/** The key schema, billing and protection that the tables of tasks and cells share. */
 
 import { AttributeType, Billing, TableEncryptionV2, type TablePropsV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
@@ -7,9 +7,9 @@ import type { Construct } from 'constructs';
 import { checkRegionKnown } from './regions.js';
 
 export interface KeyedTableProps {
-  /** Default: a key that AWS owns. */
+  /** Default: an AWS owned key. */
   readonly encryptionKey?: IKey;
-  /** Default: `RETAIN`. Unless it is `DESTROY`, the table is protected from deletion. */
+  /** Default: `RETAIN`. The table has deletion protection unless this is `DESTROY`. */
   readonly removalPolicy?: RemovalPolicy;
 }
 
@@ -17,7 +17,7 @@ export function keyedTable(
   scope: Construct,
   { encryptionKey, removalPolicy = RemovalPolicy.RETAIN }: KeyedTableProps,
 ): TablePropsV2 {
-  if (encryptionKey) checkRegionKnown(scope, 'a table with a key of your own');
+  if (encryptionKey) checkRegionKnown(scope, 'a table with a customer managed key');
   return {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },

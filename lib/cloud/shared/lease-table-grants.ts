@@ -18,70 +18,75 @@ import { permit } from './permit.js';
 
 const READS = ['dynamodb:GetItem', 'dynamodb:Query'];
 
-/** How the parts are made that all elections of a table share: its publisher, its watchdog, and its queue of dead letters. */
+/**
+ * Settings of the resources that all elections of a table share: the publisher, the watchdog and the dead-letter queue.
+ */
 export interface SharedSettings extends FunctionSettings {
-  /** The bus on which changes of office are published. Default: one of its own. */
+  /** The event bus for leadership events. Default: a new bus. */
   readonly bus?: IEventBus;
-  /** Where messages and events go that could not be handled. Default: a queue of its own. */
+  /** The queue for messages and events that could not be handled. Default: a new queue. */
   readonly deadLetterQueue?: IQueue;
-  /** By what part of a lease a clock may err: the same for all elections of the table. Default 0.01. */
+  /**
+   * The maximum clock drift, as a fraction of the lease. All elections of the table must use the same value. Default
+   * 0.01.
+   */
   readonly drift?: number;
 }
 
-/** The table of the elections, made by `new LeaseTable` or named by `LeaseTable.fromTable`. */
+/** A lease table, created by `new LeaseTable()` or imported by `LeaseTable.fromTable()`. */
 export interface ILeaseTable extends IConstruct {
-  /** The table itself. */
+  /** The DynamoDB table. */
   readonly table: ITable | ITableV2;
-  /** Its name. */
+  /** The table's name. */
   readonly tableName: string;
-  /** Its ARN, in the stack's Region. */
+  /** The table's ARN in the stack's Region. */
   readonly tableArn: string;
-  /** The stream of its changes; `undefined` if an existing table has none, or if its stream is not known here. */
+  /** The ARN of the table's stream. `undefined` if an existing table has none, or was imported without it. */
   readonly tableStreamArn: string | undefined;
-  /** Whether it is a strongly consistent global table, which has no transactions. */
+  /** Whether it is a strongly consistent global table. Those do not support transactions. */
   readonly multiRegion: boolean;
-  /** Whether it is made by `new LeaseTable`: its stream is then read from its first change. */
+  /** Whether `new LeaseTable()` created it. If so, its stream is read from the beginning. */
   readonly isNew: boolean;
-  /** The settings of the parts that its elections share. */
+  /** The settings of the resources that its elections share. */
   readonly shared: SharedSettings;
   /**
-   * Lets `grantee` stand for `electionName`, or for every election if that is left out: `GetItem`, `UpdateItem`, and
-   * `ConditionCheckItem` for its own transactions under `fence.check()`; in every Region of the table. Nothing else: a
-   * candidate can neither delete a record nor replace it.
+   * Lets `grantee` campaign in `electionName`, or in every election if it is omitted. Allows `GetItem`, `UpdateItem`,
+   * and `ConditionCheckItem` for transactions with `fence.check()`, in every Region of the table. A candidate can
+   * neither delete nor replace a record.
    */
   grantCandidate(grantee: IGrantable, electionName?: string): Grant;
   /**
-   * Lets `grantee` stand on the roster of `electionName`, or of every election (`succession`): `Query`, `UpdateItem` and
-   * `DeleteItem` on the roster's own items, which are in another partition than the record.
+   * Lets `grantee` join the roster (`succession`) of `electionName`, or of every election: `Query`, `UpdateItem` and
+   * `DeleteItem` on the roster's items, which are in a different partition from the record.
    */
   grantRoster(grantee: IGrantable, electionName?: string): Grant;
   /** Lets `grantee` read the roster of `electionName`, or of every election: `Query`. */
   grantReadRoster(grantee: IGrantable, electionName?: string): Grant;
   /** Lets `grantee` read the leader of `electionName`, or of every election: `GetItem`. */
   grantObserve(grantee: IGrantable, electionName?: string): Grant;
-  /** Lets `grantee` remove a leader from office: `GetItem` and `UpdateItem`. For operators and for proof of death. */
+  /** Lets `grantee` revoke a leader: `GetItem` and `UpdateItem`. For operators and for crash release. */
   grantRevoke(grantee: IGrantable, electionName?: string): Grant;
   /**
-   * Lets `grantee` do this with the items of these partitions alone, in every Region of the table: for what else is in it, such as
+   * Allows `actions` on these partitions only, in every Region of the table. For the table's other contents, such as
    * clusters.
-   * @param keys partition keys; one that ends with `*` stands for all that begin so
+   * @param keys partition keys; a trailing `*` matches any suffix
    */
   grantItems(grantee: IGrantable, actions: string[], keys: string[]): Grant;
 }
 
-/** One Region's table, as a resource of grants. */
+/** The table in one Region. */
 interface Replica {
   readonly tableArn: string;
   readonly encryptionKey?: IKey;
 }
 
-/** What every lease table does, new or existing. */
+/** The implementation that new and existing lease tables share. */
 export abstract class LeaseTableBase extends Construct implements ILeaseTable {
   abstract readonly table: ITable | ITableV2;
   abstract readonly multiRegion: boolean;
   abstract readonly isNew: boolean;
   abstract readonly shared: SharedSettings;
-  /** The table of each Region. Grants name them all, because CDK's own `grant()` covers only the first. */
+  /** The table in each Region. Grants must name them all; CDK's `grant()` covers only the first. */
   protected abstract readonly replicas: readonly Replica[];
 
   get tableName(): string {
@@ -128,11 +133,11 @@ export abstract class LeaseTableBase extends Construct implements ILeaseTable {
       resourceArns: this.replicas.map((replica) => replica.tableArn),
       conditions: onItemsOf(keys),
       resource: { env: this.table.env, addToResourcePolicy: (statement) => this.addToResourcePolicy(statement) },
-      selfArns: ['*'], // its own ARN in its own policy would be a cycle
+      selfArns: ['*'], // the table's ARN in its own policy would be a dependency cycle
     });
   }
 
-  /** Adds to the table's own policy, in each Region. */
+  /** Adds a statement to the table's resource policy in each Region. */
   protected addToResourcePolicy(statement: PolicyStatement): AddToResourcePolicyResult {
     const table: ITable & Partial<IResourceWithPolicyV2> = this.table;
     return table.addToResourcePolicy?.(statement) ?? { statementAdded: false };
@@ -150,8 +155,8 @@ export abstract class LeaseTableBase extends Construct implements ILeaseTable {
 }
 
 /**
- * The condition that only items with these partition keys are requested. `LeadingKeys` is the partition key of the requested items, and
- * every request of the granted actions has it: IAM itself keeps the elections, and all else, apart.
+ * An IAM condition that restricts requests to these partition keys. Every request of the granted actions carries
+ * `LeadingKeys`, so IAM itself isolates elections from each other and from other items.
  */
 export function onItemsOf(keys: readonly string[]): Record<string, Record<string, readonly string[]>> {
   const operator = keys.some((key) => key.endsWith('*')) ? 'StringLike' : 'StringEquals';

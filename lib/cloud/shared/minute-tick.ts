@@ -1,4 +1,4 @@
-/** The minute tick: EventBridge Scheduler wakes functions once a minute, whatever was lost (protocol, section 8). */
+/** The minute tick: EventBridge Scheduler invokes functions once a minute, which recovers from any lost event. */
 
 import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
@@ -21,18 +21,20 @@ import { type FunctionSettings, physicalName } from './function-settings.js';
 import { grantSend } from './grants.js';
 import { permit } from './permit.js';
 
-/** How a {@link MinuteTick} is made. */
+/** Properties of {@link MinuteTick}. */
 export interface MinuteTickProps
   extends Pick<FunctionSettings, 'encryptionKey' | 'permissionsBoundary' | 'rolePath' | 'namePrefix'> {
-  /** The election whose functions it wakes. */
+  /** The election whose functions it invokes. */
   readonly election: string;
-  /** Where ticks go that cannot be delivered at all (a deleted function, a missing permission). */
+  /**
+   * The queue for ticks that cannot be delivered, for example because of a deleted function or a missing permission.
+   */
   readonly deadLetterQueue: IQueue;
 }
 
 /**
- * What a function is sent. It is written out, because AWS documents "an empty event" for a schedule without an input, and a
- * heartbeater takes that for a call by hand.
+ * The tick's payload. It must be explicit: a schedule without input sends an empty event, which a heartbeater treats as
+ * a manual invocation.
  */
 const TICK = {
   id: ContextAttribute.executionId,
@@ -44,17 +46,18 @@ const TICK = {
 };
 
 /**
- * Wakes functions of one election once a minute: a schedule for each, all in one group, with one role that may invoke these
- * functions and nothing else. A tick is tried once and is void after a minute, because the next one has come by then.
+ * Invokes the functions of one election once a minute. Each function has its own schedule; they share a group and a
+ * role that can invoke only these functions. A tick is not retried and expires after a minute, when the next one
+ * replaces it.
  *
  * @example
  * const tick = new MinuteTick(this, 'Tick', { election: 'billing', deadLetterQueue });
  * tick.wake(heartbeater);
  */
 export class MinuteTick extends Construct {
-  /** The group of the schedules, which goes with the stack. */
+  /** The schedule group. It is deleted with the stack. */
   readonly group: IScheduleGroup;
-  /** The role in which EventBridge Scheduler invokes the functions. Only schedules of this group can use it. */
+  /** The role that EventBridge Scheduler assumes to invoke the functions. Only this group's schedules can use it. */
   readonly role: Role;
   readonly #props: MinuteTickProps;
   readonly #schedules: Schedule[] = [];
@@ -64,13 +67,13 @@ export class MinuteTick extends Construct {
     this.#props = props;
     const election = checkName(this, 'an election', props.election);
     const name = physicalName(this, props.namePrefix, `${election}-ticks`, 64) ?? ownName(this, election);
-    // Not CDK's own group, which would stay when the stack is deleted.
+    // CDK's `ScheduleGroup` would be retained when the stack is deleted.
     this.group = ScheduleGroup.fromScheduleGroupName(this, 'Ticks', new CfnScheduleGroup(this, 'Group', { name }).ref);
     this.role = new Role(this, 'Role', {
       description: `Tenure, election ${election}: EventBridge Scheduler wakes its functions`,
       assumedBy: new ServicePrincipal('scheduler.amazonaws.com', {
         conditions: {
-          // The group, and not a schedule: that is what EventBridge Scheduler names.
+          // EventBridge Scheduler reports the group as the source, not the schedule.
           StringEquals: { 'aws:SourceAccount': Stack.of(this).account, 'aws:SourceArn': this.group.scheduleGroupArn },
         },
       }),
@@ -85,7 +88,10 @@ export class MinuteTick extends Construct {
     return this.#schedules;
   }
 
-  /** Wakes the function of a heartbeater, or of any other construct that has one. Its schedule is made within that. */
+  /**
+   * Schedules the function of a heartbeater, or of any construct that has one. The schedule is created in that
+   * construct.
+   */
   wake(one: Construct & { readonly function: IFunction }): Schedule {
     const { functionArn } = one.function;
     permit({ scope: this, grantee: this.role, actions: ['lambda:InvokeFunction'], resourceArns: [functionArn] });
@@ -96,13 +102,13 @@ export class MinuteTick extends Construct {
       key: this.#props.encryptionKey,
       target: this.#target(functionArn),
     });
-    // It fires as soon as it is there. Without the role's permissions, its first tick would be a dead letter.
+    // A schedule fires as soon as it exists. Without the role's policy, its first tick would become a dead letter.
     schedule.node.addDependency(this.role);
     this.#schedules.push(schedule);
     return schedule;
   }
 
-  /** Not CDK's own target, whose role could invoke each version and alias as well. */
+  /** CDK's own target would also allow invoking every version and alias. */
   #target(arn: string): IScheduleTarget {
     return {
       bind: () => ({
@@ -117,8 +123,8 @@ export class MinuteTick extends Construct {
 }
 
 /**
- * A name for the group, of 64 characters at most. CDK's own is made of the place in the app alone, and would be the same in
- * another deployment of that app; the id of a stack is its own.
+ * A group name of at most 64 characters. CDK's default derives from the construct path and collides when the app is
+ * deployed twice, whereas the stack id is unique.
  */
 function ownName(scope: Construct, election: string): string {
   const stackId = Fn.select(0, Fn.split('-', Fn.select(2, Fn.split('/', Aws.STACK_ID))));

@@ -1,27 +1,27 @@
 /**
- * A grant that takes effect, or says that it did not. CDK's own `Grant.addToPrincipal` does nothing for a principal whose
- * policy it cannot change (an ARN, an account, a role of another account), and reports success for a role that is frozen.
+ * Grants that either take effect or warn. CDK's `Grant.addToPrincipal` does nothing for a principal whose policy it
+ * cannot change (an ARN, an account, a role in another account), and reports success for an immutable role.
  */
 
 import { Grant, type IGrantable, type IResourceWithPolicyV2, PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import { Annotations, Stack, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 
-/** A permission to be given. */
+/** A permission to grant. */
 export interface Permission {
-  /** The construct whose permission it is: a warning stands there. */
+  /** The construct on which warnings are reported. */
   readonly scope: IConstruct;
   readonly grantee: IGrantable;
   readonly actions: string[];
   readonly resourceArns: string[];
   readonly conditions?: Record<string, Record<string, unknown>>;
-  /** The resource with a policy of its own, which is used where that of the grantee cannot be. */
+  /** A resource whose policy is used if the grantee's cannot be. */
   readonly resource?: IResourceWithPolicyV2;
-  /** How that policy names the resource. Default: `resourceArns`. */
+  /** The resource's name in its own policy. Default: `resourceArns`. */
   readonly selfArns?: string[];
 }
 
-/** Gives it by the grantee's policy, and where that is not possible or not enough, by the resource's own policy. */
+/** Adds the permission to the grantee's policy or, if that is impossible or insufficient, to the resource policy. */
 export function permit(permission: Permission): Grant {
   const { scope, grantee, actions, resourceArns, conditions, resource, selfArns } = permission;
   const isElsewhere = isOfAnotherAccount(scope, grantee);
@@ -39,11 +39,12 @@ export function permit(permission: Permission): Grant {
   });
   const added = resource?.addToResourcePolicy(statement) ?? { statementAdded: false };
   if (!added.statementAdded) {
-    warn(scope, grantee, 'no permission', "add this to the resource's own policy", statement);
+    warn(scope, grantee, 'no permission', 'add this to the resource policy', statement);
     return Grant.drop(grantee, 'neither policy can be changed');
   }
-  // Across accounts both sides must allow it.
-  if (isElsewhere && !onPrincipal.success) warn(scope, grantee, 'half a permission', 'its own account must add', own);
+  // Cross-account access must be allowed on both sides.
+  if (isElsewhere && !onPrincipal.success)
+    warn(scope, grantee, "only the resource's side of the permission", 'its own account must add', own);
   const answer = { env: resource!.env, addToResourcePolicy: () => ({ policyDependable: scope, ...added }) };
   return Grant.addStatementToResourcePolicy({ grantee, actions, resourceArns, statement, resource: answer });
 }
@@ -58,7 +59,7 @@ function warn(scope: IConstruct, grantee: IGrantable, gets: string, todo: string
   );
 }
 
-/** Whether the grantee is known to be of another account than `scope`. */
+/** Whether the grantee is known to be in a different account from `scope`. */
 function isOfAnotherAccount(scope: IConstruct, { grantPrincipal: { principalAccount } }: IGrantable): boolean {
   const { account } = Stack.of(scope);
   if (principalAccount === undefined || Token.isUnresolved(principalAccount) || Token.isUnresolved(account))
@@ -66,7 +67,7 @@ function isOfAnotherAccount(scope: IConstruct, { grantPrincipal: { principalAcco
   return principalAccount !== account;
 }
 
-/** CDK's immutable role takes every statement, and drops it. */
+/** CDK's immutable role accepts every statement and silently drops it. */
 function isFrozen({ grantPrincipal }: IGrantable): boolean {
   const { PROPERTY_INJECTION_ID: id } = grantPrincipal.constructor as { PROPERTY_INJECTION_ID?: string };
   return id === 'aws-cdk-lib.aws-iam.ImmutableRole';

@@ -1,4 +1,4 @@
-/** The queues of Tenure: encrypted, and reachable only by TLS. */
+/** Tenure's queues, which are encrypted and require TLS. */
 
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { type IQueue, Queue, QueueEncryption, type QueueProps } from 'aws-cdk-lib/aws-sqs';
@@ -8,7 +8,7 @@ import { refusal } from './errors.js';
 import { type FunctionSettings, physicalName } from './function-settings.js';
 import { isOwn } from './grants.js';
 
-/** A queue, encrypted with `key`, or with a key that SQS owns. */
+/** Creates a queue encrypted with `key`, or with an SQS-managed key. */
 export function makeQueue(scope: Construct, id: string, key: IKey | undefined, props: QueueProps): Queue {
   return new Queue(scope, id, {
     enforceSSL: true,
@@ -18,7 +18,7 @@ export function makeQueue(scope: Construct, id: string, key: IKey | undefined, p
   });
 }
 
-/** The queue for what cannot be handled, which people can read for two weeks: `given`, or a new one. */
+/** Returns `given` after validating it, or a new dead-letter queue that keeps messages for two weeks. */
 export function deadLetters(scope: Construct, settings: FunctionSettings, given?: IQueue): IQueue {
   if (given !== undefined) return checkDeadLetters(scope, given);
   const queue = makeQueue(scope, 'DeadLetters', settings.encryptionKey, {
@@ -27,7 +27,7 @@ export function deadLetters(scope: Construct, settings: FunctionSettings, given?
   });
   Validations.of(queue).acknowledge({
     id: 'AwsSolutions-SQS3',
-    reason: 'This is itself the dead-letter queue. Only people read it, so no message of it can fail.',
+    reason: 'This is the dead-letter queue. Only operators read it, so its messages cannot fail.',
   });
   return queue;
 }
@@ -36,7 +36,7 @@ function checkDeadLetters(scope: Construct, queue: IQueue): IQueue {
   if (queue.fifo) {
     throw refusal(
       scope,
-      'the dead-letter queue must be a standard queue: EventBridge and Lambda put nothing on a FIFO queue.',
+      'the dead-letter queue must be a standard queue: EventBridge and Lambda do not support FIFO dead-letter queues.',
     );
   }
   if (isOwn(queue)) return queue;
@@ -50,7 +50,7 @@ function checkDeadLetters(scope: Construct, queue: IQueue): IQueue {
   };
   Annotations.of(queue).addWarningV2(
     'tenure:imported-dead-letter-queue',
-    'The policy of an imported queue cannot be changed from here. EventBridge puts there what it cannot deliver: if the ' +
+    'The policy of an imported queue cannot be changed from here. EventBridge sends undeliverable events to it. If the ' +
       `policy does not allow that yet, its owner must add: ${JSON.stringify(Stack.of(scope).resolve(statement))}`,
   );
   return queue;

@@ -1,22 +1,22 @@
-/** Which Regions a multi-Region strongly consistent table may have. Everything else is refused, with the reason. */
+/** Validates the Regions of a multi-Region strongly consistent table. */
 import { Stack, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { refusal, show } from './errors.js';
 
-/** The Regions of a strongly consistent global table, beside the stack's own. */
+/** The Regions of a strongly consistent global table, in addition to the stack's. */
 export interface MultiRegion {
-  /** The Regions of the other replicas: two of them, or one and a `witness`. */
+  /** The Regions of the other replicas: two, or one together with a `witness`. */
   readonly replicas: readonly string[];
-  /** The Region that takes part in every write but keeps no table: cheaper than a third replica. Default: none. */
+  /** A Region that takes part in every write but serves no table. It is cheaper than a third replica. Default: none. */
   readonly witness?: string;
   /**
-   * Gives the replicas in the other Regions the policy that protects the records. CloudFormation refuses it in the deployment
-   * that creates them: deploy without it first, then once more with `true`. Default `false`, with a warning.
+   * Adds the policy that protects the records to the other replicas. CloudFormation rejects it in the deployment that
+   * creates them, so deploy without it first and then again with `true`. Default `false`, with a warning.
    */
   readonly protectReplicas?: boolean;
 }
 
-/** Refuses a stack whose Region is not known: then CDK cannot distinguish `what` from Region to Region. */
+/** Rejects a stack without a Region, because CDK cannot render the per-Region settings of `what` there. */
 export function checkRegionKnown(scope: IConstruct, what: string): void {
   if (!Token.isUnresolved(Stack.of(scope).region)) return;
   throw refusal(
@@ -26,7 +26,7 @@ export function checkRegionKnown(scope: IConstruct, what: string): void {
   );
 }
 
-/** Refuses Regions that no strongly consistent table can have. Which sets of Regions there are, CDK knows. */
+/** Rejects Regions that no strongly consistent table can have. CDK checks which combinations AWS supports. */
 export function checkRegions(scope: IConstruct, { replicas, witness }: MultiRegion): void {
   const { region } = Stack.of(scope);
   checkRegionKnown(scope, 'a multi-Region table');

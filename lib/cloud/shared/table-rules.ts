@@ -1,10 +1,10 @@
-/** The rules for any table of elections: the policy that protects its records, and the shapes that are refused. */
+/** The rules for lease tables: the policy that protects their records, and the configurations that are rejected. */
 
 import { CfnGlobalTable, CfnTable, type ITable, type ITableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { AnyPrincipal, Effect, PolicyDocument, PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import { Stack } from 'aws-cdk-lib/core';
 
-/** Every write but `UpdateItem`, by which alone the protocol writes. */
+/** Every write action except `UpdateItem`, the only one that the protocol uses. */
 const OTHER_WRITES = [
   'dynamodb:DeleteItem',
   'dynamodb:PutItem',
@@ -14,18 +14,16 @@ const OTHER_WRITES = [
   'dynamodb:PartiQLUpdate',
 ];
 
-/**
- * DynamoDB's own role, which writes on a replica what was written on another. It must not be denied anything, or replicas
- * fall behind and are lost.
- */
+/** The service-linked role that replicates writes. Denying it anything would make replicas fall behind and be lost. */
 const REPLICATION =
   'arn:*:iam::*:role/aws-service-role/replication.dynamodb.amazonaws.com/AWSServiceRoleForDynamoDBReplication';
 
 /**
- * Denies everybody, administrators too, to delete or replace a record of an election (S4), or to have DynamoDB delete it: its
- * term, and every fencing token with it, would start again. The resource is `*`, which in a table's own policy means only
- * this table. Its own ARN cannot stand there, because the table would then have to exist before itself (a cycle in
- * CloudFormation). `ForAnyValue`, so that a batch is denied if one of its keys is an election's.
+ * Denies everyone, including administrators, deleting or replacing an election's record or enabling a TTL (the record
+ * persists). Any of these would reset the term and so the fencing token.
+ *
+ * The resource is `*`, which in a table's policy means only that table; its ARN would be a dependency cycle.
+ * `ForAnyValue` denies a batch if any of its keys belongs to an election.
  */
 export function protectRecords(): PolicyDocument {
   const deny = (sid: string, actions: string[], conditions: object = {}) =>
@@ -48,44 +46,44 @@ export function protectRecords(): PolicyDocument {
 }
 
 /**
- * What is wrong with a table of this app, as its template will have it. Nothing is known of an imported table.
+ * Validates the template of a lease table defined in this app. An imported table cannot be checked.
  * @param multiRegion whether it is used as a strongly consistent global table
  */
 export function problemsOf(table: ITable | ITableV2, multiRegion: boolean): string[] {
   const shape = shapeOf(table);
   if (shape === undefined) return [];
   const strong = shape.MultiRegionConsistency === 'STRONG';
-  // The older `Table` makes its replicas by custom resources of its own.
+  // The older `Table` construct creates replicas with custom resources.
   const replicated =
     (shape.Replicas?.length ?? 0) > 1 || table.node.children.some(({ node }) => /^Replica/.test(node.id));
   const key = keyInWords(shape);
   const problems: [boolean, string][] = [
     [
       shape.TimeToLiveSpecification?.Enabled !== undefined && shape.TimeToLiveSpecification.Enabled !== false,
-      'A table of elections must have no time to live: after a record is deleted, the term and every fencing token ' +
-        'start again at 1. Remove it, or give the elections a table of their own.',
+      'A lease table must not have a TTL: deleting a record would reset its term, and so the fencing token, ' +
+        'to 1. Remove the TTL, or give the elections their own table.',
     ],
     [
       replicated && !strong,
-      "A table of elections must be no ordinary global table: that checks conditions on one Region's copy, so two " +
-        'Regions would each have a leader. Use `multiRegion` of LeaseTable, which makes a strongly consistent one.',
+      'A lease table must not be an eventually consistent global table: each Region checks conditions on its own copy, so two ' +
+        'Regions could each have a leader. Use `multiRegion` of LeaseTable, which creates a strongly consistent one.',
     ],
     [
       strong && !multiRegion,
-      'This table is a strongly consistent global one, which must be said (`multiRegion` of `LeaseTable.fromTable`): ' +
+      'This is a strongly consistent global table, so pass `multiRegion` to `LeaseTable.fromTable`: ' +
         'grants are needed in each of its Regions, and candidates must know that it has no transactions.',
     ],
     [
       multiRegion && !strong,
-      '`multiRegion` was said of a table that is not strongly consistent across Regions. Leave it out, or use ' +
-        '`multiRegion` of a new LeaseTable: consistency is chosen when a table is made.',
+      '`multiRegion` was passed for a table that is not strongly consistent across Regions. Omit it, or use ' +
+        '`multiRegion` of a new LeaseTable: consistency is fixed when a table is created.',
     ],
-    [key !== KEY, `A table of elections has the key pk (HASH, S) and sk (RANGE, S), but this one has ${key}.`],
+    [key !== KEY, `A lease table needs the key pk (HASH, S) and sk (RANGE, S), but this one has ${key}.`],
   ];
   return problems.filter(([wrong]) => wrong).map(([, problem]) => problem);
 }
 
-/** What is wrong with a table of this app as that of a cell. */
+/** Validates the template of a cell's table that is defined in this app. */
 export function problemsOfCellTable(table: ITable | ITableV2): string[] {
   const shape = shapeOf(table);
   if (shape === undefined) return [];
@@ -94,10 +92,10 @@ export function problemsOfCellTable(table: ITable | ITableV2): string[] {
   return [
     ...(key === KEY
       ? []
-      : [`The table of a cell has the key pk (HASH, S) and sk (RANGE, S), but this one has ${key}.`]),
+      : [`The table of a cell needs the key pk (HASH, S) and sk (RANGE, S), but this one has ${key}.`]),
     ...(isOrdinaryGlobal
       ? [
-          'The table of a cell must be no ordinary global table: each Region would write its own log. Choose one that is not.',
+          'The table of a cell must not be an eventually consistent global table: each Region would write its own log. Use another table.',
         ]
       : []),
   ];
@@ -111,20 +109,20 @@ const keyInWords = ({ KeySchema = [], AttributeDefinitions = [] }: Shape['Proper
     return `${AttributeName} ${KeyType} ${type}`;
   }).join(', ');
 
-/** What is wrong with the stream of a table of this app: changes of office are read from both images. */
+/** Validates the stream of a table defined in this app. Leadership events are derived from both images. */
 export function streamProblemsOf(table: ITable | ITableV2): string[] {
   const shape = shapeOf(table);
   if (shape === undefined) return [];
   const found = shape.StreamSpecification?.StreamViewType;
   if (found === 'NEW_AND_OLD_IMAGES') return [];
   return [
-    `Changes of office are read from a stream of NEW_AND_OLD_IMAGES, but this table has ${found ? `one of ${found}` : 'none'}. ` +
-      'Set `dynamoStream` (of a `Table`: `stream`) to StreamViewType.NEW_AND_OLD_IMAGES where the table is made. Where a ' +
-      'stream of another kind exists already, switch it off in a deployment of its own first.',
+    `Leadership events need a stream of NEW_AND_OLD_IMAGES, but this table has ${found ? `one of ${found}` : 'none'}. ` +
+      'Set `dynamoStream` (for a `Table`: `stream`) to StreamViewType.NEW_AND_OLD_IMAGES on the table. If a ' +
+      'stream of another type already exists, first disable it in a separate deployment.',
   ];
 }
 
-/** The table as CloudFormation will see it, with all overrides. `undefined` for one that is imported. */
+/** The table's CloudFormation properties, with all overrides applied. `undefined` for an imported table. */
 export function shapeOf(table: ITable | ITableV2): Shape['Properties'] | undefined {
   const resource = table.node.defaultChild;
   if (!(resource instanceof CfnGlobalTable) && !(resource instanceof CfnTable)) return undefined;

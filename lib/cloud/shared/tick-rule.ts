@@ -15,7 +15,7 @@ export function tickRule(scope: Construct, id: string, description: string): Rul
   return new Rule(scope, id, { schedule: RuleSchedule.rate(Duration.minutes(1)), description });
 }
 
-/** Invokes a function by `rule`, and disables its schedule: with both, it would do its work twice a minute. */
+/** Invokes a function through `rule` and disables its schedule. With both, it would run twice a minute. */
 export function moveTick(schedule: Schedule, rule: Rule, handler: IFunction, deadLetterQueue: IQueue): void {
   (schedule.node.defaultChild as CfnSchedule).state = 'DISABLED';
   letEventsUseKey(deadLetterQueue);

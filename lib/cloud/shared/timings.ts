@@ -1,6 +1,6 @@
 /**
- * The timings of an election, checked at synthesis: what the runtime would refuse when it starts is refused here, by the
- * runtime's own arithmetic (lib/lease/timing.ts, which is pure: no package of AWS comes with it), with the construct's name.
+ * Validates an election's timings at synthesis instead of at start-up. It reuses the runtime's lib/lease/timing.ts,
+ * which imports no AWS package.
  */
 import { type Duration, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
@@ -9,35 +9,38 @@ import { resolveTimings as resolve, waitMs } from '../../lease/timing.js';
 import { END_MARGIN_MS, MAX_NOTICED_LEASE_MS } from '../../names/limits.js';
 import { refusal, show } from './errors.js';
 
-/** The timings of an election, in milliseconds. What is left out keeps its proportion to `leaseMs`. */
+/** The timings of an election, in milliseconds. Omitted values scale with `leaseMs`. */
 export interface Timings {
-  /** How long a leader may lead after its last heartbeat: 100 to 900 000. Default 10 000. */
+  /** The lease duration after each heartbeat, from 100 to 900 000. Default 10 000. */
   readonly leaseMs?: number;
-  /** How often it renews its lease. Default `leaseMs * 0.3`. */
+  /** The interval between heartbeats. Default `leaseMs * 0.3`. */
   readonly renewMs?: number;
-  /** How long before the end of its lease a leader's work has to stop. Default `leaseMs * 0.1`. */
+  /** How long before the lease expires the leader must stop its work. Default `leaseMs * 0.1`. */
   readonly stepDownMs?: number;
-  /** The time limit of one call to the table: 5 to `renewMs`. Default `renewMs / 2`. */
+  /** The timeout of one DynamoDB request, from 5 to `renewMs`. Default `renewMs / 2`. */
   readonly requestTimeoutMs?: number;
-  /** By what part of a lease any candidate's clock may err: 0.0001 to 0.25. Default 0.01. The same for all candidates. */
+  /**
+   * The maximum clock drift, as a fraction of the lease, from 0.0001 to 0.25. All candidates must use the same value.
+   * Default 0.01.
+   */
   readonly drift?: number;
 }
 
-/** With less, a relay's window does not hold two minute ticks (protocol, section 8). */
+/** With a shorter timeout, the relay window would not contain two minute ticks. */
 const MIN_RELAY_TIMEOUT_S = 150;
-/** The longest that Lambda lets a function run. */
+/** Lambda's maximum. */
 const MAX_TIMEOUT_S = 900;
 
 const NAMES = ['leaseMs', 'renewMs', 'stepDownMs', 'requestTimeoutMs', 'drift'] as const satisfies (keyof Timings)[];
-/** Others so small that only the drift itself can be refused. */
+/** Timings so small that only the drift can be invalid. */
 const LEAST = { renewMs: 10, stepDownMs: 0, requestTimeoutMs: 5 };
 
-/** Fills in the defaults, and refuses timings that could overlap or that cannot survive one lost heartbeat, with the sum. */
+/** Fills in defaults. Rejects timings that could let leaders overlap or that cannot survive one lost heartbeat. */
 export function resolveTimings(scope: IConstruct, timings: Timings): Required<Timings> {
   const given = Object.fromEntries(NAMES.map((name) => [name, timings[name]])) as Timings;
   const late = NAMES.find((name) => Token.isUnresolved(given[name]));
   if (late !== undefined) {
-    throw refusal(scope, `\`${late}\` must be a number, written out, but is ${show(given[late])}.`);
+    throw refusal(scope, `\`${late}\` must be a literal number, but is ${show(given[late])}.`);
   }
   try {
     return resolve(given);
@@ -47,12 +50,15 @@ export function resolveTimings(scope: IConstruct, timings: Timings): Required<Ti
   }
 }
 
-/** The part of a lease by which a clock may err: the same for candidates, watchdog and undertaker. */
+/** Validates the clock drift, which candidates, the watchdog and crash release must agree on. */
 export function checkDrift(scope: IConstruct, drift?: number): number {
   return resolveTimings(scope, { ...LEAST, drift }).drift;
 }
 
-/** Whether there are notices. Leases of 890 s and more have none, because a message cannot be delayed for long enough. */
+/**
+ * Whether expiry timers are enabled. Leases of 890 s or more cannot have them, because SQS cannot delay a message that
+ * long.
+ */
 export function resolveNotices(scope: IConstruct, notices: 'on' | 'off' | undefined, leaseMs: number): boolean {
   if (notices !== undefined && notices !== 'on' && notices !== 'off') {
     throw refusal(scope, `\`notices\` must be 'on' or 'off', but is ${show(notices)}.`);
@@ -61,7 +67,7 @@ export function resolveNotices(scope: IConstruct, notices: 'on' | 'off' | undefi
   if (notices === 'on' && !possible) {
     throw refusal(
       scope,
-      `leases of ${MAX_NOTICED_LEASE_MS} ms and more have no notices, because SQS delays a message by 900 s at most, ` +
+      `leases of ${MAX_NOTICED_LEASE_MS} ms or more cannot have expiry timers, because SQS delays a message by at most 900 s, ` +
         `but leaseMs is ${leaseMs}. Lower it, or set \`notices\` to 'off': the minute tick still finds a dead leader.`,
     );
   }
@@ -69,8 +75,8 @@ export function resolveNotices(scope: IConstruct, notices: 'on' | 'off' | undefi
 }
 
 /**
- * Refuses a heartbeater that could never take over from a dead leader: one invocation must be long enough to watch a whole
- * lease run out, before it gives up at its end (protocol, section 8, the minute tick).
+ * Rejects a heartbeater that could never take over from a dead leader. One invocation must last long enough to observe
+ * a whole lease expire before its shutdown margin begins.
  */
 export function checkTimeout(
   scope: IConstruct,
@@ -82,7 +88,7 @@ export function checkTimeout(
   if (Token.isUnresolved(seconds) || !(seconds >= 1 && seconds <= MAX_TIMEOUT_S)) {
     throw refusal(
       scope,
-      `the time-out of a heartbeater must be 1 to ${MAX_TIMEOUT_S} s, written out, but is ${timeout}.`,
+      `the timeout of a heartbeater must be a literal of 1 to ${MAX_TIMEOUT_S} s, but is ${timeout}.`,
     );
   }
   const timeoutMs = seconds * 1000;
@@ -91,16 +97,16 @@ export function checkTimeout(
   if (neededMs > timeoutMs) {
     throw refusal(
       scope,
-      'a heartbeater must be able to watch a whole lease run out: leaseMs * (1 + drift) and its end margin (10 s, at ' +
-        `most a quarter of the time-out) must fit in its time-out, but ${leaseMs} * (1 + ${drift}) + ${endMs} = ` +
-        `${Math.ceil(neededMs)} ms is more than ${timeoutMs} ms. Raise the time-out, or lower leaseMs.`,
+      'a heartbeater must be able to observe a whole lease expire: leaseMs * (1 + drift) and its shutdown margin (10 s, at ' +
+        `most a quarter of the timeout) must fit in its timeout, but ${leaseMs} * (1 + ${drift}) + ${endMs} = ` +
+        `${Math.ceil(neededMs)} ms is more than ${timeoutMs} ms. Raise the timeout, or lower leaseMs.`,
     );
   }
   if (mode === 'always' && seconds < MIN_RELAY_TIMEOUT_S) {
     throw refusal(
       scope,
-      `a heartbeater of mode 'always' needs a time-out of ${MIN_RELAY_TIMEOUT_S} s or more, so that two minute ticks ` +
-        `fall into the time in which it hands its office on, but it is ${seconds} s. Raise it, or choose mode 'scheduled'.`,
+      `a heartbeater in mode 'always' needs a timeout of at least ${MIN_RELAY_TIMEOUT_S} s, so that two minute ticks ` +
+        `fall within its hand-over window, but it is ${seconds} s. Raise it, or choose mode 'scheduled'.`,
     );
   }
   return seconds;

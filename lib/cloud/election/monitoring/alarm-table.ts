@@ -1,7 +1,4 @@
-/**
- * The table of alarms: what each watches, when it rings, what silence means to it, and what its description says to do.
- * Each is of one metric: no metric math and no composite, which cost more and say less about where to look.
- */
+/** The alarms of an election. */
 
 import { ComparisonOperator, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import { Duration } from 'aws-cdk-lib/core';
@@ -13,55 +10,54 @@ import type { MonitoredElection } from './monitored-parts.js';
 
 const TICK_MS = 60_000;
 
-/** The alarms of an election. `undefined` for one whose metric does not exist here. */
+/** An entry returns `undefined` if the election lacks the part that it watches. */
 export const ALARMS = {
   noLeader: (monitored: MonitoredElection): AlarmSpec => ({
     metric: monitored.metrics.metricLeaderSeen(),
-    // Silence is the worst case: no process runs that could report a leader.
+    // Missing data is the worst case: no process is running that could report a leader.
     ...belowOrMissing(1),
     ...minutes(minutesToRecover(monitored)),
     describe: (_, when) =>
-      `${monitored.mode === 'scheduled' ? 'Nobody has done the duty' : 'Nobody has been seen to lead'} ${when}: longer than a death ` +
-      'notice, a vacancy event or the minute tick take to bring in a new leader, so all of them failed, or no candidate runs. ' +
-      'If noTick rings too, start there. ' +
-      `FIRST: ${wake(monitored)} ` +
-      `THEN read the record: ${readRecord(monitored)}. A holder whose renewedAt is old: candidates cannot read or write (denied, ` +
-      'throttled, malformed record); their logs name the error. Also rings once after a first deployment, until the first tick.',
+      `${monitored.mode === 'scheduled' ? 'No scheduled run took place' : 'No leader was seen'} ${when}. The expiry timer, ` +
+      'the vacancy event and the minute tick all failed to trigger a failover, or no candidate is running. ' +
+      'If noTick is also firing, start there. ' +
+      `FIRST ${wake(monitored)} ` +
+      `THEN read the record: ${readRecord(monitored)}. A holder with an old renewedAt means that candidates cannot read or write (denied, ` +
+      'throttled, malformed record): check their logs. Also fires once after the first deployment, until the first tick.',
   }),
 
   flapping: (monitored: MonitoredElection): AlarmSpec => ({
     metric: monitored.metrics.metricElections({ period: Duration.hours(1) }),
-    // Without faults the leader never changes (protocol, L3). A deployment or a bad host costs one or two elections; more
-    // than one in ten minutes is a pattern. Duty elects once a minute by design: there the alarm is off unless asked for.
-    // Without faults there are no elections.
+    // Without faults there are no elections and no data (stable leader). A deployment or a bad host causes one or two
+    // elections; one every ten minutes is a pattern.
     ...above(5),
     period: Duration.hours(1),
     evaluationPeriods: 1,
     datapointsToAlarm: 1,
     describe: ({ threshold }, when) =>
-      `More than ${threshold} leaders were elected ${when}, relays left out: leaders are lost or give up again and ` +
-      `again, and each change may cost a lease (${monitored.timings.leaseMs} ms) without a leader. ` +
-      'FIRST: the reason in the list of changes on the dashboard. expired: the leader dies or is too slow; see errors and ' +
-      'duration of the functions (time-out, memory), heartbeat latency, and the lease left. resigned: the work returned, threw, ' +
-      "or failed its health check; the leader's log says which. revoked: its task was stopped; see the events of the ECS service.",
+      `More than ${threshold} leaders were elected ${when}, not counting relays. Leaders keep failing or ` +
+      `resigning, and each change can leave up to one lease (${monitored.timings.leaseMs} ms) without a leader. ` +
+      'FIRST check the reasons in the leader history on the dashboard. expired: the leader crashes or stalls; check function errors and ' +
+      'duration (timeout, memory), heartbeat latency and remaining lease. resigned: the work returned, threw ' +
+      "or failed its health check; see the leader's log. revoked: its task was stopped; see the events of the ECS service.",
   }),
 
   marginTooSmall: (monitored: MonitoredElection): AlarmSpec => ({
     metric: monitored.metrics.metricLeaseLeft(),
-    // A heartbeat that is sent later than this may be answered when the leader has stepped down already. One lost
-    // heartbeat alone leaves more, by the sum that the timings are checked with; two in ten minutes are no accident.
+    // The reply to a heartbeat sent later than this may arrive after the leader has stepped down. Valid timings leave
+    // more margin even after one lost heartbeat, so two breaches in ten minutes indicate a real problem.
     comparison: ComparisonOperator.LESS_THAN_THRESHOLD,
     threshold: monitored.timings.stepDownMs + monitored.timings.requestTimeoutMs,
-    // Without heartbeats there is no margin to judge: short duties send none, and another alarm watches for a missing leader.
+    // Short scheduled runs send no heartbeats, and `noLeader` covers a missing leader.
     treatMissingData: TreatMissingData.NOT_BREACHING,
     ...minutes(2, 10),
     describe: ({ threshold }, when) =>
-      `Heartbeats were sent with less than ${threshold} ms of the lease left, ${when}. At ${monitored.timings.stepDownMs} ms ` +
-      'the leader steps down: one more slow answer costs it the office. ' +
-      'FIRST: heartbeat latency and unknown outcomes on the dashboard. Both high: the table is slow or throttled; see its graphs ' +
-      'and the AWS Health Dashboard. Both as usual: the process of the leader is blocked or starved, for heartbeats run on ' +
-      'the event loop of its work. Look for long synchronous work, give it more memory (a function gets CPU by memory), or ' +
-      `choose a longer lease than ${monitored.timings.leaseMs} ms.`,
+      `Heartbeats were sent with less than ${threshold} ms of the lease left ${when}. At ${monitored.timings.stepDownMs} ms ` +
+      'the leader steps down, so one more slow request could cost it the leadership. ' +
+      'FIRST check heartbeat latency and unknown outcomes on the dashboard. If both are high, the table is slow or throttled: see its graphs ' +
+      "and the AWS Health Dashboard. If both are normal, the leader's process is blocked or starved of CPU, since heartbeats share " +
+      'the event loop with its work. Look for long synchronous work, add memory (Lambda allocates CPU by memory), or ' +
+      `choose a lease longer than ${monitored.timings.leaseMs} ms.`,
   }),
 
   noStandby: (monitored: MonitoredElection): AlarmSpec =>
@@ -72,17 +68,17 @@ export const ALARMS = {
       ? undefined
       : {
           metric: monitored.metrics.metricTicks(),
-          // Silence is what this alarm is about: a tick that does not come emits nothing.
+          // A missed tick emits nothing, so missing data is the symptom.
           ...belowOrMissing(1),
           ...minutes(5),
           describe: (_, when) =>
-            `No minute tick woke a heartbeater ${when}. The leader may go on until its invocation ends (15 minutes at most), ` +
-            'but there is no relay, no duty begins, and nothing makes up for a lost notice or event. ' +
-            'FIRST: is its schedule on? aws scheduler list-schedules --query ' +
-            `"Schedules[?Target.Arn=='${monitored.functions.heartbeaters[0]?.functionArn}']" (State: ENABLED). ` +
-            'THEN: throttles and errors of the heartbeaters on the dashboard (reserved concurrency 0, an error at load), and the ' +
-            'dead-letter queue, where EventBridge Scheduler puts ticks that it may not deliver. ' +
-            'Also rings once after a first deployment, until the first tick.',
+            `No minute tick invoked a heartbeater ${when}. The leader can continue until its invocation ends (at most 15 minutes), ` +
+            'but there are no relays, no scheduled runs, and no recovery from a lost expiry timer or event. ' +
+            'FIRST check the schedule: aws scheduler list-schedules --query ' +
+            `"Schedules[?Target.Arn=='${monitored.functions.heartbeaters[0]?.functionArn}']" (expect State: ENABLED). ` +
+            'THEN check throttles and errors of the heartbeaters on the dashboard (reserved concurrency 0, an error at start-up), and the ' +
+            'dead-letter queue, where EventBridge Scheduler puts ticks that it cannot deliver. ' +
+            'Also fires once after the first deployment, until the first tick.',
         },
 
   deadLetters: (monitored: MonitoredElection): AlarmSpec | undefined =>
@@ -92,72 +88,70 @@ export const ALARMS = {
         statistic: 'Maximum',
         label: 'Dead letters',
       }),
-      // SQS stops reporting on a queue that nobody has used for hours.
+      // SQS stops reporting on a queue that has been idle for hours.
       ...above(0),
-      // At once, and until the queue is empty: every dead letter is a message that was not handled.
+      // Fires at once and until the queue is empty, because every dead letter is an unhandled message.
       ...minutes(1),
       describe: () =>
-        'Something could not be read, delivered or handled, and was put aside. The election goes on without it, and the alarm ' +
-        'rings until the queue is empty. ' +
+        'A message could not be parsed, delivered or handled. The election continues without it, and the alarm ' +
+        'fires until the queue is empty. ' +
         `FIRST read it: aws sqs receive-message --queue-url ${monitored.queues.deadLetters?.queueUrl} --message-attribute-names All. ` +
-        'With the attributes source and reason: that function could not read it, and says why. Without them: it failed too ' +
-        "often (a notice, or where a stream's records are) or could not be delivered (an event); see the errors of the functions. " +
-        'Fix the cause. Notices and events are out of date by then: delete them. Messages are lost after two weeks.',
+        'If it has the attributes source and reason, that function rejected it for that reason. Otherwise it ran out of ' +
+        'retries (an expiry timer, or a pointer to stream records) or was undeliverable (an event): check the errors of the functions. ' +
+        'Fix the cause, then delete the messages, which are out of date by now. SQS keeps them for two weeks.',
     },
 
   termFell: (monitored: MonitoredElection): AlarmSpec => ({
     metric: monitored.metrics.metricTermFell(),
-    // While the term has not fallen, nothing is reported.
+    // There is no data unless the term decreases.
     ...above(0),
-    // At once, and visible for an hour: a candidate that sees it reports it once.
+    // Fires at once and stays visible for an hour, because each candidate reports the decrease only once.
     ...minutes(1, 60),
     describe: () =>
-      'The term went back: the table was restored, replaced or edited. The term is the fencing token, so new leaders may use ' +
-      'tokens that were used before: items with a higher stamp refuse the writes of the true leader, and old writers may pass ' +
-      'its fence. ' +
-      `FIRST read the record: ${readRecord(monitored)}, and find the highest term ever given out: the graph of the term on the dashboard. ` +
-      "THEN raise it above that: aws dynamodb update-item with the same table and key, --update-expression 'SET term = :t' " +
+      'The term decreased: the table was restored, replaced or edited. The term is the fencing token, so new leaders may reuse ' +
+      "tokens. Items with a higher stamp then reject the current leader's writes, and stale writers may pass " +
+      'the fence. ' +
+      `FIRST read the record: ${readRecord(monitored)}, and find the highest term ever issued in the dashboard's term graph. ` +
+      "THEN raise the term above that: aws dynamodb update-item with the same table and key, --update-expression 'SET term = :t' " +
       `--expression-attribute-values '{":t":{"N":"..."}}'. The leader steps down, and a new one follows within a lease. ` +
-      'The cause is in CloudTrail: RestoreTable..., UpdateItem.',
+      'Find the cause in CloudTrail: RestoreTable..., UpdateItem.',
   }),
 } satisfies Record<AlarmName, (monitored: MonitoredElection) => AlarmSpec | undefined>;
 
-/** No standby, where candidates are on a roster: a function that is not a candidate itself counts them. */
+/** `noStandby` for candidates on a roster, which the standby counter reads. */
 const nobodyInLine = (monitored: MonitoredElection): AlarmSpec => ({
   metric: monitored.metrics.metricStandbys(),
-  // Silence: the roll call does not run, or cannot read the roster. Then no standby is known.
+  // Missing data means that the counter is not running or cannot read the roster, so no standby is known.
   ...belowOrMissing(1),
   ...minutes(5),
   describe: ({ threshold }, when) =>
-    `Fewer than ${threshold} candidates stood by on the roster, ${when}. Somebody may lead and all may look well, but when ` +
-    `that leader dies no candidate in the line of succession can take over${
-      monitored.functions.heartbeaters.length > 0 ? ': only functions, which are woken' : ''
-    }. ` +
-    `FIRST run the roll call by hand: aws lambda invoke --function-name ${monitored.functions.standbyCounter?.functionName} out.json; its ` +
-    'answer names the holder and the standbys. It fails, or the graph has no values: see the errors of that function and its log, ' +
-    'and whether its schedule is on. It names too few: do enough processes (tasks, instances) run? Those that run ' +
-    'and are not listed: their logs name the error (no `succession`, no grantRoster, table out of reach).',
+    `Fewer than ${threshold} standbys were on the roster ${when}. There may be a healthy leader, but if ` +
+    `it fails, no candidate on the roster can take over${monitored.functions.heartbeaters.length > 0 ? ', only Lambda candidates' : ''}. ` +
+    `FIRST invoke the standby counter: aws lambda invoke --function-name ${monitored.functions.standbyCounter?.functionName} out.json. It ` +
+    "returns the holder and the standbys. If it fails, or the graph has no data, check that function's errors, log " +
+    'and schedule. If it lists too few, check that enough processes are running. Those that run ' +
+    'but are not listed log the reason (no `succession`, no grantRoster, table unreachable).',
 });
 
-/** No standby, where candidates are counted by their own signs of life. */
+/** `noStandby` for candidates that each report themselves once a minute. */
 const tooFewSigns = (monitored: MonitoredElection): AlarmSpec => ({
   metric: monitored.metrics.metricCandidates(),
-  // Five of five: an invocation that takes over as a relay gives its sign of life a minute late.
-  // Silence: no candidate gave a sign of life, not even the leader. So there is no standby either.
+  // An invocation that takes over by relay reports a minute late, hence five of five. Missing data means that no
+  // candidate reported, not even the leader.
   ...belowOrMissing(2),
   ...minutes(5),
   describe: ({ threshold }, when) =>
-    `Fewer than ${threshold} candidates gave a sign of life a minute, ${when}. Somebody may lead and all may look well, ` +
-    'but when that leader dies no candidate can take over. If noTick rings too, start there. ' +
-    'FIRST: errors and throttles by function on the dashboard: which candidate is missing? Throttles: the concurrency of the ' +
-    'account or of the function is used up; in mode always each candidate needs two at times. Errors: its log. ' +
-    'Candidates that are servers: do their tasks run, and do they report by meter()? ' +
-    `THEN: ${wake(monitored)}`,
+    `Fewer than ${threshold} candidates reported per minute ${when}. There may be a healthy leader, ` +
+    'but if it fails, no candidate can take over. If noTick is also firing, start there. ' +
+    "FIRST find the missing candidate in the dashboard's errors and throttles by function. Throttles: the concurrency of the " +
+    'account or function is exhausted; in mode always, each candidate needs two at times. Errors: check its log. ' +
+    'For servers, check that their tasks run and use meter(). ' +
+    `THEN ${wake(monitored)}`,
 });
 
 /**
- * Without notices and events it takes a tick to find a dead leader, a lease of watching, and a tick to see the new
- * leader. In mode duty, the time for which a vacancy is reserved comes first. One minute more means a failure.
+ * The longest recovery without expiry timers and events, plus a minute: one tick to find the dead leader, one lease of
+ * observation, and one tick to see the new leader. In mode `scheduled` the reservation must run out first.
  */
 function minutesToRecover({ mode, timings: { leaseMs, drift } }: MonitoredElection): number {
   const watchedMs = waitMs(leaseMs, drift);
@@ -171,9 +165,9 @@ const readRecord = ({ election, table }: MonitoredElection): string =>
 
 function wake({ functions: { heartbeaters } }: MonitoredElection): string {
   const [heartbeater] = heartbeaters;
-  if (heartbeater === undefined) return 'check whether the processes that stand for election run, and their logs.';
+  if (heartbeater === undefined) return 'check that the candidate processes are running, and read their logs.';
   return (
-    `wake a candidate by hand: AWS_MAX_ATTEMPTS=1 aws lambda invoke --function-name ${heartbeater.functionName} --payload '{}' ` +
-    '--cli-binary-format raw-in-base64-out out.json. Its answer says why it does not lead (no answer within a minute: it leads).'
+    `invoke a candidate: AWS_MAX_ATTEMPTS=1 aws lambda invoke --function-name ${heartbeater.functionName} --payload '{}' ` +
+    '--cli-binary-format raw-in-base64-out out.json. The result says why it does not lead; no result within a minute means that it leads.'
   );
 }

@@ -1,6 +1,6 @@
 /**
- * The leader, since when it leads, and why it changed: read from the publisher's log, which has one line for each change
- * of office. A holder's name is not a dimension of a metric, so no metric can show it.
+ * Widgets for the current leader and the history of changes. They query the publisher's log, which has one line per
+ * leadership change, because the holder's name is not a metric dimension.
  */
 import { LogQueryVisualizationType, LogQueryWidget } from 'aws-cdk-lib/aws-cloudwatch';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
@@ -24,25 +24,25 @@ const table =
       ...size,
     });
 
-/** The latest line of all, relays too: it names the leader, unless a later line says that the term ended. */
+/** The latest event, including relays. It names the current leader, or shows that the term has ended. */
 export function leadsNow({ election }: MonitoredElection, changes: ILogGroup): Draw {
-  return table('Now: the latest change or relay', changes, [
+  return table('Latest change or relay', changes, [
     'fields @timestamp, holder, term, message',
     `filter election = "${election}" and message in [${ALL}]`,
-    // An expiry and the election that follows it may be logged within one millisecond.
+    // An expiry and the following election may be logged in the same millisecond.
     'sort @timestamp desc, term desc, beat desc',
     'limit 1',
   ]);
 }
 
-/** The changes of leader: without relays, and in mode duty without an office that returns to the same candidate. */
+/** The leader history, without relays. In mode `scheduled` it also omits re-elections of the same candidate. */
 export function changesOfLeader({ election, mode }: MonitoredElection, changes: ILogGroup): Draw {
   const another = `message = "${OFFICE_EVENTS.elected}" and (not ispresent(previous) or previous != holder)`;
   const [meant, leftOut] =
     mode === 'scheduled'
-      ? [`message in [${LOSSES}] or (${another})`, 'returns of the same']
+      ? [`message in [${LOSSES}] or (${another})`, 're-elections']
       : [`message in [${ALL}] and not ispresent(relay)`, 'relays'];
-  return table(`Leaders: since when, and why (newest first; ${leftOut} left out)`, changes, [
+  return table(`Leader history (newest first, without ${leftOut})`, changes, [
     'fields @timestamp, message, term, holder, previous, reason',
     `filter election = "${election}"`,
     `filter ${meant}`,

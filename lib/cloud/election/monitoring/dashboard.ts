@@ -1,6 +1,6 @@
 /**
- * The dashboard of an election. From top to bottom: the alarms, the leaders with since when and why, the election, the
- * leader's heartbeats, and the health of the queues, functions and the table. It shows every metric of the table of metrics.
+ * The dashboard of an election. From the top: current status, leader history, elections, heartbeats, and the health of
+ * the queues, functions and table. It shows every metric in `METRICS`.
  */
 
 import {
@@ -56,10 +56,10 @@ function header({ election, mode, timings: { leaseMs, renewMs, stepDownMs }, tab
   );
 }
 
-/** Four numbers. Each has its own time range, so that an old value is not taken for the present. */
+/** Four single values. Each has its own time range, so that stale data is not mistaken for the current state. */
 function now({ metrics, mode, functions: { standbyCounter } }: MonitoredElection): readonly Draw[] {
   const recent = { start: '-PT15M' };
-  // Between two duties nobody leads, by design. What counts there is how long it took after a missed duty.
+  // Between scheduled runs there is no leader by design, so only the failover time after a missed run matters.
   const gap =
     mode === 'scheduled'
       ? number('Longest failover in 24 hours', {
@@ -67,40 +67,40 @@ function now({ metrics, mode, functions: { standbyCounter } }: MonitoredElection
           setPeriodToTimeRange: true,
           start: '-PT24H',
         })
-      : number('Without a leader in 24 hours', {
+      : number('Leaderless time in 24 hours', {
           metrics: [metrics.metricTimeWithoutLeader({ statistic: Stats.SUM })],
           setPeriodToTimeRange: true,
           start: '-PT24H',
         });
   return [
-    number('Somebody leads (1: yes, 0: no)', { metrics: [metrics.metricLeaderSeen()], ...recent }),
+    number('Has a leader (1: yes, 0: no)', { metrics: [metrics.metricLeaderSeen()], ...recent }),
     number('Term', {
       metrics: [metrics.metricTerm({ period: Duration.hours(1) })],
-      start: '-P7D', // it may have changed long ago
+      start: '-P7D', // the last change may be days old
       fullPrecision: true,
     }),
     standbyCounter
       ? number('Standbys on the roster', { metrics: [metrics.metricStandbys()], ...recent })
-      : number('Candidates seen each minute', { metrics: [metrics.metricCandidates()], ...recent }),
+      : number('Candidates per minute', { metrics: [metrics.metricCandidates()], ...recent }),
     gap,
   ];
 }
 
 function theElection({ metrics, timings: { leaseMs } }: MonitoredElection): readonly Draw[] {
-  const dots = { period: Duration.minutes(5) }; // a change is one value: with periods of a minute it is hardly visible
+  const dots = { period: Duration.minutes(5) }; // a change is one data point, barely visible at one-minute periods
   return [
-    graph('Term: a step is a new leader or a relay', {
+    graph('Term (rises with each leader or relay)', {
       left: [metrics.metricTerm(dots)],
       leftYAxis: { showUnits: false },
     }),
-    graph('Elections, relays and leaders lost', {
+    graph('Elections, relays and expirations', {
       left: [
         metrics.metricElections(dots),
         metrics.metricRelays(dots),
         metrics.metricExpirations({ ...dots, color: Color.RED }),
       ],
     }),
-    graph('Time without leader and failover (ms)', {
+    graph('Leaderless and failover time (ms)', {
       left: [metrics.metricTimeWithoutLeader(dots), metrics.metricFailoverTime(dots)],
       leftAnnotations: [{ value: leaseMs, label: 'one lease', color: Color.GREY }],
     }),
@@ -116,16 +116,13 @@ function heartbeats(
   return [
     graph('Heartbeat latency, p99 (ms)', {
       left: [metrics.metricHeartbeatLatency()],
-      leftAnnotations: [{ value: requestTimeoutMs, label: 'request given up', color: Color.GREY }],
+      leftAnnotations: [{ value: requestTimeoutMs, label: 'request timeout', color: Color.GREY }],
     }),
     graph('Lease left at heartbeats (ms)', {
       left: [metrics.metricLeaseLeft()],
-      leftAnnotations: [
-        { value: stepDownMs, label: 'the leader steps down', color: Color.RED },
-        ...alarmAt(marginTooSmall),
-      ],
+      leftAnnotations: [{ value: stepDownMs, label: 'step-down', color: Color.RED }, ...alarmAt(marginTooSmall)],
     }),
-    graph('Signs of life each minute', {
+    graph('Liveness per minute', {
       left: [metrics.metricCandidates(), metrics.metricStandbys(), metrics.metricTicks(), metrics.metricLeaderSeen()],
       leftAnnotations: alarmAt(noStandby),
     }),
@@ -135,7 +132,7 @@ function heartbeats(
 const thresholdOf = (alarm: Alarm): number => (alarm.node.defaultChild as CfnAlarm).threshold ?? 0;
 
 function trouble({ metrics }: MonitoredElection): Draw {
-  return graph('Trouble: all zero when all is well', {
+  return graph('Anomalies (normally zero)', {
     left: [
       metrics.metricUnknownOutcomes(),
       metrics.metricRefusedFencedWrites(),

@@ -1,4 +1,6 @@
-/** The health of queues, functions, the stream and the table. These metrics are AWS's own, and cost nothing. */
+/**
+ * Widgets for the health of queues, functions, the stream and the table. They use AWS's own metrics, which are free.
+ */
 
 import { type IMetric, type MetricOptions, type Row, Stats } from 'aws-cdk-lib/aws-cloudwatch';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
@@ -9,32 +11,32 @@ import type { MonitoredElection } from './monitored-parts.js';
 const MINUTE = { period: Duration.minutes(1) };
 const MOST = { ...MINUTE, statistic: Stats.MAXIMUM };
 
-/** How many messages are in the queues, and for how long. */
+/** Queue depth and message age. */
 export function queueGraphs({ queues: { notices, deadLetters } }: MonitoredElection): readonly Draw[] {
   if (notices === undefined && deadLetters === undefined) return [];
   const depth: IMetric[] = [];
   const age: IMetric[] = [];
   if (notices) {
-    depth.push(notices.metricApproximateNumberOfMessagesDelayed({ ...MOST, label: 'Notices not yet due' }));
-    depth.push(notices.metricApproximateNumberOfMessagesVisible({ ...MOST, label: 'Notices due' }));
+    depth.push(notices.metricApproximateNumberOfMessagesDelayed({ ...MOST, label: 'Expiry timers pending' }));
+    depth.push(notices.metricApproximateNumberOfMessagesVisible({ ...MOST, label: 'Expiry timers due' }));
     age.push(notices.metricApproximateAgeOfOldestMessage({ ...MOST, label: 'Notices' }));
   }
   if (deadLetters) {
     depth.push(deadLetters.metricApproximateNumberOfMessagesVisible({ ...MOST, label: 'Dead letters' }));
     age.push(deadLetters.metricApproximateAgeOfOldestMessage({ ...MOST, label: 'Dead letters' }));
   }
-  return [graph('Queues: messages', { left: depth }), graph('Queues: age of the oldest (s)', { left: age })];
+  return [graph('Queues: messages', { left: depth }), graph('Queues: age of the oldest message (s)', { left: age })];
 }
 
-/** Errors, throttles, duration and concurrency of the functions, and how far the publisher is behind the stream. */
+/** Errors, throttles, duration and concurrency of the functions, and the publisher's stream lag. */
 export function functionRows({ functions }: MonitoredElection): readonly Row[] {
   const { publisher } = functions;
   const heartbeaters = named('Heartbeater', functions.heartbeaters);
   const others = [
     ...named('Watchdog', functions.watchdog),
     ...named('Publisher', publisher),
-    ...named('Undertaker', functions.crashRelease),
-    ...named('Roll call', functions.standbyCounter),
+    ...named('Crash release', functions.crashRelease),
+    ...named('Standby counter', functions.standbyCounter),
   ];
   const all = [...heartbeaters, ...others];
   if (all.length === 0) return [];
@@ -46,47 +48,47 @@ export function functionRows({ functions }: MonitoredElection): readonly Row[] {
   ];
   if (heartbeaters.length > 0) {
     draws.push(
-      graph('Heartbeaters at work at once', {
+      graph('Heartbeaters: concurrency', {
         left: of(heartbeaters, (one, options) => one.metric('ConcurrentExecutions', options), MOST),
       }),
-      graph('Heartbeaters: longest invocation (ms)', {
+      graph('Heartbeaters: max duration (ms)', {
         left: of(heartbeaters, (one, options) => one.metricDuration(options), MOST),
       }),
     );
   }
   if (others.length > 0) {
     draws.push(
-      graph('Other functions: longest (ms)', {
+      graph('Other functions: max duration (ms)', {
         left: of(others, (one, options) => one.metricDuration(options), MOST),
       }),
     );
   }
   if (publisher) {
     draws.push(
-      graph('Stream: how far behind (ms)', {
+      graph('Stream: iterator age (ms)', {
         left: [publisher.metric('IteratorAge', { ...MOST, label: 'Publisher' })],
       }),
     );
   }
-  // Three in a row: titles and legends stay readable.
+  // Three per row keeps titles and legends readable.
   return Array.from({ length: Math.ceil(draws.length / 3) }, (_, index) =>
     row(6, draws.slice(index * 3, index * 3 + 3)),
   );
 }
 
-/** The table, for all of its elections together, because CloudWatch does not know items. */
+/** Metrics of the whole table, across all of its elections. CloudWatch has none per item. */
 export function tableRow({ table }: MonitoredElection): readonly Row[] {
   if (table === undefined) return [];
   const metric = (metricName: string, label: string) => table.table.metric(metricName, { ...SUM, label });
   return [
     row(6, [
-      graph('Table: units used', {
+      graph('Table: consumed capacity', {
         left: [metric('ConsumedWriteCapacityUnits', 'Written'), metric('ConsumedReadCapacityUnits', 'Read')],
       }),
       graph('Table: throttled', {
         left: [metric('WriteThrottleEvents', 'Writes'), metric('ReadThrottleEvents', 'Reads')],
       }),
-      graph('Table: conditions refused (contests)', {
+      graph('Table: failed conditions (contention)', {
         left: [metric('ConditionalCheckFailedRequests', 'Refused')],
       }),
     ]),
@@ -100,7 +102,7 @@ interface Named {
   readonly one: IFunction;
 }
 
-/** Functions with their names in legends: their own names are long, and begin alike. */
+/** Gives functions short legend labels. Their real names are long and share a prefix. */
 function named(kind: string, given: IFunction | readonly IFunction[] | undefined): readonly Named[] {
   const list = [given ?? []].flat() as IFunction[];
   if (list.length === 1 && !Array.isArray(given)) return list.map((one) => ({ name: kind, one }));

@@ -1,4 +1,4 @@
-/** The metrics of one election, from the same table that the functions use to emit them: one method for each. */
+/** One method per metric of an election, based on the table that the functions use to emit them. */
 
 import type { Metric, MetricOptions } from 'aws-cdk-lib/aws-cloudwatch';
 import { METRIC_DIMENSION, METRICS, type MetricName } from '../../../names/metrics.js';
@@ -6,19 +6,19 @@ import type { AlarmName } from '../../monitoring/alarm-names.js';
 import { tenureMetric } from '../../monitoring/metrics.js';
 import { Monitor } from '../../monitoring/monitor.js';
 
-/** A metric of the table without a method, or a method without a metric, does not compile. */
+/** Fails to compile if a metric lacks its method. */
 type MetricMethods = { [Name in MetricName as `metric${Name}`]: (options?: MetricOptions) => Metric };
 
 /**
- * The metrics of an election in CloudWatch. Every method takes the options of a CloudWatch metric. By default, the
- * period is a minute, and the statistic the one that suits the metric. The namespace and the dimension are fixed.
+ * The CloudWatch metrics of an election. Each method accepts the usual metric options. The default period is one
+ * minute, and the default statistic depends on the metric. The namespace and the dimension are fixed.
  */
 export abstract class ElectionMetrics extends Monitor<AlarmName> implements MetricMethods {
-  /** The election that is watched. */
+  /** The name of the election. */
   abstract readonly election: string;
 
   /**
-   * A metric by its name.
+   * Returns a metric by name.
    * @example
    * monitoring.metric('FailoverTime', { period: Duration.hours(1) })
    */
@@ -27,87 +27,87 @@ export abstract class ElectionMetrics extends Monitor<AlarmName> implements Metr
     return tenureMetric(name, dimensions, { statistic: METRICS[name].statistic, ...options });
   }
 
-  /** 1 if a candidate led or saw a leader within the minute, 0 if those that looked saw none. */
+  /** 1 if a candidate led or saw a leader during the minute; 0 if those that checked saw none. */
   metricLeaderSeen(options?: MetricOptions): Metric {
     return this.metric('LeaderSeen', options);
   }
 
-  /** How many candidates gave a sign of life within the minute. It is a sum: use only periods of one minute. */
+  /** The number of candidates that reported during the minute. This is a sum, so use one-minute periods only. */
   metricCandidates(options?: MetricOptions): Metric {
     return this.metric('Candidates', options);
   }
 
-  /** How many candidates stand by on the roster. There are values only with a `StandbyCounter`. */
+  /** The number of standbys on the roster. Emitted only by a `StandbyCounter`. */
   metricStandbys(options?: MetricOptions): Metric {
     return this.metric('Standbys', options);
   }
 
-  /** How many minute ticks woke a heartbeater. */
+  /** The number of minute ticks that invoked a heartbeater. */
   metricTicks(options?: MetricOptions): Metric {
     return this.metric('Ticks', options);
   }
 
-  /** How long heartbeats took, in ms: the 99th percentile. */
+  /** The p99 latency of heartbeats, in ms. */
   metricHeartbeatLatency(options?: MetricOptions): Metric {
     return this.metric('HeartbeatLatency', options);
   }
 
-  /** What was left of the lease, in ms, when a heartbeat was sent: the least. */
+  /** The minimum remaining lease when a heartbeat was sent, in ms. */
   metricLeaseLeft(options?: MetricOptions): Metric {
     return this.metric('LeaseLeft', options);
   }
 
-  /** How many writes had an unknown outcome: the answer was lost or said nothing. */
+  /** The number of writes with an unknown outcome, because the reply was lost or inconclusive. */
   metricUnknownOutcomes(options?: MetricOptions): Metric {
     return this.metric('UnknownOutcomes', options);
   }
 
-  /** How many writes of a deposed leader the fence refused. */
+  /** The number of writes by a deposed leader that the fence rejected. */
   metricRefusedFencedWrites(options?: MetricOptions): Metric {
     return this.metric('RefusedFencedWrites', options);
   }
 
-  /** 1 if the term was seen to go back. */
+  /** 1 if the term was seen to decrease. */
   metricTermFell(options?: MetricOptions): Metric {
     return this.metric('TermFell', options);
   }
 
-  /** The term: the highest of the period. There are values only at changes of office and relays. */
+  /** The highest term in the period. Emitted only at leadership changes and relays. */
   metricTerm(options?: MetricOptions): Metric {
     return this.metric('Term', options);
   }
 
-  /** How many leaders were elected, relays left out. */
+  /** The number of elections, not counting relays. */
   metricElections(options?: MetricOptions): Metric {
     return this.metric('Elections', options);
   }
 
-  /** How many invocations handed the office to the next of the same candidate. */
+  /** The number of hand-overs from one invocation of a candidate to its next. */
   metricRelays(options?: MetricOptions): Metric {
     return this.metric('Relays', options);
   }
 
-  /** How many leaders were lost: their lease ran out, or they were proved dead. */
+  /** The number of leaders whose lease expired or who were confirmed dead. */
   metricExpirations(options?: MetricOptions): Metric {
     return this.metric('Expirations', options);
   }
 
-  /** How long nobody led before an election, in ms: the longest. Use `Stats.SUM` to add up. */
+  /** The longest time without a leader before an election, in ms. Use `Stats.SUM` for the total. */
   metricTimeWithoutLeader(options?: MetricOptions): Metric {
     return this.metric('TimeWithoutLeader', options);
   }
 
-  /** From the last heartbeat of a lost leader to the next leader, in ms: the longest. */
+  /** The longest time from a failed leader's last heartbeat to the next election, in ms. */
   metricFailoverTime(options?: MetricOptions): Metric {
     return this.metric('FailoverTime', options);
   }
 
-  /** How many death notices came too early and were discarded. */
+  /** The number of expiry timers that fired too early and were discarded. */
   metricEarlyNotices(options?: MetricOptions): Metric {
     return this.metric('EarlyNotices', options);
   }
 
-  /** How many messages, records and events could not be read and went to the dead-letter queue. */
+  /** The number of malformed messages, records and events that were sent to the dead-letter queue. */
   metricMalformed(options?: MetricOptions): Metric {
     return this.metric('Malformed', options);
   }

@@ -1,4 +1,4 @@
-/** What is watched: the parts of one election. Some may be added after the alarms and the dashboard were made. */
+/** The parts of an election that are monitored. Some may be added after the alarms and the dashboard are created. */
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
@@ -9,15 +9,15 @@ import type { ElectionMetrics } from './metrics.js';
 
 /** The functions of an election. */
 export interface MonitoredFunctions {
-  /** The candidates that are functions. */
+  /** The Lambda candidates. */
   readonly heartbeaters?: readonly IFunction[];
-  /** Receives the death notices. */
+  /** The function that handles expiry timers. */
   readonly watchdog?: IFunction;
-  /** Publishes changes of office. */
+  /** The function that publishes leadership events. */
   readonly publisher?: IFunction;
-  /** Revokes leaders whose task has stopped. */
+  /** The function that revokes a leader whose ECS task has stopped. */
   readonly crashRelease?: IFunction;
-  /** Counts the standbys on the roster. With it, the alarm noStandby depends on the roster. */
+  /** The function that counts standbys. If it is given, the alarm `noStandby` uses its count. */
   readonly standbyCounter?: IFunction;
   /** @deprecated Use `crashRelease`. */
   readonly undertaker?: IFunction;
@@ -27,13 +27,13 @@ export interface MonitoredFunctions {
 
 /** The queues of an election. */
 export interface MonitoredQueues {
-  /** The queue of post-dated death notices. */
+  /** The queue of expiry timers. */
   readonly notices?: IQueue;
-  /** The queue of what could not be handled. */
+  /** The dead-letter queue. */
   readonly deadLetters?: IQueue;
 }
 
-/** The source of alarms and dashboard. They read it at synthesis, so that nothing added later is left out. */
+/** The input of the alarms and the dashboard. They read it at synthesis, so it includes later additions. */
 export interface MonitoredElection {
   readonly election: string;
   readonly mode: ResolvedMode;
