@@ -1,4 +1,4 @@
-/** The bundles as they are uploaded: what is in them, how heavy they are, and that they load. Bundles once, for real. */
+/** The real function bundles: their contents, their size, and that they load and run. They are built once. */
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ import { makeApp, makeDemo, Synthesised } from './template.js';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** The most that a bundle may weigh, beside the one of a bare handler with `client-dynamodb` alone. */
+/** The maximum size of each bundle, relative to a bare handler that uses only `client-dynamodb`. */
 const MOST = {
   heartbeater: 0.5,
   watchdog: 0.27,
@@ -86,12 +86,12 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 describe.each(Object.keys(PATHS) as Name[])('the bundle of the %s', (name) => {
   const bundle = () => join(asset(template, folder, PATHS[name]), 'index.mjs');
 
-  test('is one module, whose functions have their names', () => {
+  test('is one module that keeps function names', () => {
     expect(readdirSync(dirname(bundle()))).toEqual(['index.mjs']);
     expect(readFileSync(bundle(), 'utf8').includes('"loggerOf"')).toBe(true);
   });
 
-  test('has neither constructs nor any of the tests, nor a client of the SDK', () => {
+  test('contains no constructs, tests or SDK clients', () => {
     const { metafile } = buildSync({
       ...{ entryPoints: [join(ROOT, 'lambda', `${name}.ts`)], absWorkingDir: ROOT, outdir: folder, write: false },
       ...{ bundle: true, format: 'esm', platform: 'node', metafile: true, logLevel: 'error' },
@@ -107,7 +107,7 @@ describe.each(Object.keys(PATHS) as Name[])('the bundle of the %s', (name) => {
     expect(places.filter((place) => /^(lib\/(cloud|local)|test)\//.test(place))).toEqual([]);
     expect(places.filter((place) => /(^|\/)node_modules\/(aws-cdk-lib|constructs|cdk-nag)\//.test(place))).toEqual([]);
     expect(places.filter((place) => place.includes('/@aws-sdk/client-'))).toEqual([]);
-    // What was uploaded may have come about in another way: the ways to credentials that no function has, and a client's own.
+    // Also check the output itself for unused credential providers and client code.
     for (const heavy of [/sso-oidc|AssumeRoleWithWebIdentity|credential_process/, /com\.amazonaws\.dynamodb/]) {
       expect(heavy.exec(readFileSync(bundle(), 'utf8'))?.[0]).toBeUndefined();
       expect(heavy.test(readFileSync(bare, 'utf8'))).toBe(true);
@@ -115,7 +115,7 @@ describe.each(Object.keys(PATHS) as Name[])('the bundle of the %s', (name) => {
     if (name === 'heartbeater') expect(places.filter((place) => place.includes('node_modules/zod/'))).toEqual([]);
   });
 
-  test('is light, and has a handler', () => {
+  test('stays within its size limit, and exports a handler', () => {
     const [size, least] = [bundle(), bare].map((path) => statSync(path).size / 1024) as [number, number];
     console.log(`${name}: ${size.toFixed(0)} KB, ${(size / least).toFixed(2)} of a bare handler with client-dynamodb`);
     expect(size / least).toBeLessThan(MOST[name]);
@@ -123,7 +123,7 @@ describe.each(Object.keys(PATHS) as Name[])('the bundle of the %s', (name) => {
   });
 });
 
-/** What a bundle exports as its handler, in the environment of its function. */
+/** The handler that a bundle exports when loaded with its function's environment. */
 function handlerOf(path: string, environment: Record<string, string>): string {
   const queue = 'https://sqs.eu-west-1.amazonaws.com/123456789012/queue';
   const variables = Object.entries(environment).map(([variable, value]) => [
@@ -141,7 +141,7 @@ function handlerOf(path: string, environment: Record<string, string>): string {
   return said.trim().split('\n').at(-1)!;
 }
 
-test('on a real table a heartbeater leads, mails its notices, and its change is published, by the bundles alone', async () => {
+test('the bundles alone elect a leader on a real table, send its expiry timers and publish the event', async () => {
   const table = await freshTable();
   const { url, sent, close } = await cloudServer();
   const environment = {
@@ -164,7 +164,7 @@ test('on a real table a heartbeater leads, mails its notices, and its change is 
   }
 });
 
-test('the registrar counts members that are silent, and puts the brake on the bus', async () => {
+test('the registrar counts unresponsive members, and publishes the brake event', async () => {
   const { client, tableName, endpoint } = await freshTable();
   const name = 'silent';
   const cluster = new Cluster({ name, tableName, client });
@@ -184,7 +184,7 @@ test('the registrar counts members that are silent, and puts the brake on the bu
   expect(sent).toMatchObject([{ Entries: [{ EventBusName: 'offices', DetailType: 'Brake On' }] }]);
 });
 
-/** Stands for the queues and the bus: it notes what is sent. */
+/** A fake SQS and EventBridge that records what it receives. */
 async function cloudServer(): Promise<{ url: string; sent: Record<string, unknown>[]; close: () => void }> {
   const sent: Record<string, unknown>[] = [];
   const server = createServer(async (request, response) => {
@@ -196,7 +196,7 @@ async function cloudServer(): Promise<{ url: string; sent: Record<string, unknow
   return { url: `http://127.0.0.1:${port}`, sent, close: () => void server.close() };
 }
 
-/** What a bundle's handler returns for an event, in a process of its own. */
+/** Invokes a bundle's handler in a separate process and returns the result. */
 async function invoked(name: Name, event: object, environment: Record<string, string>): Promise<unknown> {
   const bundle = pathToFileURL(join(asset(template, folder, PATHS[name]), 'index.mjs'));
   const code =
@@ -208,15 +208,15 @@ async function invoked(name: Name, event: object, environment: Record<string, st
   return JSON.parse(stdout.trim().split('\n').at(-1)!);
 }
 
-test('the heartbeaters of one work share one bundle', () => {
+test('heartbeaters with the same work share one bundle', () => {
   const keys = ['A', 'B', 'C'].map((letter) =>
     asset(template, folder, PATHS.heartbeater.replace('HeartbeaterA', `Heartbeater${letter}`)),
   );
   expect(new Set(keys).size).toBe(1);
 });
 
-test('work of the user’s own replaces the demonstration, and has the real SDK', () => {
-  const own = mkdtempSync(join(ROOT, 'node_modules/.work-')); // where it finds the SDK
+test('the user’s work replaces the demo, and gets the real SDK', () => {
+  const own = mkdtempSync(join(ROOT, 'node_modules/.work-')); // so that it can resolve the SDK
   const entry = join(own, 'work.ts');
   writeFileSync(
     entry,

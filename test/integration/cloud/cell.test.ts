@@ -1,4 +1,4 @@
-/** A cell on AWS: its gateways may do what they do, and no more; its image serves; what can be asked for keeps the rules of AWS. */
+/** The `Cell` construct: least-privilege gateways, a working image, and configurations that follow AWS's rules. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
@@ -37,7 +37,7 @@ function makeCell(props: Partial<CellProps> = {}, stack = makeStack({ region: 'e
   return { stack, vpc, cell: new Cell(stack, 'Cell', { cell: 'shop', vpc, ...props }) };
 }
 
-/** All that a gateway sends: it takes part, and it replaces an old snapshot. */
+/** Every request that a gateway sends while it joins a cell and replaces an old snapshot. */
 async function requestsOfGateway(): Promise<SeenRequest[]> {
   const seen: SeenRequest[] = [];
   const { endpoint, tableName } = await freshTable();
@@ -57,7 +57,7 @@ async function requestsOfGateway(): Promise<SeenRequest[]> {
   return seen;
 }
 
-test('a gateway may do what it does, in its own cell alone', async () => {
+test('a gateway is allowed exactly its own requests, in its own cell only', async () => {
   const seen = await requestsOfGateway();
   const { stack, cell } = makeCell();
   const role = new Role(stack, 'Elsewhere', { assumedBy: new ServicePrincipal('ec2.amazonaws.com') });
@@ -76,12 +76,12 @@ test('a gateway may do what it does, in its own cell alone', async () => {
   expect(granted.sort()).toEqual([...new Set(seen.map(({ action }) => action))].sort());
 });
 
-/** A service, whose container uses the cell. */
+/** A service whose container uses the cell. */
 function makeApp(stack: Stack, vpc: IVpc) {
   const cluster = new ecs.Cluster(stack, 'Cluster', { vpc, containerInsightsV2: ecs.ContainerInsights.ENABLED });
   const taskDefinition = new ecs.FargateTaskDefinition(stack, 'Task');
   const logging = ecs.LogDrivers.awsLogs({ streamPrefix: 'app' });
-  // A variable that is no setting of Tenure is for cdk-nag to judge: its finding is the user's own.
+  // cdk-nag reports variables that are not Tenure's, and the user must acknowledge them.
   Validations.of(taskDefinition).acknowledge({
     id: 'AwsSolutions-ECS2',
     reason: 'The address of ZooKeeper is no secret.',
@@ -91,7 +91,7 @@ function makeApp(stack: Stack, vpc: IVpc) {
   return { service, app };
 }
 
-test('the example: clients reach the gateways through the load balancer, and only those that are let in', () => {
+test('the example: only allowed clients reach the gateways, through the load balancer', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const vpc = Vpc.fromVpcAttributes(stack, 'Vpc', NETWORK);
   const { service, app } = makeApp(stack, vpc);
@@ -116,7 +116,7 @@ test('the example: clients reach the gateways through the load balancer, and onl
   );
 });
 
-test('the example: a gateway beside the container that uses it, which nobody else reaches', () => {
+test('the example: a sidecar gateway is reachable only from its task', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   withSidecar(stack, makeApp(stack, Vpc.fromVpcAttributes(stack, 'Vpc', NETWORK)).app);
   const template = new Synthesised(withNag(stack));
@@ -131,7 +131,7 @@ test('the example: a gateway beside the container that uses it, which nobody els
   ]);
 });
 
-test('with a key of your own: its logs may use it, and cdk-nag finds nothing either', () => {
+test('with a customer managed key, the logs may use it and cdk-nag finds nothing', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   makeCell({ encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }), gateways: 3 }, stack);
   const template = new Synthesised(withNag(stack));
@@ -144,14 +144,14 @@ test('with a key of your own: its logs may use it, and cdk-nag finds nothing eit
   expect(isAllowed(estate, { ...request, context })).toBe(true);
 });
 
-test('a table that several cells share must have the right key', () => {
+test('a shared table must have the right key schema', () => {
   const stack = makeStack();
   const table = new TableV2(stack, 'Table', { partitionKey: { name: 'id', type: AttributeType.STRING } });
   new Cell(stack, 'Cell', { cell: 'shop', table });
   expect(() => new Synthesised(stack)).toThrow('but this one has id HASH S');
 });
 
-test('the image has a program that serves, with all that it needs', async () => {
+test('the image contains a self-contained gateway that serves clients', async () => {
   const stack = new Stack(newApp({ bundling: true }), 'Stack', {
     env: { account: '123456789012', region: 'eu-west-1' },
   });
@@ -181,7 +181,7 @@ test('the image has a program that serves, with all that it needs', async () => 
 });
 
 test.each<[Partial<CellProps>, string]>([
-  [{ cell: 'no such name' }, 'the name of a cell must be 1 to 64 letters'],
+  [{ cell: 'no such name' }, 'the name of a cell must be a literal of 1 to 64 letters'],
   [{ gateways: 0 }, '`gateways` must be a whole number from 1 to 100'],
   [{ leaseMs: 10 }, '`leaseMs` must be a whole number from 500 to 60000'],
   [{ monitoring: { alarms: { silent: false } as never } }, 'there is no alarm "silent"'],

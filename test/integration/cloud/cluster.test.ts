@@ -1,4 +1,6 @@
-/** A cluster on AWS: what its parts send is what their roles may do, no more and no less; its tables are those of the runtime. */
+/**
+ * The `TenureCluster` construct: its roles allow exactly the runtime's requests, and its tables match the runtime's.
+ */
 import { randomBytes } from 'node:crypto';
 import { DescribeTableCommand, DescribeTimeToLiveCommand, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
@@ -21,7 +23,7 @@ import { until } from '../../support/until.js';
 import { noteRequests } from './requests.js';
 import { makeStack, Synthesised, withNag } from './template.js';
 
-/** A request as IAM sees it: what is done, to which table or index, and with which partition key. */
+/** A request as IAM sees it: the action, the table or index, and the partition key. */
 interface Seen {
   readonly action: string;
   readonly on: 'Leases' | 'Work' | 'Work/index/open';
@@ -35,7 +37,7 @@ let leases: TestTable;
 let work: string;
 const seen = new Map<Grantee, Seen[]>(GRANTS.map((grantee) => [grantee, []]));
 
-/** A client that notes what is sent through it. */
+/** A client that records its requests. */
 const clientOf = (grantee: Grantee): DynamoDBClient =>
   noteRequests(engineClient(leases.endpoint), ({ action, tableName, indexName, key }) => {
     const on = tableName === work ? (indexName ? 'Work/index/open' : 'Work') : 'Leases';
@@ -46,7 +48,7 @@ const clusterOf = (grantee: Grantee) =>
   new Cluster({ name: 'shop', tableName: leases.tableName, leaseMs: 3_000, client: clientOf(grantee) });
 const poolOf = (cluster: Cluster, name = 'sums') => new Workforce({ cluster, name, tableName: work, lanes: 2 });
 
-/** Every part of a cluster, on a real engine. */
+/** Exercises every part of a cluster on a real engine. */
 async function life(): Promise<void> {
   const clusters = Object.fromEntries(GRANTS.map((grantee) => [grantee, clusterOf(grantee)])) as Record<
     Grantee,
@@ -86,7 +88,7 @@ async function life(): Promise<void> {
   await Promise.all([sums.close(), shards.close()]);
   await worker.close();
   await me.leave();
-  // Its item is removed a lease later: by another registrar, because it was the one.
+  // It was the registrar, so another registrar removes its item a lease later.
   const last = await member.join({ id: 'web-2' });
   await until('an item was removed', () => seen.get('member')!.some(({ action }) => action.endsWith('DeleteItem')));
   await last.leave();
@@ -99,7 +101,7 @@ beforeAll(async () => {
   await createWorkTable({ client: leases.client, tableName: work });
 });
 
-test('each grant allows what is sent, and nothing that is not', async () => {
+test('each grant allows exactly the requests that are sent', async () => {
   await life();
   const stack = makeStack();
   const cluster = new TenureCluster(stack, 'Shop', { cluster: 'shop' });
@@ -145,7 +147,7 @@ test('each grant allows what is sent, and nothing that is not', async () => {
   }
 });
 
-test('its table of tasks is the one that the runtime makes, recoverable and protected', async () => {
+test('the task table matches the one that the runtime creates, with recovery and deletion protection', async () => {
   const stack = makeStack();
   new TenureCluster(stack, 'Shop', { cluster: 'shop' }).addPool('sums');
   const made = new Synthesised(stack).resources['Shop/Work']!;
@@ -164,7 +166,7 @@ test('its table of tasks is the one that the runtime makes, recoverable and prot
   expect(made.DeletionPolicy).toBe('Retain');
 });
 
-test('the example: services and a function, on which cdk-nag and the rules find nothing', () => {
+test('the example with services and a function passes cdk-nag and the rules', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const network = { vpcId: 'vpc-0123456789abcdef0', availabilityZones: ['a'], privateSubnetIds: ['subnet-01234567'] };
   const vpc = Vpc.fromVpcAttributes(stack, 'Vpc', network);
@@ -193,7 +195,7 @@ test('the example: services and a function, on which cdk-nag and the rules find 
   expect(worker).toMatchObject({ ...members, TENURE_WORK_TABLE: 'Shop/Work', TENURE_POOL: 'sums' });
 });
 
-test('with a key, on the table of an election: one publisher for both', () => {
+test('a cluster with a key shares the table and the publisher of an election', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const table = new LeaseTable(stack, 'Leases');
   new ServerlessElection(stack, 'Billing', { election: 'billing', candidates: 0, table, monitoring: false });
@@ -204,7 +206,7 @@ test('with a key, on the table of an election: one publisher for both', () => {
   expect(streams).toHaveLength(1);
 });
 
-test('a process that is a candidate and a member needs one table for both: the rules find it otherwise', () => {
+test('the rules report a process that is both a candidate and a member of different tables', () => {
   const stack = makeStack();
   const election = new ServerlessElection(stack, 'Billing', { election: 'billing', candidates: 0, monitoring: false });
   const taskDefinition = new ecs.FargateTaskDefinition(stack, 'Task');
@@ -215,15 +217,19 @@ test('a process that is a candidate and a member needs one table for both: the r
 });
 
 test.each<[string, (cluster: TenureCluster) => void, string]>([
-  ['a pool twice', (cluster) => void [cluster.addPool('a'), cluster.addPool('a')], 'there is a pool "a" already'],
-  ['a name of a pool', (cluster) => cluster.addPool('a.b'), 'the name of a pool must be letters, digits'],
+  ['a pool twice', (cluster) => void [cluster.addPool('a'), cluster.addPool('a')], 'the pool "a" already exists'],
   [
-    'work that is not there',
+    'an invalid pool name',
+    (cluster) => cluster.addPool('a.b'),
+    'the name of a pool must be a literal of letters, digits',
+  ],
+  [
+    'a missing work file',
     (cluster) => cluster.addPool('a').addLambdaWorker({ work: { entry: 'none.ts' } }),
     '`work.entry` must be a file that exports `work(task)`',
   ],
   [
-    'no tasks at a time',
+    'zero concurrency',
     (cluster) => cluster.addPool('a').addLambdaWorker({ concurrency: 0 }),
     '`concurrency` must be a whole number from 1 to 1000',
   ],
@@ -231,17 +237,17 @@ test.each<[string, (cluster: TenureCluster) => void, string]>([
   expect(() => make(new TenureCluster(makeStack(), 'Shop', { cluster: 'shop' }))).toThrow(message);
 });
 
-test('a table of tasks is another one than that of the members, and has the index', () => {
+test('the task table must differ from the lease table, and have the index', () => {
   const stack = makeStack();
   const table = new LeaseTable(stack, 'Leases');
   const make = (workTable: TableV2, id = 'Shop') => new TenureCluster(stack, id, { cluster: 'shop', table, workTable });
-  expect(() => make(table.table)).toThrow('`workTable` must be another table');
+  expect(() => make(table.table)).toThrow('`workTable` must not be the table of the members');
   make(new TableV2(stack, 'Other', { partitionKey: { name: 'pk', type: AttributeType.STRING } }), 'Second');
   expect(() => new Synthesised(stack)).toThrow('needs an index `open`');
 });
 
 test.each([
-  [{ cluster: 'no such name' }, 'the name of a cluster must be 1 to 56 letters'],
+  [{ cluster: 'no such name' }, 'the name of a cluster must be a literal of 1 to 56 letters'],
   [{ cluster: 'shop', leaseMs: 1_000, renewMs: 900 }, 'cannot survive one lost heartbeat'],
   [{ cluster: 'shop', monitoring: { alarms: { brake: false } } }, 'there is no alarm "brake"'],
 ])('%o is refused', (props, message) => {
@@ -251,7 +257,7 @@ test.each([
 test.each([
   [200_000, 0],
   [300_000, 1],
-])("a lease of %i ms: warnings that no invocation outlasts the registrar's brake: %i", (leaseMs, warnings) => {
+])("a lease of %i ms causes %i warnings that the brake outlasts the registrar's timeout", (leaseMs, warnings) => {
   const stack = makeStack();
   new TenureCluster(stack, 'Shop', { cluster: 'shop', leaseMs, monitoring: false });
   const found = Annotations.fromStack(stack).findWarning('*', Match.stringLikeRegexp('may never expire a member'));

@@ -1,4 +1,4 @@
-/** One election as users put it together: candidates, what can be passed in, and `connect()`. */
+/** The `ServerlessElection` construct: its candidates, the resources that can be passed in, and `connect()`. */
 import { Duration, type Stack } from 'aws-cdk-lib';
 import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { Vpc } from 'aws-cdk-lib/aws-ec2';
@@ -35,7 +35,7 @@ const ENVIRONMENT = {
   TENURE_STEP_DOWN_MS: '1000',
 };
 
-test('candidates one by one take what they leave out from the election', () => {
+test('each candidate inherits omitted settings from the election', () => {
   const { stack, election } = make({
     candidates: [{}, { id: 'second', priority: 9, memorySize: 512 }, { mode: 'always', timeout: Duration.minutes(10) }],
     mode: 'scheduled',
@@ -60,7 +60,7 @@ test('candidates one by one take what they leave out from the election', () => {
   ]);
 });
 
-test('a table, a bus and a key can be passed; then none are made', () => {
+test('a table, a bus and a key can be passed instead of being created', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const own = new TableV2(stack, 'Own', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
@@ -83,20 +83,20 @@ test('a table, a bus and a key can be passed; then none are made', () => {
       expect(template.text(Properties.KmsKeyArn ?? Properties.KmsKeyId)).toBe('Key.Arn');
     }
   }
-  // Those that use the key without a principal of the app: the logs of this account, and EventBridge for what it cannot deliver.
+  // Service principals that use the key: CloudWatch Logs in this account, and EventBridge for dead letters.
   const statements = JSON.stringify(template.only('AWS::KMS::Key'));
   expect(statements).toContain('"Service":"logs.eu-west-1.amazonaws.com"');
   expect(statements).toContain(':logs:eu-west-1:123456789012:log-group:*');
   expect(statements).toContain('"Service":"events.amazonaws.com"');
 });
 
-test('without notices there is no watchdog, no queue of notices, and nothing to mail to', () => {
+test('without expiry timers there is no watchdog and no queue to grant', () => {
   for (const props of [{ notices: 'off' }, { leaseMs: 890_000 }] as const) {
     const { stack, election } = make(props);
     const grantee = person(stack);
     expect(election.connect(grantee)).not.toHaveProperty('TENURE_NOTICE_QUEUE_URL');
     expect(election.watchdog).toBeUndefined();
-    expect(() => election.grantSendTimers(grantee)).toThrow('`notices` are off');
+    expect(() => election.grantSendTimers(grantee)).toThrow("`notices` is 'off'");
     const template = new Synthesised(stack);
     expect(Object.keys(template.of('AWS::SQS::Queue'))).toEqual(['Election/Leases/Shared/DeadLetters']);
     expect(template.permissions().Person).toEqual([CANDIDATE]);
@@ -117,7 +117,7 @@ test('connect(function) sets its environment and its grants', () => {
   expect(template.permissions().Person).toEqual([CANDIDATE, MAIL]);
 });
 
-test('connect(taskDefinition) reaches all containers, those added later too, and brings proof of death', () => {
+test('connect(taskDefinition) reaches all containers, including later ones, and enables crash release', () => {
   const { stack, election } = make({ requestTimeoutMs: 900 });
   const task = new FargateTaskDefinition(stack, 'Task');
   const image = ContainerImage.fromRegistry('app');
@@ -138,7 +138,7 @@ test('connect(taskDefinition) reaches all containers, those added later too, and
   expect(template.permissions()['Task/TaskRole']).toEqual([CANDIDATE, MAIL]);
 });
 
-test('the tasks of a connected service may wake each other, and no other may', () => {
+test('only the tasks of a connected service may wake each other', () => {
   const { stack, election } = make();
   const taskDefinition = new FargateTaskDefinition(stack, 'Task');
   taskDefinition.addContainer('app', { image: ContainerImage.fromRegistry('app') });
@@ -156,7 +156,7 @@ test('the tasks of a connected service may wake each other, and no other may', (
   expect(() => election.connect(service, { wakePort: 0 })).toThrow('must be a port');
 });
 
-test('proof of death can be of one cluster, or never', () => {
+test('crash release can be limited to one cluster, or disabled', () => {
   const stack = makeStack();
   const cluster = Cluster.fromClusterAttributes(stack, 'Cluster', { clusterName: 'mine', vpc: undefined as never });
   new ServerlessElection(stack, 'Election', { election: 'billing', candidates: 0, crashRelease: { cluster } });
@@ -167,7 +167,7 @@ test('proof of death can be of one cluster, or never', () => {
   expect(never.election.crashRelease).toBeUndefined();
 });
 
-test('connect(grantee) grants, and gives back the environment', () => {
+test('connect(grantee) grants permissions and returns the environment', () => {
   const { stack, election } = make();
   const given = election.connect(person(stack), { candidate: 'me' });
   expect(Object.keys(given).sort()).toEqual([...Object.keys(ENVIRONMENT), 'TENURE_CANDIDATE'].sort());
@@ -175,14 +175,14 @@ test('connect(grantee) grants, and gives back the environment', () => {
   expect(new Synthesised(stack).permissions().Person).toEqual([CANDIDATE, MAIL]);
 });
 
-test('an order of succession is set for each connected candidate, and lets it stand on the roster', () => {
+test('an order of succession is passed to each connected candidate, with access to the roster', () => {
   const { stack, election } = make({ succession: 'seniority' });
   expect(election.connect(person(stack)).TENURE_SUCCESSION).toBe('seniority');
   const template = new Synthesised(stack);
   expect(template.permissions().Person).toEqual([CANDIDATE, ROSTER, MAIL]);
 });
 
-test('with an order of succession the roll is called, by a function that may read and nothing else', () => {
+test('with an order of succession, a read-only function counts the standbys', () => {
   const { stack, election } = make({ succession: 'seniority', drift: 0.02 });
   const template = new Synthesised(stack);
   expect(template.permissions()['Election/RollCall/RollCall/Role']).toEqual([
@@ -199,7 +199,7 @@ test('with an order of succession the roll is called, by a function that may rea
     readonly Target: { readonly Arn: unknown };
   };
   expect(template.text(Target.Arn)).toBe('Election/RollCall/RollCall/Function.Arn');
-  expect(template.text(GroupName)).toBe('Election/ReElection/Tick/Group'); // that of its election
+  expect(template.text(GroupName)).toBe('Election/ReElection/Tick/Group'); // the election's group
   expect(election.monitoring!.alarms.noStandby).toBeDefined();
   expect(template.resources['Election/Monitoring/NoStandby']!.Properties.MetricName).toBe('Standbys');
   expect(make({ succession: 'ring', monitoring: false }).election.standbyCounter).toBeUndefined();
@@ -218,7 +218,7 @@ test('every candidate is configured for a multi-Region table', () => {
   }
 });
 
-test('an election is watched unless that is switched off; what is added later is watched as well', () => {
+test('an election is monitored by default, including parts that are added later', () => {
   const alarmed = (stack: Stack) => Object.keys(new Synthesised(stack).of('AWS::CloudWatch::Alarm')).length;
   const watched = make({ candidates: 1 });
   watched.election.addHeartbeater();
@@ -231,7 +231,7 @@ test('an election is watched unless that is switched off; what is added later is
   expect([alone.election.monitoring, alarmed(alone.stack)]).toEqual([undefined, 0]);
 });
 
-test('the app mails its alarms to an address, over TLS alone', () => {
+test('the app emails its alarms, over TLS only', () => {
   const template = new Synthesised(makeDemo({ alarmEmail: 'somebody@example.com' }));
   expect(template.only('AWS::SNS::Subscription')).toMatchObject({
     Protocol: 'email',
@@ -243,8 +243,8 @@ test('the app mails its alarms to an address, over TLS alone', () => {
   }
 });
 
-test('what cannot work is refused, with what to do', () => {
-  expect(() => make({ election: 'a b' })).toThrow('must be 1 to 64 letters');
+test('invalid settings are refused with a fix', () => {
+  expect(() => make({ election: 'a b' })).toThrow('must be a literal of 1 to 64 letters');
   expect(() => make({ candidates: 27 })).toThrow('from 0 to 26, but is 27');
   expect(() => make({ candidates: [{ id: 'a' }, { id: 'a' }] })).toThrow('two candidates have the id "a"');
   expect(() => make({ renewMs: 5_000 })).toThrow('cannot survive one lost heartbeat');
@@ -252,12 +252,12 @@ test('what cannot work is refused, with what to do', () => {
   const multiRegion = { replicas: ['eu-west-2'], witness: 'eu-west-3' };
   const table = new LeaseTable(stack, 'Leases');
   const props = { election: 'billing', multiRegion };
-  expect(() => new ServerlessElection(stack, 'A', { ...props, table })).toThrow('set it where that table is made');
+  expect(() => new ServerlessElection(stack, 'A', { ...props, table })).toThrow('set it on that table');
   const encryptionKey = new Key(stack, 'Key');
   expect(() => new ServerlessElection(stack, 'B', { ...props, encryptionKey })).toThrow('a key in each of its Regions');
 });
 
-test('the outputs of the app name what was made', () => {
+test('the outputs of the app name its resources', () => {
   const { Outputs } = new Synthesised(makeDemo()).json;
   expect(Object.keys(Outputs ?? {})).toEqual(
     expect.arrayContaining([
@@ -280,7 +280,7 @@ test('the outputs of the app name what was made', () => {
   );
 });
 
-test('the app keeps its data, or leaves nothing', () => {
+test('the app retains its data, or deletes everything', () => {
   const policies = (removal: string) => {
     const { resources } = new Synthesised(makeDemo({ removal }));
     const kept = Object.values(resources).filter(({ DeletionPolicy }) => DeletionPolicy === 'Retain');

@@ -1,4 +1,4 @@
-/** The functions, queues, mappings and rules of an election as they are deployed. */
+/** The functions, queues, event source mappings and rules in an election's template. */
 import { type CfnElement, Duration } from 'aws-cdk-lib';
 import { SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { EventBus, Rule, Schedule } from 'aws-cdk-lib/aws-events';
@@ -20,7 +20,7 @@ const FUNCTIONS = {
   'Election/ProofOfDeath/Undertaker/Function': { MemorySize: 256, Timeout: 15 },
 };
 
-test('every function runs on Node 24 and ARM, logs to a group of its own, kept for two weeks', () => {
+test('every function runs Node 24 on ARM, and keeps its own log group for two weeks', () => {
   const functions = demo.of('AWS::Lambda::Function');
   expect(Object.keys(functions).sort()).toEqual(Object.keys(FUNCTIONS).sort());
   for (const [path, { Properties }] of Object.entries(functions)) {
@@ -36,7 +36,7 @@ test('every function runs on Node 24 and ARM, logs to a group of its own, kept f
   }
 });
 
-test('each function gets the settings that it needs, and no more', () => {
+test('each function gets only the variables that it needs', () => {
   const common = {
     TENURE_DEAD_LETTER_QUEUE_URL: 'Election/Leases/Shared/DeadLetters',
   };
@@ -66,7 +66,7 @@ test('each function gets the settings that it needs, and no more', () => {
   });
 });
 
-test('what the next tick repeats is tried once; a proof of death, which nothing repeats, until it is handled', () => {
+test('events that the next tick supersedes are not retried; task events are retried until they are handled', () => {
   const configs = Object.entries(demo.of('AWS::Lambda::EventInvokeConfig'));
   expect(configs).toHaveLength(4);
   for (const [path, { Properties }] of configs) {
@@ -82,7 +82,7 @@ test('what the next tick repeats is tried once; a proof of death, which nothing 
   }
 });
 
-test('notices are fed in batches as they come, five times at most; queues are encrypted and closed to plain HTTP', () => {
+test('expiry timers are delivered without a batching window, at most five times; queues are encrypted and require TLS', () => {
   expect(demo.resources['Election/Leases/Shared/Watchdog/Deliveries']!.Properties).toEqual({
     EventSourceArn: { 'Fn::GetAtt': [expect.any(String), 'Arn'] },
     FunctionName: { Ref: expect.any(String) },
@@ -110,7 +110,7 @@ test('notices are fed in batches as they come, five times at most; queues are en
   }
 });
 
-test('changes of office and of members alone are read, in order, with bounded tries', () => {
+test('only leadership and membership changes are read, in order, with bounded retries', () => {
   expect(demo.resources['Election/Leases/Shared/OfficeEvents/Changes']!.Properties).toEqual({
     EventSourceArn: { 'Fn::GetAtt': [expect.any(String), 'StreamArn'] },
     FunctionName: { Ref: expect.any(String) },
@@ -127,7 +127,7 @@ test('changes of office and of members alone are read, in order, with bounded tr
         {
           Pattern: JSON.stringify({
             dynamodb: {
-              Keys: { sk: { S: ['leader'] } }, // of every election on the table
+              Keys: { sk: { S: ['leader'] } }, // for every election in the table
               NewImage: { transition: { S: [{ exists: true }] } },
             },
           }),
@@ -138,7 +138,7 @@ test('changes of office and of members alone are read, in order, with bounded tr
   });
 });
 
-test('the rules: vacancies of this election on the bus, and stopped tasks', () => {
+test("the rules match this election's vacancies and stopped tasks", () => {
   const rules = demo.of('AWS::Events::Rule');
   expect(Object.keys(rules)).toEqual(['Election/ReElection/Vacancy1', 'Election/ProofOfDeath/TaskStopped']);
   const [vacancy, stopped] = Object.values(rules).map(({ Properties }) => Properties);
@@ -155,7 +155,7 @@ test('the rules: vacancies of this election on the bus, and stopped tasks', () =
   });
   for (const target of stopped!.Targets as { RetryPolicy?: unknown }[]) {
     expect(target).toMatchObject({ DeadLetterConfig: { Arn: expect.anything() } });
-    expect(target.RetryPolicy).toBeUndefined(); // EventBridge's own: 185 times within a day
+    expect(target.RetryPolicy).toBeUndefined(); // EventBridge's default: 185 retries within a day
   }
   for (const target of vacancy!.Targets as object[]) {
     expect(target).toMatchObject({
@@ -165,7 +165,7 @@ test('the rules: vacancies of this election on the bus, and stopped tasks', () =
   }
 });
 
-/** The schedules of a template: which function each wakes. */
+/** The function that each schedule of a template invokes. */
 const wakes = (template: Synthesised) =>
   Object.values(template.of('AWS::Scheduler::Schedule')).map(({ Properties }) =>
     template.text((Properties.Target as { Arn: unknown }).Arn),
@@ -175,7 +175,7 @@ describe('the minute tick', () => {
   const [schedule] = Object.values(demo.of('AWS::Scheduler::Schedule'));
   const { Target, ...when } = schedule!.Properties as Properties & { readonly Target: Record<string, unknown> };
 
-  test('each heartbeater has a schedule, in the one group of its election; a tick is tried once', () => {
+  test('each heartbeater has a schedule in the group of its election, without retries', () => {
     expect(wakes(demo)).toEqual(['A', 'B', 'C'].map((one) => `Election/Heartbeater${one}/Heartbeater/Function.Arn`));
     expect(when).toMatchObject({ ScheduleExpression: 'rate(1 minute)', FlexibleTimeWindow: { Mode: 'OFF' } });
     expect(demo.text(when.GroupName)).toBe('Election/ReElection/Tick/Group');
@@ -183,11 +183,11 @@ describe('the minute tick', () => {
     expect(demo.text((Target.DeadLetterConfig as { Arn: unknown }).Arn)).toBe('Election/Leases/Shared/DeadLetters.Arn');
   });
 
-  test('what it sends is a tick to a heartbeater', () => {
+  test('its payload is parsed as a tick', () => {
     expect(parseWake(JSON.parse(Target.Input as string), 'demo')).toBe('tick');
   });
 
-  test('only schedules of the group can use its role, and none fires before the role has its permissions', () => {
+  test('only schedules of the group can assume its role, and none fires before the role has its policy', () => {
     const role = demo.resources['Election/ReElection/Tick/Role']!;
     expect(demo.text(Target.RoleArn)).toBe('Election/ReElection/Tick/Role.Arn');
     const [{ Principal, Condition }] = (role.Properties.AssumeRolePolicyDocument as { Statement: [Trust] }).Statement;
@@ -200,7 +200,7 @@ describe('the minute tick', () => {
     expect(awaited).toContain('Election/ReElection/Tick/Role/DefaultPolicy');
   });
 
-  test('its group has a name of 64 characters at most, of its own in each deployment', () => {
+  test('its group name has at most 64 characters and is unique to the deployment', () => {
     const { stack } = parts();
     new ServerlessElection(stack, 'Election', { election: 'e'.repeat(64) });
     const { Name } = new Synthesised(stack).only('AWS::Scheduler::ScheduleGroup');
@@ -210,7 +210,7 @@ describe('the minute tick', () => {
     expect([...made.slice(0, -1), firstPartOfAnId].join(separator)).toHaveLength(64);
   });
 
-  // Caught: CloudFormation refuses an update in which a resource keeps its logical id and gets another type.
+  // Regression: CloudFormation rejects an update in which a logical id changes its type.
   test('a stack that was deployed with scheduled rules can be updated', () => {
     const before = makeStack();
     const election = new Construct(before, 'Election');
@@ -229,7 +229,7 @@ describe('the minute tick', () => {
     expect(Object.keys(new Synthesised(after).json.Resources).filter((id) => ids.includes(id))).toEqual([]);
   });
 
-  test('servers need none', () => {
+  test('is not created for servers', () => {
     const { stack } = parts();
     new ServerlessElection(stack, 'Election', { election: 'e', candidates: 0 });
     expect(new Synthesised(stack).of('AWS::Scheduler::ScheduleGroup')).toEqual({});
@@ -241,8 +241,8 @@ interface Trust {
   readonly Condition: { readonly StringEquals: Readonly<Record<string, unknown>> };
 }
 
-// Caught: each duty ends with a resignation, and one that is woken by that begins the next at once, for ever.
-test('those on duty are woken by a lost leader and by the tick, and by no resignation', () => {
+// Regression: each scheduled run ends with a resignation, which started the next run in an endless loop.
+test('scheduled candidates are woken by a failed leader and by the tick, but not by a resignation', () => {
   const stack = makeStack();
   const { reElection } = new ServerlessElection(stack, 'Election', {
     election: 'e',
@@ -287,7 +287,7 @@ function parts() {
 }
 const OWN = { runtime: Runtime.NODEJS_24_X, handler: 'index.handler', code: Code.fromInline('exports.handler = 1') };
 
-test('a function of the user’s own is given its environment, its grants and one try per event', () => {
+test('the user’s function gets its environment and grants, and no retries', () => {
   const { stack, table, deadLetterQueue } = parts();
   const own = new LambdaFunction(stack, 'Own', { ...OWN, timeout: Duration.minutes(5) });
   new Heartbeater(stack, 'A', { election: 'e', candidate: 'a', table, deadLetterQueue, function: own, priority: 7 });
@@ -311,13 +311,13 @@ test('a function of the user’s own is given its environment, its grants and on
   expect(template.only('AWS::Lambda::EventInvokeConfig')).toMatchObject({ MaximumRetryAttempts: 0 });
 });
 
-test('a function of the user’s own with Lambda’s own time-out of 3 s, or with settings that are its own, is refused', () => {
+test('the user’s function is refused with the default timeout of 3 s, or with conflicting settings', () => {
   const { stack, table, deadLetterQueue } = parts();
   const own = new LambdaFunction(stack, 'Own', OWN);
   const props = { election: 'e', candidate: 'a', table, deadLetterQueue, function: own };
   expect(() => new Heartbeater(stack, 'A', props)).toThrow('10000 * (1 + 0.01) + 750 = 10850 ms is more than 3000 ms');
   expect(() => new Heartbeater(stack, 'B', { ...props, memorySize: 256 })).toThrow(
-    '`function` brings its own `memorySize`',
+    '`function` has its own `memorySize`',
   );
 });
 
@@ -345,21 +345,21 @@ test('an imported function is woken, and the variables that it needs are listed'
   expect(wakes(template)).toEqual(['Live']);
 });
 
-test('what cannot work is refused, with what to do', () => {
+test('invalid settings are refused with a fix', () => {
   const { stack, table, deadLetterQueue, bus } = parts();
   const props = { election: 'e', candidate: 'a', table, deadLetterQueue };
   expect(() => new Heartbeater(stack, 'A', { ...props, timeout: Duration.seconds(149) })).toThrow('150 s or more');
   expect(() => new Heartbeater(stack, 'B', { ...props, mode: 'often' as 'scheduled' })).toThrow(
     "'always' or 'scheduled'",
   );
-  expect(() => new Heartbeater(stack, 'C', { ...props, candidate: '' })).toThrow('text of 1 to 128 bytes');
+  expect(() => new Heartbeater(stack, 'C', { ...props, candidate: '' })).toThrow('string of 1 to 128 bytes');
   expect(() => new Heartbeater(stack, 'D', { ...props, priority: -1 })).toThrow('from 0 to 1000000, but is -1');
   expect(() => new Heartbeater(stack, 'E', { ...props, work: { entry: 'no/such.ts' } })).toThrow('there is none at /');
   const heartbeaters = [new Heartbeater(stack, 'F', props)];
   expect(() => new ReElection(stack, 'G', { election: 'f', bus, heartbeaters, deadLetterQueue })).toThrow(
-    'Stack/F stands for election e, but these rules are of election f',
+    'Stack/F is a candidate in election e, but these rules belong to election f',
   );
   const silent = LeaseTable.fromTable(stack, 'Silent', table.table);
   Object.defineProperty(silent, 'tableStreamArn', { value: undefined });
-  expect(() => new LeadershipEvents(stack, 'H', { table: silent })).toThrow('switch it on with new and old images');
+  expect(() => new LeadershipEvents(stack, 'H', { table: silent })).toThrow('Enable it with new and old images');
 });

@@ -1,4 +1,7 @@
-/** The table as it is deployed: what it keeps, what it denies, its multi-Region form, its grants, and what is refused. */
+/**
+ * The `LeaseTable` construct: its protection, its resource policy, its multi-Region form, its grants and its
+ * validation.
+ */
 import { RemovalPolicy, type Stack } from 'aws-cdk-lib';
 import { AttributeType, type CfnGlobalTable, Table, TableEncryptionV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
@@ -8,7 +11,7 @@ import { LeaseTable, type LeaseTableProps } from '../../../lib/cloud/index.js';
 import { makeStack, Synthesised } from './template.js';
 
 const GLOBAL_TABLE = 'AWS::DynamoDB::GlobalTable';
-/** DynamoDB's own role writes on every replica: a denial would cost replicas. */
+/** DynamoDB's replication role must never be denied, or replicas would be lost. */
 const BUT_REPLICATION = {
   ArnNotLike: {
     'aws:PrincipalArn':
@@ -49,7 +52,7 @@ const make = (props?: LeaseTableProps, region?: string) => {
 };
 const person = (stack: Stack) => new Role(stack, 'Person', { assumedBy: new ServicePrincipal('ec2.amazonaws.com') });
 
-test('by default it is on demand, recoverable, protected, kept, with a stream of both images and its policy', () => {
+test('by default it is on demand, recoverable, protected and retained, with a stream and a resource policy', () => {
   const { Properties, DeletionPolicy, UpdateReplacePolicy } = tableOf(make().stack);
   expect([DeletionPolicy, UpdateReplacePolicy]).toEqual(['Retain', 'Retain']);
   expect(Properties).toEqual({
@@ -75,7 +78,7 @@ test('by default it is on demand, recoverable, protected, kept, with a stream of
   });
 });
 
-test('removal, protection and recovery can be chosen; what is destroyed is not protected', () => {
+test('removal, protection and recovery are configurable, and DESTROY disables protection', () => {
   const { Properties, DeletionPolicy } = tableOf(make({ removalPolicy: RemovalPolicy.DESTROY }).stack);
   expect(DeletionPolicy).toBe('Delete');
   expect(Properties.Replicas).toMatchObject([{ DeletionProtectionEnabled: false }]);
@@ -88,7 +91,7 @@ test('removal, protection and recovery can be chosen; what is destroyed is not p
   });
 });
 
-test('a key of its own is used, and granted to each role that uses the table', () => {
+test('a customer managed key is used, and granted to each role that uses the table', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const key = new Key(stack, 'Key');
   const table = new LeaseTable(stack, 'Leases', { encryption: TableEncryptionV2.customerManagedKey(key) });
@@ -103,7 +106,7 @@ test('a key of its own is used, and granted to each role that uses the table', (
   });
 });
 
-test('a key of its own in a stack without a Region is refused', () => {
+test('a customer managed key is refused in a stack without a Region', () => {
   const stack = makeStack();
   const encryption = TableEncryptionV2.customerManagedKey(new Key(stack, 'Key'));
   expect(() => new LeaseTable(stack, 'Leases', { encryption })).toThrow('needs a stack with a Region');
@@ -135,14 +138,14 @@ test('each grant allows these actions, on the records of one election, or of all
 test.each(['', 'a b', 'a*', 'a#b', 'ü', 'x'.repeat(65)])('a grant of election %j is refused', (name) => {
   const { stack, table } = make();
   expect(() => table.grantCandidate(person(stack), name)).toThrow(
-    `Tenure, at Stack/Leases: the name of an election must be 1 to 64 letters, digits, \`.\`, \`_\` or \`-\`, written out, but is ${JSON.stringify(name)}.`,
+    `Tenure, at Stack/Leases: the name of an election must be a literal of 1 to 64 letters, digits, \`.\`, \`_\` or \`-\`, but is ${JSON.stringify(name)}.`,
   );
 });
 
-test('a name that is known at deployment only is refused', () => {
+test('a name that is an unresolved token is refused', () => {
   const { stack, table } = make();
   expect(() => table.grantCandidate(person(stack), stack.stackId)).toThrow(
-    'but is a value that is known at deployment',
+    'but is a token that is resolved at deployment',
   );
 });
 
@@ -190,10 +193,10 @@ test.each([
   ['two Regions', { replicas: ['us-east-2'] }, 'exactly three Regions'],
   ['four Regions', { replicas: ['us-east-2', 'us-west-2'], witness: 'us-west-1' }, 'exactly three Regions'],
   ['a Region twice', { replicas: ['us-east-2', 'us-east-2'] }, 'exactly three Regions'],
-  ['its own Region again', { replicas: ['us-east-1', 'us-west-2'] }, 'exactly three Regions'],
+  ['the Region of the stack as a replica', { replicas: ['us-east-1', 'us-west-2'] }, 'exactly three Regions'],
   ['a witness alone', { replicas: [], witness: 'us-east-2' }, 'exactly three Regions'],
-  ['two sets', { replicas: ['us-east-2', 'eu-west-1'] }, 'must be within the same region set'],
-  ['a Region of no set', { replicas: ['us-east-2', 'us-west-1'] }, 'must be within the same region set'],
+  ['Regions of two sets', { replicas: ['us-east-2', 'eu-west-1'] }, 'must be within the same region set'],
+  ['an unsupported Region', { replicas: ['us-east-2', 'us-west-1'] }, 'must be within the same region set'],
 ])('a multi-Region table with %s is refused, and the error says what to do', (_, multiRegion, message) => {
   expect(() => make({ multiRegion }, 'us-east-1')).toThrow(message);
 });
@@ -203,32 +206,32 @@ test('a multi-Region table in a stack without a Region is refused', () => {
 });
 
 test.each([
-  ['timeToLiveAttribute', 'has no time to live'],
-  ['replicas', 'no ordinary global table'],
-  ['billing', 'Known are: tableName, multiRegion'],
-])('the property `%s` is refused at once, where the types are passed by', (name, message) => {
+  ['timeToLiveAttribute', 'must not have a TTL'],
+  ['replicas', 'must not be an eventually consistent global table'],
+  ['billing', 'Known properties: tableName, multiRegion'],
+])('the property `%s` is refused when the types are bypassed', (name, message) => {
   expect(() => make({ [name]: 'x' } as LeaseTableProps)).toThrow(message);
 });
 
-test('a time to live or an ordinary replica that is added behind its back is refused at synthesis', () => {
+test('a TTL or an eventually consistent replica added through an escape hatch is refused at synthesis', () => {
   const ttl = make();
   (ttl.table.table.node.defaultChild as CfnGlobalTable).timeToLiveSpecification = {
     enabled: true,
     attributeName: 'ttl',
   };
-  expect(() => tableOf(ttl.stack)).toThrow('no time to live');
+  expect(() => tableOf(ttl.stack)).toThrow('must not have a TTL');
   const overridden = make();
   (overridden.table.table.node.defaultChild as CfnGlobalTable).addPropertyOverride('TimeToLiveSpecification', {
     Enabled: true,
     AttributeName: 'ttl',
   });
-  expect(() => tableOf(overridden.stack)).toThrow('no time to live');
+  expect(() => tableOf(overridden.stack)).toThrow('must not have a TTL');
   const ordinary = make({}, 'us-east-1');
   ordinary.table.table.addReplica({ region: 'us-west-2' });
-  expect(() => tableOf(ordinary.stack)).toThrow('no ordinary global table');
+  expect(() => tableOf(ordinary.stack)).toThrow('must not be an eventually consistent global table');
 });
 
-test('an existing table is granted as a new one, in all of its Regions', () => {
+test('an existing table gets the same grants as a new one, in all of its Regions', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const table = LeaseTable.fromTable(stack, 'Leases', TableV2.fromTableName(stack, 'Old', 'old'), {
     multiRegion: { replicas: ['eu-west-2', 'eu-west-3'] },
@@ -243,28 +246,24 @@ test('an existing table is granted as a new one, in all of its Regions', () => {
 });
 
 test.each([
+  ['a TTL', (stack: Stack) => new TableV2(stack, 'T', { ...KEY, timeToLiveAttribute: 'ttl' }), 'must not have a TTL'],
   [
-    'a time to live',
-    (stack: Stack) => new TableV2(stack, 'T', { ...KEY, timeToLiveAttribute: 'ttl' }),
-    'no time to live',
-  ],
-  [
-    'the older kind, and a time to live',
+    'a TTL on the older Table construct',
     (stack: Stack) => new Table(stack, 'T', { ...KEY, timeToLiveAttribute: 'ttl' }),
-    'no time to live',
+    'must not have a TTL',
   ],
   [
-    'ordinary replicas',
+    'eventually consistent replicas',
     (stack: Stack) => new TableV2(stack, 'T', { ...KEY, replicas: [{ region: 'us-west-2' }] }),
-    'no ordinary global table',
+    'must not be an eventually consistent global table',
   ],
   [
-    'ordinary replicas of the older kind',
+    'replicas on the older Table construct',
     (stack: Stack) => new Table(stack, 'T', { ...KEY, replicationRegions: ['us-west-2'] }),
-    'no ordinary global table',
+    'must not be an eventually consistent global table',
   ],
   [
-    'another key',
+    'another key schema',
     (stack: Stack) => new TableV2(stack, 'T', { partitionKey: KEY.partitionKey }),
     'this one has pk HASH S.',
   ],
@@ -274,11 +273,11 @@ test.each([
   expect(() => new Synthesised(stack)).toThrow(message);
 });
 
-test('an existing table of this app is strongly consistent across Regions if and only if that is said', () => {
+test('`multiRegion` must be passed if and only if an existing table is strongly consistent across Regions', () => {
   const silent = makeStack({ region: 'us-east-1' });
   const strong = new LeaseTable(silent, 'Strong', { multiRegion: { replicas: ['us-east-2', 'us-west-2'] } });
   LeaseTable.fromTable(silent, 'Leases', strong.table);
-  expect(() => new Synthesised(silent)).toThrow('which must be said');
+  expect(() => new Synthesised(silent)).toThrow('so pass `multiRegion`');
   const boast = makeStack({ region: 'us-east-1' });
   LeaseTable.fromTable(boast, 'Leases', new Table(boast, 'T', KEY), { multiRegion: { replicas: ['us-east-2'] } });
   expect(() => new Synthesised(boast)).toThrow('not strongly consistent across Regions');

@@ -1,6 +1,6 @@
 /**
- * The watch over an election: emitters, dashboard and alarms know the same metrics; every alarm has these limits and says
- * what to do; the dashboard is laid out so that it can be read; all can be tuned.
+ * The monitoring constructs: emitters, dashboard and alarms agree on the metrics; each alarm has its limits and first
+ * steps; the dashboard has a readable layout; and everything can be tuned.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { Aws, Duration, type Stack } from 'aws-cdk-lib';
@@ -21,7 +21,7 @@ import { makeStack, Synthesised, withNag } from './template.js';
 const TABLE = Object.keys(METRICS).sort();
 const ALARM = 'AWS::CloudWatch::Alarm';
 
-/** A function, a queue and a topic of the names of real ones: descriptions must have room for them. */
+/** Makes names as long as generated ones, which descriptions must have room for. */
 const LONG = 'x'.repeat(20);
 const functionOf = (stack: Stack, id: string) =>
   LambdaFunction.fromFunctionArn(
@@ -30,7 +30,7 @@ const functionOf = (stack: Stack, id: string) =>
     `arn:aws:lambda:us-east-1:123456789012:function:Tenure-billing-${id}-${LONG}-${LONG}`,
   );
 
-/** A watch over everything that there can be. */
+/** Monitors an election that has every optional part. */
 function watch(props: Partial<MonitoringProps> = {}) {
   const stack = makeStack();
   const topic = new Topic(stack, 'Pager', { enforceSSL: true });
@@ -80,7 +80,7 @@ function boardOf(stack: Stack): {
   return JSON.parse(template.text(template.only('AWS::CloudWatch::Dashboard').DashboardBody));
 }
 
-/** The metrics of a namespace that widgets show. `.` repeats what stands above it. */
+/** The metrics of a namespace that the widgets show. `.` repeats the value of the previous line. */
 function metricsShown(widgets: Widget[], namespace: string): string[] {
   const names = new Set<string>();
   for (const { properties } of widgets) {
@@ -103,7 +103,7 @@ interface AlarmProperties {
   readonly Dimensions: { readonly Name: string; readonly Value: unknown }[];
 }
 
-/** The properties of every alarm by its name, `NoLeader` and so on. */
+/** The properties of each alarm by its construct id, such as `NoLeader`. */
 function alarmsOf(stack: Stack): Record<string, AlarmProperties> {
   const found = Object.entries(new Synthesised(stack).of(ALARM));
   return Object.fromEntries(
@@ -111,7 +111,7 @@ function alarmsOf(stack: Stack): Record<string, AlarmProperties> {
   );
 }
 
-describe('one table of metrics', () => {
+describe('the table of metrics', () => {
   const sources = ['lib/serverless', 'lambda', 'lambda/shared'].flatMap((folder) => {
     const url = new URL(`../../../${folder}/`, import.meta.url);
     const files = readdirSync(url).filter((name) => name.endsWith('.ts'));
@@ -139,34 +139,34 @@ describe('one table of metrics', () => {
   });
 
   test('nothing is emitted that is not in the table', () => {
-    // What is given to a sink, and what stands in a list of [name, value].
+    // Names passed to a sink, and names in [name, value] pairs.
     const emitted = sources.flatMap(({ code }) => [
       ...[...code.matchAll(/\.add(?:Metric)?\(\s*'(\w+)'/g)].map(([, name]) => name!),
       ...[...code.matchAll(/\[\s*'([A-Z]\w+)',\s*[\w.]+\s*\]/g)].map(([, name]) => name!),
     ]);
     expect(emitted.length).toBeGreaterThanOrEqual(10);
     expect(TABLE).toEqual(expect.arrayContaining(emitted));
-    // What the patterns may miss does not compile.
+    // The types cover whatever the patterns miss.
     expectTypeOf<Parameters<MetricSink['add']>[0]>().toEqualTypeOf<MetricName>();
     expectTypeOf<Change['metrics'][number][0]>().toEqualTypeOf<MetricName>();
   });
 
-  test('one file writes metrics in the format of CloudWatch', () => {
+  test('only one file writes the embedded metric format', () => {
     const emitters = sources.filter(({ code }) => /powertools\/metrics|putMetric|addMetric|_aws/i.test(code));
     expect(emitters.map(({ file }) => file)).toEqual(['lib/serverless/metric-line.ts']);
   });
 
-  test.each(['always', 'scheduled'] as const)('the dashboard of mode %s shows each of them, and no other', (mode) => {
+  test.each(['always', 'scheduled'] as const)('the dashboard of mode %s shows exactly these metrics', (mode) => {
     expect(metricsShown(boardOf(watch({ mode }).stack).widgets, 'Tenure')).toEqual(TABLE);
   });
 
-  test('of an election about which nothing else is known, too', () => {
+  test('the dashboard of an election without any parts shows them too', () => {
     const stack = makeStack();
     new Monitoring(stack, 'Monitoring', { election: 'billing' });
     expect(metricsShown(boardOf(stack).widgets, 'Tenure')).toEqual(TABLE);
   });
 
-  test('alarms watch metrics of the table, as single metrics of this election', () => {
+  test('each alarm watches a single metric of this election', () => {
     for (const { Namespace, MetricName, Metrics, Dimensions } of Object.values(alarmsOf(watch().stack))) {
       expect(Metrics).toBeUndefined();
       if (Namespace === 'AWS/SQS') continue;
@@ -176,7 +176,7 @@ describe('one table of metrics', () => {
     }
   });
 
-  test('each has a method, with its statistic, whose options leave namespace and dimension alone', () => {
+  test('each metric has a method with its statistic, whose options cannot change the namespace or dimension', () => {
     const { monitoring } = watch();
     for (const [name, { statistic }] of Object.entries(METRICS)) {
       const metric = monitoring[`metric${name as MetricName}`]();
@@ -214,11 +214,11 @@ describe('alarms', () => {
     TermFell: 'Maximum of TermFell GreaterThanThreshold 0, 1 of 60 periods of 60 s, notBreaching',
   };
 
-  test('ring at these limits', () => {
+  test('fire at these limits', () => {
     expect(limits(watch().stack)).toEqual(DEFAULT);
   });
 
-  test('in duty, the office may be vacant for longer, and elections are part of the day', () => {
+  test('in mode scheduled, noLeader waits longer and flapping is off by default', () => {
     const { Flapping, ...rest } = DEFAULT;
     const NoLeader = rest.NoLeader.replace('3 of 3', '5 of 5');
     expect(limits(watch({ mode: 'scheduled' }).stack)).toEqual({ ...rest, NoLeader });
@@ -231,20 +231,20 @@ describe('alarms', () => {
     [{ leaseMs: 60_000 }, '4 of 4', 15_000],
     [{ leaseMs: 900_000 }, '18 of 18', 225_000],
     [{ stepDownMs: 2_000, requestTimeoutMs: 500 }, '3 of 3', 2_500],
-  ])('with timings of %j, nobody may lead for %s minutes, and the margin is %i ms', (timings, minutes, margin) => {
+  ])('with timings of %j, noLeader needs %s minutes and the margin is %i ms', (timings, minutes, margin) => {
     const found = limits(watch(timings).stack);
     expect(found.NoLeader).toContain(`${minutes} periods`);
     expect(found.MarginTooSmall).toContain(`LessThanThreshold ${margin},`);
   });
 
-  test('are sent to the topic, when they ring and when it is over', () => {
+  test('notify the topic when they fire and when they clear', () => {
     for (const { AlarmActions, OKActions } of Object.values(alarmsOf(watch().stack))) {
       expect(AlarmActions).toEqual([{ Ref: expect.stringContaining('Pager') }]);
       expect(OKActions).toEqual(AlarmActions);
     }
   });
 
-  test('can each be left out, tuned, and sent elsewhere', () => {
+  test('can each be disabled, tuned and rerouted', () => {
     const { stack, topic, monitoring } = watch({
       alarms: {
         termFell: false,
@@ -277,7 +277,7 @@ describe('alarms', () => {
     expect(elsewhere.monitoring.alarms.flapping).toBeDefined();
   });
 
-  test('one that is sent elsewhere is sent there alone', () => {
+  test('a rerouted alarm notifies only its own topic', () => {
     const { stack, monitoring } = watch({ alarms: false });
     expect(monitoring.alarms).toEqual({});
     const mail = new Topic(stack, 'Mail');
@@ -295,7 +295,7 @@ describe('alarms', () => {
     expect(actions('TermFell')).toEqual(['Other', 'Mail']);
   });
 
-  test('without what they watch, or would ring for ever, there are none', () => {
+  test('are omitted if their metric is missing or they would always fire', () => {
     const bare = watch({ functions: undefined, queues: undefined });
     expect(Object.keys(limits(bare.stack)).sort()).toEqual(['Flapping', 'MarginTooSmall', 'TermFell']);
     const servers = watch({ functions: undefined, candidatesExpected: 2 }).monitoring.alarms;
@@ -305,40 +305,40 @@ describe('alarms', () => {
     expect(watch({ alarms: false }).monitoring.alarms).toEqual({});
   });
 
-  test('where candidates stand on a roster, whose roll is called, nobody may be missing in the line', () => {
+  test('with a standby counter, noStandby uses the count of the roster', () => {
     const stack = makeStack();
     const called = watch({ functions: { standbyCounter: functionOf(stack, 'RollCall') } });
     expect(limits(called.stack).NoStandby).toBe(
       'Maximum of Standbys LessThanThreshold 1, 5 of 5 periods of 60 s, breaching',
     );
     const text = new Synthesised(called.stack).text(alarmsOf(called.stack).NoStandby!.AlarmDescription);
-    expect(text).toContain('Fewer than 1 candidates stood by on the roster, for 5 minutes');
+    expect(text).toContain('Fewer than 1 standbys were on the roster for 5 minutes');
     expect(text).toContain('aws lambda invoke --function-name Tenure-billing-RollCall-');
-    expect(text).not.toContain('only functions');
+    expect(text).not.toContain('only Lambda candidates');
     const titles = boardOf(called.stack).widgets.map(({ properties }) => properties.title);
     expect(titles).toContain('Standbys on the roster');
-    expect(titles).not.toContain('Candidates seen each minute');
+    expect(titles).not.toContain('Candidates per minute');
     const both = watch({
       functions: { standbyCounter: functionOf(stack, 'Other'), heartbeaters: [functionOf(stack, 'A')] },
     });
     expect(limits(both.stack).NoStandby).toContain('Standbys');
     const mixed = new Synthesised(both.stack).text(alarmsOf(both.stack).NoStandby!.AlarmDescription);
-    expect(mixed).toContain('only functions, which are woken');
+    expect(mixed).toContain('can take over, only Lambda candidates');
     expect(mixed.length).toBeLessThanOrEqual(1_024);
     const alone = { functions: { standbyCounter: functionOf(stack, 'Alone') }, candidatesExpected: 1 };
     expect(watch(alone).monitoring.alarms.noStandby).toBeUndefined();
   });
 
-  test('a roll call that comes when standbys are counted otherwise is refused', () => {
+  test('a standby counter is refused once noStandby uses another metric', () => {
     const { stack, monitoring } = watch();
     expect(() => monitoring.addFunctions({ standbyCounter: functionOf(stack, 'Late') })).toThrow(
-      'the alarm noStandby exists already, and counts signs of life: pass `standbyCounter` with the first `functions`',
+      'the alarm noStandby already exists and uses the metric Candidates. Pass `standbyCounter` to the constructor',
     );
     const without = watch({ alarms: { noStandby: false } });
     expect(() => without.monitoring.addFunctions({ standbyCounter: functionOf(without.stack, 'Late') })).not.toThrow();
   });
 
-  test('a function that is added later is watched, and has the alarms made that were missing', () => {
+  test('a function added later is monitored, and creates the missing alarms', () => {
     const { stack, monitoring } = watch({ functions: { heartbeaters: [] }, queues: undefined, candidatesExpected: 0 });
     expect(monitoring.alarms.noTick).toBeUndefined();
     monitoring.addFunctions({ heartbeaters: [functionOf(stack, 'D')] });
@@ -352,7 +352,7 @@ describe('alarms', () => {
     expect(JSON.stringify(alarmsOf(stack).NoLeader)).toContain('Tenure-billing-D');
   });
 
-  test('of one candidate no standby is expected, until there is a second', () => {
+  test('no standby is expected until there is a second candidate', () => {
     const stack = makeStack();
     const functions = { heartbeaters: [functionOf(stack, 'A')] };
     const monitoring = new Monitoring(stack, 'Monitoring', { election: 'billing', functions });
@@ -361,7 +361,7 @@ describe('alarms', () => {
     expect(monitoring.alarms.noStandby).toBeDefined();
   });
 
-  test('say what they mean and what to do first, in the room that CloudWatch has for it', () => {
+  test('describe their meaning and first step within the length limit of CloudWatch', () => {
     const all = { heartbeaters: [functionOf(makeStack(), 'A')], standbyCounter: functionOf(makeStack(), 'RollCall') };
     const variants: Partial<MonitoringProps>[] = [{ mode: 'always' }, { mode: 'scheduled' }, { functions: all }];
     for (const variant of variants) {
@@ -370,7 +370,7 @@ describe('alarms', () => {
       const alarms = Object.entries(alarmsOf(stack));
       expect(alarms).toHaveLength(7);
       for (const [name, { AlarmDescription }] of alarms) {
-        // Names that are known at deployment only, as long as they come.
+        // Give unresolved names their maximum length.
         const text = template.text(AlarmDescription).replace(/Real\/Table/g, 'T'.repeat(80));
         expect(text, name).toMatch(/^Election e{64}\. .* FIRST/s);
         expect(text.length, `${name}: ${text}`).toBeLessThanOrEqual(1_024);
@@ -378,17 +378,17 @@ describe('alarms', () => {
     }
   });
 
-  test('name the election, the numbers as tuned, and the commands with what is watched', () => {
+  test('include the election, the tuned limits and ready-to-run commands', () => {
     const { stack } = watch({ alarms: { noLeader: { evaluationPeriods: 7 }, flapping: { threshold: 2 } } });
     const template = new Synthesised(stack);
     const text = (name: string) => template.text(alarmsOf(stack)[name]!.AlarmDescription);
-    expect(text('NoLeader')).toContain('Nobody has been seen to lead for 7 minutes');
+    expect(text('NoLeader')).toContain('No leader was seen for 7 minutes');
     expect(text('NoLeader')).toContain(
       `aws dynamodb get-item --consistent-read --table-name Real/Table --key '{"pk":{"S":"election#billing"},"sk":{"S":"leader"}}'`,
     );
     expect(text('NoLeader')).toContain('aws lambda invoke --function-name Tenure-billing-A-');
     expect(text('Flapping')).toContain('More than 2 leaders were elected within the last hour');
-    expect(text('MarginTooSmall')).toContain('less than 2500 ms of the lease left, in 2 of the last 10 minutes');
+    expect(text('MarginTooSmall')).toContain('less than 2500 ms of the lease left in 2 of the last 10 minutes');
     expect(text('NoTick')).toMatch(
       /aws scheduler list-schedules --query "Schedules\[\?Target\.Arn=='[^']*:function:Tenure-billing-A-[^']*'\]"/,
     );
@@ -402,19 +402,19 @@ describe('the dashboard', () => {
     ['nothing but the election', { functions: undefined, queues: undefined, table: undefined, changes: undefined }],
     ['no alarms and no publisher', { alarms: false, changes: undefined, functions: { heartbeaters: [] } }],
     [
-      'a queue of dead letters alone',
+      'only a dead-letter queue',
       { queues: { deadLetters: Queue.fromQueueArn(makeStack(), 'Q', 'arn:aws:sqs:us-east-1:123456789012:q') } },
     ],
   ];
 
-  test.each(variants)('with %s: rows are full, nothing overlaps, each widget has a title of its own', (_, props) => {
+  test.each(variants)('with %s: rows are full, nothing overlaps, and titles are unique', (_, props) => {
     const { widgets } = boardOf(watch(props).stack);
     const cells = new Set<string>();
     const widths = new Map<number, number>();
     for (const { x, y, width, height, type, properties } of widgets) {
       expect(Math.min(x, y)).toBeGreaterThanOrEqual(0);
       expect(x + width).toBeLessThanOrEqual(24);
-      // Narrower, and titles and numbers are cut off.
+      // Narrower widgets cut off titles and numbers.
       expect(width).toBeGreaterThanOrEqual(6);
       widths.set(y, (widths.get(y) ?? 0) + width);
       for (let column = x; column < x + width; column += 1) {
@@ -432,18 +432,18 @@ describe('the dashboard', () => {
     expect(new Set(titles).size).toBe(titles.length);
   });
 
-  test('shows first whether anything is wrong, then who leads', () => {
+  test('shows the alarms first, then the leader', () => {
     const { widgets, start, periodOverride } = boardOf(watch().stack);
     expect([start, periodOverride]).toEqual(['-P1D', 'inherit']);
     expect(widgets.slice(0, 8).map(({ type, properties }) => [type, properties.title])).toEqual([
       ['text', undefined],
       ['alarm', 'Alarms'],
-      ['metric', 'Somebody leads (1: yes, 0: no)'],
+      ['metric', 'Has a leader (1: yes, 0: no)'],
       ['metric', 'Term'],
-      ['metric', 'Candidates seen each minute'],
-      ['metric', 'Without a leader in 24 hours'],
-      ['log', 'Now: the latest change or relay'],
-      ['log', 'Leaders: since when, and why (newest first; relays left out)'],
+      ['metric', 'Candidates per minute'],
+      ['metric', 'Leaderless time in 24 hours'],
+      ['log', 'Latest change or relay'],
+      ['log', 'Leader history (newest first, without relays)'],
     ]);
     expect(widgets[0]!.properties.markdown).toContain('# Tenure: election billing');
     expect(widgets[1]!.properties.alarms).toHaveLength(7);
@@ -475,14 +475,14 @@ describe('the dashboard', () => {
     },
   );
 
-  test('shows where the leader steps down, and where the alarms ring', () => {
+  test('marks the step-down time and the alarm thresholds', () => {
     const { widgets } = boardOf(watch({ alarms: { marginTooSmall: { threshold: 1_700 }, noStandby: false } }).stack);
     const lines = (title: string) =>
       widgets
         .find(({ properties }) => properties.title === title)!
         .properties.annotations?.horizontal?.map(({ value, label }) => `${label}: ${value}`);
-    expect(lines('Lease left at heartbeats (ms)')).toEqual(['the leader steps down: 1000', 'alarm below: 1700']);
-    expect(lines('Signs of life each minute')).toBeUndefined();
+    expect(lines('Lease left at heartbeats (ms)')).toEqual(['step-down: 1000', 'alarm below: 1700']);
+    expect(lines('Liveness per minute')).toBeUndefined();
   });
 
   test('shows the health of queues, functions, stream and table', () => {
@@ -505,7 +505,7 @@ describe('the dashboard', () => {
     }
   });
 
-  test('can be named, opened on another time, added to, and left out', () => {
+  test('can be named, given a time range, extended and disabled', () => {
     const { stack, monitoring } = watch({ dashboard: { name: 'billing_leader', interval: Duration.hours(3) } });
     const { widgets } = boardOf(stack);
     const bottom = Math.max(...widgets.map(({ y, height }) => y + height));
@@ -552,9 +552,12 @@ test.each<[Record<string, unknown>, string]>([
   [{ mode: 'sometimes' }, "`mode` must be 'always' or 'scheduled', but is \"sometimes\"."],
   [{ renewMs: 5_000 }, 'these timings cannot survive one lost heartbeat'],
   [{ candidatesExpected: -1 }, '`candidatesExpected` must be a whole number'],
-  [{ alarms: { noLeaders: {} } }, 'there is no alarm "noLeaders". There are: noLeader, flapping, marginTooSmall,'],
-  [{ alarms: { noLeader: { treshold: 1 } } }, '`alarms.noLeader` has no "treshold". Known are: threshold, period,'],
-  [{ alarms: { noLeader: true } }, '`alarms.noLeader` must be false or settings, but is true.'],
+  [{ alarms: { noLeaders: {} } }, 'there is no alarm "noLeaders". Known alarms: noLeader, flapping, marginTooSmall,'],
+  [
+    { alarms: { noLeader: { treshold: 1 } } },
+    '`alarms.noLeader` has no setting "treshold". Known settings: threshold, period,',
+  ],
+  [{ alarms: { noLeader: true } }, '`alarms.noLeader` must be false or an object, but is true.'],
   [{ alarms: { noLeader: { threshold: '1' } } }, '`alarms.noLeader.threshold` must be a number, but is "1".'],
   [{ alarms: { noLeader: { period: Duration.seconds(10) } } }, '`alarms.noLeader.period` must be whole minutes'],
   [{ alarms: { noLeader: { evaluationPeriods: 1_441 } } }, 'must be a whole number from 1 to 1440'],

@@ -1,4 +1,4 @@
-/** cdk-nag (AwsSolutions) and CloudFormation's rules find nothing, in the app as it stands, and with everything that can be asked for. */
+/** cdk-nag (AwsSolutions) and CloudFormation's rules find nothing, in the default app and with every option enabled. */
 import { type App, RemovalPolicy, type Stack, Validations } from 'aws-cdk-lib';
 import { FlowLogDestination, FlowLogTrafficType, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Cluster, ContainerImage, ContainerInsights, FargateTaskDefinition, LogDrivers } from 'aws-cdk-lib/aws-ecs';
@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { ServerlessElection } from '../../../lib/cloud/index.js';
 import { makeApp, makeDemo, makeStack, Synthesised, withNag } from './template.js';
 
-// Templates are validated by CloudFormation's rules here alone, and what these find is an error, as cdk.json has it.
+// Only this file validates templates against CloudFormation's rules. Findings are errors, as in cdk.json.
 beforeAll(() => {
   vi.stubEnv('CDK_VALIDATION', undefined);
   vi.stubEnv('CDK_CONTEXT_JSON', JSON.stringify({ '@aws-cdk/core:validateAgainstDefaultRules': true }));
@@ -19,7 +19,7 @@ afterAll(() => {
   vi.unstubAllEnvs();
 });
 
-/** Everything that can be asked for, in one stack. */
+/** One stack with every option enabled. */
 function everything(app?: App) {
   const stack = makeStack({ region: 'eu-west-1', app, id: 'Everything' });
   const vpc = new Vpc(stack, 'Vpc', {
@@ -46,7 +46,7 @@ function everything(app?: App) {
   return stack;
 }
 
-/** The app with these settings, by the name of its stack. */
+/** App settings by stack name. */
 const SETTINGS = {
   AsItStands: {},
   DutyWithoutNotices: { mode: 'scheduled', notices: 'off', removal: 'destroy', crashRelease: false },
@@ -54,8 +54,9 @@ const SETTINGS = {
   MailedAlarms: { alarmEmail: 'somebody@example.com' },
 };
 
-// In one app, and before all others: for resources of a type that it has not met, the validator is made anew, which takes nearly all of the time.
-test('the app as it stands and with other settings, and an election with everything', () => {
+// Runs first and uses one app, because the validator is rebuilt for each new resource type, which dominates the run
+// time.
+test('the default app, its variants, and an election with every option pass', () => {
   const app = makeApp();
   const stacks = [
     ...Object.entries(SETTINGS).map(([id, settings]) => makeDemo(settings, { app, id })),
@@ -94,14 +95,14 @@ test.each([
   expect(() => new Synthesised(make([]))).toThrow();
 });
 
-/** What is acknowledged, by rule: where. */
+/** The construct paths at which each rule is acknowledged. */
 function acknowledged(stack: Stack): Record<string, string[]> {
   const found: Record<string, string[]> = {};
-  (stack.node.root as App).synth(); // what depends on containers is acknowledged at the end
+  (stack.node.root as App).synth(); // container findings are acknowledged during synthesis
   for (const { node } of stack.node.findAll()) {
     for (const { data } of node.metadata.filter(({ type }) => type === Validations.ACKNOWLEDGED_RULES_METADATA_KEY)) {
       for (const [id, reason] of Object.entries(data as Record<string, string>)) {
-        if (!id.includes('AwsSolutions')) continue; // CDK's own
+        if (!id.includes('AwsSolutions')) continue; // added by CDK itself
         const rule = id.replace('Annotation::', '');
         found[rule] = [...(found[rule] ?? []), node.path.replace(/^[^/]*\//, '')];
         expect(reason.length, reason).toBeGreaterThan(60);
@@ -111,7 +112,7 @@ function acknowledged(stack: Stack): Record<string, string[]> {
   return found;
 }
 
-test('what is acknowledged, with its reason, is acknowledged where it is caused, and nowhere else', () => {
+test('each acknowledgement has a reason and covers only its cause', () => {
   expect(acknowledged(everything())).toEqual({
     'AwsSolutions-ECS2': ['Task'],
     'AwsSolutions-IAM5[Resource::*]': [
@@ -128,7 +129,7 @@ test('what is acknowledged, with its reason, is acknowledged where it is caused,
   });
 });
 
-test('cdk-nag is really asked: a queue that takes plain HTTP is found', () => {
+test('cdk-nag really runs: it reports a queue that allows plain HTTP', () => {
   const stack = makeStack();
   new Queue(stack, 'Plain');
   expect(() => new Synthesised(withNag(stack))).toThrow();

@@ -1,4 +1,4 @@
-/** Permissions: every role of an election spelled out and compared as a whole; no wildcard; no loop of invocations. */
+/** Every role of an election, compared in full. No policy has a wildcard or allows an invocation loop. */
 import { RemovalPolicy } from 'aws-cdk-lib';
 import { Vpc } from 'aws-cdk-lib/aws-ec2';
 import { ManagedPolicy } from 'aws-cdk-lib/aws-iam';
@@ -8,7 +8,7 @@ import { ServerlessElection } from '../../../lib/cloud/index.js';
 import { makeDemo, makeStack, Synthesised } from './template.js';
 
 const OWN = 'if {"ForAllValues:StringEquals":{"dynamodb:LeadingKeys":["election#demo"]}}';
-/** The watchdog is one for all elections of the table. */
+/** One watchdog serves all elections of the table. */
 const ALL = 'if {"ForAllValues:StringLike":{"dynamodb:LeadingKeys":["election#*"]}}';
 const LEASES = 'Election/Leases/Table.Arn';
 const DEAD = 'sqs:SendMessage on Election/Leases/Shared/DeadLetters.Arn';
@@ -20,7 +20,7 @@ const heartbeater = (letter: string) => [
   'sqs:SendMessage on Election/Leases/Shared/Watchdog/Notices.Arn',
   DEAD,
 ];
-/** EventBridge Scheduler wakes these functions, and no other. */
+/** EventBridge Scheduler may invoke only these functions. */
 const tick = (...letters: string[]) => ({
   'Election/ReElection/Tick/Role': [
     DEAD,
@@ -48,7 +48,7 @@ const REST = {
   ],
 };
 
-test('every role of the app may do this and nothing else', () => {
+test('every role of the app has exactly these permissions', () => {
   const count = 'dynamodb:UpdateItem on Work.Arn';
   expect(new Synthesised(makeDemo()).permissions()).toEqual({
     ...REST,
@@ -59,7 +59,7 @@ test('every role of the app may do this and nothing else', () => {
   });
 });
 
-/** What a key adds: to the table's users, to senders and consumers of queues, and to readers of an environment. */
+/** The permissions that a key adds for users of the table, of queues, and of environment variables. */
 const environmentKey = 'kms:Decrypt on Key.Arn';
 const tableKey =
   'kms:Decrypt, kms:DescribeKey, kms:Encrypt, kms:GenerateDataKey, kms:ReEncryptFrom, kms:ReEncryptTo on Key.Arn';
@@ -68,7 +68,7 @@ const NETWORK =
   'ec2:CreateNetworkInterface, ec2:DescribeNetworkInterfaces, ec2:DescribeSubnets, ec2:DeleteNetworkInterface, ' +
   'ec2:AssignPrivateIpAddresses, ec2:UnassignPrivateIpAddresses on *';
 
-/** An election with a network, a key and a boundary of the user's own. */
+/** An election with the user's own VPC, key and permissions boundary. */
 function fortified() {
   const stack = makeStack({ region: 'eu-west-1' });
   const election = new ServerlessElection(stack, 'Election', {
@@ -83,13 +83,13 @@ function fortified() {
   return { stack, election };
 }
 
-test('with a VPC and a key of its own, a role may use these as well', () => {
+test('with a VPC and a key, each role may also use those', () => {
   const { stack } = fortified();
   const permissions = new Synthesised(stack).permissions();
   const sorted = (lines: string[]) => [...new Set(lines)].sort();
   const found = Object.fromEntries(Object.entries(permissions).map(([role, lines]) => [role, sorted(lines)]));
   expect(found).toEqual({
-    // The key is that of the schedules, too.
+    // The key also encrypts the schedules.
     'Election/ReElection/Tick/Role': sorted([...tick('A')['Election/ReElection/Tick/Role'], environmentKey, sendKey]),
     'Election/HeartbeaterA/Heartbeater/Role': sorted([...heartbeater('A'), NETWORK, environmentKey, tableKey, sendKey]),
     'Election/Leases/Shared/Watchdog/Watchdog/Role': sorted([
@@ -116,10 +116,10 @@ test('with a VPC and a key of its own, a role may use these as well', () => {
   });
 });
 
-test('no action is a wildcard, and no resource but the network interfaces of a VPC', () => {
+test('no action or resource is a wildcard, except the network interfaces of a VPC', () => {
   for (const stack of [fortified().stack, makeDemo()]) {
     const lines = Object.values(new Synthesised(stack).permissions()).flat();
-    // A condition may have one: for the elections of the table.
+    // A condition may have a wildcard, to cover all elections of the table.
     const actions = lines.map((line) => line.split(' if ')[0]!);
     expect(actions.filter((line) => line.includes('*') && line !== NETWORK)).toEqual([]);
   }
@@ -133,7 +133,7 @@ test('every role has the permissions boundary', () => {
   }
 });
 
-test('no function may send to a queue, or write to a table, by which it is woken: no loop of invocations can form', () => {
+test('no function may write to a queue or table that invokes it, so no invocation loop can form', () => {
   for (const stack of [fortified().stack, makeDemo()]) {
     const template = new Synthesised(stack);
     const permissions = template.permissions();
@@ -145,7 +145,7 @@ test('no function may send to a queue, or write to a table, by which it is woken
       const may = permissions[role]!.filter((line) => line.includes(`${source}.Arn`));
       expect(may.filter((line) => /SendMessage|UpdateItem|PutItem|DeleteItem/.test(line))).toEqual([]);
     }
-    // What hears the bus cannot put anything on it; and what puts cannot change the office.
+    // Consumers of the bus cannot publish to it, and the publisher cannot change the leader.
     for (const lines of Object.values(permissions)) {
       const putsEvents = lines.some((line) => line.startsWith('events:PutEvents'));
       if (putsEvents) expect(lines.filter((line) => line.includes('dynamodb:UpdateItem'))).toEqual([]);
@@ -157,7 +157,7 @@ test('no function may send to a queue, or write to a table, by which it is woken
   }
 });
 
-test('only Lambda takes on the roles of functions, and EventBridge Scheduler that of the tick', () => {
+test('only Lambda can assume the roles of functions, and only EventBridge Scheduler the role of the tick', () => {
   for (const [path, { Properties }] of Object.entries(new Synthesised(fortified().stack).of('AWS::IAM::Role'))) {
     const Service = path.endsWith('/Tick/Role') ? 'scheduler.amazonaws.com' : 'lambda.amazonaws.com';
     expect(Properties.AssumeRolePolicyDocument).toMatchObject({

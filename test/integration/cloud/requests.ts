@@ -1,7 +1,7 @@
-/** What a client sends to DynamoDB, as IAM sees it. */
+/** Records a client's DynamoDB requests as IAM sees them. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 
-/** One request: what is done, to which table or index, and with which partition key. */
+/** One request: the action, the table or index, and the partition key. */
 export interface SeenRequest {
   readonly action: string;
   readonly tableName: string;
@@ -17,7 +17,7 @@ interface Input {
   readonly ExpressionAttributeValues?: Readonly<Record<string, { readonly S?: string }>>;
 }
 
-/** Requests that IAM judges part by part. */
+/** Requests that IAM authorises item by item. */
 interface Batch {
   readonly TransactItems?: readonly { readonly ConditionCheck?: Input; readonly Update?: Input }[];
   readonly RequestItems?: Readonly<Record<string, { readonly Keys: readonly Required<Input>['Key'][] }>>;
@@ -27,7 +27,7 @@ interface Batch {
   }[];
 }
 
-/** Has `note` called for all that is sent through the client from now on. Returns the client. */
+/** Calls `note` for each later request of the client, and returns the client. */
 export function noteRequests(client: DynamoDBClient, note: (request: SeenRequest) => void): DynamoDBClient {
   const see = (action: string, input: Input) => {
     const values = input.ExpressionAttributeValues;

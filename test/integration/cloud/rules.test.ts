@@ -1,6 +1,6 @@
 /**
- * The rules that AWS enforces, each on templates that break it and on the same ones mended. That every configuration of the
- * constructs keeps them is checked by `Synthesised`, in each test that reads a template.
+ * Each rule, on templates that break it and on corrected ones. `Synthesised` checks the constructs against the rules in
+ * every test that reads a template.
  */
 import { Stack, Validations } from 'aws-cdk-lib';
 import { EventBus } from 'aws-cdk-lib/aws-events';
@@ -15,7 +15,7 @@ const stack = (Resources: Resources, name = 'S'): StackTemplate => ({
   account: '123456789012',
   template: { Resources } as StackTemplate['template'],
 });
-/** What is found, as `rule logicalId`. */
+/** The findings, as `rule logicalId`. */
 const found = (...stacks: StackTemplate[]) =>
   checkTemplates(stacks).map(({ rule, logicalId }) => `${rule} ${logicalId}`);
 const ref = (Ref: string) => ({ Ref });
@@ -45,12 +45,20 @@ const fromAccount = (account: string) => ({ StringEquals: { 'aws:SourceAccount':
 test.each<[string, Resources, string[]]>([
   ['a topic with its default policy', alarmed(), []],
   ['a topic whose policy only enforces TLS', alarmed([ENFORCES_TLS]), ['Alarm']],
-  ['the same, opened for CloudWatch', alarmed([ENFORCES_TLS, allow({ Principal: CLOUDWATCH })]), []],
-  ['opened for this account', alarmed([allow({ Principal: CLOUDWATCH, Condition: fromAccount('123456789012') })]), []],
-  ['opened for another', alarmed([allow({ Principal: CLOUDWATCH, Condition: fromAccount('1') })]), ['Alarm']],
-  ['encrypted with the key of SNS', alarmed(undefined, { KmsMasterKeyId: 'alias/aws/sns' }), ['Alarm']],
+  ['that topic, opened to CloudWatch', alarmed([ENFORCES_TLS, allow({ Principal: CLOUDWATCH })]), []],
   [
-    'encrypted with a key that CloudWatch may not use',
+    'a topic opened to this account',
+    alarmed([allow({ Principal: CLOUDWATCH, Condition: fromAccount('123456789012') })]),
+    [],
+  ],
+  [
+    'a topic opened to another account',
+    alarmed([allow({ Principal: CLOUDWATCH, Condition: fromAccount('1') })]),
+    ['Alarm'],
+  ],
+  ['a topic encrypted with the SNS managed key', alarmed(undefined, { KmsMasterKeyId: 'alias/aws/sns' }), ['Alarm']],
+  [
+    'a topic encrypted with a key that CloudWatch may not use',
     {
       ...alarmed(undefined, { KmsMasterKeyId: arn('Key') }),
       Key: { Type: 'AWS::KMS::Key', Properties: { KeyPolicy: { Statement: [] } } },
@@ -80,7 +88,7 @@ const reader = (source: unknown) => ({
   Type: 'AWS::Lambda::EventSourceMapping',
   Properties: { EventSourceArn: source },
 });
-test('a stream has room for two readers, across stacks, and on a global table for one', () => {
+test('a stream supports two readers across all stacks, or one on a global table', () => {
   const table = (regions: string[]): Resources => ({
     T: { Type: 'AWS::DynamoDB::GlobalTable', Properties: { Replicas: regions.map((one) => replica(one)) } },
   });
@@ -104,7 +112,7 @@ test('a stream has room for two readers, across stacks, and on a global table fo
   ]);
 });
 
-test('a name that two stacks share, or that is made of a construct path, collides', () => {
+test('a name collides if two stacks share it or it derives from a construct path', () => {
   const bus = (Name: unknown, path?: string): Resources => ({
     Bus: { Type: 'AWS::Events::EventBus', Properties: { Name }, Metadata: { 'aws:cdk:path': path } },
   });
@@ -131,7 +139,7 @@ const may = (...Statement: object[]) => ({
 test.each<[string, string]>([
   ['AWS::Events::Rule', 'Targets'],
   ['AWS::Scheduler::Schedule', 'Target'],
-])('what a target of %s cannot take, or fails on, is kept, or there is a reason', (Type, property) => {
+])('a target of %s needs a destination for undelivered and failed events, or a reason', (Type, property) => {
   const woken = (DeadLetterConfig: object | undefined, config: object, Metadata?: object): Resources => {
     const target = { Arn: arn('F'), DeadLetterConfig };
     return {
@@ -148,7 +156,7 @@ test.each<[string, string]>([
   expect(found(stack(woken({}, {}, { 'tenure:no-failure-destination': 'the next tick' })))).toEqual([]);
 });
 
-test('a candidate may use what its settings name, or the grant had no effect', () => {
+test('a candidate must have access to the resources in its environment', () => {
   const resources = (...statements: object[]): Resources => ({
     Role: ROLE,
     Table: { Type: 'AWS::DynamoDB::GlobalTable' },
@@ -170,7 +178,7 @@ test('a candidate may use what its settings name, or the grant had no effect', (
   expect(found(stack(resources(read('e'), send, { ...send, Effect: 'Deny' })))).toEqual(['GrantTookEffect F']);
 });
 
-test('a schedule may wake its function and send to its queue, or the grant had no effect', () => {
+test('a schedule must have access to its function and its queue', () => {
   const resources = (...statements: object[]): Resources => ({
     Role: ROLE,
     Dead: { Type: 'AWS::SQS::Queue' },
@@ -219,7 +227,7 @@ test.each<[string, object, string?]>([
 test('as a plugin, the rules fail the synthesis, and a finding can be acknowledged', () => {
   const make = (acknowledged: boolean) => {
     const app = makeApp();
-    const bus = new EventBus(new Stack(app, 'Billing'), 'Bus'); // CDK makes its name of the path
+    const bus = new EventBus(new Stack(app, 'Billing'), 'Bus'); // CDK derives its name from the path
     const id: `Tenure::${RuleId}` = 'Tenure::NamesDoNotCollide';
     if (acknowledged) Validations.of(bus).acknowledge({ id, reason: 'This app is deployed once in an account.' });
     Validations.of(app).addPlugins(new TenureRules());

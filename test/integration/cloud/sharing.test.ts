@@ -1,4 +1,4 @@
-/** What the elections of one table share, what others bring, and how candidates of other apps join. */
+/** Resources that the elections of a table share, resources that users bring, and candidates in other apps. */
 import { App, Stack } from 'aws-cdk-lib';
 import { StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { EventBus } from 'aws-cdk-lib/aws-events';
@@ -26,12 +26,12 @@ const warnings = (stack: Stack): string =>
     )
     .join('\n');
 
-test('ten elections on one table have one publisher, one watchdog, one queue of dead letters with one alarm', () => {
+test('ten elections on one table share one publisher, one watchdog, and one dead-letter queue with one alarm', () => {
   const stack = makeStack();
   const table = new LeaseTable(stack, 'Leases');
   for (let n = 0; n < 10; n += 1) new ServerlessElection(stack, `E${n}`, { election: `e${n}`, table });
   const template = new Synthesised(stack);
-  expect(Object.keys(template.resources).length).toBeLessThan(400); // a stack may have 500
+  expect(Object.keys(template.resources).length).toBeLessThan(400); // CloudFormation allows 500 per stack
   expect(Object.keys(template.of('AWS::Lambda::EventSourceMapping'))).toEqual([
     'Leases/Shared/OfficeEvents/Changes',
     'Leases/Shared/Watchdog/Deliveries',
@@ -53,11 +53,11 @@ test('a table that is imported twice, and used by two stacks, still has one read
   }
   const mappings = stacks.map((stack) => Object.values(new Synthesised(stack).of('AWS::Lambda::EventSourceMapping')));
   expect(mappings.map(({ length }) => length)).toEqual([2, 0]);
-  // It has a past, which must not be published again.
+  // An existing table's history must not be republished.
   expect(mappings[0]!.map(({ Properties }) => Properties.StartingPosition)).toContain('LATEST');
 });
 
-test('an election with another bus or another drift than its table is refused, with what to do', () => {
+test('an election whose bus or drift differs from that of its table is refused with a fix', () => {
   const stack = makeStack();
   const table = new LeaseTable(stack, 'Leases');
   new ServerlessElection(stack, 'First', { election: 'first', table, candidates: 0 });
@@ -68,11 +68,11 @@ test('an election with another bus or another drift than its table is refused, w
   expect(() => new ServerlessElection(stack, 'C', { ...props, drift: 0.05 })).toThrow('shared: { drift }');
 });
 
-test('a bus of another account or Region is refused: the rules on it could not wake candidates', () => {
+test('a bus in another account or Region is refused, because its rules could not invoke candidates', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const bus = EventBus.fromEventBusArn(stack, 'Bus', 'arn:aws:events:eu-west-1:999999999999:event-bus/central');
   expect(() => new ServerlessElection(stack, 'E', { election: 'e', bus })).toThrow(
-    'forward from the new one by a rule',
+    'forward events from the new bus with a rule',
   );
 });
 
@@ -90,7 +90,7 @@ test.each([StreamViewType.KEYS_ONLY, StreamViewType.NEW_IMAGE, StreamViewType.OL
   },
 );
 
-test('a grant to a principal without a policy of its own is made by the table and the queue', () => {
+test('a grant to a principal without a policy goes into the policies of the table and the queue', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const election = new ServerlessElection(stack, 'E', { election: 'e', candidates: 0, monitoring: false });
   const same = new ArnPrincipal('arn:aws:iam::123456789012:role/legacy');
@@ -101,7 +101,7 @@ test('a grant to a principal without a policy of its own is made by the table an
   expect(text.match(/role\/legacy/g)?.length).toBe(2); // the table's policy, and the queue's
 });
 
-test('a grant that cannot take effect is a warning with the statement that is missing, and no success', () => {
+test('a grant that cannot take effect fails, with a warning that shows the missing statement', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const table = LeaseTable.fromTable(stack, 'Leases', TableV2.fromTableName(stack, 'Old', 'old'));
   expect(table.grantObserve(new ArnPrincipal('arn:aws:iam::123456789012:role/legacy'), 'e').success).toBe(false);
@@ -111,10 +111,10 @@ test('a grant that cannot take effect is a warning with the statement that is mi
   const foreign = Role.fromRoleArn(stack, 'Foreign', 'arn:aws:iam::999999999999:role/foreign');
   const election = new ServerlessElection(stack, 'E', { election: 'e', candidates: 0, monitoring: false });
   expect(election.grantObserve(foreign).success).toBe(true);
-  expect(warnings(stack)).toContain('gets half a permission here');
+  expect(warnings(stack)).toContain("gets only the resource's side of the permission here");
 });
 
-test('for an imported key, queue or topic, warnings have the statements that its owner must add', () => {
+test('for an imported key, queue or topic, warnings show the statements that its owner must add', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const at = (service: string, rest: string) => `arn:aws:${service}:eu-west-1:123456789012:${rest}`;
   new ServerlessElection(stack, 'E', {
@@ -136,7 +136,7 @@ test('for an imported key, queue or topic, warnings have the statements that its
   }
 });
 
-test('what platform teams bring reaches every function: properties, role path, names', () => {
+test('function properties, the role path and the name prefix reach every function', () => {
   const stack = makeStack();
   new ServerlessElection(stack, 'E', {
     election: 'e',
@@ -176,12 +176,12 @@ test('a candidate keeps its resources when another one is removed', () => {
   const rest = idsOf(['two/2', 'e-c']);
   expect(rest).toHaveLength(4);
   for (const [id, { Properties }] of rest) {
-    // The code is that of this folder, in which other tests write.
+    // The asset hash covers this folder, to which other tests write.
     expect({ ...Properties, Code: undefined }).toEqual({ ...all.get(id)?.Properties, Code: undefined });
   }
 });
 
-test('another app joins by one parameter, with what a candidate needs and nothing else', () => {
+test('another app joins through one parameter, with only the permissions of a candidate', () => {
   const app = new App({ context: { 'aws:cdk:bundling-stacks': [], 'aws:cdk:enable-path-metadata': true } });
   const platform = new Stack(app, 'Platform', { env });
   new ServerlessElection(platform, 'E', { election: 'e', candidates: 0 }).shareAt('/tenure/e');
@@ -192,7 +192,7 @@ test('another app joins by one parameter, with what a candidate needs and nothin
   const value = new Synthesised(platform).text(written.Value).split('|');
   const actions = new Synthesised(team).permissions().Person!;
   expect(actions).toHaveLength(3);
-  // The value that each permission takes from the parameter is the ARN of what it is for.
+  // Each permission takes the ARN of its own resource from the parameter.
   expect(value.slice(0, 5)).toEqual([
     'E/Leases/Table.Arn',
     'E/Leases/Shared/Watchdog/Notices.Arn',
@@ -202,7 +202,7 @@ test('another app joins by one parameter, with what a candidate needs and nothin
   ]);
 });
 
-test('by the policies as they are deployed: who reads the stream, who publishes, and what a candidate may touch', () => {
+test('the deployed policies decide who reads the stream, who publishes, and what a candidate may access', () => {
   const stack = makeStack({ region: 'eu-west-1' });
   const table = new LeaseTable(stack, 'Leases');
   const [billing] = ['billing', 'mailing'].map(
@@ -232,7 +232,7 @@ test('by the policies as they are deployed: who reads the stream, who publishes,
   const bus = `{S.${idOf(SharedParts.of(table).leadershipEvents.bus)}!Arn}`;
   expect(whoMay('events:PutEvents', bus)).toEqual(['Leases/Shared/OfficeEvents/Publisher']);
   expect(billing?.bus).toBe(SharedParts.of(table).leadershipEvents.bus);
-  // Even with all rights, nobody deletes a record or lets it run out; DynamoDB's own replication may.
+  // Not even an administrator can delete a record or enable a TTL. DynamoDB's replication role is exempt.
   const admin = { by: 'service:any', on: leases };
   const replication =
     'arn:aws:iam::123456789012:role/aws-service-role/replication.dynamodb.amazonaws.com/AWSServiceRoleForDynamoDBReplication';

@@ -1,4 +1,4 @@
-/** Reads a synthesised template as a person would: resources by their path, permissions as lines of text. */
+/** A readable view of a synthesised template: resources by construct path, permissions as lines of text. */
 import { App, Stack, Validations } from 'aws-cdk-lib';
 import { Template } from 'aws-cdk-lib/assertions';
 import { AwsSolutionsChecks } from 'cdk-nag';
@@ -7,7 +7,7 @@ import { readConfig } from '../../../bin/config.js';
 import { TenureStack } from '../../../bin/stack.js';
 import { checkTemplates } from '../../../lib/cloud/index.js';
 
-/** What the tests look at of any resource; all else is compared as a whole. */
+/** The properties that tests access by name. Others are compared as a whole. */
 export interface Properties {
   readonly [name: string]: unknown;
   readonly PolicyDocument: { readonly Statement: Statement[] };
@@ -23,7 +23,7 @@ interface Resource {
   readonly Metadata?: { readonly 'aws:cdk:path': string };
 }
 
-/** An app; without bundling, unless that is what is tested. */
+/** An app that skips bundling by default. */
 export function makeApp({ bundling = false } = {}): App {
   return new App({
     context: {
@@ -33,7 +33,7 @@ export function makeApp({ bundling = false } = {}): App {
   });
 }
 
-/** A stack, by default in an app of its own. */
+/** A stack, by default in a new app. */
 export function makeStack({
   region,
   app = makeApp(),
@@ -46,7 +46,7 @@ export function makeStack({
   return new Stack(app, id, { env: region ? { account: '123456789012', region } : undefined });
 }
 
-/** The stack of the app in bin/, with these settings; by default in an app of its own. */
+/** The stack from bin/ with these settings, by default in a new app. */
 export function makeDemo(
   settings: Record<string, unknown> = {},
   { bundling = false, app = makeApp({ bundling }), id }: { bundling?: boolean; app?: App; id?: string } = {},
@@ -56,7 +56,7 @@ export function makeDemo(
   return new TenureStack(app, id ?? config.stackName, config, { env });
 }
 
-/** Has cdk-nag look at the stack as well: a finding makes synthesis throw. */
+/** Adds cdk-nag, so that a finding fails synthesis. */
 export function withNag(stack: Stack): Stack {
   const app = stack.node.root as App;
   Validations.of(app).addPlugins(new AwsSolutionsChecks(app));
@@ -74,7 +74,7 @@ export function checkedTemplate(stack: Stack): Template {
     template,
   }));
   expect(checkTemplates(stacks)).toEqual([]);
-  return Template.fromJSON(assembly.getStackByName(stack.stackName).template); // which refuses dependency cycles
+  return Template.fromJSON(assembly.getStackByName(stack.stackName).template); // also rejects dependency cycles
 }
 
 /** A synthesised stack. */
@@ -107,7 +107,7 @@ export class Synthesised {
     return found[0]!.Properties;
   }
 
-  /** A value in which references are named by the path of what they refer to. */
+  /** Renders a value, with references replaced by construct paths. */
   text(value: unknown): string {
     if (typeof value === 'string') return value;
     const { Ref, 'Fn::GetAtt': att, 'Fn::Join': join } = value as Record<string, unknown>;
@@ -117,7 +117,7 @@ export class Synthesised {
     return JSON.stringify(value);
   }
 
-  /** What every role may do: `actions on resources if condition`, each spelled out. */
+  /** The permissions of each role, as `actions on resources if condition`. */
   permissions(): Record<string, string[]> {
     const lines: Record<string, string[]> = {};
     for (const [name, role] of Object.entries(this.of('AWS::IAM::Role'))) {
@@ -139,7 +139,7 @@ export class Synthesised {
     return `${Effect === 'Allow' ? '' : `${Effect} `}${actions} on ${on}${condition}`;
   }
 
-  /** The environment of a function, with its references named. */
+  /** A function's environment, with references replaced by construct paths. */
   environment(path: string): Record<string, string> {
     const variables = this.resources[path]!.Properties.Environment.Variables;
     return Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, this.text(value)]));

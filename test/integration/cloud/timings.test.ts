@@ -1,4 +1,6 @@
-/** The constructs refuse what the runtime would refuse, and time-outs that cannot work; and need no package of the runtime. */
+/**
+ * The constructs reject invalid timings like the runtime, and unworkable timeouts, without importing its dependencies.
+ */
 import { fileURLToPath } from 'node:url';
 import { Duration, Lazy, Stack } from 'aws-cdk-lib';
 import { build } from 'esbuild';
@@ -13,7 +15,7 @@ import {
 
 const stack = new Stack();
 
-test('what is left out keeps its proportion to the lease', () => {
+test('omitted timings scale with the lease', () => {
   expect(resolveTimings(stack, { leaseMs: 20_000 })).toEqual({
     leaseMs: 20_000,
     renewMs: 6_000,
@@ -31,20 +33,17 @@ test.each<[Timings, string]>([
   [{ stepDownMs: -1 }, '`stepDownMs` must be'],
   [{ requestTimeoutMs: 3_001 }, '`requestTimeoutMs` must be'],
   [{ drift: 0.251 }, '`drift` must be a number from 0.0001 to 0.25'],
-  [
-    { leaseMs: Lazy.number({ produce: () => 10_000 }) },
-    '`leaseMs` must be a number, written out, but is a value that is',
-  ],
-])('%j is refused as the runtime refuses it, with the construct', (timings, message) => {
+  [{ leaseMs: Lazy.number({ produce: () => 10_000 }) }, '`leaseMs` must be a literal number, but is a token that is'],
+])('%j is refused as at run time, with the construct path', (timings, message) => {
   expect(() => resolveTimings(stack, timings)).toThrow(`Tenure, at Default: ${message}`);
 });
 
-test('a drift is checked by itself where the timings of the candidates are not known', () => {
+test('a drift can be validated without the other timings', () => {
   expect([undefined, 0.0001, 0.25].map((drift) => checkDrift(stack, drift))).toEqual([0.01, 0.0001, 0.25]);
   expect(() => checkDrift(stack, 0.3)).toThrow('`drift` must be a number from 0.0001 to 0.25');
 });
 
-test('timings that cannot survive one lost heartbeat are refused with the sum', () => {
+test('timings that cannot survive one lost heartbeat are refused with the calculation', () => {
   expect(() => resolveTimings(stack, { renewMs: 5_000 })).toThrow(
     '2 * 5000 + 2500 + 1000 = 13500 is more than 10000 * (1 - 0.01) = 9900',
   );
@@ -58,26 +57,31 @@ test.each([
   ['always', 900, lease(881_188)],
   ['scheduled', 20, lease(14_851)],
   ['scheduled', 2, lease(1_485)],
-] as const)('mode %s with a time-out of %i s can watch out a lease of %j', (mode, seconds, timings) => {
+] as const)('mode %s with a timeout of %i s can observe a whole lease of %j', (mode, seconds, timings) => {
   expect(checkTimeout(stack, Duration.seconds(seconds), mode, timings)).toBe(seconds);
 });
 
 test.each([
-  ['always', 149, lease(10_000), 'needs a time-out of 150 s or more, so that two minute ticks fall into the time'],
+  [
+    'always',
+    149,
+    lease(10_000),
+    'needs a timeout of at least 150 s, so that two minute ticks fall within its hand-over window',
+  ],
   ['always', 900, lease(881_189), '881189 * (1 + 0.01) + 10000 = 900001 ms is more than 900000 ms'],
   ['scheduled', 20, lease(14_852), '14852 * (1 + 0.01) + 5000 = 20001 ms is more than 20000 ms'],
-  ['scheduled', 901, lease(10_000), 'must be 1 to 900 s'],
-  ['scheduled', 0, lease(10_000), 'must be 1 to 900 s'],
-] as const)('mode %s with a time-out of %i s and a lease of %j is refused', (mode, seconds, timings, message) => {
+  ['scheduled', 901, lease(10_000), 'must be a literal of 1 to 900 s'],
+  ['scheduled', 0, lease(10_000), 'must be a literal of 1 to 900 s'],
+] as const)('mode %s with a timeout of %i s and a lease of %j is refused', (mode, seconds, timings, message) => {
   expect(() => checkTimeout(stack, Duration.seconds(seconds), mode, timings)).toThrow(message);
 });
 
-test('a time-out that is known at deployment only is refused', () => {
+test('a timeout that is an unresolved token is refused', () => {
   const late = Duration.seconds(Lazy.number({ produce: () => 900 }));
-  expect(() => checkTimeout(stack, late, 'always', lease(10_000))).toThrow('written out');
+  expect(() => checkTimeout(stack, late, 'always', lease(10_000))).toThrow('must be a literal');
 });
 
-test('notices are on unless the lease is too long for them; to insist is refused', () => {
+test('expiry timers are on unless the lease is too long, in which case forcing them is refused', () => {
   expect(resolveNotices(stack, undefined, 10_000)).toBe(true);
   expect(resolveNotices(stack, 'on', 889_999)).toBe(true);
   expect(resolveNotices(stack, undefined, 890_000)).toBe(false);
@@ -86,7 +90,7 @@ test('notices are on unless the lease is too long for them; to insist is refused
   expect(() => resolveNotices(stack, 'yes' as 'on', 10_000)).toThrow("must be 'on' or 'off', but is \"yes\"");
 });
 
-test('the constructs import the CDK alone, and of the runtime only what needs no package', async () => {
+test('the constructs import only the CDK and runtime modules without dependencies', async () => {
   const root = fileURLToPath(new URL('../../../', import.meta.url));
   const { metafile } = await build({
     absWorkingDir: root,

@@ -1,4 +1,4 @@
-/** What Tenure's own functions have in place of the SDK's clients: it finds, signs, repeats and fails as those do. */
+/** The minimal AWS clients resolve endpoints, sign, retry and fail like the SDK's. */
 import { createHash, createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -16,7 +16,7 @@ const SERVICES: [Service, { config: unknown }][] = [
   [{ name: 'sqs', variable: 'SQS' }, new SQSClient({ region: 'eu-west-1' })],
   [{ name: 'events', variable: 'EVENTBRIDGE' }, new EventBridgeClient({ region: 'eu-west-1' })],
 ];
-/** Of each partition. */
+/** Regions from every partition. */
 const REGIONS = [
   ...['eu-west-1', 'us-east-1', 'cn-north-1', 'us-gov-west-1', 'us-gov-east-1', 'us-iso-east-1'],
   ...['us-isob-east-1', 'us-isof-south-1', 'eu-isoe-west-1', 'eusc-de-east-1'],
@@ -26,7 +26,7 @@ describe.each(SERVICES)('the endpoint of $name', (service, { config }) => {
   type Provider = (of: { Region: string; UseFIPS: boolean; UseDualStack: boolean }) => { url: URL };
   const { endpointProvider } = config as { endpointProvider: Provider };
 
-  test.each(REGIONS)('in %s is that of the SDK', (Region) => {
+  test.each(REGIONS)('in %s matches the SDK', (Region) => {
     for (const UseFIPS of [false, true]) {
       for (const UseDualStack of [false, true]) {
         const env = {
@@ -38,7 +38,7 @@ describe.each(SERVICES)('the endpoint of $name', (service, { config }) => {
         try {
           expected = endpointProvider({ Region, UseFIPS, UseDualStack }).url;
         } catch {
-          continue; // there is none
+          continue; // no such endpoint
         }
         expect(endpointOf(service, env)).toEqual({ region: Region, url: expected });
       }
@@ -46,7 +46,7 @@ describe.each(SERVICES)('the endpoint of $name', (service, { config }) => {
   });
 });
 
-test('an endpoint of the environment is used as it is, or refused', () => {
+test('a custom endpoint is used unchanged, or refused', () => {
   const [[service]] = SERVICES as [[Service, unknown]];
   const env = { AWS_REGION: 'eu-west-1', AWS_ENDPOINT_URL: 'http://all:1', AWS_ENDPOINT_URL_DYNAMODB: 'http://one:2' };
   expect(endpointOf(service, env).url.href).toBe('http://one:2/');
@@ -56,7 +56,7 @@ test('an endpoint of the environment is used as it is, or refused', () => {
 });
 
 describe('a request', () => {
-  /** What the service answers, in turn; the last one stays. */
+  /** The service's responses, in order. The last one repeats. */
   let answers: ((response: ServerResponse) => void)[];
   let seen: { request: IncomingMessage; body: string }[];
   const service = createServer(async (request, response) => {
@@ -86,7 +86,7 @@ describe('a request', () => {
     service.close();
   });
 
-  test('carries a signature that AWS can follow, and the trace by which Lambda sees circles', async () => {
+  test('carries a valid signature, and the trace header with which Lambda detects loops', async () => {
     const Time = new Date(1_800_000_000_500);
     await new aws.EventBridgeClient().send(new aws.PutEventsCommand({ Entries: [{ Time, Detail: 'é' }] }));
     const [{ request, body }] = seen as [(typeof seen)[0]];
@@ -100,7 +100,7 @@ describe('a request', () => {
     expect(request.headers.authorization).toContain(`Signature=${signatureOf(request, body, 'events')}`);
   });
 
-  test('takes bytes there and back', async () => {
+  test('encodes and decodes binary values', async () => {
     const item = { B: { M: { B: { B: Uint8Array.of(0, 255) }, BS: { BS: [Uint8Array.of(7)] } } } };
     const raw = { B: { M: { B: { B: 'AP8=' }, BS: { BS: ['Bw=='] } } } };
     answers = [status(200, { Item: raw })];
@@ -109,7 +109,7 @@ describe('a request', () => {
     expect(JSON.parse(seen[0]!.body)).toEqual({ Key: raw });
   });
 
-  test('that fails says by what name, with all that the service has said', async () => {
+  test('that fails throws an error with the code and the fields of the response', async () => {
     const type = 'com.amazonaws.dynamodb.v20120810#ConditionalCheckFailedException';
     answers = [status(400, { __type: type, Message: 'refused', Item: { term: { N: '1' } } })];
     const sent = new aws.DynamoDBClient().send(new aws.UpdateItemCommand({}));
@@ -121,10 +121,10 @@ describe('a request', () => {
   });
 
   test.each([
-    ['the service is at fault', (response: ServerResponse) => void response.writeHead(502).end('<html>')],
-    ['it is busy', status(400, { __type: 'ThrottlingException' })],
+    ['the service fails', (response: ServerResponse) => void response.writeHead(502).end('<html>')],
+    ['the service throttles', status(400, { __type: 'ThrottlingException' })],
     ['the connection breaks', (response: ServerResponse) => void response.destroy()],
-  ])('is sent again where %s, as often as it may', async (_, fault) => {
+  ])('is retried up to the limit if %s', async (_, fault) => {
     answers = [fault, status(200, { MessageId: 'm' })];
     const send = (maxAttempts: number) =>
       new aws.SQSClient({ maxAttempts }).send(new aws.SendMessageCommand({ MessageBody: 'x' }));
@@ -135,7 +135,7 @@ describe('a request', () => {
     expect(seen).toHaveLength(3);
   });
 
-  test('follows the clock of AWS where this one is wrong', async () => {
+  test('corrects for clock skew', async () => {
     const ahead = new Date(Date.now() + 3_600_000).toUTCString();
     answers = [status(400, { __type: 'InvalidSignatureException' }, { date: ahead }), status(200, {}, { date: ahead })];
     await new aws.SQSClient({ maxAttempts: 2 }).send(new aws.SendMessageCommand({}));
@@ -144,7 +144,7 @@ describe('a request', () => {
     expect(first).not.toBe(second);
   });
 
-  test('is not misled by an answer without a time, nor by one that was read after the function had been frozen', async () => {
+  test('ignores the date of a response that lacks one or was read after a freeze', async () => {
     const frozenMs = 3_600_000;
     const now = Date.now.bind(Date);
     const freeze = (response: ServerResponse) => {
@@ -162,7 +162,7 @@ describe('a request', () => {
     }
   });
 
-  test('has credentials that are good for minutes, and asks for them once', async () => {
+  test('caches credentials that stay valid for minutes', async () => {
     const given = (lifeMs: number) => {
       const Expiration = new Date(Date.now() + lifeMs).toISOString();
       return status(200, { AccessKeyId: `good for ${lifeMs}`, SecretAccessKey: 's', Token: 't', Expiration });
@@ -175,7 +175,7 @@ describe('a request', () => {
     expect(seen[3]!.request.headers.authorization).toContain('Credential=good for 3600000/');
   });
 
-  test('ends at its limit, and when it is cancelled', async () => {
+  test('ends on timeout and on abort', async () => {
     answers = [() => {}];
     const config = { maxAttempts: 1, requestHandler: { requestTimeout: 50, throwOnRequestTimeout: true } };
     const send = (client: InstanceType<typeof aws.DynamoDBClient>, abortSignal?: AbortSignal) =>
@@ -190,7 +190,7 @@ describe('a request', () => {
   });
 });
 
-/** As AWS computes it from what has arrived, with the secret that it knows. */
+/** Computes the signature of a received request as AWS does. */
 function signatureOf({ method, url, headers }: IncomingMessage, body: string, service: string): string {
   const sha256 = (what: string) => createHash('sha256').update(what).digest('hex');
   const signed = /SignedHeaders=([^,]+)/.exec(headers.authorization!)![1]!;

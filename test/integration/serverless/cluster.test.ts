@@ -1,4 +1,4 @@
-/** What functions do for a cluster: they count, keep the registry where no member does, report what its log says, and do tasks. */
+/** The functions of a cluster: they count, act as the registrar if no member does, publish its log, and run tasks. */
 import { randomBytes } from 'node:crypto';
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { Ajv2020 as Ajv } from 'ajv/dist/2020.js';
@@ -16,7 +16,7 @@ import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 
-/** Patient with a busy machine: no lease is waited for. */
+/** Generous enough for a busy machine. No test waits for a lease to expire. */
 const LEASE_MS = 10_000;
 const TASK = 'c13b4cb40f1f4fe4a2971f76ae5a47ad';
 
@@ -29,7 +29,7 @@ beforeAll(async () => {
   workTable = `work-${randomBytes(4).toString('hex')}`;
   await createWorkTable({ client: table.client, tableName: workTable });
 });
-// All at once: a registrar vacates its office where its next heartbeat would be.
+// Close them concurrently, because a registrar releases its lease only when its next heartbeat is due.
 afterAll(async () => {
   for (const all of [pools, clusters]) await Promise.all(all.map((one) => one.close()));
 });
@@ -40,7 +40,7 @@ function clusterOf(name: string, client = table.client): Cluster {
   return cluster;
 }
 
-/** A slot of the log, as the stream brings it: Lambda gives bytes as base64. None if it was not written. */
+/** A log slot as a stream record, with binary values in base64. Empty if the slot was not written. */
 async function streamed(cluster: string, slot: number): Promise<object[]> {
   const Keys = { pk: { S: `cluster#${cluster}` }, sk: { S: `slot#${String(slot - 1).padStart(5, '0')}` } };
   const { Item } = await table.client.send(new GetItemCommand({ TableName: table.tableName, Key: Keys }));
@@ -50,7 +50,7 @@ async function streamed(cluster: string, slot: number): Promise<object[]> {
   return [{ dynamodb: { Keys, NewImage, ...(slot > 1 && { ApproximateCreationDateTime: 1_790_000_000 }) } }];
 }
 
-/** What the publisher makes of records. */
+/** The publisher's output for these records. */
 async function published(records: readonly object[]) {
   const [events, buried]: [MemberEvent[], string[]] = [[], []];
   await publishBatch(records, {
@@ -62,7 +62,7 @@ async function published(records: readonly object[]) {
   return { events, buried };
 }
 
-test.concurrent('a cluster whose members are no registrars: the function logs who joins, and expires the dead', async () => {
+test.concurrent('if no member is the registrar, the function logs joins and expires dead members', async () => {
   const [members, functions, watching] = [1, 2, 3].map(() => clusterOf('kept')) as [Cluster, Cluster, Cluster];
   const changes: MemberChange[] = [];
   void (async () => {
@@ -74,13 +74,13 @@ test.concurrent('a cluster whose members are no registrars: the function logs wh
   const send = (...request: Parameters<typeof table.client.send>) =>
     isDead ? new Promise(() => {}) : table.client.send(...request);
   const dying = clusterOf('kept', { send } as unknown as typeof table.client);
-  const dead = await dying.join({ registrar: false }); // its id names the task in which it runs
+  const dead = await dying.join({ registrar: false }); // its id contains its ECS task id
   const end = new AbortController();
   const kept = keepRegistry(functions, end.signal);
   await until('both have joined', () => changes.length === 2);
   expect(await countCluster(functions)).toEqual({ members: 2, suspects: 0, silent: 0, isBraked: false, pools: [] });
   isDead = true;
-  // Another function, woken meanwhile, leaves it to this one.
+  // A concurrent invocation leaves the work to this one.
   expect(await keepRegistry(functions, new AbortController().signal)).toBe(false);
   expect(await expireMembersOf(functions, TASK)).toEqual([dead.id]);
   expect(await expireMembersOf(functions, 'another')).toEqual([]);
@@ -108,7 +108,7 @@ test.concurrent('a cluster whose members are no registrars: the function logs wh
     ['Member Joined', 'alive', undefined],
     ['Member Joined', dead.id, undefined],
   ]);
-  // What a member says else of itself is no event.
+  // Updates to a member's details are not published.
   expect(said.slice(2)).toEqual([
     ['Member Left', dead.id, 'expired'],
     ['Member Left', 'alive', 'left'],
@@ -120,7 +120,7 @@ test.concurrent('a cluster without members needs no registrar', async () => {
   expect(await keepRegistry(clusterOf('empty'), new AbortController().signal)).toBe(false);
 });
 
-test.concurrent('a slot that cannot be read goes to the dead letters, with the reason', async () => {
+test.concurrent('an unreadable slot goes to the dead-letter queue with the reason', async () => {
   const item: Item = { format: { N: '1' }, slot: { N: '1' }, by: { S: 'x' }, body: { S: 'no bytes' } };
   const Keys = { pk: { S: 'cluster#shop' } };
   const { events, buried } = await published([{ dynamodb: { Keys, NewImage: item } }, { dynamodb: { Keys } }]);
@@ -128,7 +128,7 @@ test.concurrent('a slot that cannot be read goes to the dead letters, with the r
   expect(buried).toEqual(Array(2).fill(expect.stringContaining('log of cluster "shop"')));
 });
 
-test.concurrent('members that are silent are counted, and many of them are the brake', async () => {
+test.concurrent('unresponsive members are counted, and many of them engage the brake', async () => {
   const cluster = clusterOf('silent');
   for (const id of ['a', 'b', 'c']) await cluster.join({ id, registrar: false });
   const ahead = { ...cluster.context.clock, now: () => ({ mono: 0, wall: Date.now() + 2 * LEASE_MS }) };
@@ -136,7 +136,7 @@ test.concurrent('members that are silent are counted, and many of them are the b
   expect(await countCluster(later)).toMatchObject({ members: 3, suspects: 3, silent: 3, isBraked: true });
 });
 
-test.concurrent('a pool that cannot be read is reported, and left out', async () => {
+test.concurrent('an unreadable pool is reported and skipped', async () => {
   const cluster = clusterOf('lost');
   const errors: string[] = [];
   cluster.on('error', ({ code }) => errors.push(code));
@@ -147,14 +147,14 @@ test.concurrent('a pool that cannot be read is reported, and left out', async ()
   expect(errors).toContain('TableMissing');
 });
 
-describe.concurrent('a worker that is a function', () => {
-  /** An invocation that has so much time left, counting down as Lambda does. */
+describe.concurrent('a Lambda worker', () => {
+  /** A Lambda context whose remaining time counts down. */
   function invocation(timeoutMs: number) {
     const end = performance.now() + timeoutMs;
     return { getRemainingTimeInMillis: () => Math.max(0, Math.round(end - performance.now())) };
   }
 
-  /** The pool `sums` of a cluster, as `addLambdaWorker` tells it to the function. */
+  /** The pool `sums`, with the environment that `addLambdaWorker` sets. */
   function poolOf(name: string): Workforce {
     const variables = { ...engineEnv(table.endpoint), TENURE_CLUSTER: name, TENURE_TABLE: table.tableName };
     const own = { TENURE_CLUSTER_LEASE_MS: `${LEASE_MS}`, TENURE_POOL: 'sums', TENURE_WORK_TABLE: workTable };
@@ -164,7 +164,7 @@ describe.concurrent('a worker that is a function', () => {
     return pool;
   }
 
-  test('does what is due, then ends; with nothing due, it ends at once', async () => {
+  test('runs due tasks and returns, at once if none is due', async () => {
     const pool = poolOf('due');
     const handler = taskWorker(work);
     expect(await handler({}, invocation(60_000))).toEqual({ begun: 0 });
@@ -181,7 +181,7 @@ describe.concurrent('a worker that is a function', () => {
   });
 
   // The environment is that of the test above.
-  test('says what is wrong with its options and its environment', { concurrent: false }, async () => {
+  test('reports invalid options and a missing environment', { concurrent: false }, async () => {
     expect(() => taskWorker('work' as never)).toThrow('The work of taskWorker() must be a function');
     expect(() => taskWorker(() => 1, { onError: 1 as never })).toThrow('`onError` must be a function');
     vi.stubEnv('TENURE_POOL', '');

@@ -1,4 +1,4 @@
-/** The credentials of a function: from its variables, or, where its environment outlives them, from an endpoint. */
+/** A function's credentials come from its variables or, in long-lived environments, from an endpoint. */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
@@ -13,19 +13,19 @@ const given = (variables: Record<string, string | undefined>) => {
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
 };
 
-test('the variables that Lambda sets', async () => {
+test('credentials come from the variables that Lambda sets', async () => {
   given({ ...ROLE, AWS_CONTAINER_CREDENTIALS_FULL_URI: undefined });
   expect(await defaultProvider()()).toEqual({ accessKeyId: 'AKIA', secretAccessKey: 'secret', sessionToken: 'token' });
 });
 
-test('without them the error says what is missing, and what to do', async () => {
+test('without them, the error names the missing variables and the fix', async () => {
   given({ AWS_ACCESS_KEY_ID: undefined, AWS_CONTAINER_CREDENTIALS_FULL_URI: undefined });
   await expect(defaultProvider()()).rejects.toThrow(/needs AWS_ACCESS_KEY_ID .* give the client `credentials`/);
 });
 
-test('a client asks the endpoint again before credentials expire, and not while they are good', async () => {
+test('a client refreshes credentials shortly before they expire, and not earlier', async () => {
   const asked: (string | undefined)[] = [];
-  let lifeMs = 1_000; // a client renews them minutes before their end: these are good for one request
+  let lifeMs = 1_000; // a client refreshes minutes before expiry, so these last for one request
   const server = createServer((request, response) => {
     asked.push(request.headers.authorization);
     const Expiration = new Date(Date.now() + lifeMs).toISOString();

@@ -1,4 +1,4 @@
-/** Changes of office as events: every path through the protocol's writes, taken from what a real engine stores. */
+/** Leadership events for every path through the protocol's writes, derived from what a real engine stores. */
 import { Ajv2020 as Ajv } from 'ajv/dist/2020.js';
 import { beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod/mini';
@@ -24,14 +24,14 @@ const schemaOf = (type: OfficeEventType) => z.toJSONSchema(OFFICE_EVENT_SCHEMAS[
 const ajv = new Ajv({ strict: true, allErrors: true });
 const validators = new Map(Object.values(OFFICE_EVENTS).map((type) => [type, ajv.compile(schemaOf(type))]));
 
-/** Every event that a test makes is held against its schema. */
+/** Validates an event against its schema. */
 function valid(event: LeadershipEvent): LeadershipEvent {
   const validate = validators.get(event.type)!;
   expect(validate(event.detail), JSON.stringify(validate.errors)).toBe(true);
   return event;
 }
 
-/** An election whose every write is followed by what the stream would send of it. */
+/** An election that yields the stream record of each write. */
 class Streamed extends Stage {
   #was: Item | undefined;
 
@@ -54,8 +54,8 @@ const declare = DECLARED;
 const types = ({ events }: Change) => events.map(({ type, detail }) => `${type} ${detail.term}.${detail.beat}`);
 const metric = ({ metrics }: Change, name: string) => metrics.filter(([n]) => n === name).map(([, value]) => value);
 
-describe('what each write publishes', () => {
-  test('the first election: elected, with nothing before it', async () => {
+describe('the events of each write', () => {
+  test('the first election has no predecessor', async () => {
     const s = new Streamed(table);
     const change = await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
     expect(change.events).toEqual([
@@ -76,7 +76,7 @@ describe('what each write publishes', () => {
     expect(change).toEqual({ election: s.name, events: [], metrics: [] });
   });
 
-  test('a resignation, and the next leader: how long nobody led', async () => {
+  test('a resignation and the next election, with the leaderless time', async () => {
     const s = new Streamed(table);
     await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
     const resigned = await s.written(s.store.resign({ ...by(officeOf('a')), beat: 1, at: AT + 100, successor: 'b' }));
@@ -106,12 +106,12 @@ describe('what each write publishes', () => {
     const seen = await s.record();
     const next = await s.written(s.store.acquire({ seen, office: officeOf('b', 2), declare, at: AT + 10_500 }));
     expect(types(next)).toEqual(['Leader Elected 2.0']);
-    // Nobody led from the end of the lease on, whenever that was written down.
+    // The leaderless time starts when the lease expires, not when the expiry is recorded.
     expect(next.events[0]!.detail).toMatchObject({ reason: 'expired', withoutLeaderMs: 500, failoverMs: 10_500 });
     expect(metric(next, 'FailoverTime')).toEqual([10_500]);
   });
 
-  // Caught: a crash that counts as no failover, though its cause is one.
+  // Regression: a crash was not counted as a failover.
   test('a crash that the guardian reported, and the next leader', async () => {
     const s = new Streamed(table);
     const office = officeOf('a');
@@ -125,8 +125,8 @@ describe('what each write publishes', () => {
     expect(metric(next, 'FailoverTime')).toEqual([300]);
   });
 
-  // Caught: an expiry that is never published, because a standby took over without an `expire` write.
-  test('a takeover publishes both: the expiry as its write would have been, and the election', async () => {
+  // Regression: an expiry was never published, because a standby took over without an `expire` write.
+  test('a takeover publishes both the implied expiry and the election', async () => {
     const s = new Streamed(table);
     await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
     const seen = await s.record();
@@ -137,11 +137,11 @@ describe('what each write publishes', () => {
     expect(metric(change, 'TimeWithoutLeader')).toEqual([200]);
   });
 
-  test('a hand over: elected alone, and nobody was without a leader', async () => {
+  test('a hand-over publishes only the election, with no leaderless time', async () => {
     const s = new Streamed(table);
     await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
     const challenger = challengerOf('b');
-    // Caught: the challenge, which leaves the transition in place, published as a second election.
+    // Regression: a challenge, which leaves the transition in place, was published as a second election.
     const challenged = await s.written(s.store.challenge({ term: 1, holder: 'a', challenger }));
     expect(challenged.events).toEqual([]);
     const change = await s.written(s.store.handOver({ ...by(officeOf('a')), challenger, at: AT + 5_000 }));
@@ -155,7 +155,7 @@ describe('what each write publishes', () => {
     expect(metric(change, 'Elections')).toEqual([1]);
   });
 
-  // Caught: an alarm for flapping that a relay every ten minutes sets off.
+  // Regression: a relay every ten minutes fired the flapping alarm.
   test('a relay is not an election of a new leader', async () => {
     const s = new Streamed(table);
     await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
@@ -169,7 +169,7 @@ describe('what each write publishes', () => {
     ]);
   });
 
-  test('a revoke, and one with proof of death', async () => {
+  test('a revocation, with and without confirmed death', async () => {
     for (const dead of [false, true]) {
       const s = new Streamed(table);
       await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
@@ -189,7 +189,7 @@ describe('what each write publishes', () => {
   });
 });
 
-describe('what cannot be read', () => {
+describe('a malformed record', () => {
   const image = async () => {
     const s = new Stage(table);
     await s.store.create({ office: officeOf('a'), declare, at: AT });
@@ -199,7 +199,7 @@ describe('what cannot be read', () => {
     dynamodb: { Keys, NewImage, OldImage },
   });
 
-  test('is refused, and shown', async () => {
+  test('is refused and quoted', async () => {
     const good = await image();
     const bad: unknown[] = [
       undefined,
@@ -215,15 +215,15 @@ describe('what cannot be read', () => {
     for (const one of bad) expect(changeOf(one)).toEqual({ malformed: expect.stringMatching(/.{20}/) });
   });
 
-  test('before a record that somebody has mended is no reason not to publish it', async () => {
+  test('does not block publishing once it has been repaired', async () => {
     const good = await image();
     expect(changeOf(record(good, { ...good, term: { S: 'one' } }))).toMatchObject({
       events: [{ type: 'Leader Elected' }],
     });
   });
 
-  // Caught: a table that was restored by hand goes unnoticed.
-  test('a term that fell is counted', async () => {
+  // Regression: a manually restored table went unnoticed.
+  test('a decreased term is counted', async () => {
     const good = await image();
     const higher = { ...good, term: { N: '9' } };
     expect(changeOf(record(good, higher))).toMatchObject({
@@ -239,7 +239,7 @@ describe('the schemas', () => {
     await expect(`${JSON.stringify(document, null, 2)}\n`).toMatchFileSnapshot(file);
   });
 
-  test('allow what a later version may add, and refuse what is wrong', () => {
+  test('accept fields of later versions and reject invalid ones', () => {
     const detail = { format: 1, election: 'billing', term: 3, beat: 0, at: AT, holder: 'a' };
     const validate = validators.get('Leader Elected')!;
     expect(validate({ ...detail, region: 'eu-west-1' })).toBe(true);
@@ -255,7 +255,7 @@ describe('the schemas', () => {
     }
   });
 
-  test('every vacancy event is an event of the office', () => {
+  test('every vacancy event is a leadership event', () => {
     for (const type of VACANCY_EVENTS) expect(Object.values(OFFICE_EVENTS)).toContain(type);
     expect(VACANCY_EVENTS).not.toContain('Leader Elected');
   });

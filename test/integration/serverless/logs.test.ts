@@ -1,4 +1,4 @@
-/** The functions as they ship, on a real engine and a stand-in for queue and bus: what they log has no secret in it. */
+/** The shipped functions log no secrets. They run on a real engine, with a fake queue and bus. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -13,7 +13,7 @@ import { freshTable } from '../../support/table.js';
 
 const md5 = (body: string) => createHash('md5').update(body).digest('hex');
 
-/** Takes every message and every event, as SQS and EventBridge answer it. */
+/** Accepts every message and event, with the responses of SQS and EventBridge. */
 const cloud = createServer(async (request, response) => {
   const { MessageBody = '', Entries = [] } = JSON.parse(await text(request));
   const isQueue = String(request.headers['x-amz-target']).startsWith('AmazonSQS');
@@ -32,7 +32,7 @@ afterAll(() => {
   vi.unstubAllEnvs();
 });
 
-test('neither the key of a notice nor an attempt is logged, whatever comes in', async () => {
+test('neither a timer key nor an owner token is logged, whatever the input', async () => {
   const table = await freshTable();
   const stage = new Stage(table);
   const url = `http://127.0.0.1:${(cloud.address() as AddressInfo).port}`;

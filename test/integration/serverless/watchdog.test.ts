@@ -1,4 +1,7 @@
-/** The watchdog on a real engine: a notice may be early, late, doubled, forged or old, and can only cause a check (S11). */
+/**
+ * The watchdog on a real engine. An expiry timer may be early, late, duplicated, forged or stale, and can only trigger
+ * a check (hints are harmless).
+ */
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
 import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
@@ -15,7 +18,7 @@ beforeAll(async () => {
   table = await freshTable();
 });
 
-/** An election that `a` leads in term 1, at beat 0; how it renews, and how its notices are handled. */
+/** An election that `a` leads in term 1, with helpers to renew it and to handle its timers. */
 async function led(leaseMs = DECLARED.leaseMs) {
   const stage = new Stage(table);
   const office = officeOf('a');
@@ -33,7 +36,7 @@ async function led(leaseMs = DECLARED.leaseMs) {
   return { stage, office, mark, renew, due, judge };
 }
 
-/** A clock that notes what it is asked to wait for, and lets it pass at once. */
+/** A clock that records each requested wait and completes it at once. */
 function patientClock(meanwhile: () => Promise<unknown> = async () => {}) {
   const waits: number[] = [];
   return {
@@ -49,8 +52,8 @@ function patientClock(meanwhile: () => Promise<unknown> = async () => {}) {
   };
 }
 
-describe('a notice that is due', () => {
-  test('expires the lease of a leader that has died', async () => {
+describe('a due expiry timer', () => {
+  test('expires the lease of a dead leader', async () => {
     const { stage, due, judge } = await led();
     expect(await judge(due())).toBe('expired');
     expect(await stage.store.read()).toMatchObject({
@@ -63,14 +66,14 @@ describe('a notice that is due', () => {
     expect((await stage.store.read())?.holder).toBeUndefined();
   });
 
-  // Caught: an expiry whose first answer was lost counts as a leader that lives.
-  test('doubled, the second is void', async () => {
+  // Regression: an expiry whose first reply was lost was reported as a renewal.
+  test('is void when it is delivered again', async () => {
     const { due, judge } = await led();
     expect(await judge(due())).toBe('expired');
     expect(await judge(due())).toBe('void');
   });
 
-  test('of an earlier heartbeat is void, and writes nothing; that of the last one counts', async () => {
+  test('of an earlier heartbeat is void and writes nothing; only the latest counts', async () => {
     const { stage, renew, due, judge } = await led();
     await renew();
     expect(await judge(due())).toBe('void');
@@ -78,7 +81,7 @@ describe('a notice that is due', () => {
     expect(await judge(due(WHOLE_MS, 'key 1'))).toBe('expired');
   });
 
-  test('is void where there is no record, and after a resignation', async () => {
+  test('is void without a record, and after a resignation', async () => {
     const { stage, office, mark, due, judge } = await led();
     await stage.store.resign({ office, marks: { known: [mark], next: mark }, beat: 1, at: AT });
     expect(await judge(due())).toBe('void');
@@ -87,14 +90,14 @@ describe('a notice that is due', () => {
   });
 });
 
-// Caught: with the right to read the record and to write to the queue alone, a stranger deposed the leader.
+// Regression: read access to the record and send access to the queue were enough to depose the leader.
 describe('a forged notice', () => {
   test.each<[string, (record: LeaseRecord) => string]>([
-    ['the mark', ({ mark }) => mark!],
-    ['the attempt', ({ attempt }) => attempt],
+    ['the write nonce', ({ mark }) => mark!],
+    ['the owner token', ({ attempt }) => attempt],
     ['the version', ({ term, beat }) => `${term}.${beat}`],
-    ['the key of an earlier notice', () => 'key 0'],
-  ])('with %s for a key is void, however long it waited', async (_title, make) => {
+    ['the key of an earlier timer', () => 'key 0'],
+  ])('with %s as its key is void, however long it waited', async (_title, make) => {
     const { stage, renew, due, judge } = await led();
     await renew();
     const record = await stage.store.read();
@@ -102,7 +105,7 @@ describe('a forged notice', () => {
     expect(await stage.store.read()).toEqual(record);
   });
 
-  test('without a key, as an older version of tenure writes them, is discarded, and costs no read', async () => {
+  test('without a key, as older releases send it, is discarded without a read', async () => {
     const { stage, due, judge } = await led();
     const store = { read: vi.fn(), expire: vi.fn() };
     const { notice } = due();
@@ -113,14 +116,14 @@ describe('a forged notice', () => {
     expect((await stage.store.read())?.holder).toBe('a');
   });
 
-  // Such a version leaves the mark of the leader before in the record.
-  test('or an old one, does not touch the leader of an older version of tenure', async () => {
+  // Such a release leaves the previous leader's write nonce in the record.
+  test('or a stale one, does not affect a leader that runs an older release', async () => {
     const { stage, due, judge } = await led();
     await table.set(stage.name, 'term', { N: '2' });
     expect(await judge(due())).toBe('void');
   });
 
-  test('does not touch a record without a mark', async () => {
+  test('does not affect a record without a write nonce', async () => {
     const { stage, due, judge } = await led();
     const { mark, ...item } = (await stage.item())!;
     await table.put(stage.name, item);
@@ -128,8 +131,8 @@ describe('a forged notice', () => {
   });
 });
 
-describe('a notice that is early', () => {
-  // Caught: a notice sent without its delay deposes a leader that lives (two leaders).
+describe('an early expiry timer', () => {
+  // Regression: a timer sent without its delay deposed a live leader, which allowed two leaders.
   test.each([0, WHOLE_MS - 2_001, -5_000])('after %d ms in its queue is discarded', async (waitedMs) => {
     const { stage, due, judge } = await led();
     const { clock, waits } = patientClock();
@@ -138,8 +141,8 @@ describe('a notice that is early', () => {
     expect((await stage.store.read())?.holder).toBe('a');
   });
 
-  // Caught: the whole seconds of the delay taken for the whole of the lease.
-  test('by up to 2 s, the rest is waited out, with the drift of its own clock', async () => {
+  // Regression: the delay, which has whole seconds, was taken for the full lease.
+  test('by up to 2 s is waited out, allowing for clock drift', async () => {
     const { due, judge } = await led();
     const { clock, waits } = patientClock();
     expect(await judge(due(10_000), clock)).toBe('expired');
@@ -147,12 +150,12 @@ describe('a notice that is early', () => {
     expect(waits[0]).toBeLessThan(103);
   });
 
-  test("the record's lease counts, not the one that the notice was delayed for", async () => {
+  test('is measured against the lease in the record, not against its own delay', async () => {
     const { due, judge } = await led(20_000);
     expect(await judge(due())).toBe('early');
   });
 
-  test('a heartbeat that lands while the rest is waited out keeps the lease', async () => {
+  test('leaves the lease alone if a heartbeat arrives during the wait', async () => {
     const { stage, renew, due, judge } = await led();
     const { clock } = patientClock(() => renew());
     expect(await judge(due(10_000), clock)).toBe('renewed');
@@ -160,13 +163,13 @@ describe('a notice that is early', () => {
   });
 });
 
-test('a record that cannot be read is an error that says so', async () => {
+test('an unreadable record is reported as an error', async () => {
   const { stage, due, judge } = await led();
   await table.set(stage.name, 'leaseMs', { S: 'ten' });
   await expect(judge(due())).rejects.toMatchObject({ code: 'MalformedRecord' });
 });
 
-describe('reading a message', () => {
+describe('parsing a message', () => {
   const TIMES = { SentTimestamp: '1000', ApproximateFirstReceiveTimestamp: '11000' };
   const NOTICE = { election: 'billing', key: 'x' };
   const OLDER = { election: 'billing', term: 3, beat: 0, attempt: 'x' };
@@ -176,11 +179,11 @@ describe('reading a message', () => {
     attributes,
   });
 
-  test('the notice, and how long the queue held it', () => {
+  test('returns the timer and its time in the queue', () => {
     expect(parseNotice(message(NOTICE))).toEqual({ notice: NOTICE, waitedMs: 10_000 });
   });
 
-  test('what an older version of tenure wrote is a notice without a key', () => {
+  test('a message of an older release is a timer without a key', () => {
     expect(parseNotice(message(OLDER))).toEqual({ notice: { election: 'billing' }, waitedMs: 10_000 });
   });
 
@@ -188,16 +191,16 @@ describe('reading a message', () => {
     ['no JSON', 'hello', /a notice.*as JSON.*"hello"/],
     ['no object', 'null', /the whole is wrong/],
     ['a missing field', { ...NOTICE, election: undefined }, /election is wrong/],
-    ['a key that is no text', { ...NOTICE, key: 3 }, /key is wrong/],
-    ['an endless key', { ...NOTICE, key: 'x'.repeat(1_000) }, /key is wrong/],
-    ['a term that is no number', { ...OLDER, term: '3' }, /term is wrong/],
-    ['a name that is not one', { ...NOTICE, election: 'a#b' }, /election is wrong/],
-    ['a field that nobody knows', { ...NOTICE, leaseMs: 1 }, /the whole is wrong/],
-  ])('%s is refused, and shown', (_title, body, expected) => {
+    ['a key that is not a string', { ...NOTICE, key: 3 }, /key is wrong/],
+    ['an oversized key', { ...NOTICE, key: 'x'.repeat(1_000) }, /key is wrong/],
+    ['a term that is not a number', { ...OLDER, term: '3' }, /term is wrong/],
+    ['an invalid name', { ...NOTICE, election: 'a#b' }, /election is wrong/],
+    ['an unknown field', { ...NOTICE, leaseMs: 1 }, /the whole is wrong/],
+  ])('%s is refused and quoted', (_title, body, expected) => {
     expect(parseNotice(message(body))).toEqual({ malformed: expect.stringMatching(expected) });
   });
 
-  // Caught: a message without its times counts as one that has waited for ever.
+  // Regression: a message without timestamps counted as having waited forever.
   test.each([[{}], [{ SentTimestamp: '1000' }], [{ ...TIMES, SentTimestamp: 'soon' }]])(
     'times %j are refused',
     (times) => {

@@ -1,4 +1,4 @@
-/** The settings of the app: where they come from, and what is said of those that will not do. */
+/** The app's settings: their sources, and the errors and warnings for invalid ones. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readConfig } from '../../../bin/config.js';
@@ -7,7 +7,7 @@ const cdkJson = JSON.parse(readFileSync(new URL('../../../cdk.json', import.meta
   context: { tenure: object };
 };
 
-test('cdk.json as it stands is good, and says the defaults', () => {
+test('the committed cdk.json is valid and states the defaults', () => {
   expect(readConfig(cdkJson.context)).toMatchObject({ ...readConfig({}), leaseMs: 10_000, notices: 'on' });
   expect(readConfig({})).toEqual({
     stackName: 'Tenure-demo',
@@ -21,7 +21,7 @@ test('cdk.json as it stands is good, and says the defaults', () => {
   });
 });
 
-test('the command line replaces what the file says; numbers, booleans and objects are read from its text', () => {
+test('the command line overrides the file, and its numbers, booleans and objects are parsed', () => {
   const context = {
     tenure: { election: 'billing', leaseMs: 5_000, region: 'eu-west-1' },
     'aws:cdk:enable-path-metadata': true,
@@ -42,7 +42,7 @@ test('the command line replaces what the file says; numbers, booleans and object
   });
 });
 
-test('every setting that will not do is named, unknown ones with those that are known', () => {
+test('every invalid setting is reported, and unknown ones with the list of valid ones', () => {
   const wrong = {
     tenure: { leaseMS: 5_000, candidates: 99, mode: 'sometimes', timeoutSeconds: '900s' },
     removal: 'keep',
@@ -79,11 +79,11 @@ test('the deprecated names `proofOfDeath` and `duty` work, in the file and on th
   expect(() => readConfig({ crashRelease: 'true', proofOfDeath: 'false' })).toThrow('they have different values');
 });
 
-test('a typing error on the command line is not ignored', () => {
+test('a typo on the command line is not ignored', () => {
   expect(() => readConfig({ tenure: {}, leaseMS: '5000' })).toThrow('unknown: leaseMS. Valid settings');
 });
 
-test('an address for alarms that are switched off is refused', () => {
+test('an alarm address is refused when monitoring is disabled', () => {
   expect(() => readConfig({ monitoring: 'false', alarmEmail: 'somebody@example.com' })).toThrow(
     '- alarmEmail: there are no alarms to email when `monitoring` is off',
   );

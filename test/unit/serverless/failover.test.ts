@@ -1,4 +1,4 @@
-/** The failover time of candidates that are functions, in the simulator: no standby runs, so the watchdog finds the crash. */
+/** The simulated failover time of Lambda candidates. No standby is running, so the watchdog detects the crash. */
 import { expect, test } from 'vitest';
 import { invoke } from '../../../lib/simulation/election/candidates.js';
 import { queueOf } from '../../../lib/simulation/election/timer-queue.js';

@@ -1,4 +1,4 @@
-/** A candidate that is a function, and a user's function that runs in the leader alone. */
+/** `heartbeater()`, `leaderOnly()`, `meter()` and the handling of malformed input. */
 import { describe, expect, vi } from 'vitest';
 import type { Leadership } from '../../../lib/index.js';
 import { METRICS } from '../../../lib/names/metrics.js';
@@ -12,7 +12,7 @@ import { test } from '../../support/virtual-scene.js';
 
 const PATIENT = { leaseMs: 6_000, renewMs: 1_200, requestTimeoutMs: 1_200 };
 
-/** An invocation that has so much time left, counting down as Lambda does. */
+/** A Lambda context whose remaining time counts down. */
 function invocation(timeoutMs = 60_000) {
   const end = performance.now() + timeoutMs;
   return { getRemainingTimeInMillis: () => Math.max(0, Math.round(end - performance.now())) };
@@ -45,8 +45,8 @@ function notebook() {
 const handlerOf = (candidate: Candidate, work: (leadership: Leadership) => unknown, options: object = {}) =>
   heartbeater(work, { election: candidate.election, mode: 'always', ...options });
 
-describe('what woke a heartbeater', () => {
-  test('is the tick, a vacancy of its election, or a call by hand', () => {
+describe('the trigger of a heartbeater', () => {
+  test('is the tick, a vacancy in its election, or a manual invocation', () => {
     expect(parseWake(TICK, 'billing')).toBe('tick');
     expect(parseWake({ ...TICK, source: 'aws.scheduler', detail: '{}' }, 'billing')).toBe('tick');
     for (const type of ['Leader Expired', 'Leader Revoked']) {
@@ -58,7 +58,7 @@ describe('what woke a heartbeater', () => {
 
   test.each<[string, unknown, RegExp]>([
     ['nothing', undefined, /got undefined/],
-    ['a text', 'tick', /got "tick"/],
+    ['a string', 'tick', /got "tick"/],
     ['another event of the bus', vacancy('billing', 'Leader Elected'), /Leader Elected/],
     [
       'an event of another election',
@@ -66,13 +66,13 @@ describe('what woke a heartbeater', () => {
       /expects events of election "billing", but got one of "mailing"/,
     ],
     ['a vacancy without its version', { ...vacancy('billing'), detail: { election: 'billing' } }, /detail/],
-    ['a tick that somebody else sent', { ...TICK, source: 'mine' }, /minute tick/],
+    ['a tick from another source', { ...TICK, source: 'mine' }, /minute tick/],
     ['anything else', { wake: true }, /wake/],
-  ])('%s is refused, and shown', (_title, event, expected) => {
+  ])('%s is refused and quoted', (_title, event, expected) => {
     expect(parseWake(event, 'billing')).toEqual({ malformed: expect.stringMatching(expected) });
   });
 
-  test('what is malformed goes where the options say, and nothing is sent to the table', async ({ scene }) => {
+  test('a malformed event goes to `onMalformed`, and causes no request', async ({ scene }) => {
     const a = scene.candidate();
     const buried: unknown[] = [];
     const handler = handlerOf(a, () => {}, { onMalformed: (event: unknown) => void buried.push(event) });
@@ -80,10 +80,12 @@ describe('what woke a heartbeater', () => {
     expect(buried).toEqual(['garbage']);
     await expect(handlerOf(a, untilAborted)('garbage', invocation())).rejects.toMatchObject({ code: 'BadOption' });
     expect(a.requests).toEqual([]);
-    expect(await handler({}, invocation())).toMatchObject({ led: true }); // the next good one is handled
+    expect(await handler({}, invocation())).toMatchObject({ led: true }); // the next valid event is handled
   });
 
-  test('the mode is the one of the environment, or always; the election too', async ({ scene }) => {
+  test('the mode and the election default to the environment, which may use the deprecated mode `duty`', async ({
+    scene,
+  }) => {
     const a = scene.candidate();
     vi.stubEnv('TENURE_MODE', 'duty');
     const onDuty = heartbeater(() => {}, { election: a.election });
@@ -104,13 +106,13 @@ test.each([
   [900_000, 700_000],
   [300_000, 100_000],
   [150_000, 50_000],
-])('a runner with %d ms is relieved after %d ms', (timeoutMs, afterMs) => {
+])('an invocation of %d ms hands over after %d ms', (timeoutMs, afterMs) => {
   expect(relayAfterMs(timeoutMs)).toBe(afterMs);
 });
 
 describe('a heartbeater', () => {
-  // Caught: a leader that is cut off by its time-out, and costs the others a lease.
-  test('leads until shortly before its end, and vacates', async ({ scene }) => {
+  // Regression: a leader was cut off by its timeout, so the others had to wait for its lease.
+  test('leads until shortly before its timeout, and releases the lease', async ({ scene }) => {
     const a = scene.candidate(PATIENT);
     const began = performance.now();
     expect(await handlerOf(a, untilAborted)(TICK, invocation(6_000))).toEqual({ led: true, term: 1, reason: 'closed' });
@@ -120,7 +122,7 @@ describe('a heartbeater', () => {
     expect(await a.office()).toMatchObject({ holder: undefined, reason: 'resigned', successor: undefined });
   });
 
-  test('ends at once where somebody leads, and counts itself and the leader as seen', async ({ scene }) => {
+  test('returns at once if there is a leader, and reports itself and the leader', async ({ scene }) => {
     const [a, b] = [scene.candidate(PATIENT), scene.candidate(PATIENT)];
     await a.lead();
     const { sink, values, flushes } = notebook();
@@ -134,7 +136,7 @@ describe('a heartbeater', () => {
     expect(flushes()).toBe(1);
   });
 
-  test('relieves its earlier invocation, whose work stops first', async ({ scene }) => {
+  test('takes over from its previous invocation, whose work stops first', async ({ scene }) => {
     const a1 = scene.candidate({ ...PATIENT, id: 'a' });
     const a2 = scene.candidate({ ...PATIENT, id: 'a', build: 'new' });
     const first = handlerOf(a1, untilAborted)(TICK, invocation());
@@ -144,17 +146,17 @@ describe('a heartbeater', () => {
     expect(await second).toEqual({ led: true, term: 2, reason: 'closed' });
   });
 
-  // Caught: a duty whose own resignation wakes it again, more than once a second, for ever.
-  test('on duty: a resignation begins no duty, a lost leader does', async ({ scene }) => {
+  // Regression: a scheduled run was woken by its own resignation, in an endless loop.
+  test('in mode scheduled, a failed leader starts a run and a resignation does not', async ({ scene }) => {
     const a = scene.candidate(PATIENT);
     const handler = handlerOf(a, () => {}, { mode: 'scheduled' });
     const resigned = await handler(vacancy(scene.name, 'Leader Resigned'), invocation());
-    expect(resigned).toEqual({ led: false, why: 'a duty begins with the tick' });
+    expect(resigned).toEqual({ led: false, why: 'a scheduled run starts with the tick' });
     expect(a.requests).toEqual([]);
     expect(await handler(vacancy(scene.name), invocation())).toMatchObject({ led: true });
   });
 
-  test('on duty: works, and keeps the office for its next invocation', async ({ scene }) => {
+  test('in mode scheduled, runs its work and reserves the lease for its next invocation', async ({ scene }) => {
     const [a, b] = [scene.candidate(PATIENT), scene.candidate(PATIENT)];
     const done: string[] = [];
     const on = (one: Candidate) =>
@@ -171,7 +173,9 @@ describe('leaderOnly()', () => {
   const only = <E, R>(one: Candidate, handler: (event: E, leadership: Leadership) => R | Promise<R>) =>
     leaderOnly(one.election, handler, { otherwise: ({ successor, holder }) => `not me, but ${holder ?? successor}` });
 
-  test('calls the handler in the leader, with event and leadership, and returns what it returns', async ({ scene }) => {
+  test('calls the handler in the leader with the event and the leadership, and returns its result', async ({
+    scene,
+  }) => {
     const [a, b] = [scene.candidate(PATIENT), scene.candidate(PATIENT)];
     const handle = ({ n }: { n: number }, { id, term }: Leadership) => `${id} did ${n} in term ${term}`;
     expect(await only(a, handle)({ n: 1 }, invocation())).toBe('a did 1 in term 1');
@@ -180,8 +184,8 @@ describe('leaderOnly()', () => {
     expect(await leaderOnly(b.election, handle)({ n: 2 }, invocation())).toBeUndefined();
   });
 
-  // Caught: a function on the event bus that its own resignations wake, more than once a second, for ever.
-  test('a resignation that wakes it begins nothing', async ({ scene }) => {
+  // Regression: a function subscribed to the event bus was woken by its own resignations, in an endless loop.
+  test('a resignation event starts no work', async ({ scene }) => {
     const a = scene.candidate(PATIENT);
     const handler = only(a, () => 'worked');
     expect(await handler(vacancy(scene.name, 'Leader Resigned'), invocation())).toMatch(/not me/);
@@ -189,8 +193,8 @@ describe('leaderOnly()', () => {
     expect(await handler(vacancy(scene.name, 'Leader Expired'), invocation())).toBe('worked');
   });
 
-  // Caught: two overlapping invocations of one schedule that both work.
-  test('of many that are woken at once, one works', async ({ scene }) => {
+  // Regression: two overlapping invocations of one schedule both did the work.
+  test('only one of many concurrent invocations does the work', async ({ scene }) => {
     const many = Array.from({ length: 5 }, () => scene.candidate(PATIENT));
     let working = 0;
     let most = 0;
@@ -206,8 +210,8 @@ describe('leaderOnly()', () => {
     expect(results.filter((result) => result === true)).toHaveLength(1);
   });
 
-  // Caught: an error that is swallowed, so that Lambda counts the invocation as done; an office that nobody gives back.
-  test('what the handler throws fails the invocation, after the office was given back', async ({ scene }) => {
+  // Regression: the error was swallowed, so Lambda saw a success, and the lease was not released.
+  test('an error of the handler fails the invocation, after the lease is released', async ({ scene }) => {
     const a = scene.candidate(PATIENT);
     const failing = only(a, () => {
       throw new RangeError('no such invoice');
@@ -218,15 +222,15 @@ describe('leaderOnly()', () => {
     expect(await only(a, () => 'again')({}, invocation())).toBe('again');
   });
 
-  // Caught: an invocation that counts as done although its work goes on, and is frozen in the middle of it.
-  test('work that does not stop when it has to fails the invocation', async ({ scene }) => {
+  // Regression: the invocation succeeded while its work was still running, and was then frozen.
+  test('work that ignores its signal fails the invocation', async ({ scene }) => {
     const a = scene.candidate(PATIENT);
     const endless = only(a, () => new Promise(() => {}));
     await expect(endless({}, invocation(4_000))).rejects.toThrow(/did not stop when its signal aborted/);
     await until('the report', () => a.troubles().includes('WorkOverran'));
   });
 
-  test('the work has to stop before its invocation has no time left', async ({ scene }) => {
+  test('the work is aborted before the invocation times out', async ({ scene }) => {
     const a = scene.candidate(PATIENT);
     const context = invocation(6_000);
     const left = await only(a, async (_, leadership) => {
@@ -238,7 +242,7 @@ describe('leaderOnly()', () => {
   });
 });
 
-test('the margin before the end is a quarter of the time, and never more than 10 s', async () => {
+test('the shutdown margin is a quarter of the time, and at most 10 s', async () => {
   const asked: number[] = [];
   const end = beforeTheEnd({
     getRemainingTimeInMillis: () => {
@@ -254,7 +258,9 @@ test('the margin before the end is a quarter of the time, and never more than 10
 });
 
 describe('the meter', () => {
-  test('emits latency, what was left, lost answers, refused writes: each a name of the table', async ({ scene }) => {
+  test('emits latency, remaining lease, lost replies and rejected writes, under known metric names', async ({
+    scene,
+  }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const { sink, of, values, flushes } = notebook();
@@ -277,8 +283,8 @@ describe('the meter', () => {
     expect(values.length).toBe(before);
   });
 
-  // Caught: a line of log for every heartbeat; a standby that counts as a leader; a function that is counted twice.
-  test('flushes once a minute, with a sign of life', async ({ scene }) => {
+  // Regression: a log line per heartbeat; a standby counted as a leader; a function counted twice.
+  test('flushes once a minute, and counts itself as a candidate', async ({ scene }) => {
     const [a, b] = [scene.candidate(), scene.candidate()];
     const minutes: (() => void)[] = [];
     const clock = {
@@ -298,10 +304,10 @@ describe('the meter', () => {
     expect([leader.of('LeaderSeen'), leader.of('Candidates'), leader.flushes()]).toEqual([[1], [1], 1]);
     expect([standby.of('LeaderSeen'), standby.of('Candidates'), standby.flushes()]).toEqual([[], [1], 1]);
     expect([called.of('LeaderSeen'), called.of('Candidates'), called.flushes()]).toEqual([[1], [], 1]);
-    expect(minutes).toHaveLength(3); // the next one is under way
+    expect(minutes).toHaveLength(3); // the next one is in flight
   });
 
-  test('other errors are left alone', async ({ scene }) => {
+  test('other errors are not counted', async ({ scene }) => {
     const a = scene.candidate({ tableName: 'no-such-table' });
     const { sink, values } = notebook();
     meter(a.election, sink);
@@ -310,7 +316,7 @@ describe('the meter', () => {
     expect(values).toEqual([]);
   });
 
-  test('counts a table that was rewound', async ({ scene }) => {
+  test('counts a term that decreased', async ({ scene }) => {
     const a = scene.candidate();
     const { sink, of } = notebook();
     meter(a.election, sink);
@@ -322,20 +328,20 @@ describe('the meter', () => {
   });
 });
 
-describe('burying what is malformed', () => {
+describe('malformed input goes to the dead-letter queue', () => {
   const bury = async (what: unknown, reason = 'because') => {
     const sent: { body: string; attributes: Record<string, string> }[] = [];
     await buryMalformed(async (body, attributes) => void sent.push({ body, attributes }), what, 'watchdog', reason);
     return sent[0]!;
   };
 
-  test('whole, with its source and its reason', async () => {
+  test('complete, with its source and the reason', async () => {
     expect(await bury('{"a":')).toEqual({ body: '{"a":', attributes: { source: 'watchdog', reason: 'because' } });
     expect((await bury({ a: [1, 'ü'] })).body).toBe('{"a":[1,"ü"]}');
   });
 
-  // Caught: a message that SQS refuses, so that what cannot be read is tried again until it blocks the shard.
-  test('as text that a queue takes: never empty, no control characters, a reason of bounded length', async () => {
+  // Regression: SQS rejected the message, so the malformed input was retried until it blocked the shard.
+  test('as text that SQS accepts: never empty, without control characters, and with a bounded reason', async () => {
     expect((await bury('')).body).toBe('""');
     expect((await bury(undefined)).body).toBe('undefined');
     expect((await bury('a\u0000b\uffff\n\ud800')).body).toBe('a\\u0000b\\uffff\n\ufffd');

@@ -1,8 +1,9 @@
 /**
- * Hostile input: whatever one election's record or a message of the queue holds, nothing throws but a `TenureError`, what is
- * said of it is short and gives no secret away, and no other election is affected.
+ * Fuzzes records and queue messages. Whatever they contain, only a `TenureError` is thrown, messages are short and leak
+ * no secret, and no other election is affected.
  *
- * More of it, from another seed: `FUZZ_RUNS=100000 FUZZ_SEED=1 npx vitest run test/unit/serverless/hostile.test.ts`.
+ * For a longer run with another seed: `FUZZ_RUNS=100000 FUZZ_SEED=1 npx vitest run
+ * test/unit/serverless/hostile.test.ts`.
  */
 
 import fc from 'fast-check';
@@ -47,13 +48,13 @@ const changed = (name: string, NewImage: Item, OldImage?: Item) => ({
   dynamodb: { Keys: { pk: S(`election#${name}`), sk: S('leader') }, NewImage, OldImage },
 });
 
-/** What is said of hostile input fits into a line of log, and has no secret. */
+/** A message about hostile input must fit in a log line and contain no secret. */
 function isFitToSay(text: string): void {
   expect(text.length).toBeLessThan(2_000);
   expect(text).not.toContain('secret-');
 }
 
-/** As the event bus does: one event at a time, which must be JSON of bounded size with a date. */
+/** A fake event bus. It accepts one event at a time, which must be JSON of bounded size with a valid date. */
 function bus() {
   const taken: LeadershipEvent[] = [];
   const put = async (event: LeadershipEvent) => {
@@ -67,7 +68,7 @@ function bus() {
 }
 
 describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENCE_MS }, () => {
-  test('a record is read, or refused by an error that says what is wrong in a line', () => {
+  test('a record is parsed, or refused with a one-line error', () => {
     const property = fc.property(records, (item) => {
       try {
         parseRecord(electionPlace('billing'), item);
@@ -81,7 +82,7 @@ describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENC
     fc.assert(property, { numRuns, seed });
   });
 
-  test('a change becomes events that the bus takes, or a reason; the next election is published all the same', async () => {
+  test('a change yields valid events or a reason, and the next election is still published', async () => {
     const property = fc.asyncProperty(names, records, fc.option(records), async (name, now, was) => {
       const { taken, buried, to } = bus();
       const victim = changed('victim', GOOD);
@@ -93,7 +94,7 @@ describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENC
     await fc.assert(property, { numRuns, seed });
   });
 
-  test('a message is a notice, or refused in a line; and without the key it expires nothing', async () => {
+  test('a message is a timer or is refused in one line, and expires nothing without the key', async () => {
     const notices = fc.record(
       { election: names, key: fc.anything(), term: fc.anything(), attempt: texts, more: fc.anything() },
       { requiredKeys: ['election'] },
@@ -101,7 +102,7 @@ describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENC
     const bodies = fc.oneof(texts, notices.map(json), fc.record({ election: names, key: texts }).map(json));
     const times = fc.option(fc.constantFrom('0', '1000', '-1', 'soon', '99999999999'), { nil: undefined });
     const read = async () => parseRecord(electionPlace('billing'), GOOD);
-    const expire = () => Promise.reject(new Error('a forged notice has expired a lease'));
+    const expire = () => Promise.reject(new Error('a forged timer expired a lease'));
     const property = fc.asyncProperty(bodies, times, times, async (body, sent, received) => {
       const attributes = {
         ...(sent !== undefined && { SentTimestamp: sent }),
@@ -119,21 +120,21 @@ function json(value: unknown): string {
   return JSON.stringify(value, (_key, part) => (typeof part === 'bigint' ? `${part}` : part));
 }
 
-describe('a poisoned record goes to the dead letters, and holds up nobody', () => {
+describe('a poison record goes to the dead-letter queue and blocks nothing', () => {
   test.each<[string, string, Item]>([
-    ['a transition by the name of a method', 'billing', { transition: S('constructor') }],
-    ['a time beyond all dates', 'billing', { acquiredAt: N(8.64e15 + 1) }],
-    ['an endless name of the leader before', 'billing', { previous: S('p'.repeat(380_000)) }],
-    ['an endless value', 'billing', { value: S('v'.repeat(380_000)) }],
-    ['a name that no election can have', 'bill#ing', {}],
+    ['a transition named like a method', 'billing', { transition: S('constructor') }],
+    ['a time outside the range of dates', 'billing', { acquiredAt: N(8.64e15 + 1) }],
+    ['an oversized name of the previous leader', 'billing', { previous: S('p'.repeat(380_000)) }],
+    ['an oversized value', 'billing', { value: S('v'.repeat(380_000)) }],
+    ['an invalid election name', 'bill#ing', {}],
   ])('%s', async (_title, name, poison) => {
     const { taken, buried, to } = bus();
     const rest = await publishBatch([changed(name, { ...GOOD, ...poison }), changed('victim', GOOD)], to);
     expect([rest, taken.map(({ detail }) => detail.election)]).toEqual([undefined, ['victim']]);
-    expect(buried).toHaveLength('transition' in poison ? 0 : 1); // a word of a later version is no fault
+    expect(buried).toHaveLength('transition' in poison ? 0 : 1); // an unknown transition may come from a later release
   });
 
-  test('so does what the bus refuses for good, even where the dead letters refuse it, too', async () => {
+  test('an event that the bus rejects permanently blocks nothing, even if the dead-letter queue fails too', async () => {
     const { taken, to } = bus();
     const failures: unknown[] = [];
     const put = async (event: LeadershipEvent) => {
@@ -147,7 +148,7 @@ describe('a poisoned record goes to the dead letters, and holds up nobody', () =
     expect([taken.length, failures.length]).toEqual([1, 1]);
   });
 
-  test('what the bus may take later is tried again, and all that follows it, in order', async () => {
+  test('a transient failure retries that record and all later ones, in order', async () => {
     const { taken, to } = bus();
     const put = async (event: LeadershipEvent) => {
       if (event.detail.election === 'second') throw Object.assign(new Error(), { name: 'ThrottlingException' });
@@ -158,7 +159,7 @@ describe('a poisoned record goes to the dead letters, and holds up nobody', () =
     expect(taken).toHaveLength(1);
   });
 
-  test('a record that cannot be true makes no event: beats have a highest number', () => {
+  test('a record with an impossible heartbeat counter yields no event', () => {
     const old = { ...GOOD, term: N(2), beat: { N: '9007199254740991' } };
     const change = changeOf(changed('billing', { ...GOOD, reason: S('expired') }, old));
     expect(change).toEqual({ malformed: expect.stringMatching(/Leader Expired.*beat is wrong/) });

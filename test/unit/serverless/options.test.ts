@@ -1,4 +1,4 @@
-/** The entries for functions: bad input is refused where it is given, a sink that throws ends nothing, no time is no date. */
+/** Input validation in `tenure/lambda`, a sink that throws, and out-of-range times. */
 import { expect, test, vi } from 'vitest';
 import { createTable, Election } from '../../../lib/index.js';
 import { heartbeater, leaderOnly, type MetricSink, meter } from '../../../lib/serverless/index.js';
@@ -13,29 +13,33 @@ type Any = any;
 test.each<[string, () => unknown, string]>([
   ['leaderOnly without an election', () => leaderOnly({} as Any, nothing), 'an Election'],
   ['leaderOnly without a handler', () => leaderOnly(election, undefined as Any), 'a function'],
-  ['leaderOnly, no function', () => leaderOnly(election, nothing, { otherwise: 3 as Any }), '`otherwise`'],
+  [
+    'leaderOnly with an invalid `otherwise`',
+    () => leaderOnly(election, nothing, { otherwise: 3 as Any }),
+    '`otherwise`',
+  ],
   ['heartbeater without work', () => heartbeater(undefined as Any), 'The work of heartbeater()'],
-  ['heartbeater, no election', () => heartbeater(nothing, { election: {} as Any }), '`election`'],
-  ['heartbeater, no sink', () => heartbeater(nothing, { sink: {} as Any }), 'The sink'],
-  ['heartbeater, no hook', () => heartbeater(nothing, { onWake: 1 as Any }), '`onWake`'],
+  ['heartbeater with an invalid election', () => heartbeater(nothing, { election: {} as Any }), '`election`'],
+  ['heartbeater with an invalid sink', () => heartbeater(nothing, { sink: {} as Any }), 'The sink'],
+  ['heartbeater with an invalid hook', () => heartbeater(nothing, { onWake: 1 as Any }), '`onWake`'],
   ['meter without an election', () => meter({} as Any, sink), 'an Election'],
   ['meter without a sink', () => meter(election, undefined as Any), 'The sink'],
-  ['meter, no flag', () => meter(election, sink, { alive: 1 as Any }), '`alive`'],
+  ['meter with an invalid flag', () => meter(election, sink, { alive: 1 as Any }), '`alive`'],
 ])('%s is refused', (_, make, named) => {
   expect(make).toThrow(expect.objectContaining({ code: 'BadOption', message: expect.stringContaining(named) }));
 });
 
 test.each<[string, Any]>([
   ['nothing', undefined],
-  ['no client', { tableName: 'tenure' }],
-  ['no name', { client: { send: nothing } }],
-  ['no flag', { client: { send: nothing }, tableName: 'tenure', stream: 1 }],
+  ['an invalid client', { tableName: 'tenure' }],
+  ['an invalid name', { client: { send: nothing } }],
+  ['an invalid flag', { client: { send: nothing }, tableName: 'tenure', stream: 1 }],
 ])('createTable with %s is refused', async (_, options) => {
   await expect(createTable(options)).rejects.toMatchObject({ code: 'BadOption' });
 });
 
-// Caught: an exception out of a timer, which ended the process.
-test('a sink that throws at the minute is a warning, once, and the counting goes on', async () => {
+// Regression: an exception in a timer crashed the process.
+test('a sink that throws during a periodic flush causes one warning, and recording continues', async () => {
   const minutes: (() => void)[] = [];
   const clock = {
     now: () => ({ mono: 0, wall: 0 }),
@@ -61,7 +65,7 @@ test('a sink that throws at the minute is a warning, once, and the counting goes
   stop();
 });
 
-// Caught: `Time: new Date(at)` of the publisher, in a year that the bus does not know.
+// Regression: the publisher sent `Time: new Date(at)` with a year that EventBridge rejects.
 test('a time in the far future becomes the last day of the year 9999', () => {
   const absurd = { N: '8640000000000000' };
   const record = {

@@ -1,4 +1,4 @@
-/** The roll call: it counts the living standbys, from outside, and emits nothing where it could not look. */
+/** The standby counter counts live standbys, and emits nothing if it cannot read the roster. */
 import { describe, expect } from 'vitest';
 import type { MetricName, MetricSink } from '../../../lib/serverless/index.js';
 import { callRoll, type Present } from '../../../lib/serverless/standby-counter.js';
@@ -6,11 +6,11 @@ import { type Candidate, type CandidateOptions, OUTSIDE, type Scene, untilAborte
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-/** A candidate without a sign of life is taken to be gone after three times `rosterMs`. */
+/** A candidate counts as gone after three times `rosterMs` without a renewal. */
 const LINE = { leaseMs: 15_000, renewMs: 1_500, succession: 'seniority', rosterMs: 2_000 } as const;
 const PATIENCE = { everyMs: 100 };
 
-/** Stands for office until the end of the test, or until its signal is aborted. */
+/** Campaigns until the test ends or its signal aborts. */
 function stand(scene: Scene, options: CandidateOptions = {}): { candidate: Candidate; stop(): Promise<void> } {
   const candidate = scene.candidate({ ...LINE, ...options });
   const stop = new AbortController();
@@ -40,8 +40,8 @@ function caller(scene: Scene, options: CandidateOptions = {}) {
 const shows = (what: string, call: () => Promise<Present>, standbys: number) =>
   until(what, async () => ((await call()).standbys.length === standbys ? true : undefined), PATIENCE);
 
-describe('the roll call', () => {
-  test('counts those on the roster that live and do not lead, and emits that once', async ({ scene }) => {
+describe('the standby counter', () => {
+  test('counts the live candidates on the roster that do not lead, and emits the count once', async ({ scene }) => {
     const { call, emitted, flushes } = caller(scene);
     expect(await call()).toEqual({ standbys: [] });
     expect(emitted).toEqual([['Standbys', 0]]);
@@ -56,14 +56,14 @@ describe('the roll call', () => {
     expect([emitted.length, flushes()]).toEqual(before.map((count) => count! + 1));
     expect(emitted.at(-1)).toEqual(['Standbys', 2]);
     await b.stop();
-    await shows('a candidate that leaves is not counted any more', call, 1);
+    await shows('a candidate that leaves is no longer counted', call, 1);
     await c.stop();
     await shows('nobody is left', call, 0);
     expect(emitted.at(-1)).toEqual(['Standbys', 0]);
     await a.stop();
   });
 
-  test('a standby that has died without leaving is not counted, though it is still listed', async ({ scene }) => {
+  test('a crashed standby is not counted, although it is still listed', async ({ scene }) => {
     const { call } = caller(scene);
     const a = stand(scene, { id: 'a' });
     await until('a leads', () => a.candidate.election.state === 'leading', PATIENCE);
@@ -76,9 +76,7 @@ describe('the roll call', () => {
     await Promise.all([a.stop(), b.stop()]);
   });
 
-  test('a roster that cannot be read has no number: nothing is emitted, and the invocation fails', async ({
-    scene,
-  }) => {
+  test('if the roster cannot be read, nothing is emitted and the invocation fails', async ({ scene }) => {
     const via = await scene.proxy();
     const { call, emitted, flushes } = caller(scene, { via });
     await via.stop();

@@ -1,11 +1,11 @@
-/** Proof of death: which task's end removes which leader, and how surely. */
+/** Release on crash: which stopped task revokes which leader, and when that confirms its death. */
 import { describe, expect } from 'vitest';
 import { buryLeader, parseTaskState, type TaskState } from '../../../lib/serverless/task-stopped.js';
 import { test } from '../../support/virtual-scene.js';
 
 const TASK = '3eb5301983c54a0e8c2ee4f3bb6a4e4f';
 
-/** The event as AWS documents it, shortened to what is read and a little beside. */
+/** The event as AWS documents it, reduced to the relevant fields and a few others. */
 const stopped = (detail: object = {}) => ({
   version: '0',
   id: '3317b2af-7005-947d-b652-f55e762e571a',
@@ -26,23 +26,19 @@ const stopped = (detail: object = {}) => ({
   },
 });
 
-describe('reading the event', () => {
+describe('parsing the event', () => {
   const on = { taskId: TASK, stopped: true };
   test.each<[string, object, TaskState]>([
     ['Fargate', {}, { ...on, isProof: true }],
-    ['an instance of EC2', { launchType: 'EC2' }, { ...on, isProof: false }],
+    ['an EC2 instance', { launchType: 'EC2' }, { ...on, isProof: false }],
     ['elsewhere', { launchType: 'EXTERNAL' }, { ...on, isProof: false }],
     ['Fargate Spot', { launchType: undefined, capacityProviderName: 'FARGATE_SPOT' }, { ...on, isProof: true }],
     [
-      'a provider that only sounds like it',
+      'a provider with a similar name',
       { launchType: undefined, capacityProviderName: 'FARGATE_LIKE' },
       { ...on, isProof: false },
     ],
-    [
-      'the old form of a name',
-      { taskArn: `arn:aws:ecs:us-west-2:111122223333:task/${TASK}` },
-      { ...on, isProof: true },
-    ],
+    ['the old ARN format', { taskArn: `arn:aws:ecs:us-west-2:111122223333:task/${TASK}` }, { ...on, isProof: true }],
     ['not stopped yet', { lastStatus: 'STOPPING' }, { taskId: TASK, stopped: false, isProof: true }],
   ])('%s', (_title, detail, state) => {
     expect(parseTaskState(stopped(detail))).toEqual(state);
@@ -52,9 +48,9 @@ describe('reading the event', () => {
     ['nothing', undefined],
     ['another kind', { ...stopped(), 'detail-type': 'ECS Service Action' }],
     ['another source', { ...stopped(), source: 'my.ecs' }],
-    ['a name that is not one', stopped({ taskArn: 'task' })],
+    ['an invalid ARN', stopped({ taskArn: 'task' })],
     ['no state', stopped({ lastStatus: undefined })],
-  ])('%s is refused, and shown', (_title, event) => {
+  ])('%s is refused and quoted', (_title, event) => {
     expect(parseTaskState(event)).toEqual({ malformed: expect.stringMatching(/expected an event.*but got/) });
   });
 });
@@ -62,7 +58,7 @@ describe('reading the event', () => {
 const FARGATE: TaskState = { taskId: TASK, stopped: true, isProof: true };
 
 describe('the leader', () => {
-  test('of the stopped task is revoked, with proof: the next one does not have to wait for the lease', async ({
+  test('on a stopped Fargate task is confirmed dead, so its successor need not wait for the lease', async ({
     scene,
   }) => {
     for (const id of [`task-${TASK}-0a1b2c3d`, `task-${TASK}`, TASK]) {
@@ -77,11 +73,11 @@ describe('the leader', () => {
         previous: id,
         dead: true,
       });
-      expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({ revoked: false }); // the event came twice
+      expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({ revoked: false }); // a duplicate event
     }
   });
 
-  test('on an instance of EC2 is revoked without proof, and a proof that comes later is added', async ({ scene }) => {
+  test('on an EC2 instance is revoked without proof of its death, which can be added later', async ({ scene }) => {
     const leader = scene.candidate({ id: `task-${TASK}-1` });
     await leader.lead();
     const undertaker = scene.candidate({ id: 'undertaker' });
@@ -92,8 +88,8 @@ describe('the leader', () => {
     expect(await leader.office()).toMatchObject({ reason: 'revoked', dead: true });
   });
 
-  // Caught: a task id compared by its beginning; any stopped task that removes any leader.
-  test('of another task is left alone, and so is one whose task has not stopped', async ({ scene }) => {
+  // Regression: task ids were compared by prefix, and any stopped task revoked any leader.
+  test('is left alone if its task is another one or has not stopped', async ({ scene }) => {
     const leader = scene.candidate({ id: `task-${TASK}0-1` });
     await leader.lead();
     const undertaker = scene.candidate({ id: 'undertaker' });
@@ -105,7 +101,7 @@ describe('the leader', () => {
     expect((await leader.office()).holder).toBe(`task-${TASK}0-1`);
   });
 
-  test('no record: nothing happens', async ({ scene }) => {
+  test('is not affected if there is no record', async ({ scene }) => {
     const undertaker = scene.candidate({ id: 'undertaker' });
     expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({
       revoked: false,

@@ -1,10 +1,10 @@
-/** What the functions write to their logs: lines that CloudWatch reads as metrics, and people as text. */
+/** The functions' log output: EMF lines for CloudWatch, and JSON lines for people. */
 import { afterEach, expect, test, vi } from 'vitest';
 import { loggerOf, sinkOf } from '../../../lambda/shared/telemetry.js';
 
 afterEach(() => vi.restoreAllMocks());
 
-/** The lines that are written meanwhile. */
+/** Captures the lines that are written during the call. */
 function linesOf(act: () => void): Record<string, unknown>[] {
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
   act();
@@ -41,7 +41,7 @@ test('metrics are one line of the embedded metric format, with the election as t
   expect(lines).toEqual([expect.objectContaining({ Election: 'billing', Ticks: [1], LeaseLeft: [7_000, 6_500] })]);
 });
 
-test('no line has more values of a metric than CloudWatch takes', () => {
+test('no line exceeds the limit of CloudWatch on values per metric', () => {
   const sink = sinkOf('busy');
   const lines = linesOf(() => {
     for (let beat = 0; beat < 250; beat += 1) sink.add('HeartbeatLatency', beat);
@@ -50,7 +50,7 @@ test('no line has more values of a metric than CloudWatch takes', () => {
   expect(lines.map(({ HeartbeatLatency }) => (HeartbeatLatency as number[]).length)).toEqual([100, 100, 50]);
 });
 
-test('an error is logged with its message, its place and its cause', () => {
+test('an error is logged with its message, stack and cause', () => {
   const error = Object.assign(new Error('refused', { cause: new Error('the socket closed') }), {
     code: 'RequestFailed',
   });
