@@ -10,12 +10,12 @@ import { required } from './shared/environment.js';
 import { loggerOf, sinkOf } from './shared/telemetry.js';
 
 const logger = loggerOf('publisher');
-const bury = deadLettersOf('publisher', logger);
+const deadLetter = deadLettersOf('publisher', logger);
 const put = busOf(required(ENVIRONMENT.bus), logger);
 const failed = (what: string, error: unknown) => logger.error(what, { error: error as Error });
 
 export const handler = async ({ Records }: DynamoDBStreamEvent): Promise<DynamoDBBatchResponse> => {
-  const from = await publishBatch(Records, { put, count, bury, failed });
+  const from = await publishBatch(Records, { put, count, deadLetter, failed });
   if (from === undefined) return { batchItemFailures: [] };
   return { batchItemFailures: [{ itemIdentifier: Records[from]?.dynamodb?.SequenceNumber ?? '' }] };
 };

@@ -13,7 +13,7 @@ export interface Publishing {
   /** Emits the metrics of a change that has been published. */
   count(change: Change): void;
   /** Sends a record to the dead-letter queue. */
-  bury(record: unknown, reason: string): Promise<void>;
+  deadLetter(record: unknown, reason: string): Promise<void>;
   /** Reports a failure. */
   failed(what: string, error: unknown): void;
 }
@@ -28,7 +28,7 @@ export async function publishBatch(records: readonly unknown[], to: Publishing):
       const cluster = clusterOf(record);
       const change = cluster === undefined ? changeOf(record) : await memberEventsOf(cluster, record as object);
       const reason = 'malformed' in change ? change.malformed : await publish(change, to);
-      if (reason !== undefined) await bury(record, reason, to);
+      if (reason !== undefined) await deadLetter(record, reason, to);
     } catch (error) {
       to.failed('Publishing failed and will be retried', error);
       return index;
@@ -53,9 +53,9 @@ async function publish(
 }
 
 /** If the dead-letter queue fails too, only the log keeps the reason. A retry would block all other elections. */
-async function bury(record: unknown, reason: string, to: Publishing): Promise<void> {
+async function deadLetter(record: unknown, reason: string, to: Publishing): Promise<void> {
   try {
-    await to.bury(record, reason);
+    await to.deadLetter(record, reason);
   } catch (error) {
     to.failed(`Dropped a record that could not be published: ${reason}`, error);
   }

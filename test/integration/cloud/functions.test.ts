@@ -348,7 +348,7 @@ test('an imported function is woken, and the variables that it needs are listed'
 test('invalid settings are refused with a fix', () => {
   const { stack, table, deadLetterQueue, bus } = parts();
   const props = { election: 'e', candidate: 'a', table, deadLetterQueue };
-  expect(() => new Heartbeater(stack, 'A', { ...props, timeout: Duration.seconds(149) })).toThrow('150 s or more');
+  expect(() => new Heartbeater(stack, 'A', { ...props, timeout: Duration.seconds(149) })).toThrow('at least 150 s');
   expect(() => new Heartbeater(stack, 'B', { ...props, mode: 'often' as 'scheduled' })).toThrow(
     "'always' or 'scheduled'",
   );

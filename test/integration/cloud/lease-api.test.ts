@@ -67,9 +67,9 @@ test('cdk-nag finds nothing, with or without a customer managed key', () => {
 
 test.each<[string, Partial<LeaseApiProps>, RegExp]>([
   ['no elections', { elections: [] }, /`elections` must be the names of one or more elections, but is \[\]/],
-  ['a wildcard', { elections: ['*'] }, /the name of an election must be 1 to 64 letters.*but is "\*"/],
+  ['a wildcard', { elections: ['*'] }, /the name of an election must be a literal of 1 to 64 letters.*but is "\*"/],
   ['a comma', { elections: ['a,b'] }, /the name of an election must be .*but is "a,b"/],
-  ['a duplicate election', { elections: ['a', 'a'] }, /`elections` must name each once, but has "a" twice/],
+  ['a duplicate election', { elections: ['a', 'a'] }, /`elections` must not contain duplicates, but has "a" twice/],
   ['an excessive drift', { drift: 2 }, /`drift` must be a number from 0.0001 to 0.25.*but is 2/],
   [
     'zero concurrency',

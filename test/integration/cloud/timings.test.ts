@@ -107,6 +107,7 @@ test('the constructs import only the CDK and runtime modules without dependencie
   const others = Object.keys(metafile.inputs).filter((path) => !/^lib\/(cloud|names)\//.test(path));
   expect(others.sort()).toEqual([
     'lib/base/errors.ts',
+    'lib/base/option-checks.ts',
     'lib/base/plain-text.ts',
     'lib/base/process-wide.ts',
     'lib/base/redaction.ts',

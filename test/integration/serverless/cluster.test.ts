@@ -56,7 +56,7 @@ async function published(records: readonly object[]) {
   await publishBatch(records, {
     put: async (event) => void events.push(event as MemberEvent),
     count: () => {},
-    bury: async (_, reason) => void buried.push(reason),
+    deadLetter: async (_, reason) => void buried.push(reason),
     failed: () => {},
   });
   return { events, buried };

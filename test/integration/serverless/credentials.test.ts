@@ -20,7 +20,7 @@ test('credentials come from the variables that Lambda sets', async () => {
 
 test('without them, the error names the missing variables and the fix', async () => {
   given({ AWS_ACCESS_KEY_ID: undefined, AWS_CONTAINER_CREDENTIALS_FULL_URI: undefined });
-  await expect(defaultProvider()()).rejects.toThrow(/needs AWS_ACCESS_KEY_ID .* give the client `credentials`/);
+  await expect(defaultProvider()()).rejects.toThrow(/needs AWS_ACCESS_KEY_ID .* pass `credentials` to the client/);
 });
 
 test('a client refreshes credentials shortly before they expire, and not earlier', async () => {

@@ -188,14 +188,14 @@ describe('parsing a message', () => {
   });
 
   test.each<[string, unknown, RegExp]>([
-    ['no JSON', 'hello', /a notice.*as JSON.*"hello"/],
-    ['no object', 'null', /the whole is wrong/],
+    ['no JSON', 'hello', /an expiry timer.*as JSON.*"hello"/],
+    ['no object', 'null', /the body is wrong/],
     ['a missing field', { ...NOTICE, election: undefined }, /election is wrong/],
     ['a key that is not a string', { ...NOTICE, key: 3 }, /key is wrong/],
     ['an oversized key', { ...NOTICE, key: 'x'.repeat(1_000) }, /key is wrong/],
     ['a term that is not a number', { ...OLDER, term: '3' }, /term is wrong/],
     ['an invalid name', { ...NOTICE, election: 'a#b' }, /election is wrong/],
-    ['an unknown field', { ...NOTICE, leaseMs: 1 }, /the whole is wrong/],
+    ['an unknown field', { ...NOTICE, leaseMs: 1 }, /the body is wrong/],
   ])('%s is refused and quoted', (_title, body, expected) => {
     expect(parseNotice(message(body))).toEqual({ malformed: expect.stringMatching(expected) });
   });
@@ -204,7 +204,7 @@ describe('parsing a message', () => {
   test.each([[{}], [{ SentTimestamp: '1000' }], [{ ...TIMES, SentTimestamp: 'soon' }]])(
     'times %j are refused',
     (times) => {
-      expect(parseNotice(message(NOTICE, times))).toEqual({ malformed: expect.stringMatching(/two times/) });
+      expect(parseNotice(message(NOTICE, times))).toEqual({ malformed: expect.stringMatching(/two timestamps/) });
     },
   );
 });

@@ -63,8 +63,8 @@ function bus() {
     taken.push(event);
   };
   const buried: string[] = [];
-  const bury = async (_record: unknown, reason: string) => void buried.push(reason);
-  return { taken, buried, to: { put, bury, count: () => {}, failed: () => {} } };
+  const deadLetter = async (_record: unknown, reason: string) => void buried.push(reason);
+  return { taken, buried, to: { put, deadLetter, count: () => {}, failed: () => {} } };
 }
 
 describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENCE_MS }, () => {
@@ -141,10 +141,10 @@ describe('a poison record goes to the dead-letter queue and blocks nothing', () 
       if (event.detail.election === 'billing') throw Object.assign(new Error(), { name: 'MalformedDetail' });
       await to.put(event);
     };
-    const bury = () => Promise.reject(new Error('no such queue'));
+    const deadLetter = () => Promise.reject(new Error('no such queue'));
     const failed = (_what: string, error: unknown) => void failures.push(error);
     const batch = [changed('billing', GOOD), changed('victim', GOOD)];
-    expect(await publishBatch(batch, { ...to, put, bury, failed })).toBeUndefined();
+    expect(await publishBatch(batch, { ...to, put, deadLetter, failed })).toBeUndefined();
     expect([taken.length, failures.length]).toEqual([1, 1]);
   });
 

@@ -82,7 +82,7 @@ describe('the leader', () => {
     await leader.lead();
     const undertaker = scene.candidate({ id: 'undertaker' });
     const burial = await buryLeader(undertaker.election, { ...FARGATE, isProof: false });
-    expect(burial).toMatchObject({ revoked: true, why: expect.stringMatching(/must run out first/) });
+    expect(burial).toMatchObject({ revoked: true, why: expect.stringMatching(/must expire first/) });
     expect(await leader.office()).toMatchObject({ reason: 'revoked', dead: false });
     expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({ revoked: true });
     expect(await leader.office()).toMatchObject({ reason: 'revoked', dead: true });
@@ -95,7 +95,7 @@ describe('the leader', () => {
     const undertaker = scene.candidate({ id: 'undertaker' });
     expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({
       revoked: false,
-      why: expect.stringMatching(/does not hold/),
+      why: expect.stringMatching(/is not the leader/),
     });
     expect(await buryLeader(undertaker.election, { ...FARGATE, stopped: false })).toMatchObject({ revoked: false });
     expect((await leader.office()).holder).toBe(`task-${TASK}0-1`);
@@ -105,7 +105,7 @@ describe('the leader', () => {
     const undertaker = scene.candidate({ id: 'undertaker' });
     expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({
       revoked: false,
-      why: expect.stringMatching(/nobody does/),
+      why: expect.stringMatching(/nobody is/),
     });
     expect(await scene.item()).toBeUndefined();
   });

@@ -54,10 +54,12 @@ test('an error is logged with its message, stack and cause', () => {
   const error = Object.assign(new Error('refused', { cause: new Error('the socket closed') }), {
     code: 'RequestFailed',
   });
-  const [line] = linesOf(() => loggerOf('watchdog').error('A notice is tried again', { error, messageId: 'm1' }));
+  const [line] = linesOf(() =>
+    loggerOf('watchdog').error('An expiry timer failed and will be retried', { error, messageId: 'm1' }),
+  );
   expect(line).toMatchObject({
     level: 'ERROR',
-    message: 'A notice is tried again',
+    message: 'An expiry timer failed and will be retried',
     service: 'watchdog',
     messageId: 'm1',
     error: { name: 'Error', message: 'refused', code: 'RequestFailed', cause: { message: 'the socket closed' } },
