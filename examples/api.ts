@@ -53,30 +53,33 @@ export async function charged(leadership: Leadership, documents: DynamoDBDocumen
 }
 
 /** Finding the leader. */
-export async function following(election: Election, signal: AbortSignal, tell: (line: string) => void) {
+export async function observing(election: Election, signal: AbortSignal, log: (line: string) => void) {
   // #region observe
-  const now: LeaderStatus = await election.leader(); // one strongly consistent read
-  tell(now.holder === undefined ? `vacant: ${now.reason ?? 'never held'}` : `${now.holder} leads term ${now.term}`);
+  const status: LeaderStatus = await election.leader(); // one strongly consistent read
+  log(status.holder === undefined ? 'no leader' : `${status.holder} leads term ${status.term}`);
 
-  for await (const office of election.observe({ signal })) {
-    tell(
-      `term ${office.term}: ${office.holder ?? 'nobody'} after ${office.previous ?? 'nobody'} (${office.reason ?? 'first'})`,
-    );
+  for await (const { term, holder, reason } of election.observe({ signal })) {
+    log(`term ${term}: ${holder ?? 'no leader'} (${reason ?? 'first term'})`);
   }
   // #endregion
 }
 
 /** The line of succession. */
-export async function standing(tableName: string, address: string, signal: AbortSignal, tell: (line: string) => void) {
+export async function withSuccession(
+  tableName: string,
+  address: string,
+  signal: AbortSignal,
+  log: (line: string) => void,
+) {
   // #region roster
   await using election = new Election({ name: 'billing', tableName, succession: 'seniority', value: { address } });
-  election.on('roster', ({ line, joined, left }) => tell(`next: ${line.join(', ')} (+${joined} -${left})`));
-  const standing = election.run((leadership) => work(leadership), { signal });
+  election.on('roster', ({ line, joined, left }) => log(`next: ${line.join(', ')} (+${joined} -${left})`));
+  const running = election.run((leadership) => work(leadership), { signal });
 
   for (const { id, leads, present } of await election.roster())
-    tell(`${id} ${leads ? 'leads' : present ? 'waits' : 'is gone'}`);
+    log(`${id} ${leads ? 'leads' : present ? 'waits' : 'is gone'}`);
   // #endregion
-  await standing;
+  await running;
 }
 
 /** Failover without waiting for the lease, when only the process has died. */

@@ -49,7 +49,7 @@ export class BillingStack extends Stack {
       environment: { LEADERS_TABLE: leaders.tableName },
     });
     leaders.grantReadWriteData(consumer);
-    new Rule(this, 'OfficeChanged', {
+    new Rule(this, 'LeaderChanged', {
       eventBus: billing.bus,
       eventPattern: { source: ['tenure'], detail: { election: ['billing'] } },
       targets: [new LambdaFunction(consumer)],

@@ -4,7 +4,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 
 /** The fields of the four events that this consumer reads. */
-interface OfficeChanged {
+interface LeaderChanged {
   readonly 'detail-type': string;
   readonly detail: {
     readonly election: string;
@@ -16,7 +16,7 @@ interface OfficeChanged {
 
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
 
-export async function handler({ 'detail-type': change, detail }: OfficeChanged): Promise<'kept' | 'older'> {
+export async function handler({ 'detail-type': change, detail }: LeaderChanged): Promise<'kept' | 'older'> {
   const { election, term, beat, holder = null } = detail; // only `Leader Elected` has a holder
   try {
     await documents.send(

@@ -29,6 +29,6 @@ export const handler = leaderOnly(
     }
     return { reminded };
   },
-  { otherwise: (office) => ({ leftTo: office.holder ?? office.successor }) },
+  { otherwise: ({ holder, successor }) => ({ leftTo: holder ?? successor }) },
 );
 // #endregion

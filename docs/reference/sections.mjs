@@ -143,7 +143,7 @@ export const ENTRIES = [
       "Membership and discovery: `import { Cluster } from 'tenure/cluster'`. See the [guide](../../guides/cluster.md).",
     sections: {
       Cluster: ['Cluster', 'ClusterOptions', 'ClusterEvents', 'ClusterEventName'],
-      Joining: ['JoinOptions', 'MemberDetails', 'GivenDetails', 'MemberStatus', 'Membership'],
+      Joining: ['JoinOptions', 'MemberDetails', 'MemberDetailsInput', 'MemberStatus', 'Membership'],
       'Watching and discovery': [
         'Member',
         'WatchOptions',

@@ -2,7 +2,7 @@
 
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { byHand, fenced, following, guarded, operating, standing } from '../../../examples/api.js';
+import { byHand, fenced, guarded, observing, operating, withSuccession } from '../../../examples/api.js';
 import { Election } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
@@ -46,7 +46,7 @@ test('api.ts: campaign, fenced writes and observe', async () => {
   const election = new Election({ name: 'by-hand', tableName, client, id: 'worker-1', leaseMs: 2000 });
   const stop = new AbortController();
   const lines: string[] = [];
-  const watching = following(new Election({ name: 'by-hand', tableName, client }), stop.signal, (line) =>
+  const watching = observing(new Election({ name: 'by-hand', tableName, client }), stop.signal, (line) =>
     lines.push(line),
   );
   await until('the first observation', () => lines.length >= 2);
@@ -58,7 +58,7 @@ test('api.ts: campaign, fenced writes and observe', async () => {
   });
   expect({ term, released }).toEqual({ term: 1, released: true });
   await until('the resignation is observed', () => lines.some((line) => line.includes('(resigned)')));
-  expect(lines[0]).toBe('vacant: never held');
+  expect(lines[0]).toBe('no leader');
   stop.abort();
   await watching;
   await election.close();
@@ -68,9 +68,9 @@ test('api.ts: an operator challenges, and revokes', async () => {
   const { tableName, client } = table;
   await using leader = new Election({ name: 'billing', tableName, client, id: 'worker-1', leaseMs: 2000 });
   const leadership = await leader.campaign();
-  const office = await operating(tableName, documents);
-  expect(office.holder).toBeUndefined();
-  expect(office.reason).toBe('revoked');
+  const status = await operating(tableName, documents);
+  expect(status.holder).toBeUndefined();
+  expect(status.reason).toBe('revoked');
   await until('the leader has to stop', () => leadership.signal.aborted);
 });
 
@@ -79,10 +79,10 @@ test('api.ts: a candidate with a guardian and wake-ups is on the roster while it
   await using outside = new Election({ name: 'billing', tableName, client, id: 'outside' });
   const stop = new AbortController();
   for (const [name, value] of Object.entries(engineEnv(table.endpoint))) vi.stubEnv(name, value);
-  const stands = guarded(tableName, stop.signal);
+  const running = guarded(tableName, stop.signal);
   await until('it is listed', async () => (await outside.roster()).length > 0);
   stop.abort();
-  await stands;
+  await running;
   expect(await outside.roster()).toEqual([]);
 });
 
@@ -92,7 +92,7 @@ test('api.ts: the roster shows the order of succession', async () => {
   await using outside = new Election({ name: 'billing', tableName, client, id: 'outside', leaseMs: 30_000 });
   const stop = new AbortController();
   for (const [name, value] of Object.entries(engineEnv(table.endpoint))) vi.stubEnv(name, value);
-  const stands = standing(tableName, '10.0.0.7:8080', stop.signal, (line) => lines.push(line));
+  const running = withSuccession(tableName, '10.0.0.7:8080', stop.signal, (line) => lines.push(line));
   const [member] = await until('it is listed', async () => {
     const roster = await outside.roster();
     return roster.length > 0 ? roster : undefined;
@@ -102,6 +102,6 @@ test('api.ts: the roster shows the order of succession', async () => {
     lines.some((line) => line.startsWith(`next: ${member!.id} (+${member!.id} -)`)),
   );
   stop.abort();
-  await stands;
+  await running;
   expect(await outside.roster()).toEqual([]);
 });
