@@ -1,4 +1,4 @@
-/** The names of an election's alarms. */
+/** The name of an election's alarm. The [runbook](../../../docs/operating/runbook.md) explains each. */
 export type AlarmName =
   | 'noLeader'
   | 'flapping'

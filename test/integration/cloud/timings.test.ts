@@ -111,6 +111,7 @@ test('the constructs import only the CDK and runtime modules without dependencie
     'lib/base/plain-text.ts',
     'lib/base/process-wide.ts',
     'lib/base/redaction.ts',
+    'lib/base/warnings.ts',
     'lib/lease/timing.ts',
   ]);
 });
