@@ -1,6 +1,6 @@
 /**
- * Flags and environment variables that a command would ignore. Each gets a warning, or is refused where ignoring it would be unsafe.
- * A flag whose request is met anyway, such as `--no-color` on a command without colours, needs no rule.
+ * Flags and environment variables that a command would ignore. Each gets a warning, or is refused where ignoring it
+ * would be unsafe. A flag whose request is met anyway, such as `--no-color` without colours, needs no rule.
  */
 import type { Command, Option } from 'commander';
 import { ENVIRONMENT } from '../names/environment.js';

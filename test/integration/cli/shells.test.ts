@@ -70,9 +70,9 @@ printf '%s\\0' "$@" >> '${calls}'; printf '\\1' >> '${calls}'\n`,
   const type = (text: string) => void child.stdin!.write(text);
   child.stdout!.setEncoding('utf8').on('data', (text: string) => {
     out += text;
-    if (text.includes(WHERE_IS_THE_CURSOR)) type('\u001b[1;1R'); // PowerShell waits for the answer
+    if (text.includes(WHERE_IS_THE_CURSOR)) type('\u001b[1;1R'); // PowerShell waits for the reply
   });
-  // PowerShell asks for the cursor after each prompt, and loses what is typed before the answer.
+  // PowerShell asks for the cursor after each prompt, and loses what is typed before the reply.
   const prompts = (count: number) =>
     until('its prompt', () => shell !== 'powershell' || out.split(/PS \S+> \S*\[6n/).length > count, {
       limitMs: 60_000,

@@ -50,8 +50,7 @@ export async function withPool(
   if (tasksTable !== undefined && plainTableName(tasksTable) !== plainTableName(tableName)) {
     warn(
       `--tasks-table or TENURE_WORK_TABLE names ${show(tasksTable)}, which has no effect: ${title} already keeps ` +
-        'its tasks in ' +
-        `table ${show(tableName)}.`,
+        `its tasks in table ${show(tableName)}.`,
     );
   }
   await using pool = new Workforce({ cluster, name, tableName });

@@ -213,8 +213,7 @@ function planOf({ lease, heartbeat, drift, candidates, delay, pace }: SimulateFl
   if (paceMs < leastMs || paceMs > mostMs) {
     throw usage(
       `--pace must be from a tenth of the lease to a thousand leases (${showMs(leastMs)} to ${showMs(mostMs)}), ` +
-        'but is ' +
-        `${JSON.stringify(pace)}.`,
+        `but is ${JSON.stringify(pace)}.`,
     );
   }
   return { timings, candidates: candidates ?? 3, maxDelayMs, paceMs };
