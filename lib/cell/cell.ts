@@ -220,7 +220,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     const snapshotter = new Snapshotter(context, replica);
     const appender = new Appender(context, replica, snapshotter);
     const silence = new Silence(context.clock, context.timings, this.#lookMs);
-    const life = { replica, snapshotter, appender, silence, end: new Latch() };
+    const life: Life<State, Command, Result, Event> = { replica, snapshotter, appender, silence, end: new Latch() };
     await replica.catchUp();
     fold.isCompared = true;
     return life;

@@ -6,6 +6,7 @@ import type { CellEffects, Pokes } from '../cell/context.js';
 import {
   type CellOptions,
   type CellTable,
+  type CellUse,
   cellInMemory,
   type OpenCell,
   openCell,
@@ -49,7 +50,7 @@ export async function joinCell<S, C, R, E>(
   const notifier = isShared
     ? await openNotifier(name, { host, ...notifications }, (slot) => opened?.cell.poke(slot))
     : undefined;
-  const use = { machine, listener, report, pokes: notifier, snapshotProgram };
+  const use: CellUse<S, C, R, E> = { machine, listener, report, pokes: notifier, snapshotProgram };
   const cellOptions = { name, leaseMs, pollMs };
   try {
     opened = await (table ? openCell({ ...cellOptions, ...table }, use) : openCellInMemory(cellOptions, memory, use));

@@ -12,7 +12,7 @@ import { authenticated, plainAddress } from './authentication.js';
 import { type Context, type Peer, Traffic } from './context.js';
 import { answerWord } from './four-letter-words.js';
 import { type Connect, connected, readConnect } from './handshake.js';
-import { PacketSocket } from './packet-socket.js';
+import { PacketSocket, type Receiver } from './packet-socket.js';
 import { type Asker, READS } from './reads.js';
 import { RequestOrder } from './request-order.js';
 import { isWrite, readWrite } from './writes.js';
@@ -28,12 +28,13 @@ const EVERYTHING: readonly Identity[] = [{ scheme: 'super', id: '' }];
 interface Header {
   readonly xid: number;
   readonly operation: number;
-  readonly bytes: number;
+  /** The request's share of the in-flight byte budget. */
+  bytes: number;
   /** On the monotonic clock. */
   readonly cameMs: number;
 }
 
-export class Connection implements Asker, Peer {
+export class Connection implements Asker, Peer, Receiver {
   readonly traffic = new Traffic();
   readonly address: string;
   readonly openedAt: number;
@@ -115,7 +116,7 @@ export class Connection implements Asker, Peer {
     try {
       if (this.#phase === 'new') return void this.#open(readConnect(packet));
       const cameMs = this.#context.clock.now().mono;
-      const header = { xid: packet.int(), operation: packet.int(), bytes: bytes.length, cameMs };
+      const header: Header = { xid: packet.int(), operation: packet.int(), bytes: bytes.length, cameMs };
       // Queued reads run in one go, and a multiRead can be arbitrarily expensive, so it takes the whole budget.
       if (header.operation === OPERATION.multiRead) header.bytes += MOST_OUTSTANDING_BYTES;
       this.#outstandingBytes += header.bytes;

@@ -11,7 +11,7 @@ const OVERFULL_PACKETS = 300_000;
 /** The time slice of one client, after which other clients and the gateway's heartbeat get to run. */
 const TURN_MS = 10;
 
-interface Receiver {
+export interface Receiver {
   /** Whether it accepts another packet now. Checked again after each send, and by {@link PacketSocket.drain}. */
   readonly isReady: boolean;
   take(packet: Buffer): void;

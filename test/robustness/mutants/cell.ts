@@ -153,8 +153,8 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     patches: [
       cell('if (events.length > 0) this.#outside(() => this.listener.events(events, index));', ''),
       cell(
-        '    life.appender.ran(ran);\n',
-        '    life.appender.ran(ran);\n    if (events.length > 0) this.#outside(() => this.listener.events(events, index));\n',
+        'if (life.appender.isTrusted) this.#isOpen.set();',
+        'if (events.length > 0) this.#outside(() => this.listener.events(events, index));\n    if (life.appender.isTrusted) this.#isOpen.set();',
       ),
     ],
     by: CHAOS,

@@ -73,10 +73,10 @@ function incident(on: CellWorld, random: SeededRandom, gateway: Gateway, rate: n
  * Injects twelve incidents, then checks recovery: clients are served, dead sessions end, replicas converge, closing
  * ends.
  */
-export async function chaos(seed: number, { hasPokes = false } = {}): Promise<CellWorld> {
+export async function chaos(seed: number, { hasNotifications = false } = {}): Promise<CellWorld> {
   const random = new SeededRandom(seed);
   const on = new CellWorld(seed, RATES, random.pick([16, 40, 1_000]));
-  on.hasPokes = hasPokes;
+  on.hasPokes = hasNotifications;
   const rate = () => random.between(0.991, 1.009);
   for (let n = 0; n < 3; n += 1) on.start(rate());
   for (let n = 0; n < 5; n += 1) on.client(`c${n}`, random.pick([1, 2, 3]) * LEASE_MS, random.pick([50, 300, 2_000]));
@@ -90,7 +90,7 @@ export async function chaos(seed: number, { hasPokes = false } = {}): Promise<Ce
 }
 
 /** The same, with notifications between gateways. */
-export const chaosWithPokes = (seed: number): Promise<CellWorld> => chaos(seed, { hasPokes: true });
+export const chaosWithPokes = (seed: number): Promise<CellWorld> => chaos(seed, { hasNotifications: true });
 
 export async function settled(on: CellWorld): Promise<void> {
   const living = on.clients.filter(({ alive }) => alive);
