@@ -30,6 +30,7 @@ const app = await Application.bootstrap({
   excludeExternals: true, // omits the members that constructs inherit from the CDK
   excludeInternal: true,
   excludePrivate: true,
+  excludeProtected: true,
   disableSources: true,
   sort: ['source-order'],
   validation: { notExported: false, invalidLink: true, notDocumented: true },

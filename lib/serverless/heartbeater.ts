@@ -109,7 +109,7 @@ export function heartbeater(
       return { led: false, why: 'a scheduled run starts with the tick' };
     const atTheEnd = options.onWake?.(election, wake);
     try {
-      return await beat(election, work, { mode, wake, sink: options.sink ?? NOWHERE }, context);
+      return await runInvocation(election, work, { mode, wake, sink: options.sink ?? NOWHERE }, context);
     } finally {
       atTheEnd?.();
     }
@@ -123,8 +123,7 @@ export type HeartbeaterResult =
 
 const NOWHERE: MetricSink = { add: () => {}, flush: () => {} };
 
-/** Runs one invocation. */
-async function beat(
+async function runInvocation(
   election: Election,
   work: Work,
   { mode, wake, sink }: { mode: HeartbeaterMode; wake: Wake; sink: MetricSink },
