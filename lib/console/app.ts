@@ -1,4 +1,4 @@
-/** The console over HTTP: the page, the stream of events, and the requests of the buttons. */
+/** The console's HTTP routes: the static page, the event stream and the operator's actions. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { type Context, Hono } from 'hono';
@@ -23,7 +23,7 @@ const KINDS: Readonly<Record<string, string>> = {
   '.js': 'text/javascript; charset=utf-8',
   '.svg': 'image/svg+xml',
 };
-const MOST_BODY_BYTES = 4_096;
+const MAX_BODY_BYTES = 4_096;
 const HEADERS = {
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -36,9 +36,9 @@ export interface Parts {
   readonly source: ConsoleSource;
   readonly history: EventHistory;
   readonly guard: RequestGuard;
-  /** Whether looking on needs the token too, because other machines can reach the console. */
+  /** Whether reading requires the token too, because other machines can reach the console. */
   readonly readersNeedToken: boolean;
-  /** Ends all streams. */
+  /** Closes all streams when set. */
   readonly closed: Once;
 }
 
@@ -83,11 +83,11 @@ export function consoleApp(parts: Parts): Hono {
     return c.json({ title: source.title, clusters, now: realClock.now().wall, ...found });
   });
 
-  const bodies = limitBody(MOST_BODY_BYTES, refusal);
+  const bodies = limitBody(MAX_BODY_BYTES, refusal);
   app.post('/actions', bodies, guard.checkToken, async (c) => {
     const action = await actionOf(c);
     if (!source.actions.includes(action.action)) {
-      throw problem(409, `"${action.action}" cannot be done here. What can: ${source.actions.join(', ')}.`);
+      throw problem(409, `"${action.action}" is not available here. Available actions: ${source.actions.join(', ')}.`);
     }
     return c.json({ said: await source.act(action) });
   });
@@ -104,15 +104,15 @@ export function consoleApp(parts: Parts): Hono {
     if (error instanceof HTTPException) return c.json({ error: error.message }, error.status);
     if (error instanceof ImpossibleAction) return c.json({ error: error.message }, 409);
     if (!isTenureError(error))
-      return c.json({ error: 'The console has failed: report it with what its log says.' }, 500);
+      return c.json({ error: "Internal error in the console. Please report it with the console's log." }, 500);
     const words = failureInWords(error);
-    const said = words === undefined ? error.message : `Nothing is known of what became of it: ${words}.`;
+    const said = words === undefined ? error.message : `The outcome is unknown: ${words}.`;
     return c.json({ error: said }, error.code === 'BadOption' ? 400 : 502);
   });
   return app;
 }
 
-/** What was read, or why it cannot be: the console itself is well. */
+/** Returns a failed read as `trouble` in a normal response, because the console itself is healthy. */
 async function orTrouble(what: string, reading: Promise<unknown> | undefined): Promise<object> {
   try {
     return { [what]: await reading };
@@ -127,10 +127,10 @@ async function actionOf(c: Context): Promise<Action> {
   });
   const parsed = actionSchema.safeParse(body);
   if (parsed.success) return parsed.data;
-  throw problem(400, `This is not an action: ${z.prettifyError(parsed.error)}`);
+  throw problem(400, `Invalid action: ${z.prettifyError(parsed.error)}`);
 }
 
-/** The page, with its charting library, is small: it is read once. */
+/** Reads the page's files into memory once. They are small, even with the charting library. */
 function pageFiles(): ReadonlyMap<string, { body: string; kind: string }> {
   const folder = join(packageRoot(), 'lib', 'console', 'public');
   const own = readdirSync(folder).map((name) => [name, join(folder, name)] as const);
@@ -151,6 +151,6 @@ function problem(status: Status, message: string): HTTPException {
 
 const ADVICE = 'Open the address with the token that the console printed when it was started.';
 
-/** The remedy is the same for all that the guard refuses, but not for what is too large or too much. */
+/** Adds advice about the token, except to rejections for size or load. */
 export const refusal: Refuse = (code, detail) =>
   problem(REFUSAL_STATUS[code], code === 'BodyTooLarge' || code === 'Overloaded' ? detail : `${detail} ${ADVICE}`);

@@ -1,8 +1,8 @@
-/** What the console tells the page of a cluster. */
+/** The JSON that the cluster page receives. */
 import type { Member } from '../cluster/index.js';
 import type { LaneView } from '../workforce/index.js';
 
-/** The leader of an election, as its record names it. Times are epoch ms, by the clock of the process that wrote them. */
+/** The leader named in a lease record. `since` is epoch ms, on the writer's clock. */
 export interface LeaderView {
   readonly id: string;
   readonly since: number;
@@ -10,23 +10,26 @@ export interface LeaderView {
 
 export interface PoolView {
   readonly name: string;
-  /** The worker that deals its lanes; undefined while there is none. */
+  /** The worker that assigns the lanes, if there is one. */
   readonly leader?: LeaderView | undefined;
   readonly lanes: readonly LaneView[];
-  /** Why it cannot be read at present. */
+  /** The error, if the pool cannot be read. */
   readonly trouble?: string | undefined;
 }
 
 export interface ClusterView {
   readonly name: string;
-  /** When it was read, by the console's clock. */
+  /** On the console's clock. */
   readonly readAt: number;
-  /** `isSilent`: the console has seen no heartbeat for a whole lease. `why`: the reason of the operator that has set its status. */
+  /**
+   * `isSilent` means that the console has seen no heartbeat for a whole lease. `why` is the operator's reason for a
+   * status override.
+   */
   readonly members: readonly (Member & { readonly isSilent: boolean; readonly why?: string | undefined })[];
-  /** How many items of members cannot be read. */
+  /** The number of malformed member items. */
   readonly unreadable: number;
   readonly registrar?: LeaderView | undefined;
-  /** So many members are silent at once that the registrar expires none, or few, of them. */
+  /** Whether so many members are unresponsive that the registrar is limiting expiries. */
   readonly brake: boolean;
   readonly pools: readonly PoolView[];
 }

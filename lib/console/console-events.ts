@@ -1,14 +1,14 @@
 /**
- * What the console sends to the page: events, each once, in the protocol's words, under the name `fact`. The page is made
- * from them alone, in their order: so a page that was disconnected and comes back is sent what it missed, and no more.
+ * The events that the console streams to the page, under the SSE name `fact`. The page derives all its state from them
+ * in order, so after a disconnect it needs only the events that it missed.
  */
 
 import type { LostReason } from '../lease/outcome.js';
 
-/** How one leader came after another: what was waited for. */
+/** The kind of a leader change. */
 export type Passing = 'failover' | 'hand-over';
 
-/** One candidate on the roster, in the line of succession. */
+/** One candidate on the roster. */
 export interface RosterEntry {
   readonly id: string;
   readonly leads: boolean;
@@ -18,9 +18,9 @@ export interface RosterEntry {
 
 interface EventHead {
   readonly election: string;
-  /** When it happened, epoch ms: by the writer's clock where all processes share one, else when the console saw it. */
+  /** Epoch ms. The writer's timestamp if all processes share a clock, otherwise the time of observation. */
   readonly at: number;
-  /** What happened, and why, for the log. Without `text` it is no entry of the log. */
+  /** The log entry, with `why` as its explanation. An event without `text` is not logged. */
   readonly text?: string;
   readonly why?: string;
 }
@@ -28,7 +28,7 @@ interface EventHead {
 export type ConsoleEvent = EventHead &
   (
     | { is: 'election' }
-    /** A term began. */
+    /** A term has started. */
     | {
         is: 'term';
         term: number;
@@ -36,37 +36,37 @@ export type ConsoleEvent = EventHead &
         previous?: string;
         reason?: string;
         leaseMs: number;
-        /** How nobody led before: from the end of the lease of `previous`, or from when it gave the office back. */
+        /** The time without a leader, from the expiry or release of the previous lease. */
         passed?: { how: Passing; leaderlessMs: number };
       }
     | { is: 'heartbeat'; term: number; holder: string; beat: number; leaseMs: number }
-    /** The lease has run out: the record was read after its end, and showed no other heartbeat. */
+    /** The lease has expired: a read after its end showed no new heartbeat. */
     | { is: 'expired'; term: number; holder: string }
     | { is: 'proclaimed'; term: number; value: string }
     | { is: 'vacancy'; term: number; previous?: string; reason?: string; dead: boolean; successor?: string }
     | { is: 'challenge'; term: number; by: string; reason: string }
     /** A leader reports that its term is over. */
     | { is: 'lost'; term: number; id: string; reason: LostReason }
-    /** A fenced write of an old term was refused. */
+    /** A fenced write of an old term was rejected. */
     | { is: 'refused'; id: string; by: 'stamp' | 'check'; term: number; found?: number }
-    /** A candidate on this machine is in another state; one that is cut off reports its own view alone. */
+    /** A local candidate has changed state. A partitioned one reports only its own view. */
     | { is: 'candidate'; id: string; status: string; isCutOff: boolean; pid: number }
     | { is: 'roster'; line: readonly RosterEntry[] }
-    /** The record cannot be read, for this reason; or can be again. `heardAt`: when it was read last. */
+    /** The record cannot be read or, without `message`, can be read again. `heardAt` is the last successful read. */
     | { is: 'trouble'; message?: string; heardAt?: number }
-    /** Nothing but its text. */
+    /** A log entry with no other effect. */
     | { is: 'note' }
   );
 
 export type EmitEvent = (event: ConsoleEvent) => void;
 
-/** Events of which only the last one counts have the same key: it is kept when the others are dropped. */
+/** Events that supersede each other share a key. The history keeps the latest for each key when it drops old events. */
 export function replacementKey(event: ConsoleEvent): string | undefined {
   switch (event.is) {
     case 'term':
     case 'vacancy':
     case 'expired':
-      return `${event.election} office`;
+      return `${event.election} leadership`;
     case 'heartbeat':
     case 'proclaimed':
     case 'roster':

@@ -1,4 +1,4 @@
-/** Where the console gets its events from, and the actions that an operator can take there. */
+/** The interface between the console and its data: events to show, and actions to perform. */
 import { z } from 'zod';
 import type { CellView } from './cell-view.js';
 import type { ClusterView } from './cluster-view.js';
@@ -7,7 +7,7 @@ import type { EmitEvent } from './console-events.js';
 const election = z.string().min(1).max(64);
 const id = z.string().min(1).max(128);
 
-/** The request of a button. */
+/** The body of `POST /actions`. */
 export const actionSchema = z.discriminatedUnion('action', [
   z.strictObject({ action: z.literal('challenge'), election }),
   z.strictObject({ action: z.literal('transfer'), election, id }),
@@ -30,29 +30,29 @@ export const actionSchema = z.discriminatedUnion('action', [
 export type Action = z.infer<typeof actionSchema>;
 export type ActionName = Action['action'];
 
-/** An action that is not possible as things are: the message is shown beside the button. */
+/** An action that is not possible in the current state. The page shows the message. */
 export class ImpossibleAction extends Error {}
 
 export interface ConsoleSource {
-  /** What is watched, for the page's head: the table, the engine. */
+  /** The table or engine, for the page header. */
   readonly title: string;
   readonly actions: readonly ActionName[];
-  /** What to type where there is no election yet. */
+  /** A command that starts an election, shown while there is none. */
   readonly toBegin?: string;
-  /** The clusters that it can show. Default: none. */
+  /** Present if the source can show clusters. */
   readonly clusters?: {
     readonly names: () => readonly string[];
-    /** Reads one of them, as it is now. @throws TenureError if it cannot be read */
+    /** Reads the current state of a cluster. @throws TenureError */
     readonly look: (name: string) => Promise<ClusterView>;
   };
-  /** The cell that it can show. Default: none. */
+  /** Present if the source can show a cell. */
   readonly cell?: {
-    /** Reads it, as it is now, with the tree from this path on. @throws TenureError if it cannot be read */
+    /** Reads the current state of the cell, with the subtree at `path`. @throws TenureError */
     readonly look: (path: string) => Promise<CellView>;
   };
-  /** Begins to emit events. Called once. */
+  /** Starts emitting events. Called once. */
   start(emit: EmitEvent): void;
-  /** @returns what was done, in a sentence. @throws ImpossibleAction, TenureError */
+  /** @returns a description of the result. @throws ImpossibleAction, TenureError */
   act(action: Action): Promise<string>;
   close(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** The live console: a page that shows elections as they go, and lets an operator act on them. */
+/** The console: a web page that shows elections live, and lets an operator act on them. */
 
 import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -14,35 +14,35 @@ import { EventHistory } from './event-history.js';
 export { tableSource } from './table-source.js';
 
 export interface ConsoleOptions {
-  /** What is shown: a {@link tableSource} or a {@link localSource}. Closed with the console. */
+  /** The data to show, such as a {@link tableSource}. It is closed with the console. */
   readonly source: ConsoleSource;
   /** Default 7655; 0 for a free one. */
   readonly port?: number;
-  /** Where it listens. Default `127.0.0.1`. Any other than this machine's own needs `beyondThisMachine`. */
+  /** The listen address. Default `127.0.0.1`. A non-loopback address requires `beyondThisMachine`. */
   readonly host?: string;
-  /** Lets other machines send requests: then looking on needs the token too. Default `false`. */
+  /** Allows requests from other machines. Reading then requires the token too. Default `false`. */
   readonly beyondThisMachine?: boolean;
-  /** Names that the Host header may have, beside `host` and `localhost`. Addresses in numbers are always accepted. */
+  /** Accepted Host headers, besides `host` and `localhost`. IP addresses are always accepted. */
   readonly allowedHosts?: readonly string[];
-  /** Required by the buttons: 16 characters or more. Default: a new one for each start. */
+  /** Authorises actions. At least 16 characters. Default: a random token for each start. */
   readonly token?: string;
 }
 
-/** A console that listens. */
+/** A running console. */
 export interface Console {
-  /** The address with the token, which the buttons need. */
+  /** The URL with the token, which enables the buttons. */
   readonly url: string;
-  /** The address without it: for looking on. */
+  /** The read-only URL, without the token. */
   readonly viewUrl: string;
   readonly port: number;
-  /** Begins no new stream, ends those that there are, listens no more, and closes its source. Idempotent. */
+  /** Closes the streams, the server and the source. Idempotent. */
   close(): Promise<void>;
 }
 
 /**
  * Starts the console, and resolves when it listens.
  *
- * @throws TenureError `BadOption`: what was expected, what came, what to do
+ * @throws TenureError `BadOption`
  * @example
  * const source = tableSource({ tableName: 'tenure', elections: ['billing'] });
  * const { url } = await startConsole({ source });
@@ -51,7 +51,7 @@ export interface Console {
 export async function startConsole(options: ConsoleOptions): Promise<Console> {
   const { source, host = '127.0.0.1', beyondThisMachine = false, allowedHosts = [] } = options;
   if (typeof source?.start !== 'function') throw bad('`source`', 'a tableSource(...) or a localSource(...)', source);
-  checkAddress(host, beyondThisMachine, 'it shows who leads, and changes it');
+  checkAddress(host, beyondThisMachine, 'it shows the leader, and can change it');
   const port = wholeNumber('port', options.port ?? 7655, 0, 65_535);
   const token = tokenOf(options);
   const names = ['localhost', ...(isIP(host) > 0 ? [] : [host]), ...allowedHosts];
@@ -79,12 +79,12 @@ export async function startConsole(options: ConsoleOptions): Promise<Console> {
   };
 }
 
-/** The given token, or a new one. What is given is not shown in the error: it may be a secret with a mistake in it. */
+/** Validates the token, or generates one. The error does not quote the value, which may be a mistyped secret. */
 function tokenOf({ token }: ConsoleOptions): string {
   if (token === undefined) return randomBytes(24).toString('base64url');
   if (typeof token === 'string' && /^[\w.~-]+$/.test(token) && token.length >= LEAST_TOKEN_LENGTH) return token;
   throw new TenureError(
     'BadOption',
-    `The token must have ${LEAST_TOKEN_LENGTH} or more letters, digits, \`.\`, \`_\`, \`~\` or \`-\`. Leave it out to have one made.`,
+    `The token must have ${LEAST_TOKEN_LENGTH} or more letters, digits, \`.\`, \`_\`, \`~\` or \`-\`. Omit it to have one generated.`,
   );
 }

@@ -1,7 +1,7 @@
 /**
- * Turns what is seen of one election into events. The same change may be seen more than once (by a read of the table, and
- * by several candidates that report it), late and out of order: each is emitted once, by its version, and no older
- * version after a newer one.
+ * Turns observations of one election into events. A change may be observed several times (by table reads and by
+ * candidates' reports), late and out of order. The tracker emits each version once, and never an older one after a
+ * newer one.
  */
 
 import { show } from '../base/errors.js';
@@ -11,7 +11,6 @@ import { endingOf } from '../names/reasons.js';
 import type { EmitEvent, Passing } from './console-events.js';
 import { whyTermBegan, whyVacant } from './event-text.js';
 
-/** A term that began. */
 export interface TermBegan {
   readonly term: number;
   readonly holder: string;
@@ -41,12 +40,12 @@ export class ElectionTracker {
   #holder: string | undefined;
   #leaseMs = 0;
   #beat = 0;
-  /** When the last heartbeat was sent, or the term began. */
+  /** The time of the last heartbeat, or of the term's start. */
   #aliveAt: number | undefined;
-  /** The term whose lease is known to have run out. */
+  /** The last term whose lease is known to have expired. */
   #expired = 0;
   #vacatedAt: number | undefined;
-  /** Whether the vacancy was emitted with a proof of death: that may come later. */
+  /** Whether the emitted release said that the leader is confirmed dead. The confirmation may come later. */
   #dead = false;
   #value: string | undefined;
   #challenge = '';
@@ -60,19 +59,22 @@ export class ElectionTracker {
     return { term: this.#term, holder: this.#holder };
   }
 
-  /** When the last lease ends, or has ended, unless another heartbeat comes; undefined before the first one. */
+  /** The expiry time of the last lease, unless it is renewed. Undefined before the first term. */
   get leaseEndsAt(): number | undefined {
     return this.#aliveAt === undefined ? undefined : this.#aliveAt + this.#leaseMs;
   }
 
-  /** The record was read, and showed nothing newer than what is known. @param at when the read was sent */
+  /**
+   * Records a read that showed no change, and emits an expiry if the lease was over by then. @param at when the read
+   * was sent
+   */
   looked(at: number): void {
     const endsAt = this.leaseEndsAt;
     const holder = this.#holder;
     if (holder === undefined || endsAt === undefined || at < endsAt || this.#expired === this.#term) return;
     this.#expired = this.#term;
-    const text = `the lease of ${holder} has run out`;
-    const why = 'no heartbeat came in time: any standby may lead now';
+    const text = `the lease of ${holder} has expired`;
+    const why = 'no heartbeat arrived in time, so any standby may take over';
     this.emit({ is: 'expired', election: this.election, at: endsAt, term: this.#term, holder, text, why });
   }
 
@@ -89,7 +91,7 @@ export class ElectionTracker {
     this.#dead = false;
     this.#value = undefined;
     const why = whyTermBegan({ previous, reason, leaderlessMs: passed?.leaderlessMs });
-    const gap = missed === 0 ? '' : `; ${missed} ${missed === 1 ? 'term' : 'terms'} before it came and went unseen`;
+    const gap = missed === 0 ? '' : `; ${missed} ${missed === 1 ? 'term' : 'terms'} before it went unobserved`;
     this.emit({
       is: 'term',
       election: this.election,
@@ -138,15 +140,15 @@ export class ElectionTracker {
       reason,
       dead,
       successor,
-      text:
-        proved && !isNews
-          ? `${previous ?? 'the old leader'} is proved dead`
-          : `the office is vacant after term ${term}`,
+      text: proved && !isNews ? `${previous ?? 'the old leader'} is confirmed dead` : `no leader after term ${term}`,
       why: whyVacant(reason, dead, successor),
     });
   }
 
-  /** Also after its term: news of the next leader may overtake the answer to the challenge that caused the change. */
+  /**
+   * Accepts a challenge of a past term too, because the next leader may be observed before the challenge's response
+   * arrives.
+   */
   challenged({ term, holder, challenger }: Pick<LeaderStatus, 'term' | 'holder' | 'challenger'>, at: number): void {
     if (challenger === undefined) return;
     const { id: by, why: reason } = challenger;
@@ -165,7 +167,7 @@ export class ElectionTracker {
     });
   }
 
-  /** How long nobody led until the next leader; unknown where the end of the last term was not seen. */
+  /** Measures the time without a leader. Undefined if the end of the previous term was not observed. */
   #passing(reason: string | undefined, at: number): { how: Passing; leaderlessMs: number } | undefined {
     const ranOut = reason === 'expired';
     const since = ranOut ? this.leaseEndsAt : this.#vacatedAt;

@@ -1,59 +1,59 @@
-/** The last events, numbered, as many as a page needs; and a way to wait for the next. */
+/** A bounded, numbered history of events, from which pages can resume. */
 import { randomBytes } from 'node:crypto';
 import { anySet, Latch, type Once } from '../base/latch.js';
 import { type ConsoleEvent, replacementKey } from './console-events.js';
 
-/** At three heartbeats a second this is half an hour. */
-const MOST_EVENTS = 6_000;
-/** An event is as long as what candidates write of themselves: however long that is, the memory for it has an end. */
-const MOST_CHARACTERS = 16_000_000;
-const MOST_KEPT = { events: 4_000, characters: 4_000 };
+/** Half an hour at three heartbeats per second. */
+const MAX_EVENTS = 6_000;
+/** Bounds memory, because candidates control the size of the values in events. */
+const MAX_CHARACTERS = 16_000_000;
+const MAX_KEPT = { events: 4_000, characters: 4_000 };
 
 export interface Numbered {
   readonly n: number;
   readonly event: ConsoleEvent;
-  /** The event as JSON: made once for all streams. */
+  /** Serialised once for all streams. */
   readonly json: string;
 }
 
 export class EventHistory {
-  /** Which run of the console the numbers belong to: another run begins again at 1. */
+  /** Identifies this run of the console, because numbering restarts at 1 in each run. */
   readonly run = randomBytes(6).toString('hex');
   readonly #events: Numbered[] = [];
-  /** Of what was dropped, the last of each key: without it a page that is opened late would not show the leader. */
+  /** The latest dropped event for each key. Without these, a page that opens late might not learn the leader. */
   readonly #kept = new Map<string, Numbered>();
   #last = 0;
   #characters = 0;
-  /** Set with the next event. */
+  /** Set when the next event is added. */
   #added = new Latch();
 
-  constructor(private readonly most = MOST_EVENTS) {}
+  constructor(private readonly most = MAX_EVENTS) {}
 
   add(event: ConsoleEvent): void {
     this.#last += 1;
     const json = JSON.stringify(event);
     this.#events.push({ n: this.#last, event, json });
     this.#characters += json.length;
-    while (this.#events.length > this.most || this.#characters > MOST_CHARACTERS) this.#drop(this.#events.shift()!);
+    while (this.#events.length > this.most || this.#characters > MAX_CHARACTERS) this.#drop(this.#events.shift()!);
     const added = this.#added;
     this.#added = new Latch();
     added.set();
   }
 
-  /** All that came after event `n`; undefined if some of that was dropped. */
+  /** The events after number `n`, or undefined if some of them were dropped. */
   after(n: number): readonly Numbered[] | undefined {
     const first = this.#events[0]?.n ?? this.#last + 1;
     if (n < first - 1 || n > this.#last) return undefined;
     return this.#events.slice(n - first + 1);
   }
 
-  /** All that is known, to begin with. */
+  /** All retained events, for a new page. */
   all(): readonly Numbered[] {
     const kept = [...this.#kept.values()].sort((a, b) => a.n - b.n);
     return [...kept, ...this.#events];
   }
 
-  /** Resolves when there is an event after `n`, or when it is `enough`. */
+  /** Resolves when there is an event after `n`, or when `stop` is set. */
   async more(n: number, enough: Once | AbortSignal): Promise<void> {
     if (this.#last <= n) await anySet(this.#added, enough);
   }
@@ -61,9 +61,9 @@ export class EventHistory {
   #drop(old: Numbered): void {
     this.#characters -= old.json.length;
     const key = replacementKey(old.event);
-    if (key === undefined || old.json.length > MOST_KEPT.characters) return;
+    if (key === undefined || old.json.length > MAX_KEPT.characters) return;
     this.#kept.delete(key);
     this.#kept.set(key, old);
-    if (this.#kept.size > MOST_KEPT.events) this.#kept.delete(this.#kept.keys().next().value!);
+    if (this.#kept.size > MAX_KEPT.events) this.#kept.delete(this.#kept.keys().next().value!);
   }
 }

@@ -1,4 +1,4 @@
-/** The stream of one page: what it missed, then each event as it comes, and a sign of life in between. */
+/** The server-sent events of one page: the events that it missed, then live events, with ticks as a keep-alive. */
 import type { Context } from 'hono';
 import { streamSSE } from 'hono/streaming';
 import { realClock, sleep } from '../base/clock.js';
@@ -6,16 +6,16 @@ import { firstOf, Latch, type Once } from '../base/latch.js';
 import type { ConsoleSource } from './console-source.js';
 import type { EventHistory } from './event-history.js';
 
-/** A page that hears nothing for two of these says that it knows nothing any more. */
+/** A page that misses two ticks marks its data as stale. */
 const TICK_MS = 1_000;
 const RETRY_MS = 500;
 
 export interface StreamParts {
   readonly source: ConsoleSource;
   readonly history: EventHistory;
-  /** Whether the buttons of this page may do anything. */
+  /** Whether the page has the token for actions. */
   readonly mayAct: boolean;
-  /** Ends all streams. */
+  /** Closes all streams when set. */
   readonly closed: Once;
 }
 
@@ -40,7 +40,7 @@ export function streamEvents(c: Context, { source, history, mayAct, closed }: St
           await stream.writeSSE({ event: 'fact', data: json, id: `${history.run}.${n}` });
           last = n;
         }
-        // After it the page is up to date: what it has not heard of is not there.
+        // A tick also tells the page that it has caught up.
         await write('tick', { now: realClock.now().wall });
         await nextNews(history, last, over);
       }
@@ -51,7 +51,7 @@ export function streamEvents(c: Context, { source, history, mayAct, closed }: St
   });
 }
 
-/** Resolves with the next event, or when a sign of life is due. */
+/** Resolves on the next event, or when a tick is due. */
 async function nextNews(history: EventHistory, last: number, over: Once): Promise<void> {
   const due = new Latch();
   const tick = sleep(realClock, TICK_MS, over, due).then(() => due.set());
@@ -60,7 +60,7 @@ async function nextNews(history: EventHistory, last: number, over: Once): Promis
   await tick;
 }
 
-/** The last event that a page has received, if it was one of this run. */
+/** Parses the id of the last event that a page received. Undefined if the id is from another run. */
 function placeIn(id: string | undefined, run: string): number | undefined {
   const [, theirs, n] = /^([0-9a-f]+)\.(\d{1,15})$/.exec(id ?? '') ?? [];
   return theirs === run ? Number(n) : undefined;

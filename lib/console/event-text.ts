@@ -1,4 +1,4 @@
-/** The sentences of the console's log that say why. Pure. */
+/** The explanations in the console's event log. */
 import { exactMs } from '../base/durations.js';
 
 export interface TermStart {
@@ -7,32 +7,31 @@ export interface TermStart {
   readonly leaderlessMs?: number;
 }
 
-/** Why a term began. */
 export function whyTermBegan({ previous, reason, leaderlessMs }: TermStart): string {
-  if (previous === undefined) return 'the first leader of this office';
-  const later = leaderlessMs === undefined ? '' : `, ${exactMs(leaderlessMs)} before`;
+  if (previous === undefined) return 'the first leader of this election';
+  const later = leaderlessMs === undefined ? '' : `, ${exactMs(leaderlessMs)} earlier`;
   switch (reason) {
     case 'expired':
-      return `the lease of ${previous} ran out${later}`;
+      return `the lease of ${previous} expired${later}`;
     case 'resigned':
-      return `${previous} gave the office back${later}`;
+      return `${previous} released the lease${later}`;
     case 'yielded':
-      return `${previous} handed the office over`;
+      return `${previous} handed over`;
     case 'crashed':
-      return `the process of ${previous} died${later}`;
+      return `${previous} crashed${later}`;
     case 'revoked':
       return `${previous} was revoked${later}`;
     default:
-      return `it came after ${previous}`;
+      return `it succeeded ${previous}`;
   }
 }
 
-/** Why an office is vacant, and when it may be taken. */
+/** Explains why there is no leader, and when the lease can be acquired. */
 export function whyVacant(reason: string | undefined, dead: boolean, successor: string | undefined): string {
-  const kept = successor === undefined ? 'it is free at once' : `it is kept for ${successor} for a while`;
-  if (reason === 'resigned') return `given back; ${kept}`;
-  if (reason === 'expired') return `the lease ran out; ${kept}`;
-  if (reason === 'crashed') return `the leader's process died, and its guardian has seen it; ${kept}`;
-  if (reason === 'revoked' && dead) return `revoked with proof of death; ${kept}`;
-  return `${reason ?? 'no reason given'}; nobody takes it until a whole lease has passed, for its old leader may be alive`;
+  const kept = successor === undefined ? 'it can be acquired immediately' : `it is reserved briefly for ${successor}`;
+  if (reason === 'resigned') return `released; ${kept}`;
+  if (reason === 'expired') return `the lease expired; ${kept}`;
+  if (reason === 'crashed') return `the leader crashed, and its guardian released the lease; ${kept}`;
+  if (reason === 'revoked' && dead) return `revoked, with the leader confirmed dead; ${kept}`;
+  return `${reason ?? 'no reason given'}; standbys wait for a whole lease, because the old leader may be alive`;
 }

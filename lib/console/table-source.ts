@@ -1,4 +1,4 @@
-/** The elections of a table, on AWS as on an engine of this machine: those that are named, or all that are found. */
+/** A console source that reads the named or discovered elections of a table. */
 
 import { type Clock, realClock, sleep } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
@@ -13,24 +13,24 @@ import { WatchedCluster } from './watched-cluster.js';
 import { inWords, WatchedElection } from './watched-election.js';
 
 const DISCOVER_MS = 30_000;
-const MOST_ELECTIONS = 200;
+const MAX_ELECTIONS = 200;
 
 export interface TableSourceOptions {
   readonly tableName: string;
-  /** Default: one of the console's own, from the environment. */
+  /** Default: a client configured from the environment. */
   readonly client?: AnyDynamoDBClient;
-  /** Their names, or a way to find them, which is asked again twice a minute. */
+  /** The names, or a function that lists them, which is called every 30 seconds. */
   readonly elections: readonly string[] | (() => Promise<readonly string[]>);
-  /** For the page's head. Default: the table's name. */
+  /** Shown in the page header. Default: the table's name. */
   readonly title?: string;
   /**
-   * All candidates run on this machine: the times that they wrote are of one clock, and exact. Default `false`: times are
-   * those at which the console saw things.
+   * Set this if all candidates share the console's clock, to show their exact timestamps. Default `false`: events are
+   * timed when the console observes them.
    */
   readonly oneClock?: boolean;
 }
 
-/** @throws TenureError `BadOption` for a name that no election can have, or for no name at all */
+/** @throws TenureError `BadOption` for an invalid election name or an empty list */
 export function tableSource(options: TableSourceOptions): TableSource {
   return new TableSource(options);
 }
@@ -39,7 +39,7 @@ export class TableSource implements ConsoleSource {
   readonly title: string;
   readonly actions: readonly ActionName[] = ['challenge', 'transfer', 'revoke'];
   readonly toBegin: string;
-  /** A cluster is known by the election of its registrar. */
+  /** Clusters are discovered through their registrars' elections. */
   readonly clusters = {
     names: () => {
       const prefix = registrarOf('');
@@ -77,7 +77,7 @@ export class TableSource implements ConsoleSource {
     if (typeof this.options.elections === 'function') void this.#discover(this.options.elections);
   }
 
-  /** The tracker of an election: what is seen of it elsewhere goes to the same one. */
+  /** An election's tracker, to which other sources can add their observations. */
   tracker(name: string): ElectionTracker | undefined {
     return this.#watches.get(name)?.tracker;
   }
@@ -93,7 +93,7 @@ export class TableSource implements ConsoleSource {
       case 'revoke':
         return watch.revoke(action);
       default:
-        throw new ImpossibleAction(`"${action.action}" is for candidates on this machine: a table has no processes.`);
+        throw new ImpossibleAction(`"${action.action}" is available only for the local candidates of npm start.`);
     }
   }
 
@@ -118,7 +118,7 @@ export class TableSource implements ConsoleSource {
     while (!this.#stop.signal.aborted) {
       try {
         const names = (await find()).filter((name) => !this.#watches.has(name));
-        for (const name of names.slice(0, MOST_ELECTIONS - this.#watches.size)) {
+        for (const name of names.slice(0, MAX_ELECTIONS - this.#watches.size)) {
           const watch = new WatchedElection(this.#election(name), this.options);
           this.#watches.set(name, watch);
           if (!this.#stop.signal.aborted) watch.start(this.#emit);

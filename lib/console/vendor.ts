@@ -1,22 +1,22 @@
 /**
- * The charting library of the page: Observable Plot, and D3 that it stands on. Served from here, so that the page asks for
- * nothing elsewhere. A clone has them among its development dependencies; the published package carries what the page uses of them.
+ * Locates Observable Plot and D3. The console serves them itself, so the page makes no external requests. A clone has
+ * them as development dependencies, and the published package bundles the parts that the page uses.
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../base/package-root.js';
 
-/** Made by `npm run build`, beside the built file. */
+/** Created by `npm run build`, next to the built file. */
 const PACKED = join(dirname(fileURLToPath(import.meta.url)), 'vendor');
 
-/** By the names that the page knows them by. */
+/** Keyed by the names that the page requests. */
 const SCRIPTS: Readonly<Record<string, string>> = {
   'd3.min.js': 'd3/dist/d3.min.js',
   'plot.umd.min.js': '@observablehq/plot/dist/plot.umd.min.js',
 };
 
-/** Where each script is, by its name. */
+/** Maps each script's name to its path. */
 export function vendorFiles(): ReadonlyMap<string, string> {
   const isPacked = existsSync(PACKED);
   return new Map(

@@ -1,7 +1,4 @@
-/**
- * One cluster as its tables show it: members, registrar, brake, and the lanes of its pools. It is read when a page asks, and not
- * otherwise.
- */
+/** Reads a cluster's members, registrar, brake and lanes. It reads only when a page asks. */
 import { Cluster } from '../cluster/cluster.js';
 import { registrarOf } from '../cluster/context.js';
 import { Expiry } from '../cluster/expiry.js';
@@ -13,10 +10,10 @@ import { dealerOf } from '../workforce/worker.js';
 import type { ClusterView, LeaderView, PoolView } from './cluster-view.js';
 import { inWords } from './watched-election.js';
 
-/** Pages that ask at about the same time are shown the same. */
+/** Requests within this time share one result. */
 const FRESH_MS = 1_000;
-/** Of each lane so many open tasks are counted: each costs a read. */
-const MOST_COUNTED = 100;
+/** Caps the count of open tasks per lane, because counting reads them. */
+const MAX_COUNTED = 100;
 
 export class WatchedCluster {
   readonly #cluster: Cluster;
@@ -26,10 +23,10 @@ export class WatchedCluster {
   #looking: Promise<ClusterView> | undefined;
   #last: ClusterView | undefined;
 
-  /** @throws TenureError `BadOption` for a name that no cluster can have */
+  /** @throws TenureError `BadOption` for an invalid cluster name */
   constructor(options: { readonly name: string; readonly tableName: string; readonly client?: AnyDynamoDBClient }) {
     this.#cluster = new Cluster(options);
-    // By the registrar's own rule, on what the console sees: the registrar tells nobody else.
+    // The registrar does not publish the brake's state, so the console applies the same rule to its own observations.
     this.#expiry = new Expiry(this.#cluster.context);
     this.#cluster.on('brake', ({ on }) => {
       this.#brake = on;
@@ -82,13 +79,13 @@ export class WatchedCluster {
     return Promise.all(pools.map((pool) => this.#pool(pool)));
   }
 
-  /** The tasks have a table of their own: if that cannot be read, all else is shown. */
+  /** Tasks are in a separate table. If it cannot be read, the rest of the cluster is still shown. */
   async #pool({ name, tableName }: { name: string; tableName: string }): Promise<PoolView> {
     try {
       const pool = this.#pools.get(name) ?? new Workforce({ cluster: this.#cluster, name, tableName });
       this.#pools.set(name, pool);
       const leader = await this.#leader(dealerOf(this.#cluster.name, name));
-      return { name, leader, lanes: await pool.lanes({ max: MOST_COUNTED }) };
+      return { name, leader, lanes: await pool.lanes({ max: MAX_COUNTED }) };
     } catch (error) {
       return { name, lanes: [], trouble: inWords(error) };
     }

@@ -1,6 +1,6 @@
 /**
- * One election as its table shows it. Changes of office come from `observe()`; heartbeats are seen by a read in the
- * leader's own rhythm; the line of succession comes from `roster()`.
+ * Watches one election in its table. Leader changes come from `observe()`, heartbeats from polling in step with the
+ * leader, and the succession order from `roster()`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Clock, realClock, sleep } from '../base/clock.js';
@@ -17,13 +17,12 @@ import { ElectionTracker } from './election-tracker.js';
 const VACANT_LOOK_MS = 500;
 const LOOK_AGAIN_MS = 100;
 const LONGEST_LOOK_MS = 2_000;
-/** Of a longer line of succession the first are shown. */
-const MOST_IN_LINE = 100;
+/** A longer roster is truncated. */
+const MAX_IN_LINE = 100;
 const ROSTER_MS = { least: 2_000, most: 15_000 };
-/** A read that takes longer is reported before it has failed: until then, nothing is known of the leader. */
+/** A slower read is reported before it times out, because the leader's state is unknown meanwhile. */
 const SLOW_MS = 1_000;
 
-/** One election, watched. */
 export class WatchedElection {
   tracker!: ElectionTracker;
   readonly #stop = new AbortController();
@@ -31,9 +30,9 @@ export class WatchedElection {
   #emit: EmitEvent = () => {};
   #latest: LeaderStatus | undefined;
   #line: readonly RosterEntry[] = [];
-  /** When the record was last read. */
+  /** The time of the last successful read. */
   #heardAt: number | undefined;
-  /** Why it cannot be read at present. */
+  /** The error, while the record cannot be read. */
   #trouble: string | undefined;
   #lastNote = '';
 
@@ -52,29 +51,27 @@ export class WatchedElection {
     void this.#roster();
   }
 
-  /** @param to the candidate to hand over to. Default: the first that takes the vacancy */
+  /** @param to the candidate to hand over to. Default: the first to acquire the lease */
   async challenge(to?: string): Promise<string> {
     const { challenged, office } = await this.election.challenge({ why: 'operator at the console', to });
     this.#see(office);
     if (challenged) {
-      this.tracker.challenged(office, this.#now); // even if a read has shown a newer version meanwhile
+      this.tracker.challenged(office, this.#now); // Even if a newer version was read meanwhile.
       const favour = to === undefined ? '' : ` to ${to}`;
-      return `${office.holder}, leader of term ${office.term}, is asked to hand over${favour}: it sees that with its next heartbeat`;
+      return `${office.holder}, leader of term ${office.term}, is asked to hand over${favour}: it learns of the request at its next heartbeat`;
     }
-    if (office.holder === undefined) throw new ImpossibleAction('Nobody leads: there is nobody to challenge.');
-    throw new ImpossibleAction(
-      `The office has just changed hands: ${office.holder} leads term ${office.term}. Look again.`,
-    );
+    if (office.holder === undefined) throw new ImpossibleAction('There is no leader to challenge.');
+    throw new ImpossibleAction(`The leader has just changed: ${office.holder} leads term ${office.term}. Try again.`);
   }
 
   async revoke({ term, holder, dead }: { term: number; holder: string; dead: boolean }): Promise<string> {
     const { revoked, office } = await this.election.revoke({ term, holder, dead });
     this.#see(office);
-    if (!revoked) throw new ImpossibleAction(`${holder} does not lead term ${term} any more: nobody was revoked.`);
-    return `${holder} is revoked in term ${term}${dead ? ', as proved dead' : ''}`;
+    if (!revoked) throw new ImpossibleAction(`${holder} no longer leads term ${term}, so nothing was revoked.`);
+    return `${holder} is revoked in term ${term}${dead ? ', and confirmed dead' : ''}`;
   }
 
-  /** Waits for no read that is under way: the table may not answer. */
+  /** Does not wait for reads in flight, because the table may be unresponsive. */
   async close(): Promise<void> {
     this.#stop.abort();
     await this.election.close();
@@ -84,7 +81,7 @@ export class WatchedElection {
     for await (const office of this.election.observe({ signal: this.#stop.signal })) this.#see(office);
   }
 
-  /** One read where the next heartbeat should have landed; a little earlier each time it had, and soon again if not. */
+  /** Polls when the next heartbeat is due: slightly earlier after each hit, and again soon after a miss. */
   async #heartbeats(): Promise<void> {
     let step: number | undefined;
     for (let misses = 0; !this.#stop.signal.aborted; ) {
@@ -109,7 +106,7 @@ export class WatchedElection {
     }
   }
 
-  /** Reads the record, and says so if the table is slow to answer. @returns whether it was read */
+  /** Reads the record, and reports a slow or failed read. @returns whether it succeeded */
   async #look(): Promise<boolean> {
     const sentAt = this.#now;
     const cancel = this.#clock.after(SLOW_MS, () => this.#blind(TABLE_SILENT));
@@ -129,7 +126,7 @@ export class WatchedElection {
     }
   }
 
-  /** So that the end of a lease is seen as it comes, and not at the next look by chance. */
+  /** Lets the poll be timed so that an expiry is detected promptly. */
   #untilExpiryMs(): number {
     const leftMs = (this.tracker.leaseEndsAt ?? 0) - this.#now;
     return leftMs > 0 ? leftMs : Number.POSITIVE_INFINITY;
@@ -138,7 +135,7 @@ export class WatchedElection {
   async #roster(): Promise<void> {
     while (!this.#stop.signal.aborted) {
       try {
-        const line = (await this.election.roster()).slice(0, MOST_IN_LINE).map(({ id, leads, present, priority }) => ({
+        const line = (await this.election.roster()).slice(0, MAX_IN_LINE).map(({ id, leads, present, priority }) => ({
           id,
           leads,
           present,
@@ -149,8 +146,8 @@ export class WatchedElection {
         }
         this.#line = line;
       } catch (error) {
-        // A table that does not answer is noticed by the looks at the record.
-        if (!isTenureError(error, 'RequestFailed')) this.#note('the line of succession cannot be read', inWords(error));
+        // The reads of the record already report an unresponsive table.
+        if (!isTenureError(error, 'RequestFailed')) this.#note('the roster cannot be read', inWords(error));
       }
       const pauseMs = Math.min(ROSTER_MS.most, Math.max(ROSTER_MS.least, 2 * (this.#latest?.renewMs ?? 0)));
       await sleep(this.#clock, pauseMs, this.#stop.signal);
@@ -162,7 +159,7 @@ export class WatchedElection {
     const isFirst = this.#latest === undefined;
     const last = this.#latest;
     if (last !== undefined && (term < last.term || (term === last.term && beat < last.beat))) return;
-    this.#latest = { ...office, value: undefined }; // it may be large, and is not looked at again
+    this.#latest = { ...office, value: undefined }; // The value may be large, and is not needed again.
     if (term === 0) return;
     const now = this.#now;
     const at = (written: number | undefined) => (this.options.oneClock ? (written ?? now) : now);
@@ -171,7 +168,7 @@ export class WatchedElection {
       this.tracker.vacated({ term, previous, reason, dead, successor, at: at(vacatedAt) });
       return;
     }
-    // The start of a term that is older than the console is known from its leader's clock alone.
+    // For a term that started before the console, only the leader's timestamp is available.
     const since = isFirst ? Math.min(now, office.acquiredAt ?? now) : at(office.acquiredAt);
     this.tracker.termBegan({ term, holder, previous, reason, leaseMs, at: since });
     if (beat > 0) this.tracker.heartbeat({ term, beat, at: at(office.renewedAt) });
@@ -183,21 +180,23 @@ export class WatchedElection {
     return this.#clock.now().wall;
   }
 
-  /** @param why the record cannot be read; undefined when it was. Each change is reported once. */
+  /**
+   * Reports each change in the table's availability once. @param why the error, or undefined after a successful read
+   */
   #blind(why: string | undefined): void {
     if (why === this.#trouble || this.#stop.signal.aborted) return;
     this.#trouble = why;
     const head = { is: 'trouble', election: this.election.name, at: this.#now, heardAt: this.#heardAt } as const;
     if (why === undefined) this.#emit({ ...head, text: 'the table answers again' });
-    else this.#emit({ ...head, message: why, text: why, why: 'what is shown was seen before that' });
+    else this.#emit({ ...head, message: why, text: why, why: 'the data shown may be stale' });
   }
 
-  /** An error within the election. What the reads run into, too, is reported by these. */
+  /** Logs an error of the election. Failed requests are skipped, because the reads report them. */
   #report(error: TenureError): void {
     if (failureInWords(error) === undefined) this.#note(error.code, error.message);
   }
 
-  /** The same one is not repeated. */
+  /** Skips a repeat of the previous note. */
   #note(text: string, why: string): void {
     if (why === this.#lastNote || this.#stop.signal.aborted) return;
     this.#lastNote = why;
@@ -205,7 +204,7 @@ export class WatchedElection {
   }
 }
 
-/** What went wrong, without AWS's own words: they name roles and accounts, and mean little to most. */
+/** Describes an error without quoting AWS, whose messages name roles and accounts. */
 export function inWords(error: unknown): string {
   if (isTenureError(error)) return failureInWords(error) ?? error.message;
   return failureInWords(failureOf('The request', error)) ?? 'the table cannot be read';

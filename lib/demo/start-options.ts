@@ -1,10 +1,10 @@
-/** The options of `npm start`, checked in one place: a sentence for people, never a stack. */
+/** Parses and validates the options of `npm start`. */
 import { isTenureError } from '../base/errors.js';
 import { resolveTimings, type Timings } from '../lease/timing.js';
 import type { EngineName } from '../local/engine/engine.js';
 import { BadArguments, oneOf, parseArguments, unusable, wholeNumber } from '../local/process/arguments.js';
 
-/** Shorter than the library's own, so that a failover is a matter of seconds and the tour brisk. */
+/** Shorter than the library's default, so that a failover takes only a few seconds. */
 const DEFAULT_LEASE_MS = 3_000;
 const MAX_CANDIDATES = 9;
 const ENGINES: readonly EngineName[] = ['dynoxide', 'dynamodb-local', 'endpoint'];
@@ -26,27 +26,27 @@ const OPTIONS = {
 export interface StartOptions {
   readonly tour: boolean;
   readonly help: boolean;
-  /** A cluster at work is shown, and not an election. */
+  /** Runs the cluster demo instead of the election demo. */
   readonly cluster: boolean;
-  /** ZooKeeper's own clients are shown, on a cell. */
+  /** Runs the ZooKeeper demo instead of the election demo. */
   readonly cell: boolean;
-  /** How many tasks it is given. */
+  /** The number of tasks in the cluster demo. */
   readonly tasks: number;
   readonly timings: Timings;
   readonly engine: EngineName | undefined;
   readonly candidates: number;
-  /** The command that does the same again. */
+  /** The command that reproduces this run. */
   readonly again: string;
 }
 
-export const HELP = `Tenure on this machine: real processes elect a leader on DynamoDB, lose it, and elect the next.
+export const HELP = `Runs a local demo of Tenure, with real processes and a local DynamoDB.
 
-  npm start                       on a terminal: watch, and kill, pause or add candidates by a key
-  npm start -- --tour             a narrated tour that ends by itself (so does npm start without a terminal)
-  npm start -- --cluster          a cluster at work: a thousand tasks, while processes are killed and paused
-  npm start -- --cell             ZooKeeper's own clients elect a leader on a table, through gateways that are killed
+  npm start                       an interactive election: press keys to kill, pause or add candidates
+  npm start -- --tour             a narrated tour that needs no input (the default without a terminal)
+  npm start -- --cluster          a cluster runs a thousand tasks while its members are killed and paused
+  npm start -- --cell             stock ZooKeeper clients elect a leader, and survive the crash of a gateway
 
-  --lease MS                      the lease, in ms (${DEFAULT_LEASE_MS}; the library's own default is 10000)
+  --lease MS                      the lease, in ms (${DEFAULT_LEASE_MS}; the library's default is 10000)
   --heartbeat MS                  the heartbeat period, in ms (3/10 of the lease)
   --engine NAME                   ${ENGINES.join(', ')} (dynoxide, or AWS_ENDPOINT_URL_DYNAMODB if on loopback)
   --candidates N                  how many candidates to start with, 2 to ${MAX_CANDIDATES} (3)
@@ -54,19 +54,19 @@ export const HELP = `Tenure on this machine: real processes elect a leader on Dy
   --help                          this text
 `;
 
-/** @throws BadArguments naming what was expected and what came, in the library's own words where it is the judge */
+/** @throws BadArguments */
 export function parseOptions(argv: readonly string[]): StartOptions {
   const given = parseArguments(argv, OPTIONS, 'npm start');
   const leaseMs = milliseconds('--lease', given.lease, '--lease 3000');
   const renewMs = milliseconds('--heartbeat', given.heartbeat, '--heartbeat 900');
   const { cluster = false, cell = false } = given;
-  if (cluster && cell) throw new BadArguments('--cluster and --cell exclude each other: leave one of them out.');
+  if (cluster && cell) throw new BadArguments('--cluster and --cell are mutually exclusive.');
   if (!cluster && given.tasks !== undefined) {
-    throw new BadArguments('--tasks is for npm start with --cluster: leave it out, or add that.');
+    throw new BadArguments('--tasks requires --cluster.');
   }
   if ((cluster || cell) && given.candidates !== undefined) {
     const other = cluster ? '--cluster' : '--cell';
-    throw new BadArguments(`--candidates is for npm start without ${other}: leave one of them out.`);
+    throw new BadArguments(`--candidates cannot be combined with ${other}.`);
   }
   const candidates = wholeNumber('--candidates', given.candidates ?? '3', 2, MAX_CANDIDATES);
   return {

@@ -1,4 +1,4 @@
-/** `npm start`: starts a DynamoDB and processes on this machine, shows them, and leaves nothing behind. */
+/** `npm start`: starts a local DynamoDB, runs one of the demos on it, and cleans up. */
 import { constants } from 'node:os';
 import { exactMs } from '../base/durations.js';
 import { createTable } from '../dynamo/table.js';
@@ -15,9 +15,7 @@ import { HELP, parseOptions, type StartOptions } from './start-options.js';
 const TABLE = 'tenure-start';
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/**
- * @returns the exit code: 0, 1 if anything went wrong, 2 for arguments that cannot be used, 128 + n for signal n
- */
+/** @returns the exit code: 0 on success, 1 on failure, 2 for invalid arguments, 128 + n for signal n */
 export async function main(argv: readonly string[]): Promise<number> {
   let options: StartOptions;
   try {
@@ -61,7 +59,7 @@ async function start(options: StartOptions, signal: AbortSignal): Promise<number
     const { endpoint } = engine;
     const client = engineClient(endpoint);
     await createTable({ client, tableName: TABLE });
-    // A table that was there before has a history of its own: an election of that name may have terms already.
+    // An existing table may already hold an election named "demo".
     const name = engine.name === 'endpoint' ? `demo-${Date.now().toString(36)}` : 'demo';
     const show = options.cell ? showCell : options.cluster ? showCluster : showElection;
     const title = engine.line.replace(/ \(.*/, '');
@@ -72,7 +70,7 @@ async function start(options: StartOptions, signal: AbortSignal): Promise<number
   } catch (error) {
     if (signal.aborted) return 128 + (constants.signals[signal.reason as NodeJS.Signals] ?? 0);
     console.error(`\n${error instanceof Error ? error.message : error}`);
-    console.error(`To see it again: ${options.again}`);
+    console.error(`To reproduce: ${options.again}`);
     return 1;
   } finally {
     await engine?.stop();
@@ -80,8 +78,7 @@ async function start(options: StartOptions, signal: AbortSignal): Promise<number
 }
 
 function timingsLine({ timings: { leaseMs, renewMs } }: StartOptions): string {
-  const shorter =
-    leaseMs < 10_000 ? " (shorter than the library's own 10,000 ms, to be brisk; --lease changes it)" : '';
+  const shorter = leaseMs < 10_000 ? " (the library's default is 10,000 ms; change it with --lease)" : '';
   return `lease ${exactMs(leaseMs)}, heartbeat every ${exactMs(renewMs)}${shorter}`;
 }
 
@@ -99,8 +96,8 @@ function timestampedLogger(): (line: string) => void {
 }
 
 /**
- * The first signal asks for an end in order, and the next one ends at once: child processes end with this one. A reader of
- * the output that goes away (`npm start | head`) counts as a signal, and so does an npm that has ended.
+ * The first signal starts a graceful shutdown, and the second exits immediately. A closed output pipe (`npm start |
+ * head`) and the exit of npm also start the shutdown.
  */
 function catchSignals(stop: AbortController): () => void {
   const caught = (signal: NodeJS.Signals) => {

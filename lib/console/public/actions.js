@@ -1,9 +1,9 @@
-/** What an operator may do, by buttons. Each is asked of the console with the token, and its answer is shown. */
+/** Sends the operator's actions to the console, and shows the responses. */
 import { byId, setText } from './format.js';
 
 const KEY = 'tenure-token';
 
-/** The token of the address; it is taken out of there, so that it is not copied or photographed along. */
+/** Moves the token from the URL to session storage, so that it does not end up in a copied link or a screenshot. */
 export function takeToken() {
   const url = new URL(location.href);
   const given = url.searchParams.get('token');
@@ -15,14 +15,14 @@ export function takeToken() {
   return sessionStorage.getItem(KEY) ?? '';
 }
 
-export function say(text, bad = false) {
+export function showResult(text, bad = false) {
   const host = byId('said');
   host.toggleAttribute('data-bad', bad);
   setText(host, text);
 }
 
-export async function ask(token, action) {
-  say('');
+export async function sendAction(token, action) {
+  showResult('');
   try {
     const answer = await fetch('/actions', {
       method: 'POST',
@@ -30,13 +30,13 @@ export async function ask(token, action) {
       body: JSON.stringify(action),
     });
     const { said, error } = await answer.json();
-    say(said === undefined ? error : `Done: ${said}.`, said === undefined);
+    showResult(said === undefined ? error : `Done: ${said}.`, said === undefined);
   } catch {
-    say('The console did not answer: nothing is known of what became of it.', true);
+    showResult('The console did not answer, so the outcome is unknown.', true);
   }
 }
 
-/** Asks before a revoke, and whether it is proved dead. */
+/** Asks the operator to confirm a revoke, and whether the leader is confirmed dead. */
 export function confirmRevoke({ holder, term }, then) {
   const dialog = byId('confirm');
   const dead = byId('dead');

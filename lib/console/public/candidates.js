@@ -1,23 +1,23 @@
-/** The rows at the end of the lanes: what each candidate does, and the buttons that act on it. */
+/** The row beside each lane, with the candidate's status and buttons. */
 import { byId, element, enable, setText } from './format.js';
 import { statusOf } from './state.js';
 
 const PER_CANDIDATE = [
-  { action: 'transfer', text: 'Let lead', fits: ({ status, isCutOff }) => status === 'standby' && !isCutOff },
+  { action: 'transfer', text: 'Promote', fits: ({ status, isCutOff }) => status === 'standby' && !isCutOff },
   { action: 'pause', text: 'Pause', fits: ({ status }) => status !== 'paused' },
   { action: 'resume', text: 'Resume', fits: ({ status }) => status === 'paused' },
-  { action: 'cut', text: 'Cut off', fits: ({ isCutOff }) => !isCutOff },
-  { action: 'join', text: 'Join again', fits: ({ isCutOff }) => isCutOff },
-  { action: 'end', text: 'End', fits: () => true },
+  { action: 'cut', text: 'Partition', fits: ({ isCutOff }) => !isCutOff },
+  { action: 'join', text: 'Reconnect', fits: ({ isCutOff }) => isCutOff },
+  { action: 'end', text: 'Stop', fits: () => true },
   { action: 'kill', text: 'Kill', fits: () => true },
 ];
 const ENDED = ['dead', 'left'];
-/** Of those that have ended, the last ones are named. */
-const MOST_ENDED = 8;
+/** Only the most recent exits are listed. */
+const MAX_ENDED = 8;
 
 /**
- * @param lanes the candidates in the picture, in its order
- * @param act called with an action and an id
+ * @param lanes the candidates in the timeline, in its order
+ * @param act receives an action and a candidate id
  */
 export function showCandidates(known, lanes, actions, canAct, act) {
   const host = byId('candidates');
@@ -27,7 +27,7 @@ export function showCandidates(known, lanes, actions, canAct, act) {
     show(row, one, statusOf(known, one), canAct);
     return row;
   });
-  // Rows stay the same nodes: the focus is not lost while one goes through them by keyboard.
+  // Rows are reused, so that they keep the keyboard focus.
   if (wanted.length !== host.children.length || wanted.some((row, n) => host.children[n] !== row)) {
     const hadFocus = host.contains(document.activeElement);
     const focused = document.activeElement;
@@ -35,15 +35,15 @@ export function showCandidates(known, lanes, actions, canAct, act) {
     if (hadFocus) (host.contains(focused) ? focused : host).focus({ preventScroll: true });
   }
   const ended = [...known.candidates.values()].filter(({ status }) => ENDED.includes(status));
-  const names = ended.slice(-MOST_ENDED).map(({ id, status }) => `${id} (${status})`);
-  setText(byId('ended'), names.length === 0 ? '' : `Ended: ${names.join(', ')}`);
+  const names = ended.slice(-MAX_ENDED).map(({ id, status }) => `${id} (${status})`);
+  setText(byId('ended'), names.length === 0 ? '' : `Exited: ${names.join(', ')}`);
 }
 
 function show(row, { pid, isCutOff }, status, canAct) {
   const hasEnded = ENDED.includes(status);
   row.dataset.status = status;
   row.toggleAttribute('data-cut', isCutOff && !hasEnded);
-  setText(row.querySelector('.state'), isCutOff && !hasEnded ? `${status}, cut off` : status);
+  setText(row.querySelector('.state'), isCutOff && !hasEnded ? `${status}, partitioned` : status);
   const hasProcess = pid !== undefined && !hasEnded;
   row.querySelector('.comma').hidden = !hasProcess;
   setText(row.querySelector('.pid'), hasProcess ? `process ${pid}` : '');
@@ -55,7 +55,7 @@ function show(row, { pid, isCutOff }, status, canAct) {
     enable(button, canAct);
   }
   if (!focused?.hidden) return;
-  // Pause and resume share one place, as do cut off and join: after one is pressed, the focus is on the other.
+  // Pause and Resume replace each other, as do Partition and Reconnect. Move the focus to the replacement.
   const next = [focused.nextElementSibling, focused.previousElementSibling].find((one) => one?.hidden === false);
   (next ?? row).focus({ preventScroll: true });
 }

@@ -1,15 +1,15 @@
-/** The tree of a cell as nested lists. What has come since the last look is marked for a while. */
+/** Renders a cell's tree as nested lists, and briefly highlights new nodes. */
 import { byId, element } from './format.js';
 
 const MARKED_MS = 4_000;
 
 let drawn = '';
-/** When each path was first seen; undefined before the first look. */
+/** The time at which each path was first seen. Undefined before the first response. */
 let seen;
 
 const below = (path, name) => (path === '/' ? `/${name}` : `${path}/${name}`);
 
-/** Where the tree begins, with a way to each node above. */
+/** Renders breadcrumbs to the ancestors of the displayed subtree. */
 export function showPath(path, go) {
   const nav = byId('path');
   if (nav.dataset.path === path) return;
@@ -35,7 +35,7 @@ export function showTree({ path, tree }, go) {
   else host.replaceChildren(element('ul', {}, itemOf(tree, path, fresh, go)));
 }
 
-/** @returns the paths that have come a short while ago */
+/** @returns the paths that appeared recently */
 function remember(path, tree, now) {
   const paths = [];
   const walk = (node, at) => {
@@ -65,10 +65,10 @@ function itemOf(node, path, fresh, go) {
   return item;
 }
 
-/** A large node is shown in part; from nearer, more of what is below it fits. */
+/** Renders the count of omitted children, as a button that opens their parent's subtree. */
 function restOf(path, more, hasOthers, go) {
   const textContent = `${more.toLocaleString('en-US')} ${hasOthers ? 'more' : 'below'}`;
-  if (path === byId('path').dataset.path) return element('small', { textContent }); // it cannot be seen from nearer
+  if (path === byId('path').dataset.path) return element('small', { textContent }); // This subtree is already open.
   const button = element('button', { type: 'button', textContent });
   button.addEventListener('click', () => go(path));
   return button;

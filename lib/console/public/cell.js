@@ -1,8 +1,9 @@
-/** The page of a cell. */
-import { keepAsking } from './ask.js';
+/** The cell page. */
+
 import { showPath, showTree } from './cell-tree.js';
 import { byId, clock, element, setText, span } from './format.js';
-import { keepTheme } from './theme.js';
+import { startPolling } from './poll.js';
+import { initTheme } from './theme.js';
 
 const params = new URLSearchParams(location.search);
 let path = params.get('path') ?? '/';
@@ -10,7 +11,7 @@ let path = params.get('path') ?? '/';
 const count = (n, what) => `${n.toLocaleString('en-US')} ${what}${n === 1 ? '' : 's'}`;
 const hex = (id) => `0x${id.toString(16)}`;
 
-const askAnew = keepAsking({
+const restartPolling = startPolling({
   address: () => ['/cell', { path }],
   everyMs: 1_000,
   render(last, now, why) {
@@ -25,20 +26,20 @@ const askAnew = keepAsking({
       return [`${id}`, `${sessions}`, ...(hasWatches ? [`${watches}`] : []), address];
     });
     fill('sessions', cell.sessions, ({ id, gateway, ttlMs, nodes }) => {
-      return [hex(id), gateway === 0 ? 'none at present' : `${gateway}`, span(ttlMs), `${nodes}`];
+      return [hex(id), gateway === 0 ? 'none' : `${gateway}`, span(ttlMs), `${nodes}`];
     });
     const more = cell.allSessions - cell.sessions.length;
     setText(byId('more'), more > 0 ? `And ${count(more, 'more session')}.` : '');
   },
 });
 
-/** Shows the tree from another node on. */
+/** Opens the subtree at another path. */
 function go(to) {
   path = to;
   const url = new URL(location.href);
   url.searchParams.set('path', to);
   history.replaceState(null, '', url);
-  askAnew();
+  restartPolling();
 }
 
 function showSummary(cell, now, trouble) {
@@ -46,16 +47,13 @@ function showSummary(cell, now, trouble) {
   byId('summary').dataset.state = !isKnown ? 'unknown' : cell?.gateways.length === 0 ? 'vacant' : 'led';
   const headline = cell
     ? `${count(cell.gateways.length, 'gateway')}, ${count(cell.allSessions, 'session')}`
-    : 'Nothing is known yet';
+    : 'No data yet';
   setText(
     byId('headline'),
-    isKnown ? headline : cell ? `Not known. Last seen ${clock(cell.readAt)}: ${headline}` : 'Not known',
+    isKnown ? headline : cell ? `Unknown. Last seen ${clock(cell.readAt)}: ${headline}` : 'Unknown',
   );
   const isIdle = cell?.gateways.length === 0;
-  setText(
-    byId('why'),
-    trouble ?? (isIdle ? 'No gateway takes part: sessions wait for one, and none expires meanwhile.' : ''),
-  );
+  setText(byId('why'), trouble ?? (isIdle ? 'No gateway is running. Sessions do not expire until one starts.' : ''));
   if (cell === undefined) return;
   setText(byId('name'), `Cell ${cell.name}`);
   document.title = `Cell ${cell.name} – Tenure`;
@@ -66,7 +64,7 @@ function showSummary(cell, now, trouble) {
 
 const shown = new Map();
 
-/** Drawn anew only where something has changed: what one reads, or has selected, stays. */
+/** Redraws a table only when it has changed, to preserve the user's selection. */
 function fill(id, items, cellsOf) {
   const rows = items.map(cellsOf);
   const state = JSON.stringify(rows);
@@ -79,4 +77,4 @@ function fill(id, items, cellsOf) {
   byId(id).tBodies[0].replaceChildren(...lines);
 }
 
-keepTheme(byId('theme'));
+initTheme(byId('theme'));

@@ -1,17 +1,17 @@
-/** The words of the page of a cluster: the head line, and the members by zone. */
+/** The summary and the member table of the cluster page. */
 import { byId, clock, element, moment, setText, span } from './format.js';
 
-/** Of a larger cluster, the first members are shown. */
-const MOST_ROWS = 300;
+/** A larger cluster is truncated. */
+const MAX_ROWS = 300;
 
 const count = (n, what) => `${n.toLocaleString('en-US')} ${what}${n === 1 ? '' : 's'}`;
 const statusOf = ({ isSilent, status }) => (isSilent ? 'silent' : status);
 
-/** @param trouble why nothing is known at present; undefined while the console can read the cluster */
+/** @param trouble the reason if the data is stale */
 export function showSummary(cluster, now, trouble) {
   const isKnown = trouble === undefined;
   const headline = cluster === undefined ? 'There is no cluster yet' : count(cluster.members.length, 'member');
-  const seen = cluster === undefined ? 'Not known' : `Not known. Last seen ${clock(cluster.readAt)}: ${headline}`;
+  const seen = cluster === undefined ? 'Unknown' : `Unknown. Last seen ${clock(cluster.readAt)}: ${headline}`;
   byId('summary').dataset.state = !isKnown ? 'unknown' : cluster?.brake ? 'vacant' : 'led';
   setText(byId('name'), cluster === undefined ? 'Cluster' : `Cluster ${cluster.name}`);
   setText(byId('headline'), isKnown ? headline : seen);
@@ -19,12 +19,12 @@ export function showSummary(cluster, now, trouble) {
   document.title = `${byId('name').textContent} – Tenure`;
   if (cluster === undefined) return;
   const { registrar, brake, readAt } = cluster;
-  setText(byId('registrar'), registrar ? `${registrar.id}, since ${moment(registrar.since)}` : 'none at present');
+  setText(byId('registrar'), registrar ? `${registrar.id}, since ${moment(registrar.since)}` : 'none');
   setText(byId('brake'), brake ? 'on' : 'off');
   setText(byId('read'), `${clock(readAt)}, ${span(now - readAt)} ago`);
 }
 
-/** How many of them have which status. */
+/** Counts the members by status. */
 function statusesOf({ members }) {
   const parts = ['up', 'starting', 'draining', 'down', 'silent'].flatMap((status) => {
     const n = members.filter((member) => statusOf(member) === status).length;
@@ -34,12 +34,12 @@ function statusesOf({ members }) {
 }
 
 function why(cluster) {
-  if (cluster === undefined) return 'The first process that joins one begins it.';
+  if (cluster === undefined) return 'A cluster is created when its first member joins.';
   const { brake, unreadable } = cluster;
   const notes = [
     statusesOf(cluster),
     brake &&
-      'Many members are silent at once. As a rule it is the network that has failed: so none of them is expired for now, or only a few.',
+      'Many members are unresponsive at once, which usually means a network failure, so expiry is suspended or slowed.',
     unreadable > 0 && `The records of ${count(unreadable, 'member')} cannot be read.`,
   ];
   return notes.filter(Boolean).join(' ');
@@ -58,13 +58,13 @@ export function showClusters(names, chosen, choose) {
 
 let shown = '';
 
-/** Drawn anew only where something has changed: what one reads, or has selected, stays. */
+/** Redraws the table only when it has changed, to preserve the user's selection. */
 export function showMembers({ members = [], registrar } = {}) {
   const state = JSON.stringify([members, registrar?.id]);
   if (state === shown) return;
   shown = state;
   const zones = new Map();
-  for (const member of members.slice(0, MOST_ROWS)) {
+  for (const member of members.slice(0, MAX_ROWS)) {
     const zone = member.zone ?? '';
     zones.set(zone, [...(zones.get(zone) ?? []), member]);
   }
@@ -72,7 +72,7 @@ export function showMembers({ members = [], registrar } = {}) {
   const table = document.querySelector('.members');
   for (const body of [...table.tBodies]) body.remove();
   table.append(...groups.map(([zone, some]) => groupOf(zone, some, registrar?.id)));
-  const more = members.length - MOST_ROWS;
+  const more = members.length - MAX_ROWS;
   setText(byId('more'), more > 0 ? `And ${count(more, 'more member')}.` : '');
 }
 

@@ -1,13 +1,14 @@
-/** The page of a cluster. */
-import { keepAsking } from './ask.js';
+/** The cluster page. */
+
 import { showClusters, showMembers, showSummary } from './cluster-view.js';
 import { byId } from './format.js';
+import { startPolling } from './poll.js';
 import { showPools } from './pools.js';
-import { keepTheme } from './theme.js';
+import { initTheme } from './theme.js';
 
 let chosen = new URLSearchParams(location.search).get('cluster');
 
-const askAnew = keepAsking({
+const restartPolling = startPolling({
   address: () => ['/cluster', chosen && { name: chosen }],
   everyMs: 2_000,
   render(last, now, why) {
@@ -24,7 +25,7 @@ function choose(name) {
   const url = new URL(location.href);
   url.searchParams.set('cluster', name);
   history.replaceState(null, '', url);
-  askAnew();
+  restartPolling();
 }
 
-keepTheme(byId('theme'));
+initTheme(byId('theme'));

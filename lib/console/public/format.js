@@ -1,8 +1,8 @@
-/** Numbers and times for people, and elements of the page. */
+/** Formatting and DOM helpers. */
 
 export const ms = (duration) => `${Math.round(duration).toLocaleString('en-US')} ms`;
 
-/** 0.8 s, 12.4 s, 3 min 5 s, 2 h 4 min. Cut, and not rounded: what is left of a lease is never shown as more than it is. */
+/** Formats as 0.8 s, 3 min 5 s or 2 h 4 min. It truncates, so that the remaining lease is never overstated. */
 export function span(duration) {
   const seconds = Math.floor(Math.max(0, duration) / 100) / 10;
   if (seconds < 60) return `${seconds.toFixed(1)} s`;
@@ -13,7 +13,7 @@ export function span(duration) {
 
 export const clock = (at) => new Date(at).toTimeString().slice(0, 8);
 
-/** With the date, if that is not today's. */
+/** Formats a time, with the date unless it is today. */
 export function moment(at) {
   const day = (time) => new Date(time).toLocaleDateString('en-CA');
   return day(at) === day(Date.now()) ? clock(at) : `${day(at)} ${clock(at).slice(0, 5)}`;
@@ -21,14 +21,14 @@ export function moment(at) {
 
 export const byId = (id) => document.getElementById(id);
 
-/** Sets a text only where it is another: live regions speak at each change. */
+/** Sets the text only if it differs, because screen readers announce every change of a live region. */
 export function setText(node, text) {
   if (node.textContent !== text) node.textContent = text;
 }
 
 /**
- * A button that is disabled loses the focus, and the keyboard its place: the one that has it only says that it is disabled,
- * until the focus moves on.
+ * Enables or disables a button. A disabled button would lose the keyboard focus, so a focused one is only marked
+ * `aria-disabled` until the focus moves on.
  */
 export function enable(button, isEnabled) {
   const isFocused = document.activeElement === button;

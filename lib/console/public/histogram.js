@@ -1,15 +1,12 @@
-/**
- * How long nobody led: from the end of a lease, or from when it was given back, to the next leader. Failovers and hand-overs,
- * as a distribution and in figures.
- */
+/** The histogram and statistics of the time without a leader, from an expiry or a release to the next acquisition. */
 import { element, ms } from './format.js';
 import { hatch, plot, svg, widthOf } from './plot.js';
 
 const HEIGHT = 200;
 const BINS = 24;
 const KINDS = [
-  { how: 'failover', name: 'lease ran out, or revoked', fill: 'var(--accent)' },
-  { how: 'hand-over', name: 'given back', fill: 'url(#given-back)' },
+  { how: 'failover', name: 'expired or revoked', fill: 'var(--accent)' },
+  { how: 'hand-over', name: 'released', fill: 'url(#released)' },
 ];
 
 export class Histogram {
@@ -23,31 +20,29 @@ export class Histogram {
   }
 
   draw(known) {
-    const { passings, terms } = known;
+    const { transitions, terms } = known;
     const width = this.#width();
-    const drawn = { known, last: passings.at(-1), width };
+    const drawn = { known, last: transitions.at(-1), width };
     if (Object.keys(drawn).every((key) => drawn[key] === this.#drawn[key])) return;
     this.#drawn = drawn;
-    if (passings.length === 0) {
-      this.#host.replaceChildren(
-        element('p', { className: 'empty', textContent: 'No change of leader was seen yet.' }),
-      );
+    if (transitions.length === 0) {
+      this.#host.replaceChildren(element('p', { className: 'empty', textContent: 'No leader change observed yet.' }));
       return;
     }
     if (width === 0) return;
-    const label = `${passings.length} changes of leader; the figures are in the table below.`;
+    const label = `${transitions.length} changes of leader; the figures are in the table below.`;
     const picture = element('div', { role: 'img', ariaLabel: label });
-    picture.append(draw(passings, terms.at(-1)?.leaseMs ?? 0, width));
-    this.#host.replaceChildren(picture, figures(passings));
+    picture.append(draw(transitions, terms.at(-1)?.leaseMs ?? 0, width));
+    this.#host.replaceChildren(picture, figures(transitions));
   }
 }
 
-function draw(passings, leaseMs, width) {
+function draw(transitions, leaseMs, width) {
   const { Plot, d3 } = window;
-  const [, most] = d3.nice(0, Math.max(leaseMs * 1.2, ...passings.map(({ leaderlessMs }) => leaderlessMs)), 4);
-  const thresholds = d3.range(0, most, most / BINS);
+  const [, max] = d3.nice(0, Math.max(leaseMs * 1.2, ...transitions.map(({ leaderlessMs }) => leaderlessMs)), 4);
+  const thresholds = d3.range(0, max, max / BINS);
   const bars = {
-    x: { value: 'leaderlessMs', thresholds, domain: [0, most] },
+    x: { value: 'leaderlessMs', thresholds, domain: [0, max] },
     fill: 'how',
     order: KINDS.map(({ how }) => how),
     stroke: 'var(--accent)',
@@ -55,7 +50,7 @@ function draw(passings, leaseMs, width) {
     inset: 1.5,
     r: 2,
   };
-  const isMarked = leaseMs > 0 && leaseMs < most;
+  const isMarked = leaseMs > 0 && leaseMs < max;
   const name = {
     x: (at) => at,
     text: (at) => `the lease, ${ms(at)}`,
@@ -70,11 +65,11 @@ function draw(passings, leaseMs, width) {
     marginLeft: 26,
     marginRight: 30,
     marginTop: 24,
-    x: { domain: [0, most], axis: null },
+    x: { domain: [0, max], axis: null },
     y: { nice: true, axis: null },
     color: { domain: KINDS.map(({ how }) => how), range: KINDS.map(({ fill }) => fill) },
     marks: [
-      () => svg('defs', {}, hatch('given-back', 'var(--accent)', 'var(--card)', 5)),
+      () => svg('defs', {}, hatch('released', 'var(--accent)', 'var(--card)', 5)),
       Plot.gridY({ stroke: 'var(--line)', strokeOpacity: 1, ticks: 3, interval: 1 }),
       Plot.axisY({ ticks: 3, interval: 1, tickSize: 0, fill: 'var(--soft)', label: null }),
       Plot.axisX({
@@ -85,7 +80,7 @@ function draw(passings, leaseMs, width) {
         stroke: 'var(--soft)',
         label: null,
       }),
-      Plot.rectY(passings, Plot.binX({ y: 'count' }, bars)),
+      Plot.rectY(transitions, Plot.binX({ y: 'count' }, bars)),
       Plot.ruleY([0], { stroke: 'var(--soft)' }),
       ...(isMarked
         ? [
@@ -97,14 +92,14 @@ function draw(passings, leaseMs, width) {
   });
 }
 
-function figures(passings) {
-  const head = ['', 'times', 'median', 'p90', 'longest'].map((textContent) =>
+function figures(transitions) {
+  const head = ['', 'count', 'median', 'p90', 'longest'].map((textContent) =>
     element('th', { textContent, scope: 'col' }),
   );
   const rows = KINDS.map(({ how, name }) => {
-    const mine = passings.filter((one) => one.how === how).map(({ leaderlessMs }) => leaderlessMs);
-    const at = (part) => (mine.length === 0 ? '–' : ms(window.d3.quantile(mine, part)));
-    const cells = [`${mine.length}`, at(0.5), at(0.9), at(1)];
+    const own = transitions.filter((one) => one.how === how).map(({ leaderlessMs }) => leaderlessMs);
+    const at = (part) => (own.length === 0 ? '–' : ms(window.d3.quantile(own, part)));
+    const cells = [`${own.length}`, at(0.5), at(0.9), at(1)];
     const title = element('th', { scope: 'row' }, element('i'), name);
     return element('tr', { className: how }, title, ...cells.map((textContent) => element('td', { textContent })));
   });

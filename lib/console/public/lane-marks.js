@@ -1,36 +1,36 @@
-/** What the lanes show: rows of things with a place in time, in ms from now. Knows nothing of the document. */
-import { officeOf, runsOutAt } from './state.js';
+/** Computes the marks of the timeline, with times in ms relative to now. It does not use the DOM. */
+import { leadershipOf, runsOutAt } from './state.js';
 
-const MOST_LANES = 14;
-/** A gap is seen, however short it was. */
-const LEAST_GAP_PX = 2;
-/** Closer heartbeats than this, in pixels, are a texture that says nothing. */
-const LEAST_BEAT_GAP_PX = 3;
-/** Two refused at once are two marks. */
+const MAX_LANES = 14;
+/** Keeps even the shortest gap visible. */
+const MIN_GAP_PX = 2;
+/** Denser heartbeats are not drawn, because they would merge. */
+const MIN_BEAT_GAP_PX = 3;
+/** Keeps simultaneous rejections apart. */
 const REFUSAL_PX = 11;
 
-/** @param msPerPixel of the picture that is to be drawn */
+/** @param msPerPixel the scale of the chart */
 export function laneMarks(known, now, spanMs, msPerPixel) {
   const lanes = lanesOf(known, now - spanMs);
   const from = -spanMs - 8 * msPerPixel;
-  const isInSight = ({ to }) => to >= from;
-  const { state, last } = officeOf(known, now);
+  const isVisible = ({ to }) => to >= from;
+  const { state, last } = leadershipOf(known, now);
   const leader = state === 'led' ? last.holder : undefined;
-  const terms = known.terms.map((term, n) => barOf(term, known.terms[n + 1], now)).filter(isInSight);
+  const terms = known.terms.map((term, n) => barOf(term, known.terms[n + 1], now)).filter(isVisible);
   const shown = new Set(lanes.map(({ id }) => id));
   return {
     lanes: [...shown],
     leader,
     terms: terms.filter(({ id }) => shown.has(id)),
     beats: terms.flatMap((term) => beatsOf(term, now, from, msPerPixel)).filter(({ id }) => shown.has(id)),
-    gaps: gapsOf(known, now, msPerPixel).filter(isInSight),
-    spells: lanes.flatMap((lane) => spellsOf(lane, now)).filter(isInSight),
-    cuts: lanes.flatMap((lane) => cutsOf(lane, now)).filter(isInSight),
+    gaps: gapsOf(known, now, msPerPixel).filter(isVisible),
+    intervals: lanes.flatMap((lane) => intervalsOf(lane, now)).filter(isVisible),
+    cuts: lanes.flatMap((lane) => cutsOf(lane, now)).filter(isVisible),
     ends: lanes
-      .flatMap(({ id, spells }) =>
-        spells.filter(({ status }) => isEnd(status)).map(({ at }) => ({ id, at: at - now, to: at - now })),
+      .flatMap(({ id, intervals }) =>
+        intervals.filter(({ status }) => isEnd(status)).map(({ at }) => ({ id, at: at - now, to: at - now })),
       )
-      .filter(isInSight),
+      .filter(isVisible),
     challenges: known.challenges
       .filter(({ leader: id, at }) => shown.has(id) && at - now >= from)
       .map(({ leader: id, at }) => ({ id, at: at - now })),
@@ -38,20 +38,20 @@ export function laneMarks(known, now, spanMs, msPerPixel) {
   };
 }
 
-/** The candidates within sight: the leader, or the last one, is never left out. */
+/** The candidates in the visible time range. The current or last leader is always included. */
 export function lanesOf({ candidates, terms }, from) {
-  const seen = [...candidates.values()].filter(({ id, spells }) => {
-    const last = spells.at(-1);
+  const seen = [...candidates.values()].filter(({ id, intervals }) => {
+    const last = intervals.at(-1);
     const gone = last !== undefined && isEnd(last.status) && last.at < from;
     const leads = terms.some((term) => term.holder === id && (term.endedAt ?? runsOutAt(term)) >= from);
     return leads || !gone;
   });
-  return seen.slice(-MOST_LANES);
+  return seen.slice(-MAX_LANES);
 }
 
 const isEnd = (status) => status === 'dead' || status === 'left';
 
-/** A term: in office for sure to the last heartbeat; from there on its lease runs out. */
+/** The bar of a term. Leadership is certain until the last heartbeat, after which the lease runs down. */
 function barOf(term, next, now) {
   const runsOut = runsOutAt(term);
   const to = term.endedAt ?? Math.min(runsOut, next?.from ?? Number.POSITIVE_INFINITY);
@@ -67,36 +67,39 @@ function barOf(term, next, now) {
 }
 
 function beatsOf({ id, beats }, now, from, msPerPixel) {
-  if (beats.length > 1 && beats.at(-1) - beats[0] < LEAST_BEAT_GAP_PX * msPerPixel * beats.length) return [];
+  if (beats.length > 1 && beats.at(-1) - beats[0] < MIN_BEAT_GAP_PX * msPerPixel * beats.length) return [];
   return beats.filter((at) => at - now >= from).map((at) => ({ id, at: at - now }));
 }
 
-/** When nobody led: between the end of one lease and the next term. */
+/** The intervals without a leader, from the end of a lease to the next term. */
 function gapsOf({ terms }, now, msPerPixel) {
   return terms.flatMap((term, n) => {
     const next = terms[n + 1];
-    // Of terms that were not seen nothing is known.
+    // Terms in between were not observed.
     if (next !== undefined && next.term !== term.term + 1) return [];
     const to = next?.from ?? now;
     const from = Math.min(term.endedAt ?? runsOutAt(term), to);
     if (to - from < 1) return [];
-    return [{ from: Math.min(from, to - LEAST_GAP_PX * msPerPixel) - now, to: to - now }];
+    return [{ from: Math.min(from, to - MIN_GAP_PX * msPerPixel) - now, to: to - now }];
   });
 }
 
-/** The thread of a candidate's life: there, or standing still. A candidate that is known by the record alone has always been there. */
-function spellsOf({ id, spells }, now) {
-  if (spells.length === 0) return [{ id, from: Number.NEGATIVE_INFINITY, to: 0, paused: false }];
-  return spells
-    .map(({ status, at }, n) => ({ id, status, from: at - now, to: (spells[n + 1]?.at ?? now) - now }))
+/**
+ * The intervals in which a candidate was running or paused. One that is known only from the record counts as always
+ * running.
+ */
+function intervalsOf({ id, intervals }, now) {
+  if (intervals.length === 0) return [{ id, from: Number.NEGATIVE_INFINITY, to: 0, paused: false }];
+  return intervals
+    .map(({ status, at }, n) => ({ id, status, from: at - now, to: (intervals[n + 1]?.at ?? now) - now }))
     .filter(({ status }) => !isEnd(status))
-    .map(({ status, ...spell }) => ({ ...spell, paused: status === 'paused' }));
+    .map(({ status, ...interval }) => ({ ...interval, paused: status === 'paused' }));
 }
 
-/** From being cut off to being joined again, or to the end. */
-function cutsOf({ id, spells }, now) {
+/** The intervals in which a candidate was partitioned. */
+function cutsOf({ id, intervals }, now) {
   const cuts = [];
-  for (const { isCutOff, at } of spells) {
+  for (const { isCutOff, at } of intervals) {
     const open = cuts.at(-1)?.isOver === false ? cuts.at(-1) : undefined;
     if (isCutOff && open === undefined) cuts.push({ id, from: at - now, to: 0, isOver: false });
     if (!isCutOff && open !== undefined) Object.assign(open, { to: at - now, isOver: true });

@@ -1,17 +1,17 @@
-/** The pools of a cluster: which worker has which lane, and what is open there. */
+/** Renders a cluster's pools: each worker's lanes and open tasks. */
 import { byId, element, moment, setText, span } from './format.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
-/** Lanes in one line of a picture. */
-const IN_LINE = 64;
+/** Lanes per line. */
+const LANES_PER_LINE = 64;
 const LINE_PX = 18;
-/** A lane that has just come is marked for so long. */
-const NEWS_MS = 6_000;
-/** The row of the lanes that no worker has. No id of a member is empty. */
-const NOBODY = '';
+/** How long a newly assigned lane is highlighted. */
+const HIGHLIGHT_MS = 6_000;
+/** The owner of unassigned lanes. Member ids are never empty. */
+const UNASSIGNED = '';
 
-/** When each lane came to its owner, as far as this page has seen it. */
-const came = new Map();
+/** The time at which this page first saw each lane with its current owner. */
+const assignedAt = new Map();
 
 export function showPools(pools) {
   const host = byId('pools');
@@ -37,10 +37,13 @@ function newCard(name) {
 }
 
 function showPool(card, { name, leader, lanes, trouble }) {
-  setText(card.querySelector('.tasks'), trouble ? `Not known: ${trouble}.` : `${openInWords(lanes)} ${ledBy(leader)}`);
+  setText(
+    card.querySelector('.tasks'),
+    trouble ? `Unknown: ${trouble}.` : `${describeOpenTasks(lanes)} ${ledBy(leader)}`,
+  );
   const byOwner = new Map();
   for (const lane of lanes) {
-    const owner = lane.owner ?? NOBODY;
+    const owner = lane.owner ?? UNASSIGNED;
     byOwner.set(owner, [...(byOwner.get(owner) ?? []), { ...lane, isNew: isNew(name, lane) }]);
   }
   const host = card.querySelector('.workers');
@@ -54,31 +57,31 @@ function showPool(card, { name, leader, lanes, trouble }) {
   host.replaceChildren(...wanted);
 }
 
-function openInWords(lanes) {
+function describeOpenTasks(lanes) {
   const open = lanes.reduce((sum, lane) => sum + lane.open, 0);
   if (open === 0) return 'No task is open.';
-  const least = lanes.some(({ isMore }) => isMore) ? 'More than ' : '';
+  const prefix = lanes.some(({ isMore }) => isMore) ? 'More than ' : '';
   const oldestMs = Math.max(...lanes.map((lane) => lane.oldestMs));
   const oldest = oldestMs > 0 ? `, the oldest due for ${span(oldestMs)}` : '';
-  return `${least}${open.toLocaleString('en-US')} ${open === 1 ? 'task is' : 'tasks are'} open${oldest}.`;
+  return `${prefix}${open.toLocaleString('en-US')} ${open === 1 ? 'task is' : 'tasks are'} open${oldest}.`;
 }
 
 const ledBy = (leader) =>
   leader === undefined
-    ? 'No worker leads: no lane moves for now.'
-    : `${leader.id} has dealt the lanes since ${moment(leader.since)}.`;
+    ? 'The pool has no leader, so lanes are not being reassigned.'
+    : `${leader.id} has been the assigner since ${moment(leader.since)}.`;
 
-/** What was there when the page was opened is not new. */
+/** Assignments that existed when the page opened are not new. */
 function isNew(pool, { number, owner }) {
   const key = `${pool}#${number}`;
-  const seen = came.get(key) ?? { owner, at: Number.NEGATIVE_INFINITY };
+  const seen = assignedAt.get(key) ?? { owner, at: Number.NEGATIVE_INFINITY };
   const last = seen.owner === owner ? seen : { owner, at: Date.now() };
-  came.set(key, last);
-  return Date.now() - last.at < NEWS_MS;
+  assignedAt.set(key, last);
+  return Date.now() - last.at < HIGHLIGHT_MS;
 }
 
 function newRow(owner) {
-  const name = element('span', { className: 'name', textContent: owner === NOBODY ? 'no worker' : owner });
+  const name = element('span', { className: 'name', textContent: owner === UNASSIGNED ? 'unassigned' : owner });
   const picture = document.createElementNS(SVG, 'svg');
   picture.setAttribute('aria-hidden', 'true');
   picture.setAttribute('preserveAspectRatio', 'none');
@@ -92,15 +95,15 @@ function newRow(owner) {
   return row;
 }
 
-/** The heights say what the colours say: a lane that has just come is high, one that is asked back is low. */
+/** The height repeats the colour's meaning: a new lane is tall, and a revoked one is short. */
 const SHAPES = { track: [0.46, 0.08], had: [0.2, 0.6], new: [0.02, 0.96], moving: [0.6, 0.2] };
 
 function showRow(row, lanes, all) {
-  const lines = Math.ceil(all / IN_LINE);
+  const lines = Math.ceil(all / LANES_PER_LINE);
   const picture = row.querySelector('svg');
-  picture.setAttribute('viewBox', `0 0 ${Math.min(all, IN_LINE)} ${lines}`);
+  picture.setAttribute('viewBox', `0 0 ${Math.min(all, LANES_PER_LINE)} ${lines}`);
   picture.style.height = `${lines * LINE_PX}px`;
-  picture.style.maxWidth = `${Math.min(all, IN_LINE) * LINE_PX}px`;
+  picture.style.maxWidth = `${Math.min(all, LANES_PER_LINE) * LINE_PX}px`;
   const kindOf = ({ isMoving, isNew: isNews }) => (isMoving ? 'moving' : isNews ? 'new' : 'had');
   for (const path of picture.children) {
     const kind = path.getAttribute('class');
@@ -118,4 +121,4 @@ function showRow(row, lanes, all) {
 }
 
 const cell = (number, [top, height]) =>
-  `M${(number % IN_LINE) + 0.1} ${Math.floor(number / IN_LINE) + top}h.8v${height}h-.8z`;
+  `M${(number % LANES_PER_LINE) + 0.1} ${Math.floor(number / LANES_PER_LINE) + top}h.8v${height}h-.8z`;

@@ -1,19 +1,19 @@
-/** What the page knows: folded from the facts of the stream, each once, in order. Knows nothing of the document. */
+/** The page's state, built by applying the stream's events in order. It does not use the DOM. */
 
-const MOST_TERMS = 400;
-const MOST_LOG = 300;
-const MOST_BEATS = 3_000;
-/** Of each kind of mark in the lanes, and of changes in each candidate's life. */
-const MOST_MARKS = 1_000;
-const MOST_PASSINGS = 10_000;
+const MAX_TERMS = 400;
+const MAX_LOG = 300;
+const MAX_BEATS = 3_000;
+/** Applies to each kind of mark, and to each candidate's status changes. */
+const MAX_MARKS = 1_000;
+const MAX_TRANSITIONS = 10_000;
 
 export class State {
   elections = new Map();
-  /** Why the elections of the table cannot be found; undefined if they can. */
+  /** The error, if the table's elections cannot be listed. */
   trouble;
 
-  /** A fact of the stream. */
-  take(fact) {
+  /** Applies an event. */
+  apply(fact) {
     if (fact.is === 'trouble' && fact.election === '') {
       this.trouble = fact.message;
       return;
@@ -21,10 +21,10 @@ export class State {
     const known = this.elections.get(fact.election) ?? newElection(fact.election);
     this.elections.set(fact.election, known);
     known.changed += 1;
-    TAKES[fact.is]?.(known, fact);
+    REDUCERS[fact.is]?.(known, fact);
     if (fact.text !== undefined) {
       known.log.unshift(fact);
-      known.log.length = Math.min(known.log.length, MOST_LOG);
+      known.log.length = Math.min(known.log.length, MAX_LOG);
     }
   }
 }
@@ -32,7 +32,7 @@ export class State {
 function newElection(name) {
   return {
     name,
-    /** Rises with each event, so that a drawing can see whether there is anything new. */
+    /** Incremented by each event, so that charts can skip redrawing. */
     changed: 0,
     terms: [],
     candidates: new Map(),
@@ -40,38 +40,38 @@ function newElection(name) {
     log: [],
     challenges: [],
     refusals: [],
-    passings: [],
+    transitions: [],
     vacancy: undefined,
-    /** Why the record cannot be read, and when it was read last: since then nothing is known. */
+    /** The error and the time of the last successful read, while the record cannot be read. */
     trouble: undefined,
   };
 }
 
-const TAKES = {
+const REDUCERS = {
   term(known, { term, holder, at, leaseMs, previous, reason, passed, why }) {
     const last = known.terms.at(-1);
     if (last !== undefined && last.endedAt === undefined) last.endedAt = Math.min(at, runsOutAt(last));
-    keep(
+    appendBounded(
       known.terms,
       { term, holder, from: at, beatAt: at, beats: [], leaseMs, value: '', endedAt: undefined, expired: false, why },
-      MOST_TERMS,
+      MAX_TERMS,
     );
     known.vacancy = undefined;
-    if (passed !== undefined) keep(known.passings, { ...passed, term, previous, reason }, MOST_PASSINGS);
+    if (passed !== undefined) appendBounded(known.transitions, { ...passed, term, previous, reason }, MAX_TRANSITIONS);
     lane(known, holder);
   },
   heartbeat(known, { term, holder, at, leaseMs }) {
-    let mine = known.terms.at(-1);
-    if (mine?.term !== term) {
-      // The beginning of this term is forgotten.
-      mine = { term, holder, from: at, beatAt: at, beats: [], leaseMs, value: '', endedAt: undefined, expired: false };
-      known.terms.push(mine);
+    let own = known.terms.at(-1);
+    if (own?.term !== term) {
+      // The term's start has dropped out of the history.
+      own = { term, holder, from: at, beatAt: at, beats: [], leaseMs, value: '', endedAt: undefined, expired: false };
+      known.terms.push(own);
       lane(known, holder);
     }
-    mine.beats.push(at);
-    if (mine.beats.length > MOST_BEATS) mine.beats.splice(0, MOST_BEATS / 2);
-    mine.beatAt = Math.max(mine.beatAt, at);
-    mine.expired = false;
+    own.beats.push(at);
+    if (own.beats.length > MAX_BEATS) own.beats.splice(0, MAX_BEATS / 2);
+    own.beatAt = Math.max(own.beatAt, at);
+    own.expired = false;
   },
   expired(known, { term }) {
     const last = known.terms.at(-1);
@@ -85,26 +85,26 @@ const TAKES = {
     const last = known.terms.at(-1);
     if (last !== undefined && last.endedAt === undefined) {
       last.endedAt = Math.min(fact.at, runsOutAt(last));
-      // Its lease is void: given back, or taken away.
+      // The lease was released or revoked.
       last.released = true;
     }
     known.vacancy = fact;
   },
   challenge(known, { term, by, at }) {
     const leader = known.terms.findLast((one) => one.term === term)?.holder;
-    keep(known.challenges, { term, by, at, leader }, MOST_MARKS);
+    appendBounded(known.challenges, { term, by, at, leader }, MAX_MARKS);
   },
   lost(known, { id }) {
     lane(known, id);
   },
   refused(known, { id, at }) {
-    keep(known.refusals, { id, at }, MOST_MARKS);
+    appendBounded(known.refusals, { id, at }, MAX_MARKS);
     lane(known, id);
   },
   candidate(known, { id, status, isCutOff, pid, at }) {
-    const mine = lane(known, id);
-    Object.assign(mine, { status, isCutOff, pid });
-    keep(mine.spells, { status, isCutOff, at }, MOST_MARKS);
+    const own = lane(known, id);
+    Object.assign(own, { status, isCutOff, pid });
+    appendBounded(own.intervals, { status, isCutOff, at }, MAX_MARKS);
   },
   roster(known, { line }) {
     known.roster = line;
@@ -115,26 +115,26 @@ const TAKES = {
   },
 };
 
-/** A page may stay open for days: the oldest goes. */
-function keep(list, one, most) {
+/** Appends to a bounded list, because a page may stay open for days. */
+function appendBounded(list, one, max) {
   list.push(one);
-  if (list.length > most) list.shift();
+  if (list.length > max) list.shift();
 }
 
 function lane(known, id) {
-  const mine = known.candidates.get(id) ?? { id, status: undefined, isCutOff: false, pid: undefined, spells: [] };
-  known.candidates.set(id, mine);
-  return mine;
+  const own = known.candidates.get(id) ?? { id, status: undefined, isCutOff: false, pid: undefined, intervals: [] };
+  known.candidates.set(id, own);
+  return own;
 }
 
-/** When the lease of a term ends, if no other heartbeat comes. */
+/** The expiry time of a term's lease, unless it is renewed. */
 export const runsOutAt = ({ beatAt, leaseMs }) => beatAt + leaseMs;
 
 /**
- * The leader, or why nobody leads. A lease has run out when the console has read the record after its end: a page that has
- * heard nothing does not conclude that the leader is silent.
+ * Returns the leader, or why there is none. A lease counts as expired only if the console has read the record after its
+ * end, so a disconnected page never blames the leader.
  */
-export function officeOf(known, now) {
+export function leadershipOf(known, now) {
   const last = known.terms.at(-1);
   if (last === undefined || known.vacancy !== undefined) {
     return { state: known.vacancy === undefined ? 'new' : 'vacant', last, vacancy: known.vacancy, leftMs: 0 };
@@ -143,13 +143,13 @@ export function officeOf(known, now) {
   return { state: 'led', last, leftMs: Math.min(last.leaseMs, Math.max(0, runsOutAt(last) - now)) };
 }
 
-/** What became of the leader's process, where that is known before the record can show it. */
-export function fateOf(known, { state, last }) {
+/** Returns `dead` or `left` if the leader's process has exited while the record still names it. */
+export function exitStatusOf(known, { state, last }) {
   const { status } = (state === 'led' && known.candidates.get(last.holder)) || {};
   return status === 'dead' || status === 'left' ? status : undefined;
 }
 
-/** The candidates that come next, and how that is known. */
+/** The possible successors, and whether their order is known. */
 export function nextInLine(known) {
   const leader = known.vacancy === undefined ? known.terms.at(-1)?.holder : undefined;
   const line = known.roster.filter(({ id, leads, present }) => present && !leads && id !== leader).map(({ id }) => id);
@@ -160,7 +160,7 @@ export function nextInLine(known) {
   return { line: standbys, ordered: false };
 }
 
-/** A candidate's state in a word: its own, or what the roster and the record show. */
+/** A candidate's reported status, or else the status derived from the roster and the record. */
 export function statusOf(known, { id, status }) {
   if (status !== undefined) return status;
   const leader = known.vacancy === undefined ? known.terms.at(-1)?.holder : undefined;

@@ -1,17 +1,17 @@
 /**
- * The stream of facts. It comes back by itself when the console was gone, says where it stopped, and takes no fact twice;
- * a console that was restarted sends all it knows again, and the page begins again with that.
+ * Follows the event stream. It reconnects, resumes after the last event, and drops duplicates. A restarted console
+ * sends its whole history, and the page starts over.
  */
 
-const AGAIN_MS = 700;
-/** So long a silent connection is kept, in ticks: it may come back with what it held up. */
-const PATIENCE_TICKS = 8;
-/** Before the console has said how often it gives a sign of life. */
+const RECONNECT_MS = 700;
+/** How long a silent connection is kept, because it may still deliver delayed data. */
+const TIMEOUT_TICKS = 8;
+/** Used until the console has announced its tick interval. */
 const FIRST_TICK_MS = 1_000;
 
 /**
- * @param onLink called with how the page stands to its console: `live`; `silent`, nothing was heard for two ticks;
- *   `ended`, the console has said that it ends; `cut`, there is no connection
+ * @param onLink receives the connection state: `live`, `silent` (no message for two ticks), `ended` (the console has
+ * shut down) or `cut` (no connection)
  */
 export function follow({ token, onHello, onFact, onTick, onLink }) {
   let source;
@@ -26,7 +26,7 @@ export function follow({ token, onHello, onFact, onTick, onLink }) {
     link = state;
   }
 
-  /** Anything that comes is a sign of life. */
+  /** Any message shows that the connection is alive. */
   const heard = (event) => {
     heardAt = performance.now();
     set('live');
@@ -55,21 +55,21 @@ export function follow({ token, onHello, onFact, onTick, onLink }) {
       onFact(fact);
     });
     source.addEventListener('tick', (event) => onTick(heard(event)));
-    source.addEventListener('end', () => again('ended'));
-    source.addEventListener('error', () => again(link === 'ended' ? 'ended' : 'cut'));
+    source.addEventListener('end', () => reconnect('ended'));
+    source.addEventListener('error', () => reconnect(link === 'ended' ? 'ended' : 'cut'));
   }
 
-  /** The browser's own way of coming back gives up at the first refusal: this one does not. */
-  function again(state) {
+  /** Reconnects manually, because EventSource gives up after the first HTTP error. */
+  function reconnect(state) {
     source.close();
     set(state);
-    setTimeout(open, AGAIN_MS);
+    setTimeout(open, RECONNECT_MS);
   }
 
   setInterval(() => {
     if (source.readyState === EventSource.CLOSED) return;
     const silentMs = performance.now() - heardAt;
-    if (silentMs > PATIENCE_TICKS * tickMs) again('cut');
+    if (silentMs > TIMEOUT_TICKS * tickMs) reconnect('cut');
     else if (silentMs > 2 * tickMs && link === 'live') set('silent');
   }, 200);
   open();

@@ -1,10 +1,10 @@
-/** Light, dark, or as the system has it. */
+/** Switches between the light, dark and system themes. */
 
 const KEY = 'tenure-theme';
 const ORDER = ['auto', 'light', 'dark'];
 const system = matchMedia('(prefers-color-scheme: dark)');
 
-export function keepTheme(button) {
+export function initTheme(button) {
   let chosen = ORDER.includes(localStorage.getItem(KEY)) ? localStorage.getItem(KEY) : 'auto';
   const apply = () => {
     const dark = chosen === 'dark' || (chosen === 'auto' && system.matches);

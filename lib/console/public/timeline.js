@@ -1,6 +1,6 @@
 /**
- * The lanes: one for each candidate, time from left to right, and beyond the line of now what is left of the lease. It is
- * drawn anew when anything happened, and else when it has moved by a pixel; the log says the same in words.
+ * The timeline, with one lane per candidate. The remaining lease extends to the right of the present. It is redrawn
+ * after each event, and whenever time has moved it by a pixel.
  */
 
 import { laneMarks } from './lane-marks.js';
@@ -8,7 +8,7 @@ import { hatch, plot, svg, widthOf } from './plot.js';
 
 const LANE = 44;
 const BAR = 26;
-/** What is between two bars, as a part of a lane. */
+/** The space between two bars, as a fraction of a lane. */
 const GAP = 1 - BAR / LANE;
 const HEAD = 8;
 const AXIS = 26;
@@ -18,7 +18,7 @@ const NARROW = 520;
 export class Timeline {
   #host;
   #width;
-  /** What the picture was drawn of. */
+  /** The inputs of the last drawing. */
   #drawn = {};
 
   constructor(host) {
@@ -34,13 +34,13 @@ export class Timeline {
     if (isSame && Math.abs(now - was.now) < was.msPerPixel) return;
     const left = Math.round(Math.min(width < NARROW ? 62 : 104, width * 0.25));
     const leaseMs = known.terms.at(-1)?.leaseMs ?? 0;
-    // Room on the right for a whole lease, but no more than a quarter of the picture.
+    // Leave room on the right for a whole lease, up to a quarter of the chart.
     const aheadMs = Math.min(leaseMs * 1.08, spanMs / 3);
     const msPerPixel = (spanMs + aheadMs) / (width - left);
     this.#drawn = { known, changed: known.changed, width, spanMs, now, msPerPixel };
     const shown = laneMarks(known, now, spanMs, msPerPixel);
     const height = HEAD + Math.max(1, shown.lanes.length) * LANE + AXIS;
-    const marks = [...ground(shown, width, spanMs, msPerPixel, aheadMs), ...things(shown, spanMs, msPerPixel)];
+    const marks = [...background(shown, width, spanMs, msPerPixel, aheadMs), ...foreground(shown, spanMs, msPerPixel)];
     this.#host.replaceChildren(
       plot({
         width,
@@ -50,7 +50,7 @@ export class Timeline {
         marginTop: HEAD,
         marginBottom: AXIS,
         x: { domain: [-spanMs, aheadMs], axis: null },
-        // Each lane has its whole height: the rows with the buttons stand beside them.
+        // Lanes have a fixed height, to line up with the rows of buttons.
         y: { domain: shown.lanes, axis: null, paddingInner: GAP, paddingOuter: GAP / 2, round: false },
         marks: [...marks, ...names(shown, left)],
       }),
@@ -58,11 +58,11 @@ export class Timeline {
   }
 }
 
-/** The axis, and what lies under the lanes: when nobody led. */
-function ground({ gaps }, width, spanMs, msPerPixel, aheadMs) {
+/** The background: the axis, and the intervals without a leader. */
+function background({ gaps }, width, spanMs, msPerPixel, aheadMs) {
   const { Plot } = window;
-  const least = width < NARROW ? 62 : 84;
-  const step = STEPS_MS.find((one) => one >= least * msPerPixel) ?? spanMs;
+  const minTickPx = width < NARROW ? 62 : 84;
+  const step = STEPS_MS.find((one) => one >= minTickPx * msPerPixel) ?? spanMs;
   const ticks = Array.from({ length: Math.floor(spanMs / step) + 1 }, (_, n) => -n * step);
   const isRoomy = (at) => at === 0 || (at + spanMs) / msPerPixel > 24;
   const soft = { fill: 'var(--soft)', frameAnchor: 'bottom', dy: 18 };
@@ -70,7 +70,7 @@ function ground({ gaps }, width, spanMs, msPerPixel, aheadMs) {
     () => svg('defs', {}, hatch('nobody', 'var(--gap)', 'var(--gap-soft)')),
     Plot.ruleX(ticks, { stroke: 'var(--line)' }),
     Plot.text(ticks.filter(isRoomy), { x: (at) => at, text: ago, ...soft }),
-    ...(aheadMs / msPerPixel > 70 ? [Plot.text(['lease ahead'], { ...soft, frameAnchor: 'bottom-right' })] : []),
+    ...(aheadMs / msPerPixel > 70 ? [Plot.text(['lease left'], { ...soft, frameAnchor: 'bottom-right' })] : []),
     Plot.rect(gaps, { x1: 'from', x2: 'to', fill: 'url(#nobody)', stroke: 'var(--gap)', clip: true }),
   ];
 }
@@ -80,8 +80,8 @@ function ago(at) {
   return at <= -60_000 ? `${at / 60_000} min` : `${at / 1_000} s`;
 }
 
-/** What happened in the lanes, from the lowest layer to the highest. */
-function things({ terms, beats, spells, cuts, ends, challenges, refusals, lanes }, spanMs, msPerPixel) {
+/** The foreground marks, from the bottom layer to the top. */
+function foreground({ terms, beats, intervals, cuts, ends, challenges, refusals, lanes }, spanMs, msPerPixel) {
   const { Plot } = window;
   const lane = { y: 'id', clip: true };
   const from = ({ from: at }) => Math.max(at, -spanMs - 8 * msPerPixel);
@@ -93,14 +93,14 @@ function things({ terms, beats, spells, cuts, ends, challenges, refusals, lanes 
   return [
     (_, scales) => svg('defs', {}, ...running.map((term) => fading(term, scales.x))),
     Plot.ruleY(
-      spells.filter(({ paused }) => !paused),
+      intervals.filter(({ paused }) => !paused),
       { ...lane, x1: from, x2: 'to', stroke: 'var(--line)', strokeWidth: 2 },
     ),
     Plot.ruleY(
-      spells.filter(({ paused }) => paused),
+      intervals.filter(({ paused }) => paused),
       { ...lane, x1: from, x2: 'to', stroke: 'var(--soft)', strokeWidth: 3, strokeDasharray: '3 4' },
     ),
-    // Under a bar that fades lies the card, and not the thread.
+    // Hides the candidate's line under a fading bar.
     Plot.barX(terms, { ...bar, fill: 'var(--card)', r: 5 }),
     Plot.barX(terms, { ...bar, x2: 'sureTo', fill: 'var(--accent)', rx1: 5 }),
     Plot.barX(running, { ...bar, x1: 'sureTo', fill: { value: ({ term }) => `url(#fading-${term})`, scale: null } }),
@@ -154,7 +154,7 @@ function things({ terms, beats, spells, cuts, ends, challenges, refusals, lanes 
   ];
 }
 
-/** A line that is cut: two slashes across it, and nothing between them. */
+/** The symbol of a partition: two slashes across the line. */
 const SLASHES = {
   draw(pen, size) {
     const half = Math.sqrt(size / Math.PI);
@@ -165,7 +165,7 @@ const SLASHES = {
   },
 };
 
-/** From the last heartbeat to the end of the lease, whether it was left that time or not. */
+/** The gradient from the last heartbeat to the lease's expiry, even if the term ended sooner. */
 function fading({ term, sureTo, runsOut }, x) {
   const [x1, x2] = [x(sureTo), x(runsOut)];
   return svg(
@@ -176,7 +176,7 @@ function fading({ term, sureTo, runsOut }, x) {
   );
 }
 
-/** A term's number on its bar, if there is room; the short form if there is less. */
+/** The longest label that fits on the bar. */
 function labelOf({ term }, width) {
   const fits = (text) => text.length * 7 + 10 <= width;
   return [`term ${term}`, `${term}`].find(fits) ?? '';

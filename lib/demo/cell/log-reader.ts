@@ -1,4 +1,4 @@
-/** A cell as its log tells it: who stands for election there, whose sessions live where, and how many began, moved and ended. */
+/** Follows a cell's log, to list the election's candidates and to count the sessions that opened, moved and expired. */
 
 import { type CellTable, type ObservedCell, observeCell } from '../../cell/options.js';
 import type { Ran } from '../../cell/replicated-state.js';
@@ -7,33 +7,33 @@ import { zookeeper } from '../../zookeeper/machine/machine.js';
 import type { Tree } from '../../zookeeper/machine/tree.js';
 import type { AnyCommand, Result, TreeEvent } from '../../zookeeper/machine/types.js';
 
-/** Where the candidates of the example stand. */
+/** The parent of the example's ephemeral nodes. */
 const ELECTION = '/election';
 
 export interface ElectionNode {
-  /** What its node says. */
+  /** The node's data. */
   readonly name: string;
   readonly node: string;
   readonly session: number;
-  /** The gateway that serves the session; 0 while none does. */
+  /** The gateway that serves the session, or 0 if it has none. */
   readonly gateway: number;
 }
 
 export class CellLogReader {
-  /** Sessions that have gone on at another gateway. */
+  /** Sessions that have moved to another gateway. */
   readonly moved = new Set<number>();
   expired = 0;
-  /** How many writes the log has. */
+  /** The number of writes in the log. */
   slots = 0;
-  /** The gateway at which each session was last. */
+  /** The last gateway of each session. */
   readonly #gateways = new Map<number, number>();
   #cell: ObservedCell<Tree, AnyCommand, Result, TreeEvent> | undefined;
 
   constructor(private readonly cell: CellTable & { readonly name: string }) {}
 
-  /** Who stands, in the order of succession, and the gateways that take part. */
+  /** Reads the candidates in succession order, and the live gateways. */
   async read(): Promise<{ readonly nodes: readonly ElectionNode[]; readonly gateways: readonly number[] }> {
-    // An observer has no lease to lose: the longest one only gives its reads time on a busy machine.
+    // An observer holds no lease. A long one only lengthens its request timeouts, for a busy machine.
     this.#cell ??= await observeCell({ ...this.cell, leaseMs: 60_000 }, zookeeper, (ran) => this.#count(ran));
     if (this.#cell === undefined) return { nodes: [], gateways: [] };
     const { state, sessions, gateways, slot } = await this.#cell.observer.look();
@@ -46,7 +46,6 @@ export class CellLogReader {
     return { nodes, gateways: [...gateways.keys()] };
   }
 
-  /** How many sessions were opened. */
   get opened(): number {
     return this.#gateways.size;
   }

@@ -1,10 +1,10 @@
-/** Watches are not in the log of a cell: only the gateway that holds them can tell. */
+/** Watches are not in a cell's log, so only the gateway that holds them can count them. */
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 
 const LIMIT_MS = 1_000;
 
-/** Asks by ZooKeeper's word `wchs`. Undefined if no gateway serves at `host:port`. */
+/** Sends ZooKeeper's four-letter command `wchs`. Returns undefined if no gateway answers at `host:port`. */
 export async function countWatches(address: string): Promise<number | undefined> {
   const [host, port] = address.split(':');
   const socket = connect(Number(port), host);

@@ -1,4 +1,6 @@
-/** The members of a cluster on this machine: real processes that share the tasks of one pool, and elect the leader that deals them. */
+/**
+ * The member processes of the cluster demo. They share one pool of tasks, and elect the leader that assigns its lanes.
+ */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Election } from '../../election/election.js';
 import type { Timings } from '../../lease/timing.js';
@@ -11,17 +13,17 @@ const ZONES = ['a', 'b', 'c'];
 
 interface MemberGroupOptions extends ProcessGroupOptions {
   readonly endpoint: string;
-  /** Reads who leads. */
+  /** Used to observe the leader. */
   readonly client: DynamoDBClient;
   readonly timings: Timings;
-  /** What all members are started with. */
+  /** The settings common to all members. */
   readonly work: Omit<MemberSettings, 'id' | 'zone' | 'leaseMs' | 'renewMs'>;
 }
 
 export class MemberGroup extends ProcessGroup<MemberProcess, MemberReport, MemberGroupOptions> {
   /** How often each task was started. */
   readonly started = new Map<string, number>();
-  /** The tasks that have ended. */
+  /** The keys of the finished tasks. */
   readonly done = new Set<string>();
   readonly #observer: Election;
   #leadership: { leader: string | undefined; term: number } = { leader: undefined, term: 0 };
@@ -34,33 +36,32 @@ export class MemberGroup extends ProcessGroup<MemberProcess, MemberReport, Membe
     void this.#observe();
   }
 
-  /** The member that leads, by the table; undefined if nobody does, or its process does not run. */
+  /** The leader according to the table. Undefined if there is none, or if it is dead or paused. */
   get leader(): MemberProcess | undefined {
     return this.all.findLast(({ id, isActive }) => id === this.#leadership.leader && isActive);
   }
 
-  /** The term of the leader, or of the last one. */
+  /** The current or most recent term. */
   get term(): number {
     return this.#leadership.term;
   }
 
-  /** The members that run. */
+  /** The members that have joined, and are neither dead nor paused. */
   get active(): MemberProcess[] {
     return this.all.filter(({ isActive }) => isActive);
   }
 
-  /** How many tasks are being done. */
+  /** The number of tasks in flight. */
   get running(): number {
     return this.active.reduce((sum, { running }) => sum + running.size, 0);
   }
 
-  /** A task has ended, as the table shows. */
+  /** Records a task that the table shows as finished. */
   markDone(key: string): void {
     this.done.add(key);
     this.emit('change');
   }
 
-  /** Starts another member. */
   add(): MemberProcess {
     const { endpoint, timings, work } = this.options;
     const id = this.nextId();

@@ -1,33 +1,31 @@
-/** The messages from a member's process to its parent, and what they work with. */
+/** The settings of a member process, and its reports to its parent. */
 
-/** What the process of a member is started with. */
 export interface MemberSettings {
   readonly id: string;
   readonly zone: string;
   readonly cluster: string;
   readonly pool: string;
   readonly tableName: string;
-  /** The table of the tasks; the payments are booked there, too. */
+  /** The task table, which also stores the payments. */
   readonly workTable: string;
   readonly leaseMs: number;
   readonly renewMs: number;
   readonly pollMs: number;
   readonly lanes: number;
-  /** How many tasks it runs at a time, and how long each takes, in ms. */
+  /** The number of concurrent tasks. Each takes `workMs`. */
   readonly concurrency: number;
   readonly workMs: number;
 }
 
 export type MemberReport =
-  /** It is a member: again, if its lease had run out. */
+  /** The member has joined, or rejoined after its lease expired. */
   | { is: 'member'; incarnation: string }
-  /** It has these lanes now, by its own clock. */
+  /** The lanes that it owns, according to its own clock. */
   | { is: 'lanes'; lanes: readonly number[] }
-  /** It begins a task. */
   | { is: 'started'; key: string }
-  /** The task has ended by this process; or the table has refused that, because another one has the task. */
+  /** `refused` means that the table rejected the commit, because another process owns the task now. */
   | { is: 'ended'; key: string; how: 'paid' | 'refused' | 'failed' }
   | { is: 'error'; message: string };
 
-/** The key of all payments: each task books one, as an item of its own. */
+/** The partition key of the payments. Each task writes one item. */
 export const ledgerKey = (cluster: string): string => `ledger#${cluster}`;

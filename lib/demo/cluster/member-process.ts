@@ -1,4 +1,4 @@
-/** One member of the cluster on this machine, seen from its parent: its process, and what it has reported of itself. */
+/** The parent's handle on one member: its process, and the state that it has reported. */
 import { join } from 'node:path';
 import { packageRoot } from '../../base/package-root.js';
 import { SupervisedProcess } from '../../local/process/supervised-process.js';
@@ -10,16 +10,16 @@ export class MemberProcess {
   readonly id: string;
   readonly zone: string;
   readonly process: SupervisedProcess<MemberReport, never>;
-  /** How often it has joined: again, if its lease had run out. */
+  /** The number of joins. A member rejoins after its lease expires. */
   joins = 0;
-  /** The lanes that it has, by its own last report. */
+  /** The lanes in its last report. */
   lanes: readonly number[] = [];
-  /** How many tasks it has started. */
+  /** The number of tasks that it has started. */
   started = 0;
-  /** The tasks that it is at. */
+  /** The keys of its tasks in flight. */
   readonly running = new Set<string>();
   paid = 0;
-  /** Payments that the table has refused, because another process has the task. */
+  /** The number of payments rejected because another process had taken over the task. */
   refused = 0;
 
   constructor(

@@ -1,6 +1,6 @@
 /**
- * One member of the cluster on this machine, in a process of its own: it uses the library as a user would, and reports to its
- * parent. Started by `member-process.ts` with its settings. It is killed, or ends with its parent.
+ * The program of one member. It uses the library as an application would, and reports to its parent
+ * (`member-process.ts`). It runs until it is killed or its parent exits.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DynamoDBClient, TransactionCanceledException } from '@aws-sdk/client-dynamodb';
@@ -10,7 +10,7 @@ import { givenTask, SupervisorChannel } from '../../local/process/supervisor-cha
 import { type Task, Workforce } from '../../workforce/index.js';
 import { ledgerKey, type MemberReport, type MemberSettings } from './member-messages.js';
 
-/** How often it looks at what it has. */
+/** The interval between checks of its membership and lanes. */
 const POLL_MS = 100;
 
 const settings = givenTask<MemberSettings>();
@@ -21,7 +21,10 @@ const cluster = new Cluster({ name, tableName, leaseMs, renewMs, pollMs });
 const pool = new Workforce({ cluster, name: settings.pool, tableName: workTable, lanes: settings.lanes });
 cluster.on('error', ({ message }) => channel.report({ is: 'error', message }));
 
-/** Books a payment in the transaction that ends the task. It does not look whether it still has the task: the table does. */
+/**
+ * Records a payment in the transaction that completes the task. The table checks ownership, so the handler does not
+ * have to.
+ */
 async function pay({ key, fence }: Task): Promise<void> {
   channel.report({ is: 'started', key });
   await sleep(workMs);

@@ -1,4 +1,4 @@
-/** What `npm start -- --cluster` shows: members that share a thousand tasks, while some of them are killed and paused. */
+/** `npm start -- --cluster`: members share a thousand tasks, while some of them are killed and paused. */
 import { Cluster } from '../../cluster/index.js';
 import { createWorkTable, Workforce } from '../../workforce/index.js';
 import type { Stage } from '../stage.js';
@@ -10,12 +10,12 @@ import { CLUSTER_TOUR } from './tour.js';
 import { layOutCluster } from './view-layout.js';
 
 const POOL = 'payments';
-/** Few enough to be seen one by one. */
+/** Few enough to draw individually. */
 const LANES = 16;
-/** So a fifth of a thousand tasks takes about as long as it takes to notice a death. */
+/** At this rate, a batch of 200 tasks takes about as long as detecting a crash. */
 const PACE = { concurrency: 5, workMs: 500, pollMs: 500 };
 
-/** @returns true: what went wrong is thrown */
+/** @returns true, because every failure is thrown */
 export async function showCluster(stage: Stage): Promise<boolean> {
   const { endpoint, client, tableName, name, signal, options } = stage;
   const { timings, tasks } = options;
@@ -39,7 +39,7 @@ export async function showCluster(stage: Stage): Promise<boolean> {
   }
 }
 
-/** The same on a terminal, with a page in the browser: both stay until the user quits. */
+/** Runs the tour with a live view and a console. Both stay open until the user quits. */
 async function playLive(
   stage: Stage,
   group: MemberGroup,

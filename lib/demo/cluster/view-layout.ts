@@ -1,23 +1,21 @@
-/** The live view of a cluster at work as lines of text: who leads, how far the tasks are, and which member has which lane. Pure. */
+/** Renders the cluster's live view as lines of text: the leader, the progress of the tasks, and each member's lanes. */
 import { bar, count, type Line, linesOf, type Style, type TerminalTraits, type TimedText } from '../terminal/layout.js';
 
-/** What is shown of one member. */
 interface MemberView {
   readonly id: string;
   readonly status: string;
   readonly pid: number;
   readonly zone: string;
   readonly paid: number;
-  /** The numbers of its lanes. */
   readonly lanes: readonly number[];
 }
 
 export interface ClusterViewState {
   readonly title: string;
-  /** The member that leads, and its term; undefined while none does. */
+  /** Undefined while there is no leader. */
   readonly leader: { readonly id: string; readonly term: number } | undefined;
   readonly tasks: { readonly all: number; readonly ended: number; readonly running: number };
-  /** How many lanes there are. */
+  /** The total number of lanes. */
   readonly lanes: number;
   readonly members: readonly MemberView[];
   readonly events: readonly TimedText[];
@@ -26,16 +24,16 @@ export interface ClusterViewState {
 const STATUS_STYLE: Record<string, Style> = { paused: 'yellow', dead: 'red', left: 'gray', starting: 'gray' };
 const KEYS = 'q quit';
 
-/** @returns at most `rows` lines of at most `columns` seen characters each */
+/** @returns at most `rows` lines of at most `columns` visible characters */
 export function layOutCluster(state: ClusterViewState, terminal: TerminalTraits): string[] {
   const { title, leader, tasks, members, events } = state;
-  const progress = `  ${count(tasks.ended)} of ${count(tasks.all)}, ${tasks.running} under way`;
+  const progress = `  ${count(tasks.ended)} of ${count(tasks.all)}, ${tasks.running} in flight`;
   const blocks: Line[] = [
     [['bold', 'Tenure'], `  ${title}`],
     [],
     leader === undefined
-      ? [['yellow', '  no member leads'], ': the work goes on, and no lane moves']
-      : [['green', `  ${leader.id} leads term ${leader.term}`], ', and deals the lanes to the members'],
+      ? [['yellow', '  no member leads'], ': workers keep running, but lanes are not reassigned']
+      : [['green', `  ${leader.id} leads term ${leader.term}`], ', and assigns the lanes'],
     ['  tasks  ', ...bar(tasks.ended / tasks.all, 'green', terminal), progress],
     [],
     [['gray', `  ${row('member', 'state', 'process', 'zone', 'tasks')}  lanes`]],

@@ -1,11 +1,11 @@
-/** The console of one cluster on this machine. */
+/** The console of the cluster demo. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { registrarOf } from '../../cluster/context.js';
 import { type Console, startConsole } from '../../console/console.js';
 import { tableSource } from '../../console/table-source.js';
 import { dealerOf } from '../../workforce/worker.js';
 
-/** Starts it on a free port. Its `url` is that of the cluster's page, which has no buttons, and so needs no token. */
+/** Starts the console on a free port. `url` is the cluster page, which is read-only and needs no token. */
 export async function openClusterConsole(options: {
   readonly cluster: string;
   readonly pool: string;

@@ -1,6 +1,6 @@
 /**
- * Candidates on this machine: what their table shows, as everywhere, and what each candidate reports of itself. Its
- * processes may be killed, paused, continued, cut off and joined again, ended in order, and joined by another.
+ * The console source of the election demo. It combines the table's state with the candidates' own reports, and adds
+ * actions on their processes.
  */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { realClock } from '../../base/clock.js';
@@ -15,7 +15,7 @@ import type { CandidateProcess } from '../election/candidate-process.js';
 import { refusalText } from '../election/event-log.js';
 import { PROCESS_ACTIONS, type ProcessAction } from './process-actions.js';
 
-/** Each is a process with a runtime of its own. */
+/** Each candidate is a Node process, so memory limits their number. */
 const MAX_ALIVE = 12;
 const BASE_ACTIONS: readonly ActionName[] = [
   'challenge',
@@ -32,7 +32,7 @@ export interface LocalSourceOptions {
   readonly group: CandidateGroup;
   /** A client for their engine. */
   readonly client: DynamoDBClient;
-  /** For the page's head. */
+  /** Shown in the page header. */
   readonly title: string;
 }
 
@@ -41,11 +41,9 @@ export function localSource(options: LocalSourceOptions): ConsoleSource {
 }
 
 /**
- * Starts the console of candidates on this machine, and resolves when it listens. Close it before them.
+ * Starts the console, and resolves when it listens. Close it before the group.
  *
- * @param options.port default: a free one, so that two clusters on one machine do not collide
- * @example
- * const { url, close } = await openLocalConsole({ group, client, title: 'dynoxide' });
+ * @param options.port default: a free one, so that several demos can run at once
  */
 export function openLocalConsole({
   port = 0,
@@ -60,7 +58,7 @@ class LocalSource implements ConsoleSource {
   readonly #table: TableSource;
   readonly #group: CandidateGroup;
   readonly #statuses = new Map<string, string>();
-  /** Those that are cut off, and whose first error was noted. */
+  /** Partitioned candidates whose first error has been logged. */
   readonly #unreached = new Set<CandidateProcess>();
   #emit: EmitEvent = () => {};
 
@@ -85,11 +83,11 @@ class LocalSource implements ConsoleSource {
     if (action.action === 'challenge' || action.action === 'transfer' || action.action === 'revoke') {
       return this.#table.act(action);
     }
-    if (action.election !== this.#name) throw new ImpossibleAction(`Their election is "${this.#name}".`);
+    if (action.election !== this.#name) throw new ImpossibleAction(`The demo's election is "${this.#name}".`);
     if (action.action === 'add') return this.#add();
     const candidate = this.#group.all.find(({ id }) => id === action.id);
     if (candidate === undefined) throw new ImpossibleAction(`There is no candidate "${action.id}" here.`);
-    if (!candidate.isAlive) throw new ImpossibleAction(`${candidate.id} has ended already.`);
+    if (!candidate.isAlive) throw new ImpossibleAction(`${candidate.id} has already exited.`);
     return this.#do(action.action, candidate);
   }
 
@@ -108,7 +106,7 @@ class LocalSource implements ConsoleSource {
     const sentence = `${candidate.id} (process ${candidate.pid})${role} ${described}`;
     this.#note(sentence, why(candidate));
     const doing = Promise.resolve(run(this.#group, candidate));
-    // Its work may take a while to end: the answer does not wait for that.
+    // A graceful shutdown may take a while, so the response does not wait for it.
     if (action === 'end') doing.catch((error: Error) => this.#note(error.message, ''));
     else await doing;
     return sentence;
@@ -116,7 +114,7 @@ class LocalSource implements ConsoleSource {
 
   #add(): string {
     if (this.#group.alive.length >= MAX_ALIVE) {
-      throw new ImpossibleAction(`${MAX_ALIVE} candidates are enough for one machine: end or kill one first.`);
+      throw new ImpossibleAction(`The limit is ${MAX_ALIVE} candidates: stop or kill one first.`);
     }
     const { id } = this.#group.add();
     const sentence = `${id} joins as a candidate`;
@@ -140,7 +138,7 @@ class LocalSource implements ConsoleSource {
         break;
       case 'lost': {
         const { term, reason } = report;
-        const text = `${id} knows that its term ${term} is over`;
+        const text = `${id} has stepped down from term ${term}`;
         this.#emit({
           is: 'lost',
           election: this.#name,
@@ -155,7 +153,7 @@ class LocalSource implements ConsoleSource {
       }
       case 'refused': {
         const { by, term, found } = report;
-        const text = `a fenced write of ${id} is refused`;
+        const text = `a fenced write of ${id} is rejected`;
         const why = refusalText(report);
         this.#emit({ is: 'refused', election: this.#name, at: this.#now, id, by, term, found, text, why });
         break;
@@ -168,7 +166,7 @@ class LocalSource implements ConsoleSource {
 
   readonly #ended = (candidate: CandidateProcess): void => {
     const { exit, endRequested } = candidate.process;
-    if (exit?.code === 0) this.#note(`${candidate.id} has ended in order`, 'exit code 0');
+    if (exit?.code === 0) this.#note(`${candidate.id} has shut down`, 'exit code 0');
     else if (!endRequested) this.#note(`${candidate.id} is dead`, `ended by ${exit?.signal ?? 'itself'}`);
   };
 
@@ -183,7 +181,7 @@ class LocalSource implements ConsoleSource {
     }
   };
 
-  /** A candidate that is cut off reports the same error for each request: it is noted once. */
+  /** A partitioned candidate reports the same error for every request, so only the first is logged. */
   #reportError(candidate: CandidateProcess, message: string): void {
     if (this.#unreached.has(candidate)) return;
     if (candidate.isCutOff) this.#unreached.add(candidate);

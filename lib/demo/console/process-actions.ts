@@ -1,4 +1,4 @@
-/** The actions on one process on this machine: when each is impossible, how it is described, and how it is done. */
+/** The console's actions on a candidate process. */
 
 import type { Action } from '../../console/console-source.js';
 import type { CandidateGroup } from '../election/candidate-group.js';
@@ -7,51 +7,50 @@ import type { CandidateProcess } from '../election/candidate-process.js';
 export type ProcessAction = Exclude<Extract<Action, { id: string }>['action'], 'transfer'>;
 
 interface ProcessActionRule {
-  /** Why it is impossible; undefined if it is possible. */
+  /** Returns the reason if the action is not possible now. */
   impossible?(candidate: CandidateProcess): string | undefined;
-  /** What was done, to be read after the name of the process. */
+  /** Completes a sentence that starts with the process's name. */
   readonly described: string;
   why(candidate: CandidateProcess): string;
   run(group: CandidateGroup, candidate: CandidateProcess): Promise<void> | void;
 }
 
-/** Of a process that continues, and had prepared writes. */
 const lateWrites = ({ prepared }: CandidateProcess) =>
   prepared > 0 ? ': it sends the two writes that it had prepared' : '';
 
 export const PROCESS_ACTIONS: Readonly<Record<ProcessAction, ProcessActionRule>> = {
   kill: {
     described: 'is killed',
-    why: () => 'SIGKILL, by the console: it gives nothing back',
+    why: () => 'SIGKILL from the console',
     run: (group, candidate) => group.kill(candidate),
   },
   pause: {
-    impossible: ({ id, isPaused }) => (isPaused ? `${id} is paused already.` : undefined),
+    impossible: ({ id, isPaused }) => (isPaused ? `${id} is already paused.` : undefined),
     described: 'is paused',
-    why: () => 'SIGSTOP, by the console: it stands still',
+    why: () => 'SIGSTOP from the console',
     run: (group, candidate) => group.pause(candidate),
   },
   resume: {
     impossible: ({ id, isPaused }) => (isPaused ? undefined : `${id} is not paused.`),
-    described: 'goes on',
-    why: (candidate) => `SIGCONT, by the console${lateWrites(candidate)}`,
+    described: 'is resumed',
+    why: (candidate) => `SIGCONT from the console${lateWrites(candidate)}`,
     run: (group, candidate) => group.resume(candidate),
   },
   cut: {
-    impossible: ({ id, isCutOff }) => (isCutOff ? `${id} is cut off already.` : undefined),
-    described: 'is cut off',
-    why: () => 'its connection to the table is cut, by the console: it runs, and reaches nothing',
+    impossible: ({ id, isCutOff }) => (isCutOff ? `${id} is already partitioned.` : undefined),
+    described: 'is partitioned',
+    why: () => 'the console has cut its connection to the table',
     run: (group, candidate) => group.cutOff(candidate),
   },
   join: {
-    impossible: ({ id, isCutOff }) => (isCutOff ? undefined : `${id} is not cut off.`),
-    described: 'is joined again',
-    why: (candidate) => `its connection to the table is restored, by the console${lateWrites(candidate)}`,
+    impossible: ({ id, isCutOff }) => (isCutOff ? undefined : `${id} is not partitioned.`),
+    described: 'is reconnected',
+    why: (candidate) => `the console has restored its connection to the table${lateWrites(candidate)}`,
     run: (group, candidate) => group.rejoin(candidate),
   },
   end: {
-    described: 'is asked to end',
-    why: () => 'SIGTERM, by the console: it closes in order',
+    described: 'is asked to shut down',
+    why: () => 'SIGTERM from the console',
     run: (group, candidate) => group.stop(candidate),
   },
 };

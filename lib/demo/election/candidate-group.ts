@@ -1,7 +1,4 @@
-/**
- * Candidates on this machine: real processes, what may be done to them, and what they report. Everything reported goes through
- * the invariants.
- */
+/** The candidate processes of the election demo. Every report is checked against the invariants. */
 import type { Timings } from '../../lease/timing.js';
 import { canProxy } from '../../local/process/tcp-proxy.js';
 import { ProcessGroup, type ProcessGroupOptions } from '../process-group.js';
@@ -14,7 +11,7 @@ interface CandidateGroupOptions extends ProcessGroupOptions {
   readonly tableName: string;
   readonly election: string;
   readonly timings: Timings;
-  /** Candidates have guardians, and are woken by each other. Default: only the lease tells that one is gone. */
+  /** Enables guardians and wake-up datagrams. By default, a crash is detected only by lease expiry. */
   readonly guarded?: boolean;
 }
 
@@ -31,16 +28,15 @@ export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateRepo
   }
 
   get leader(): CandidateProcess | undefined {
-    // Of two that say so, one has not reported its end yet: the later term is right.
+    // If two claim to lead, the earlier one has not reported its loss yet.
     return this.all.filter((candidate) => candidate.isLeading).sort((a, b) => b.term - a.term)[0];
   }
 
-  /** Whether its candidates reach the engine through proxies of their own, which can be cut. */
+  /** Whether the candidates connect through proxies, which partitions require. */
   get canCutOff(): boolean {
     return canProxy(this.options.endpoint);
   }
 
-  /** Starts another candidate. */
   add({ priority = 0 }: { priority?: number } = {}): CandidateProcess {
     const { endpoint, tableName, election, timings, guarded = false } = this.options;
     const id = this.nextId();
@@ -57,27 +53,27 @@ export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateRepo
     return candidate;
   }
 
-  /** As when its machine is lost: its guardian dies first, so that nobody gives anything back. */
+  /** Simulates the loss of a machine. The guardian is killed first, so that it cannot release the lease. */
   async loseMachine(candidate: CandidateProcess): Promise<void> {
     if (candidate.guardian !== undefined) killIfThere(candidate.guardian);
     await this.kill(candidate);
   }
 
-  /** A leader first prepares two writes. */
+  /** A leader first prepares two writes, to send after it resumes. */
   override async pause(candidate: CandidateProcess): Promise<void> {
     if (!candidate.isAlive || candidate.isPaused) return;
     await this.#prepare(candidate);
     await super.pause(candidate);
   }
 
-  /** It sends the writes that it had prepared. */
+  /** The candidate then sends its prepared writes. */
   override resume(candidate: CandidateProcess): void {
     if (!candidate.isPaused) return;
     super.resume(candidate);
     this.#sendPrepared(candidate);
   }
 
-  /** A network partition of this process alone: it runs, and reaches nothing. A leader first prepares two writes. */
+  /** Partitions one candidate from the engine. A leader first prepares two writes. */
   async cutOff(candidate: CandidateProcess): Promise<void> {
     if (!candidate.isAlive || candidate.isCutOff) return;
     await this.#prepare(candidate);
@@ -85,7 +81,7 @@ export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateRepo
     this.emit('change');
   }
 
-  /** Ends the partition: what was sent meanwhile and not given up arrives, and then what it had prepared. */
+  /** Ends the partition. Buffered requests arrive first, and then the prepared writes. */
   rejoin(candidate: CandidateProcess): void {
     if (!candidate.isCutOff) return;
     candidate.rejoin();
@@ -97,7 +93,7 @@ export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateRepo
     candidate.process.send('resign');
   }
 
-  /** Ends all candidates, without hand-over. */
+  /** Kills all candidates, without a hand-over. */
   override async close(): Promise<void> {
     await Promise.all(this.alive.map((candidate) => this.loseMachine(candidate)));
     await super.close();
@@ -111,7 +107,7 @@ export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateRepo
     await this.until(`${candidate.id} to prepare its writes`, isDone);
   }
 
-  /** Not before it runs and reaches the engine. */
+  /** Has no effect until the candidate is both running and connected. */
   #sendPrepared(candidate: CandidateProcess): void {
     if (candidate.prepared === 0 || candidate.isPaused || candidate.isCutOff) return;
     candidate.prepared = 0;
@@ -123,6 +119,6 @@ function killIfThere(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {
-    // It has ended by itself.
+    // It has already exited.
   }
 }

@@ -2,7 +2,6 @@
 import type { CandidateState } from '../../election/events.js';
 import type { LostReason } from '../../lease/outcome.js';
 
-/** What a candidate process is started with. */
 export interface CandidateSettings {
   readonly id: string;
   readonly election: string;
@@ -13,16 +12,16 @@ export interface CandidateSettings {
   readonly requestTimeoutMs: number;
   readonly drift: number;
   readonly priority: number;
-  /** For all candidates alike: a guardian beside each, and datagrams that wake them. */
+  /** These two must be the same for all candidates. */
   readonly guardian?: boolean;
   readonly wake?: object;
 }
 
-/** How a write of the journal is fenced: by a stamp on its own item, or by a check in a transaction. */
+/** How a journal write is fenced: by a stamp on its own item, or by a check in a transaction. */
 export type FencedBy = 'stamp' | 'check';
 
 /**
- * What a candidate reports. Times that are compared between processes are on the host's monotonic clock (`hostMs`); those
+ * A candidate's report to its parent. `at`, `before` and `after` are on the host's monotonic clock (`hostMs`). Fields
  * that end in `At` are epoch ms.
  */
 export type CandidateReport =
@@ -30,10 +29,10 @@ export type CandidateReport =
   | { is: 'elected'; term: number; at: number }
   | { is: 'lost'; term: number; reason: LostReason; at: number }
   | { is: 'heartbeat'; term: number; beat: number; sentAt: number; latencyMs: number; leftMs: number }
-  /** assertHeld() passed at an instant between these two. */
+  /** assertHeld() succeeded at some instant between `before` and `after`. */
   | { is: 'claim'; term: number; before: number; after: number; remainingMs: number }
   | { is: 'requests'; reads: number; writes: number }
-  /** Another process guards it from now on. */
+  /** The pid of its new guardian. */
   | { is: 'guarded'; by: number }
   | {
       is: 'leadership';
@@ -44,15 +43,15 @@ export type CandidateReport =
       acquiredAt?: number;
       vacatedAt?: number;
     }
-  /** A fenced write was accepted; `seq` is its place in the item's history, if it has one. */
+  /** A fenced write was accepted. `seq` is its position in the item's history; late writes may have none. */
   | { is: 'accepted'; by: FencedBy; term: number; seq?: number }
-  /** A fenced write was refused: it carried `term`, and met `found`. */
+  /** A fenced write of `term` was rejected, because the table had term `found`. */
   | { is: 'refused'; by: FencedBy; term: number; found?: number }
-  /** A pair of writes lies ready, to be sent late. */
+  /** Two writes are prepared, to be sent late. */
   | { is: 'prepared'; term: number }
   | { is: 'error'; message: string };
 
-/** The first order of all: where the candidate reaches the engine. */
+/** The first command, which tells the candidate where to connect. */
 export interface EngineAddress {
   readonly endpoint: string;
 }

@@ -1,4 +1,4 @@
-/** One candidate on this machine, seen from its parent: its process, and what it has reported of itself. */
+/** The parent's handle on one candidate: its process, and the state that it has reported. */
 import { join } from 'node:path';
 import { packageRoot } from '../../base/package-root.js';
 import type { CandidateState } from '../../election/events.js';
@@ -16,7 +16,6 @@ export interface Refusal {
   readonly found?: number;
 }
 
-/** What a candidate calls in its parent. */
 export interface CandidateListeners {
   readonly onReport: (report: CandidateReport) => void;
   readonly onExit: () => void;
@@ -28,24 +27,24 @@ export class CandidateProcess {
   readonly priority: number;
   readonly process: SupervisedProcess<CandidateReport, CandidateCommand>;
   state: CandidateState | 'starting' = 'starting';
-  /** The term that it leads, or last led. */
+  /** Its current or most recent term. */
   term = 0;
   lost: { term: number; reason: LostReason } | undefined;
-  /** Requests of the election alone, without the writes of its work. */
+  /** The election's requests, excluding the journal's writes. */
   requests = { reads: 0, writes: 0 };
   heartbeats = 0;
   heartbeat: { term: number; beat: number; sentAt: number } | undefined;
-  /** When its lease ends by its own last report, on the host's clock. */
+  /** The end of its lease according to its last report, on the host's clock. */
   leaseEndsAt = 0;
-  /** The process that vacates its office if it dies; undefined: none does. */
+  /** The pid of its guardian, if it has one. */
   guardian: number | undefined;
-  /** The term of the pair of writes that it holds ready; 0: none. */
+  /** The term of its prepared writes, or 0 if it has none. */
   prepared = 0;
   accepted: Record<FencedBy, number> = { stamp: 0, check: 0 };
-  /** The last term whose stamped write was accepted. */
+  /** The term of its last accepted stamped write. */
   lastWriteTerm = 0;
   readonly refusals: Refusal[] = [];
-  /** Terms of writes that were sent late, and accepted all the same. */
+  /** The terms of late writes that were accepted. */
   readonly lateAccepted: number[] = [];
   #proxy: TcpProxy | undefined;
 
@@ -61,7 +60,7 @@ export class CandidateProcess {
         onReport(report);
       },
       onExit: () => {
-        if (settings.guardian !== true) this.close(); // a guardian goes the same way, after the process's end
+        if (settings.guardian !== true) this.close(); // A guardian still needs the proxy after the exit.
         onExit();
       },
       onError,
@@ -85,21 +84,21 @@ export class CandidateProcess {
     return this.isAlive && !this.isPaused && this.state === 'leading';
   }
 
-  /** Whether its connections to the engine are cut. */
+  /** Whether it is partitioned from the engine. */
   get isCutOff(): boolean {
     return this.isAlive && this.#proxy?.isCut === true;
   }
 
-  /** Its state in a word, cut off or not. */
+  /** Its state in a word, ignoring any partition. */
   get activity(): string {
     const { exit } = this.process;
     if (exit !== undefined) return exit.code === 0 ? 'left' : 'dead';
     return this.isPaused ? 'paused' : this.state;
   }
 
-  /** Its state in a word, as people see it. */
+  /** Its state in a word, for display. */
   get status(): string {
-    return this.isCutOff && !this.isPaused ? 'cut off' : this.activity;
+    return this.isCutOff && !this.isPaused ? 'partitioned' : this.activity;
   }
 
   cutOff(): void {
@@ -110,12 +109,12 @@ export class CandidateProcess {
     this.#proxy?.mend();
   }
 
-  /** Closes its way to the engine. */
+  /** Closes its proxy. */
   close(): void {
     this.#proxy?.close();
   }
 
-  /** Lets it begin: it waits for the address of the engine, which is that of a proxy of its own. */
+  /** Opens the candidate's proxy, and sends it the address. The candidate waits for that before it starts. */
   async #connect(endpoint: string): Promise<void> {
     if (canProxy(endpoint)) this.#proxy = await openTcpProxy(endpoint);
     if (!this.isAlive) this.#proxy?.close();

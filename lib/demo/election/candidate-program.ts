@@ -1,6 +1,6 @@
 /**
- * One candidate on this machine, in a process of its own: it uses the library as a user would, and reports to its
- * parent. Started by `candidate-process.ts` with its settings; its first order is the address of the engine.
+ * The program of one candidate. It uses the library as an application would, and reports to its parent
+ * (`candidate-process.ts`), whose first command is the engine's address.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,9 +14,8 @@ import { givenTask, SupervisorChannel } from '../../local/process/supervisor-cha
 import type { CandidateCommand, CandidateReport, CandidateSettings, EngineAddress } from './candidate-messages.js';
 import { FencedJournal, type PreparedWrite } from './fenced-journal.js';
 
-/** How often it asks whether it may still lead. */
 const CHECK_HELD_EVERY_MS = 20;
-/** So many stamped writes to one that is checked in a transaction. */
+/** The number of stamped writes per transactional write. */
 const STAMPED_PER_CHECKED = 5;
 const RETRY_MS = 50;
 
@@ -30,16 +29,16 @@ const election = new Election({ name, tableName, ...settings, value: `process ${
 const stop = new AbortController();
 let leadership: Leadership | undefined;
 let prepared: PreparedWrite[] = [];
-/** Ordered to have writes ready, when its work had not started. */
+/** Set if the `prepare` command arrived before the work had started. */
 let mustPrepare = false;
 
 const report = (message: CandidateReport) => channel.report(message);
 const reportError = (error: unknown) =>
   report({ is: 'error', message: error instanceof Error ? error.message : String(error) });
-/** Of the journal's own writes: what the SDK says of them is not for those that watch. */
+/** Shortens the SDK's message for display. */
 const reportWriteError = (error: unknown) => {
   const { name, message } = error as Error;
-  const how = name === 'TimeoutError' ? `got no answer within ${requestTimeoutMs} ms` : `failed: ${message}`;
+  const how = name === 'TimeoutError' ? `timed out after ${requestTimeoutMs} ms` : `failed: ${message}`;
   reportError(`A fenced write ${how}`);
 };
 
@@ -56,7 +55,7 @@ async function work(current: Leadership): Promise<void> {
         await write(journal.checked(current.fence, id, seq));
       }
     } catch (error) {
-      // Its fate is unknown: where the journal ends has to be read again.
+      // The outcome is unknown, so the journal's position has to be read again.
       seq = undefined;
       reportWriteError(error);
       await sleep(RETRY_MS);
@@ -70,7 +69,7 @@ async function write(send: PreparedWrite): Promise<void> {
   report({ is: accepted ? 'accepted' : 'refused', ...outcome });
 }
 
-/** Sent until its fate is known: what is to be shown is whether it is refused, not that this machine is busy. */
+/** Retries until the write is accepted or rejected, so that a timeout on a busy machine does not hide the result. */
 async function sendLate(send: PreparedWrite): Promise<void> {
   while (!stop.signal.aborted) {
     try {
@@ -82,14 +81,14 @@ async function sendLate(send: PreparedWrite): Promise<void> {
   }
 }
 
-/** Two writes that pass every check now, to be sent when that may be long ago. */
+/** Builds two writes that are valid now, to be sent after the term may have ended. */
 function prepare(fence: Fence): void {
   mustPrepare = false;
   prepared = [journal.stamped(fence, id), journal.checked(fence, id)];
   report({ is: 'prepared', term: fence.term });
 }
 
-/** Asked again and again, also after the end: a leadership that is over must never pass again. */
+/** Keeps running after the term ends, to verify that assertHeld() never succeeds again. */
 function claim(): void {
   if (leadership === undefined) return;
   const before = hostMs();
@@ -148,5 +147,5 @@ await election.run(work, { signal: stop.signal });
 await election.close();
 clearInterval(claiming);
 journal.close();
-// Nothing keeps this process now but the channel: that it ends by itself shows that the library leaves nothing behind.
+// Only the channel keeps this process alive now. Exiting without process.exit() shows that the library leaks no handle.
 channel.close();

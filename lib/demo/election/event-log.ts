@@ -1,13 +1,13 @@
-/** What happens to the candidates, in words that a newcomer understands, and how long nobody led between two terms. */
+/** Describes the candidates' reports for the user, and tracks the gaps between terms. */
 import { exactMs } from '../../base/durations.js';
 import { LOST_REASONS } from '../../names/reasons.js';
 import type { CandidateReport } from './candidate-messages.js';
 import type { CandidateProcess } from './candidate-process.js';
 
-/** How a term came about and ended, by the record as its writers saw it. Epoch ms. */
+/** The start and end of a term, according to the lease record. Times are epoch ms. */
 interface Term {
   acquiredAt?: number;
-  /** When the last heartbeat that was reported was sent. */
+  /** The send time of the last reported heartbeat. */
   heartbeatAt?: number;
   vacatedAt?: number;
   previous?: string;
@@ -17,22 +17,25 @@ interface Term {
 export class EventLog {
   readonly #terms = new Map<number, Term>();
 
-  /** When the term began, epoch ms. */
+  /** The start of the term, in epoch ms. */
   acquiredAt(term: number): number | undefined {
     return this.#terms.get(term)?.acquiredAt;
   }
 
-  /** When the term's leader gave the office back, epoch ms. */
+  /** The release of the term's lease, in epoch ms. */
   vacatedAt(term: number): number | undefined {
     return this.#terms.get(term)?.vacatedAt;
   }
 
-  /** Whether its leader gave the term back, by the record of the next one. The vacancy between them may have gone unseen. */
+  /**
+   * Whether the term's leader resigned. It uses the next term's record, because the release itself may not have been
+   * observed.
+   */
   wasResigned(term: number): boolean {
     return this.#terms.get(term + 1)?.reason === 'resigned';
   }
 
-  /** Takes a report. @returns a sentence, if the report is of an event that people should see */
+  /** Records a report. @returns a line of text, if the user should see the event */
   describe(candidate: CandidateProcess, report: CandidateReport): string | undefined {
     switch (report.is) {
       case 'leadership':
@@ -46,9 +49,9 @@ export class EventLog {
       case 'lost':
         return `${candidate.id} has lost term ${report.term} (${report.reason}: ${LOST_REASONS[report.reason].sentence})`;
       case 'refused':
-        return `${candidate.id}'s fenced write is refused: ${refusalText(report)}`;
+        return `${candidate.id}'s fenced write is rejected: ${refusalText(report)}`;
       case 'error':
-        // A candidate that is cut off reports one for each request.
+        // A partitioned candidate reports an error for every request.
         return candidate.isCutOff ? undefined : `${candidate.id} reports an error: ${report.message}`;
       default:
         return undefined;
@@ -67,15 +70,15 @@ export class EventLog {
     return known;
   }
 
-  /** How long nobody led before this term, counted from what is known of the last one. */
+  /** Describes the gap before a term, measured from the last known event of the previous one. */
   #gap(term: number): string {
     const { acquiredAt, previous, reason } = this.#term(term);
     const last = this.#terms.get(term - 1);
     if (acquiredAt === undefined || last === undefined) return '';
     const { vacatedAt, heartbeatAt: heard = last.acquiredAt } = last;
-    // A lease that ran out was vacated by the next leader itself: it is the silence that counts.
+    // An expired lease is released by the next leader itself, so measure from the last heartbeat instead.
     if (vacatedAt !== undefined && reason !== 'expired') {
-      return `, ${exactMs(acquiredAt - vacatedAt)} after the office became vacant`;
+      return `, ${exactMs(acquiredAt - vacatedAt)} after the lease was released`;
     }
     const isFailover = reason === 'expired' || reason === 'crashed';
     if (!isFailover || heard === undefined) return '';
@@ -83,7 +86,7 @@ export class EventLog {
   }
 }
 
-/** Both terms of a refused write. */
+/** Names both terms of a rejected write. */
 export function refusalText({ by, term, found }: { by: 'stamp' | 'check'; term: number; found?: number }): string {
   const where = by === 'stamp' ? 'the item carries' : 'the fence is at';
   return `it carried term ${term}, and ${where} term ${found ?? 'unknown'}`;

@@ -1,6 +1,6 @@
 /**
- * The work that a leader on this machine does: an item that it goes on writing, fenced in both ways, so that anyone
- * can see that no write of an old term ever follows one of a new term.
+ * The demo leader's work: it keeps writing to a journal with both kinds of fence, so that a late write would be
+ * visible.
  */
 
 import {
@@ -20,19 +20,18 @@ import { leaseClientConfig } from '../../dynamo/client.js';
 import type { Fence } from '../../election/fence.js';
 import type { FencedBy } from './candidate-messages.js';
 
-/** What came of a fenced write. */
 type WriteOutcome =
   | { accepted: true; by: FencedBy; term: number; seq: number | undefined }
   | { accepted: false; by: FencedBy; term: number; found: number | undefined };
 
-/** A write that is prepared and not sent. */
+/** Sends a write that was built earlier. */
 export type PreparedWrite = () => Promise<WriteOutcome>;
 
 export class FencedJournal {
   readonly #documents: DynamoDBDocumentClient;
   readonly #client: DynamoDBClient;
 
-  /** @param options.requestTimeoutMs limits a write with all its attempts, as it does a heartbeat */
+  /** @param options.requestTimeoutMs the deadline of a write, including its retries */
   constructor(private readonly options: { tableName: string; election: string; requestTimeoutMs: number }) {
     this.#client = new DynamoDBClient(leaseClientConfig(options.requestTimeoutMs));
     this.#documents = DynamoDBDocumentClient.from(this.#client);
@@ -42,7 +41,7 @@ export class FencedJournal {
     this.#client.destroy();
   }
 
-  /** A write that carries the term on its own item, at the price of one write. */
+  /** Builds a write that stamps the term on its own item. It costs one plain write. */
   stamped(fence: Fence, by: string): PreparedWrite {
     const { tableName, election } = this.options;
     const command = new UpdateCommand(
@@ -52,7 +51,7 @@ export class FencedJournal {
         UpdateExpression: 'SET seq = if_not_exists(seq, :none) + :one, writtenBy = :by',
         ExpressionAttributeValues: { ':none': 0, ':one': 1, ':by': by },
         ReturnValues: 'ALL_NEW' as const,
-        // The refusal shows the item, and so the term that it met.
+        // The rejection then includes the item, and with it the newer term.
         ReturnValuesOnConditionCheckFailure: 'ALL_OLD' as const,
       }),
     );
@@ -68,8 +67,8 @@ export class FencedJournal {
   }
 
   /**
-   * A write in a transaction with the fence itself: refused as soon as a later term's work may have started.
-   * @param seq its place; without one it goes to an item beside, for a write that may come late and out of order
+   * Builds a transaction that checks the fence. It is rejected as soon as a later term's work may have started.
+   * @param seq the write's position. Without one, it goes to a separate item, for writes that may arrive out of order
    */
   checked(fence: Fence, by: string, seq?: number): PreparedWrite {
     const { tableName } = this.options;
@@ -98,7 +97,10 @@ export class FencedJournal {
     };
   }
 
-  /** The place that the last checked write took. Read in office it is the last for good: no earlier term adds to it (S5). */
+  /**
+   * The position of the last checked write. When a leader reads it, no earlier term can advance it any more (no late
+   * write).
+   */
   async lastChecked(): Promise<number> {
     const { Item } = await this.#documents.send(
       new GetCommand({ TableName: this.options.tableName, Key: this.#key('checked'), ConsistentRead: true }),
@@ -111,7 +113,7 @@ export class FencedJournal {
   }
 }
 
-/** The document client translates answers, not errors. */
+/** The document client unmarshals responses, but not errors. */
 function number(item: Record<string, AttributeValue> | undefined, name: string): number | undefined {
   const text = item?.[name]?.N;
   return text === undefined ? undefined : Number(text);

@@ -1,36 +1,35 @@
 /**
- * What must hold whatever happens to the candidates (protocol, section 9), checked on what the candidates report while it
- * goes on. Reports come late and in any order between processes (a stopped process delivers its own when it is continued),
- * so everything is judged by the times and numbers that they carry.
+ * Checks the election's guarantees (docs/concepts/guarantees.md) against the candidates' reports. Reports from
+ * different processes arrive late and in any order, so the checks rely only on the timestamps and numbers inside them.
  */
 import type { Timings } from '../../lease/timing.js';
 import type { CandidateReport, FencedBy } from './candidate-messages.js';
 
 type Of<K extends CandidateReport['is']> = Extract<CandidateReport, { is: K }>;
 
-/** For requests on this machine: what a round trip takes at most, when it is not busy. */
+/** The longest local round trip on an idle machine. */
 const ROUND_TRIP_MS = 50;
-/** The longest random part of the courtesy at a vacancy; candidates of equal priority wait no longer. */
+/** The maximum random part of the stagger delay. Candidates of equal priority wait no longer than this. */
 const MAX_STAGGER_MS = 50;
-/** A busy machine may be late by this much, and nothing is wrong with the protocol. */
+/** Extra time allowed for a busy machine. */
 export const ALLOWANCE_MS = 3_000;
 
-/** While one term's leadership held for sure: between the first passing of assertHeld() and the last. */
+/** The interval between the first and the last successful assertHeld() of a term. */
 interface Held {
   readonly id: string;
   from: number;
   to: number;
 }
 
-/** Where in an item's history one term wrote. */
+/** The range of positions that a term wrote in an item's history. */
 interface Written {
   first: number;
   last: number;
 }
 
 /**
- * L1: how long after the last heartbeat that landed another leads at the latest, in ms: the lag of a standby's sight, the
- * lease by two clocks that err, the courtesy, one read and two writes.
+ * The failover bound in ms, from the last successful heartbeat: a standby's observation lag, the lease with the drift
+ * of two clocks, the stagger delay, one read and two writes.
  */
 export function failoverBoundMs({ leaseMs, renewMs, drift }: Timings): number {
   const lag = renewMs + ROUND_TRIP_MS;
@@ -38,9 +37,8 @@ export function failoverBoundMs({ leaseMs, renewMs, drift }: Timings): number {
 }
 
 export class Invariants {
-  /** What was found broken, in sentences. */
   readonly violations: string[] = [];
-  /** How much was compared. */
+  /** The amount of evidence checked. */
   readonly counts = { claims: 0, terms: 0, ends: 0, writes: 0, failovers: 0 };
   readonly #held = new Map<number, Held>();
   readonly #elected = new Map<number, { id: string; at: number }>();
@@ -50,7 +48,7 @@ export class Invariants {
 
   constructor(private readonly timings: Timings) {}
 
-  /** Takes a report of candidate `id`; what says nothing of an invariant is let pass. */
+  /** Checks a report of candidate `id`. */
   see(id: string, report: CandidateReport): void {
     if (report.is === 'claim') this.#claim(id, report);
     else if (report.is === 'elected') this.#elect(id, report);
@@ -58,18 +56,21 @@ export class Invariants {
     else if (report.is === 'accepted') this.#write(id, report);
   }
 
-  /** L1, with the allowance. @param tookMs from the last heartbeat that landed to the next leader */
+  /** Checks bounded failover. @param tookMs from the last successful heartbeat to the next acquisition */
   failover(what: string, tookMs: number): void {
     this.counts.failovers += 1;
     const bound = failoverBoundMs(this.timings);
     if (tookMs <= bound + ALLOWANCE_MS) return;
     this.#broken(
-      `L1: the failover after ${what} took ${Math.round(tookMs)} ms from the last heartbeat that landed, and the bound is ` +
+      `L1: the failover after ${what} took ${Math.round(tookMs)} ms from the last heartbeat, but the bound is ` +
         `${bound} ms with ${ALLOWANCE_MS} ms allowed for a busy machine.`,
     );
   }
 
-  /** S1: what held at two instants held between them, for a lease that has ended never begins again (S9). */
+  /**
+   * Checks that there is one leader. A lease that was held at two instants was held between them, because an ended
+   * lease never resumes.
+   */
   #claim(id: string, { term, before, after }: Of<'claim'>): void {
     this.counts.claims += 1;
     const lostAt = this.#lostAt.get(term);
@@ -96,16 +97,14 @@ export class Invariants {
     }
   }
 
-  /** S3, and the first half of S9. */
+  /** Checks that terms increase, and that a candidate reports each loss before its next election. */
   #elect(id: string, { term, at }: Of<'elected'>): void {
     this.counts.terms += 1;
     const twice = this.#elected.get(term);
     if (twice !== undefined) this.#broken(`S3: term ${term} was reported elected by ${twice.id} and again by ${id}.`);
     for (const [other, theirs] of this.#elected) {
       if (other !== term && other > term !== theirs.at > at) {
-        this.#broken(
-          `S3: ${id} was elected in term ${term} at a time on the wrong side of term ${other} of ${theirs.id}.`,
-        );
+        this.#broken(`S3: ${id} was elected in term ${term} out of order with term ${other} of ${theirs.id}.`);
       }
     }
     this.#elected.set(term, { id, at });
@@ -115,7 +114,7 @@ export class Invariants {
     this.#leading.set(id, term);
   }
 
-  /** The other half of S9. */
+  /** Checks that a candidate loses only the term that it leads. */
   #lose(id: string, { term, at }: Of<'lost'>): void {
     this.counts.ends += 1;
     if (this.#leading.get(id) !== term) this.#broken(`S9: ${id} reported term ${term} lost, which it did not lead.`);
@@ -123,7 +122,7 @@ export class Invariants {
     this.#lostAt.set(term, at);
   }
 
-  /** S5 and S6: in an item's history, no write of a term follows one of a later term. */
+  /** Checks for late writes: in an item's history, no write follows one of a later term. */
   #write(id: string, { by, term, seq }: Of<'accepted'>): void {
     if (seq === undefined) return;
     this.counts.writes += 1;
@@ -136,14 +135,14 @@ export class Invariants {
       if (wrong) {
         const rule = by === 'check' ? 'S5' : 'S6';
         this.#broken(
-          `${rule}: write ${seq} of ${id} in term ${term} is on the wrong side of the writes of term ${other}.`,
+          `${rule}: write ${seq} of ${id} in term ${term} is out of order with the writes of term ${other}.`,
         );
       }
     }
   }
 
   #broken(sentence: string): void {
-    // One breach is found again with every later report of its terms: the first time says it.
+    // Every later report of the same terms repeats a violation, so the list is capped.
     if (this.violations.length < 20) this.violations.push(sentence);
   }
 }

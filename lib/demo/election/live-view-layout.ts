@@ -1,4 +1,4 @@
-/** The live view of an election as lines of text. Pure. */
+/** Renders the election's live view as lines of text. */
 import { showSeconds } from '../../base/durations.js';
 import {
   bar,
@@ -10,7 +10,6 @@ import {
   type TimedText,
 } from '../terminal/layout.js';
 
-/** What is shown of one candidate. */
 interface CandidateView {
   readonly id: string;
   readonly status: string;
@@ -20,37 +19,36 @@ interface CandidateView {
   readonly writes: number;
 }
 
-/** All that is shown. Ages and durations in ms. */
+/** Ages and durations are in ms. */
 export interface LiveViewState {
   readonly title: string;
   readonly timings: { readonly leaseMs: number; readonly renewMs: number };
-  /** The leader, or the last one: then `gone` says why it leads no more. */
+  /** The current or most recent leader. `gone` says why it no longer leads. */
   readonly leadership?: { leader: string; term: number; forMs: number; gone?: 'paused' | 'dead' | 'over' };
-  /** What is left of the lease, by its holder's last report. */
+  /** The remaining lease, according to the leader's last report. */
   readonly leftMs: number;
-  /** How long ago each of the last heartbeats landed. */
+  /** The ages of the recent heartbeats. */
   readonly heartbeatAges: readonly number[];
   readonly candidates: readonly CandidateView[];
-  /** What happened, the latest last, and at what time of day. */
+  /** Oldest first. */
   readonly events: readonly TimedText[];
   readonly broken: readonly string[];
-  /** Whether the keys are explained, in the events' place. */
+  /** Shows the help instead of the events. */
   readonly help: boolean;
 }
 
-/** What each key does, and in a few words. */
 const KEYS: readonly (readonly [key: string, short: string, does: string])[] = [
-  ['k', 'kill leader', "SIGKILL to the leader's process: its guardian vacates the office"],
-  ['m', 'machine', 'as if its machine were lost, guardian and all: the lease has to run out'],
-  ['p', 'pause', 'SIGSTOP to the leader, which has two writes ready'],
-  ['r', 'resume', 'SIGCONT to all that are paused: their late writes are refused'],
-  ['c', 'cut off', 'the leader runs on, and does not reach the table'],
-  ['j', 'join', 'all that are cut off reach it again'],
-  ['e', 'resign', 'the leader gives its office back'],
-  ['t', 'terminate', 'SIGTERM to the leader: it closes and ends'],
-  ['a', 'add', 'another candidate'],
-  ['?', 'help', 'these lines, or the last events'],
-  ['q', 'quit', 'ends all of it'],
+  ['k', 'kill leader', 'SIGKILL the leader: its guardian releases the lease'],
+  ['m', 'machine', 'kill the leader and its guardian: the lease has to expire'],
+  ['p', 'pause', 'SIGSTOP the leader, just before it sends two writes'],
+  ['r', 'resume', 'SIGCONT all paused candidates: their stale writes are rejected'],
+  ['c', 'partition', 'partition the leader from the table'],
+  ['j', 'reconnect', 'reconnect all partitioned candidates'],
+  ['e', 'resign', 'the leader releases its lease'],
+  ['t', 'terminate', 'SIGTERM the leader: it shuts down gracefully'],
+  ['a', 'add', 'start another candidate'],
+  ['?', 'help', 'toggle this help'],
+  ['q', 'quit', 'stop everything'],
 ];
 const ALL_KEYS = KEYS.map(([key, short]) => `${key} ${short}`).join('  ');
 const SHORT_KEYS = 'k kill leader  p pause  r resume  ? all keys  q quit';
@@ -60,12 +58,12 @@ const STATUS_STYLE: Record<string, Style> = {
   contending: 'yellow',
   'stepping down': 'yellow',
   paused: 'yellow',
-  'cut off': 'yellow',
+  partitioned: 'yellow',
   dead: 'red',
   left: 'gray',
 };
 
-/** @returns at most `rows` lines of at most `columns` seen characters each */
+/** @returns at most `rows` lines of at most `columns` visible characters */
 export function layOut(state: LiveViewState, terminal: TerminalTraits): string[] {
   const blocks: Line[] = [
     [['bold', 'Tenure'], `  ${state.title}`],
@@ -76,31 +74,31 @@ export function layOut(state: LiveViewState, terminal: TerminalTraits): string[]
     [],
     ...candidateLines(state.candidates),
     [],
-    ...state.broken.slice(0, 2).map((sentence): Line => [['red', `BROKEN  ${sentence}`]]),
+    ...state.broken.slice(0, 2).map((sentence): Line => [['red', `VIOLATION  ${sentence}`]]),
   ];
   const help = state.help ? KEYS.map(([key, , does]): Line => [['bold', key], `  ${does}`]) : undefined;
   const keys = terminal.columns < ALL_KEYS.length ? SHORT_KEYS : ALL_KEYS;
   return linesOf({ blocks, events: state.events, help, keys }, terminal);
 }
 
-/** Nobody leads from the end of the lease on, or from its release: not from a crash on. */
+/** A crashed leader still holds its lease, so "no leader" appears only after the expiry or the release. */
 function leaderLine({ leadership, leftMs }: LiveViewState): Line {
-  if (leadership === undefined) return ['  nobody leads yet'];
+  if (leadership === undefined) return ['  no leader yet'];
   const { leader, term, forMs, gone } = leadership;
   if (gone === undefined) return [['green', `  ${leader} leads term ${term}`], `, for ${seconds(forMs)}`];
-  const state = { paused: 'is paused', dead: 'is dead', over: 'leads no more' }[gone];
+  const state = { paused: 'is paused', dead: 'is dead', over: 'has stepped down' }[gone];
   if (leftMs > 0)
     return [['yellow', `  ${leader}, leader of term ${term}, ${state}`], `; its lease ends in ${seconds(leftMs)}`];
-  return [['yellow', '  nobody leads'], `: ${leader}, leader of term ${term}, ${state}`];
+  return [['yellow', '  no leader'], `: ${leader}, leader of term ${term}, ${state}`];
 }
 
 function leaseLine({ leftMs, timings: { leaseMs, renewMs } }: LiveViewState, terminal: TerminalTraits): Line {
-  // In good order a heartbeat lands before more than its period has gone.
+  // A healthy leader renews once per period, so two missed periods mean trouble.
   const style = leftMs > leaseMs - 2 * renewMs ? 'green' : leftMs > 0 ? 'yellow' : 'red';
   return ['  lease       ', ...bar(leftMs / leaseMs, style, terminal), `  ${seconds(leftMs)} left`];
 }
 
-/** The last heartbeats as they landed, on a line of time that moves to the left. */
+/** Draws the recent heartbeats on a timeline that scrolls left. */
 function heartbeatLine({ heartbeatAges, timings: { renewMs } }: LiveViewState, terminal: TerminalTraits): Line {
   const width = barWidth(terminal);
   const [mark, none] = terminal.unicode ? ['\u2665', '\u00b7'] : ['*', '.'];

@@ -1,4 +1,4 @@
-/** The live view: the candidates on a terminal, and keys that do things to it. */
+/** The interactive election demo: shows the candidates in a terminal, and injects faults on key presses. */
 
 import { hostMs } from '../../local/process/host-clock.js';
 import { describeExit } from '../../local/process/subprocess.js';
@@ -10,14 +10,14 @@ import { EventLog } from './event-log.js';
 import { type LiveViewState, layOut } from './live-view-layout.js';
 
 const MAX_HEARTBEATS = 60;
-/** Each is a process with a runtime of its own. */
+/** Each candidate is a Node process, so memory limits their number. */
 const MAX_ALIVE = 12;
 
 export interface LiveOptions {
   readonly group: CandidateGroup;
   readonly candidates: number;
   readonly title: string;
-  /** Ends the view. */
+  /** Closes the view. */
   readonly signal: AbortSignal;
 }
 
@@ -28,16 +28,16 @@ export async function showLive(options: LiveOptions): Promise<void> {
 
 class LiveView {
   readonly #eventLog = new EventLog();
-  /** When heartbeats landed, on the host's clock. */
+  /** The times of the recent heartbeats, on the host's clock. */
   readonly #beats: number[] = [];
-  /** The leader that was elected last, and when. */
+  /** The most recently elected leader. */
   #leadership: { leader: CandidateProcess; term: number; since: number; over: boolean } | undefined;
   #help = false;
   readonly #screen = new LiveScreen((terminal) => layOut(this.#state(), terminal), {
     k: () => this.#onLeader('SIGKILL to', (leader) => this.group.kill(leader)),
     m: () => this.#onLeader('SIGKILL to the guardian and to', (leader) => this.group.loseMachine(leader)),
     p: () => this.#onLeader('SIGSTOP to', (leader) => this.group.pause(leader)),
-    e: () => this.#onLeader('resignation requested of', async (leader) => this.group.resign(leader)),
+    e: () => this.#onLeader('requesting the resignation of', async (leader) => this.group.resign(leader)),
     t: () => this.#onLeader('SIGTERM to', (leader) => this.group.stop(leader)),
     c: () => this.#cutOff(),
     j: () => this.#join(),
@@ -62,7 +62,7 @@ class LiveView {
     );
     await this.#screen.run(signal, () => {
       for (let n = 0; n < candidates; n += 1) group.add();
-      this.#note(`${candidates} candidates start, each a process of its own`);
+      this.#note(`starting ${candidates} candidates, each in its own process`);
     });
   }
 
@@ -96,7 +96,7 @@ class LiveView {
 
   #resume(): void {
     const paused = this.group.alive.filter((candidate) => candidate.isPaused);
-    if (paused.length === 0) this.#note('nobody is paused');
+    if (paused.length === 0) this.#note('no candidate is paused');
     for (const candidate of paused) {
       this.#note(
         `SIGCONT to ${candidate.id}${candidate.prepared > 0 ? ', which sends the writes that it had prepared' : ''}`,
@@ -106,29 +106,29 @@ class LiveView {
   }
 
   #cutOff(): void {
-    if (this.group.canCutOff) this.#onLeader('network partition of', (leader) => this.group.cutOff(leader));
-    else this.#note('nobody can be cut off here: the way to the engine is encrypted');
+    if (this.group.canCutOff) this.#onLeader('partitioning', (leader) => this.group.cutOff(leader));
+    else this.#note('partitions are not available for an engine behind TLS');
   }
 
   #join(): void {
     const cutOff = this.group.alive.filter((candidate) => candidate.isCutOff);
-    if (cutOff.length === 0) this.#note('nobody is cut off');
+    if (cutOff.length === 0) this.#note('no candidate is partitioned');
     for (const candidate of cutOff) {
-      this.#note(`${candidate.id} is joined again`);
+      this.#note(`${candidate.id} is reconnected`);
       this.group.rejoin(candidate);
     }
   }
 
   #add(): void {
     const isFull = this.group.alive.length >= MAX_ALIVE;
-    this.#note(isFull ? `${MAX_ALIVE} candidates are enough for one machine` : `${this.group.add().id} starts`);
+    this.#note(isFull ? `${MAX_ALIVE} candidates is the limit` : `${this.group.add().id} starts`);
   }
 
   #state(): LiveViewState {
     const { group, options } = this;
     const now = hostMs();
     const leadership = this.#leadership;
-    // Of those that have ended, only the last are shown.
+    // Show only the last three that have exited.
     const gone = group.all.filter((candidate) => !candidate.isAlive).slice(-3);
     return {
       title: options.title,

@@ -1,4 +1,4 @@
-/** What the tour measured, as a table for people. */
+/** Formats the measurements of the election tour. */
 import { exactMs } from '../../base/durations.js';
 import { count } from '../terminal/layout.js';
 import type { CandidateGroup } from './candidate-group.js';
@@ -6,11 +6,11 @@ import type { CandidateProcess } from './candidate-process.js';
 import { ALLOWANCE_MS, failoverBoundMs } from './invariants.js';
 
 export interface Measurements {
-  /** From the last heartbeat that landed to the next leader's acquisition. */
+  /** From the last successful heartbeat to the next acquisition. */
   readonly failovers: { cause: string; tookMs: number }[];
-  /** From the SIGKILL of a guarded leader to the next leader's acquisition; undefined where there are no guardians. */
+  /** From the SIGKILL of a guarded leader to the next acquisition. Undefined if guardians are unavailable. */
   crashMs?: number;
-  /** From the vacancy to the next leader's acquisition. */
+  /** From the release to the next acquisition. */
   handOverMs: number;
   traffic?: { heartbeats: number; standbys: number; reads: number; writes: number };
 }
@@ -27,10 +27,10 @@ export function tourSummary(
     exactMs(leaseMs),
     `+${exactMs(tookMs - leaseMs)}`,
   ]);
-  const lines = table([['failover', 'last heartbeat to next leader', 'the lease', 'beyond it'], ...rows]);
+  const lines = table([['failover', 'last heartbeat to next leader', 'lease', 'excess'], ...rows]);
   const bound = failoverBoundMs(timings);
-  lines.push(`  (at most ${exactMs(bound)} by bound L1; ${exactMs(ALLOWANCE_MS)} more are allowed for a busy machine)`);
-  const facts = [['hand-over', `nobody led for ${exactMs(handOverMs)}`]];
+  lines.push(`  (the failover bound is ${exactMs(bound)}, plus ${exactMs(ALLOWANCE_MS)} allowed for a busy machine)`);
+  const facts = [['hand-over', `no leader for ${exactMs(handOverMs)}`]];
   if (crashMs !== undefined) facts.unshift(['guarded crash', `the next leader after ${exactMs(crashMs)}`]);
   if (traffic !== undefined) {
     const { heartbeats, standbys, reads, writes } = traffic;
@@ -48,25 +48,25 @@ export function tourSummary(
   const refused = sum((m) => m.refusals.length);
   facts.push([
     'fenced writes',
-    `${stamped + checked} accepted (${stamped} by stamp, ${checked} by check), ${refused} refused`,
+    `${stamped + checked} accepted (${stamped} by stamp, ${checked} by check), ${refused} rejected`,
   ]);
   return [...lines, '', ...table(facts), '', ...invariantSummary(group)];
 }
 
-/** What was checked all the while, and how much of it. */
+/** Lists the checked invariants, and the amount of evidence for each. */
 export function invariantSummary({ invariants: { counts, violations } }: CandidateGroup): string[] {
   const rows = [
-    ['one leader at a time', `${count(counts.claims)} passings of assertHeld() compared`],
-    ['terms only rise', `${count(counts.terms)} elections`],
+    ['one leader at a time', `${count(counts.claims)} successful assertHeld() calls compared`],
+    ['terms increase', `${count(counts.terms)} elections`],
     ['elected and lost alternate', `${count(counts.terms)} elected, ${count(counts.ends)} lost`],
-    ['no old write after a new one', `${count(counts.writes)} fenced writes in order`],
-    ...(counts.failovers > 0 ? [['failover within its bound', `${count(counts.failovers)} failovers`]] : []),
+    ['no late write', `${count(counts.writes)} fenced writes in order`],
+    ...(counts.failovers > 0 ? [['bounded failover', `${count(counts.failovers)} failovers`]] : []),
   ];
-  const title = violations.length === 0 ? 'invariants: all held' : `invariants: BROKEN, ${violations.length} times`;
+  const title = violations.length === 0 ? 'invariants: all held' : `invariants: ${violations.length} VIOLATIONS`;
   return [title, ...table(rows), ...violations.map((sentence) => `  ${sentence}`)];
 }
 
-/** Columns as wide as their widest cell; the first is for names, the others are put after it. */
+/** Aligns rows in columns. */
 function table(rows: string[][]): string[] {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   return rows.map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('   ')}`.trimEnd());

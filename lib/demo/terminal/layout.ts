@@ -1,48 +1,48 @@
-/** Text for a terminal's size, in colours or without: what all live views have in common. Pure; `terminal-screen.ts` shows it. */
+/** Lays out the live views for a terminal's size and colour support. `screen.ts` displays the result. */
 import { beginning, visible } from '../../base/plain-text.js';
 
 export interface TerminalTraits {
   readonly columns: number;
   readonly rows: number;
   readonly colour: boolean;
-  /** Whether the terminal can be trusted with more than ASCII. */
+  /** Whether the terminal supports characters beyond ASCII. */
   readonly unicode: boolean;
 }
 
-/** Codes of SGR. `util.styleText` is not in every Node that this runs on, and asks the environment itself. */
+/** SGR codes. `util.styleText` is missing from some supported Node versions, and reads the environment itself. */
 const SGR = { bold: 1, red: 31, green: 32, yellow: 33, gray: 90 } as const;
 
 export type Style = keyof typeof SGR;
 
-/** A piece of a line: it is cut by what is seen, and coloured after that. */
+/** A part of a line. It is truncated before it is coloured, so that escape codes take no width. */
 type Piece = string | readonly [Style, string];
 
 export type Line = readonly Piece[];
 
-/** Something that happened, and at what time of day. */
+/** An event and its time of day. */
 export interface TimedText {
   readonly time: string;
   readonly text: string;
 }
 
-/** With fewer lines left for events than this, blank ones go first. */
+/** If fewer lines than this are left for events, blank lines are dropped. */
 const MIN_EVENTS = 5;
 const MAX_BAR_WIDTH = 50;
-/** Beside a bar: its name and its number. */
+/** The width of the label and the value beside a bar. */
 const BAR_LABEL_WIDTH = 30;
 
-/** A view, from the top down. */
+/** The parts of a view, from top to bottom. */
 export interface View {
   readonly blocks: readonly Line[];
-  /** What happened, the latest last: as many as there is room for. */
+  /** Oldest first. Only the latest that fit are shown. */
   readonly events: readonly TimedText[];
-  /** Stands in the place of the events. */
+  /** Replaces the events. */
   readonly help?: readonly Line[] | undefined;
-  /** The last line: it stays in sight, whatever else has to go. */
+  /** The last line, which is always shown. */
   readonly keys: string;
 }
 
-/** @returns at most `rows` lines of at most `columns` seen characters each */
+/** @returns at most `rows` lines of at most `columns` visible characters */
 export function linesOf({ blocks, events, help, keys }: View, terminal: TerminalTraits): string[] {
   const { rows } = terminal;
   const isTight = blocks.length + (help?.length ?? MIN_EVENTS) + 2 > rows;
@@ -54,11 +54,11 @@ export function linesOf({ blocks, events, help, keys }: View, terminal: Terminal
   return [...above, ...log, ...below].map((line) => draw(line, terminal));
 }
 
-/** How long a bar is on this terminal, in characters. */
+/** The width of a bar, in characters. */
 export const barWidth = ({ columns }: TerminalTraits): number =>
   Math.max(5, Math.min(MAX_BAR_WIDTH, columns - BAR_LABEL_WIDTH));
 
-/** A bar that is full to this part, from 0 to 1. */
+/** Draws a progress bar. `part` is from 0 to 1. */
 export function bar(part: number, style: Style, terminal: TerminalTraits): Line {
   const width = barWidth(terminal);
   const full = Math.round(Math.min(1, Math.max(0, part)) * width);
@@ -66,7 +66,7 @@ export function bar(part: number, style: Style, terminal: TerminalTraits): Line 
   return [[style, on.repeat(full)], off.repeat(width - full)];
 }
 
-/** A number as people read it: `1,000`. */
+/** Formats a number as `1,000`. */
 export const count = (n: number): string => n.toLocaleString('en-US');
 
 function draw(line: Line, { columns, colour }: TerminalTraits): string {

@@ -1,4 +1,4 @@
-/** What all live views have in common: a screen that is drawn again and again, what happened last, and keys. */
+/** The common part of the live views: periodic redrawing, an event log and key bindings. */
 import { anySet } from '../../base/latch.js';
 import type { TerminalTraits, TimedText } from './layout.js';
 import { TerminalScreen } from './screen.js';
@@ -8,24 +8,24 @@ const REDRAW_EVERY_MS = 100;
 const MAX_EVENTS = 200;
 
 export class LiveScreen {
-  /** The latest last. */
+  /** Oldest first. */
   readonly events: TimedText[] = [];
   readonly #quit = new AbortController();
   readonly #screen: TerminalScreen;
 
-  /** @param keys what each key does; `q`, Ctrl-C and Ctrl-D end the view */
+  /** @param keys the key bindings. `q`, Ctrl-C and Ctrl-D always quit */
   constructor(
     private readonly layOut: (terminal: TerminalTraits) => readonly string[],
     keys: Readonly<Record<string, () => void>> = {},
   ) {
     const quit = () => this.#quit.abort();
-    // In raw mode Ctrl-C and Ctrl-D are keys like any other.
+    // In raw mode, Ctrl-C and Ctrl-D arrive as ordinary input.
     const all: typeof keys = { ...keys, q: quit, '\x03': quit, '\x04': quit };
     const draw = () => this.#draw();
     this.#screen = new TerminalScreen(process.stdin, process.stdout, (key) => all[key]?.(), draw);
   }
 
-  /** Adds to what happened. */
+  /** Appends to the event log. */
   note(text: string): void {
     const time = new Date().toTimeString().slice(0, 8);
     this.events.push({ time, text });

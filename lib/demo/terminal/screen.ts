@@ -1,7 +1,4 @@
-/**
- * The terminal while the live view uses it: the alternate screen, redrawn in place, and restored however the process ends,
- * SIGKILL excepted.
- */
+/** Draws on the terminal's alternate screen, and restores the terminal on every exit except SIGKILL. */
 import type { ReadStream, WriteStream } from 'node:tty';
 import type { TerminalTraits } from './layout.js';
 
@@ -27,7 +24,7 @@ export class TerminalScreen {
 
   open(): void {
     this.#isOpen = true;
-    // Also for an exception that nobody caught, and for process.exit().
+    // Covers uncaught exceptions and process.exit().
     process.once('exit', this.#close);
     this.output.write(OPEN);
     this.output.on('resize', this.onResize);
@@ -35,7 +32,7 @@ export class TerminalScreen {
     this.input.setEncoding('utf8').on('data', this.#onInput).resume();
   }
 
-  /** May be called again. */
+  /** Idempotent. */
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
@@ -46,7 +43,7 @@ export class TerminalScreen {
     this.output.write(CLOSE);
   }
 
-  /** In one write, over what is there: nothing is blank in between, so nothing flickers. */
+  /** Overwrites the screen in one write, without clearing it first, to avoid flicker. */
   show(lines: readonly string[]): void {
     if (!this.#isOpen) return;
     const text = lines.map((line) => line + REST_OF_LINE).join('\r\n');
@@ -59,7 +56,7 @@ export class TerminalScreen {
   }
 }
 
-/** What the user's environment says of colour and of characters. */
+/** Reads the support for colour and Unicode from the environment. */
 export function terminalPreferences(env: NodeJS.ProcessEnv = process.env): Pick<TerminalTraits, 'colour' | 'unicode'> {
   const locale = env.LC_ALL || env.LC_CTYPE || env.LANG || '';
   return { colour: !env.NO_COLOR, unicode: /utf-?8/i.test(locale) };

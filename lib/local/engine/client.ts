@@ -1,15 +1,15 @@
-/** How to reach an engine: a client for this process, and the environment that says the same to child processes. */
+/** Connects to an engine: a client for this process, and the equivalent environment for child processes. */
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import { QUIET_SDK_ENV, quietSdk } from './quiet-sdk.js';
 
 export { quietSdk };
 
-/** The SDK's own variable for an endpoint. Set, it also decides which engine `startEngine` uses. */
+/** The SDK's endpoint variable. If it is set, `startEngine` uses that engine. */
 export const ENDPOINT_VARIABLE = 'AWS_ENDPOINT_URL_DYNAMODB';
 
 /**
- * A client for the engine at `endpoint`. Local engines take any credentials, so it brings its own and needs none to
- * be set; real ones are used only for the endpoint that the environment names, when the environment has them too.
+ * Creates a client for the engine at `endpoint`. Local engines accept any credentials, so it uses dummy ones. Real
+ * credentials are sent only to the endpoint that the environment names.
  */
 export function engineClient(endpoint: string, overrides: DynamoDBClientConfig = {}): DynamoDBClient {
   quietSdk();
@@ -27,8 +27,8 @@ export function engineClient(endpoint: string, overrides: DynamoDBClientConfig =
 }
 
 /**
- * What a child process needs in its environment so that a plain `new DynamoDBClient({})` reaches the engine:
- * `spawn(..., { env: { ...process.env, ...engineEnv(endpoint) } })`.
+ * The environment in which a child's `new DynamoDBClient({})` reaches the engine: `spawn(..., { env: { ...process.env,
+ * ...engineEnv(endpoint) } })`.
  */
 export function engineEnv(endpoint: string): Record<string, string> {
   const credentials = credentialsFor(endpoint);
@@ -37,7 +37,7 @@ export function engineEnv(endpoint: string): Record<string, string> {
     AWS_REGION: region(),
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
-    // Emptied, because the SDK prefers a profile to keys, and would send the token of other keys along with these.
+    // Cleared, because the SDK prefers a profile to keys, and would send an inherited session token with these keys.
     AWS_SESSION_TOKEN: credentials.sessionToken ?? '',
     AWS_PROFILE: '',
     ...QUIET_SDK_ENV,

@@ -18,7 +18,7 @@ const JAVA_NEEDED = 17;
 const JAVA_LIMIT_MS = 30_000;
 const MAVEN_LIMIT_MS = 10 * 60_000;
 const UNFINISHED = '.unfinished-';
-/** Jetty, in which the engine runs, makes a server of what its file says. */
+/** The engine runs in Jetty, which builds the server from an XML file. */
 const MAIN_CLASS = 'org.eclipse.jetty.xml.XmlConfiguration';
 
 const run = promisify(execFile);
@@ -36,19 +36,19 @@ function downloadsFolder(): string {
 export async function findDynamoDbLocal(): Promise<EngineProbe> {
   const version = pinnedVersion();
   const title = `DynamoDB Local ${version}`;
-  // Named after what it has to hold, so that another set of files gets another folder.
+  // The name includes a hash of the pinned files, so that a different set gets its own folder.
   const folder = join(downloadsFolder(), `dynamodb-local-${version}-${pinnedFiles().id}`);
 
   const java = await javaVersion();
   if (java === undefined) return { title, missing: `there is no java on the PATH (it needs Java ${JAVA_NEEDED}+)` };
   if (java < JAVA_NEEDED) return { title, missing: `java on the PATH is Java ${java} (it needs ${JAVA_NEEDED}+)` };
   const fetched = existsSync(folder);
-  if (!fetched && !isOnPath('mvn')) return { title, missing: 'there is no mvn on the PATH to fetch it with' };
+  if (!fetched && !isOnPath('mvn')) return { title, missing: 'there is no mvn on the PATH to download it with' };
 
   return {
     title,
     traits: "AWS's own engine; in memory",
-    found: `Java ${java} is there, and ${fetched ? 'it is fetched' : 'Maven to fetch it'}`,
+    found: `Java ${java} is installed, and ${fetched ? 'the engine is downloaded' : 'Maven can download the engine'}`,
     prepare: async (say, dataFolder) => {
       if (!fetched) await fetchDynamoDbLocal(folder, say);
       if (dataFolder !== undefined) await mkdir(dataFolder, { recursive: true });
@@ -58,33 +58,33 @@ export async function findDynamoDbLocal(): Promise<EngineProbe> {
 }
 
 /**
- * Has Maven copy the engine into `folder`. It appears there whole or not at all: processes that fetch at the same
- * time each fill a folder of their own, and the first to finish gives its own the name.
+ * Downloads the engine into `folder` with Maven, atomically. Concurrent processes each fill a temporary folder, and the
+ * first to finish renames its folder.
  */
 export async function fetchDynamoDbLocal(
   folder: string,
   say: (line: string) => void,
   { sums }: PinnedFiles = pinnedFiles(),
 ): Promise<void> {
-  say(`fetching DynamoDB Local ${pinnedVersion()} with Maven into ${folder} (48 MB, once; about half a minute) ...`);
+  say(`downloading DynamoDB Local ${pinnedVersion()} with Maven into ${folder} (48 MB, once; about half a minute) ...`);
   await mkdir(dirname(folder), { recursive: true });
   const unfinished = await mkdtemp(`${folder}${UNFINISHED}`);
   try {
-    // mkdtemp makes folders for one's own eyes only.
+    // mkdtemp creates the folder with mode 0700.
     await chmod(unfinished, 0o755);
     await sweep(folder, unfinished);
     await copyWithMaven(unfinished);
     await checkSums(unfinished, sums);
     if (!existsSync(folder)) await rename(unfinished, folder);
   } catch (error) {
-    // Another process was quicker: its copy is as good as ours.
+    // Another process finished first, and its copy is identical.
     if (!existsSync(folder)) throw error;
   } finally {
     await rm(unfinished, { recursive: true, force: true });
   }
 }
 
-/** Removes what earlier fetches left when they were killed: older than any that could still be at work. */
+/** Removes the temporary folders of killed downloads. They are older than Maven's timeout allows. */
 async function sweep(folder: string, mine: string): Promise<void> {
   const { mtimeMs: now } = await stat(mine);
   for (const name of await readdir(dirname(folder))) {
@@ -97,7 +97,7 @@ async function sweep(folder: string, mine: string): Promise<void> {
 
 async function copyWithMaven(folder: string): Promise<void> {
   const pom = join(assetsFolder(), 'pom.xml');
-  // `-C`: a file that does not fit the checksum beside it is an error, and no warning.
+  // `-C` makes a checksum mismatch an error instead of a warning.
   const goal = ['-C', 'dependency:copy-dependencies', `-DoutputDirectory=${folder}`, '-DincludeScope=runtime'];
   const maven = run('mvn', ['-q', '-B', '-f', pom, ...goal], { timeout: MAVEN_LIMIT_MS, killSignal: 'SIGKILL' });
   endWithParent(maven.child);
@@ -105,27 +105,27 @@ async function copyWithMaven(folder: string): Promise<void> {
     await maven;
   } catch (error) {
     const { stdout = '', stderr = '', code, killed } = error as ExecFailure;
-    const how = killed ? `did not end within ${MAVEN_LIMIT_MS / 60_000} minutes` : `failed (${code})`;
+    const how = killed ? `timed out after ${MAVEN_LIMIT_MS / 60_000} minutes` : `failed (${code})`;
     throw new Error(
-      `Maven ${how} while fetching DynamoDB Local ${pinnedVersion()}. It needs the network once, or a mirror in ` +
-        `~/.m2/settings.xml. To see it by itself: mvn -B -f ${pom} dependency:resolve. ` +
-        `Or ask for the engine "dynoxide", which needs no Java. ${tailOf(`${stdout}\n${stderr}`)}`,
+      `Maven ${how} while downloading DynamoDB Local ${pinnedVersion()}. It needs the network once, or a mirror in ` +
+        `~/.m2/settings.xml. To reproduce: mvn -B -f ${pom} dependency:resolve. ` +
+        `Or choose the engine "dynoxide", which needs no Java. ${tailOf(`${stdout}\n${stderr}`)}`,
       { cause: error },
     );
   }
-  // Maven is trusted to fail loudly, but an engine without its own jar would fail obscurely, and for ever.
+  // Without this check, a missing jar would be cached, and every later start would fail obscurely.
   const jar = `DynamoDBLocal-${pinnedVersion()}.jar`;
-  if (!existsSync(join(folder, jar))) throw new Error(`Maven ended well, but brought no ${jar} into ${folder}.`);
+  if (!existsSync(join(folder, jar))) throw new Error(`Maven succeeded, but did not download ${jar} into ${folder}.`);
 }
 
 interface PinnedFiles {
-  /** Differs where anything in them does. */
+  /** A hash of the whole list. */
   readonly id: string;
-  /** SHA-256, by the name of the file. */
+  /** SHA-256 by file name. */
   readonly sums: ReadonlyMap<string, string>;
 }
 
-/** Every file that the engine consists of, as `sha256sum` writes them. */
+/** Reads the list of the engine's files, in `sha256sum` format. */
 function pinnedFiles(): PinnedFiles {
   const text = readFileSync(join(assetsFolder(), 'dynamodb-local.sha256'), 'utf8');
   const lines = text.trim().split('\n');
@@ -133,13 +133,13 @@ function pinnedFiles(): PinnedFiles {
   return { id: hash('sha256', text).slice(0, 8), sums };
 }
 
-/** Whatever the repository says of its files, they have to be those that were there when the version was pinned. */
+/** Verifies the files against the pinned hashes. The repository's own checksums are not trusted. */
 async function checkSums(folder: string, sums: PinnedFiles['sums']): Promise<void> {
   for (const name of new Set([...sums.keys(), ...(await readdir(folder))])) {
     const found = existsSync(join(folder, name)) ? await sumOf(join(folder, name)) : 'missing';
     if (found === sums.get(name)) continue;
     throw new Error(
-      `Maven brought a file that is not the pinned one: ${name} must have SHA-256 ${sums.get(name) ?? '(no such file)'}, but has ` +
+      `A downloaded file does not match its pinned hash: ${name} must have SHA-256 ${sums.get(name) ?? '(no such file)'}, but has ` +
         `${found}. Nothing was kept. If the version was changed on purpose, update lib/local/engine/assets/dynamodb-local.sha256.`,
     );
   }
@@ -155,8 +155,8 @@ interface ExecFailure {
 }
 
 /**
- * The quick compiler alone, and the collector of one thread: an engine lives for minutes here, and the thorough compiler
- * would take a third of a core for the first of them (measured: 27 s of CPU instead of 41 under the same load).
+ * Uses only the C1 compiler and the serial collector. A local engine lives for minutes, and the optimising compiler
+ * would use a third of a core at first (measured: 27 s of CPU instead of 41 s under the same load).
  */
 const FOR_A_SHORT_LIFE = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 
@@ -167,7 +167,7 @@ function javaArguments(folder: string, port: number, host: string, dataFolder?: 
   return [...FOR_A_SHORT_LIFE, ...settings, '-cp', join(folder, '*'), MAIN_CLASS, server];
 }
 
-/** The version is pinned in one place only, where Maven reads it. */
+/** Reads the version from pom.xml, the only place that pins it. */
 function pinnedVersion(): string {
   const pom = readFileSync(join(assetsFolder(), 'pom.xml'), 'utf8');
   const version = /<artifactId>DynamoDBLocal<\/artifactId>\s*<version>([^<]+)</.exec(pom)?.[1];
@@ -175,7 +175,7 @@ function pinnedVersion(): string {
   return version;
 }
 
-/** The major version of the `java` on the PATH; Java 8 and older call themselves 1.8 and so on. */
+/** The major version of `java` on the PATH. Java 8 and older report themselves as 1.8 and so on. */
 async function javaVersion(): Promise<number | undefined> {
   try {
     const { stdout, stderr } = await run('java', ['-version'], { timeout: JAVA_LIMIT_MS });

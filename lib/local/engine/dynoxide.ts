@@ -16,7 +16,7 @@ export async function findDynoxide(): Promise<EngineProbe> {
     title: `dynoxide ${version}`,
     traits: 'in memory; starts in milliseconds',
     answersPages: true,
-    found: `npm brought the binary for ${platform}`,
+    found: `npm installed the binary for ${platform}`,
     prepare: async (_say, file) => {
       makeExecutable(binary);
       // Without a path it keeps everything in memory.
@@ -34,7 +34,7 @@ function resolve(request: string): string | undefined {
   }
 }
 
-/** Some installers and archives drop the permission. */
+/** Some installers and archives drop the executable bit. */
 function makeExecutable(file: string): void {
   try {
     accessSync(file, constants.X_OK);

@@ -1,6 +1,6 @@
 /**
- * A DynamoDB on this machine, with nothing set up beforehand: the endpoint that the environment names, or DynamoDB
- * Local, or dynoxide, whichever is at hand.
+ * Provides a local DynamoDB without setup: the endpoint named by the environment, DynamoDB Local or dynoxide, whichever
+ * is available.
  */
 import { ENDPOINT_VARIABLE } from './client.js';
 import { findDynamoDbLocal } from './dynamodb-local.js';
@@ -17,20 +17,22 @@ export type StartableName = Exclude<EngineName, 'endpoint'>;
 export interface Engine {
   readonly name: EngineName;
   readonly endpoint: string;
-  /** Which engine and why, in one line for people. */
+  /** A line for the user that says which engine was chosen, and why. */
   readonly line: string;
-  /** The engine's process, when one was started. */
+  /** The engine's process id, if one was started. */
   readonly pid?: number;
-  /** Ends the engine, and all it holds, and waits until it is gone. May be called again. */
+  /** Stops the engine, discards its in-memory data, and waits for it to exit. Idempotent. */
   stop(): Promise<void>;
 }
 
 export interface EngineOptions {
-  /** This engine and no other. Default: `endpoint` if AWS_ENDPOINT_URL_DYNAMODB is set, else the first at hand. */
+  /**
+   * Requires this engine. Default: `endpoint` if AWS_ENDPOINT_URL_DYNAMODB is set, else the first that is available.
+   */
   readonly engine?: EngineName;
-  /** Which to look for first when none was asked for. Default: `dynamodb-local`, the one most like DynamoDB. */
+  /** The engine to try first. Default: `dynamodb-local`, which is closest to DynamoDB. */
   readonly prefer?: StartableName;
-  /** Called with a line about each step that takes long. Default: nothing is said. */
+  /** Reports slow steps, such as a download. Default: silent. */
   readonly say?: (line: string) => void;
   /** The port to listen on. Default: a free one. */
   readonly port?: number;
@@ -46,8 +48,7 @@ const FINDERS: Record<StartableName, () => Promise<EngineProbe>> = {
 const WHAT_TO_DO = `Put Java 17+ and Maven on the PATH, or set ${ENDPOINT_VARIABLE} to a DynamoDB that is already running.`;
 
 /**
- * Starts an engine, waits until it answers, and ties it to this process: it ends when this process does, in whatever
- * way that is.
+ * Starts an engine and waits until it responds. The engine is killed when this process exits, for any reason.
  *
  * @example
  * const engine = await startEngine({ say: console.error });
@@ -98,20 +99,20 @@ export async function launchEngine(
   throw new NoEngine(missing);
 }
 
-/** Why this engine: somebody wants it, or what comes before it is missing, or it comes first and is there. */
+/** Explains the choice of engine. */
 function reason(why: { asked: boolean; preferred: boolean; missing: string[]; found: string }): string {
-  if (why.asked) return 'it was asked for';
+  if (why.asked) return 'as requested';
   if (why.missing.length > 0) return why.missing.join('; ');
-  return why.preferred ? 'it is preferred here' : why.found;
+  return why.preferred ? 'the preferred engine' : why.found;
 }
 
 async function useEndpoint(endpoint: string | undefined): Promise<Engine> {
-  if (!endpoint) throw new Error(`The engine "endpoint" was asked for, but ${ENDPOINT_VARIABLE} is not set.`);
+  if (!endpoint) throw new Error(`The engine "endpoint" was requested, but ${ENDPOINT_VARIABLE} is not set.`);
   if (!URL.canParse(endpoint) || !/^https?:/.test(endpoint)) {
     throw new Error(`${ENDPOINT_VARIABLE} is "${endpoint}", but has to be a URL such as http://127.0.0.1:8000.`);
   }
   await untilAnswers(endpoint).catch((error: Error) => {
-    const advice = 'Start what should be there, or unset it to have an engine started here.';
+    const advice = 'Start a DynamoDB there, or unset the variable to have one started for you.';
     throw new Error(`${ENDPOINT_VARIABLE} is set, but ${error.message}. ${advice}`, { cause: error });
   });
   const line = `engine: ${endpoint} (${ENDPOINT_VARIABLE} is set; nothing was started)`;
@@ -120,5 +121,5 @@ async function useEndpoint(endpoint: string | undefined): Promise<Engine> {
 
 function checkName(given: string, option: string, known: string[]): void {
   if (known.includes(given)) return;
-  throw new TypeError(`Unknown ${option} "${given}". Known are: ${known.join(', ')}.`);
+  throw new TypeError(`Unknown ${option} "${given}". Expected one of: ${known.join(', ')}.`);
 }

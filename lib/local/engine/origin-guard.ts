@@ -1,6 +1,6 @@
 /**
- * A door before an engine that answers pages of every origin. The engine listens on a loopback address that is drawn for each
- * run, out of 16 million, where no page finds it; programs come through the door, and browsers are turned away there.
+ * A proxy that shields an engine with permissive CORS from web pages. The engine listens on a random one of 16 million
+ * loopback addresses, where a page cannot find it. Programs connect through the proxy, which rejects browsers.
  */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,15 +8,15 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { isFree, type Server, type ServerOptions, startServer } from './server.js';
 
 const NAMES = ['127.0.0.1', 'localhost'] as const;
-/** Browsers send one of these with every request to this machine, and no page can leave them out. */
+/** Browsers send one of these headers with every request to localhost, and a page cannot suppress them. */
 const OF_A_BROWSER = /^(origin|sec-fetch-[a-z]+):/im;
-const MOST_HEAD_BYTES = 65_536;
-const REFUSAL = 'Web pages may not ask this database: it is for programs on this machine.\n';
+const MAX_HEAD_BYTES = 65_536;
+const REFUSAL = 'This database does not accept requests from web pages.\n';
 
-/** Starts the server behind a door on 127.0.0.1, and resolves when it answers there. */
+/** Starts the server behind a proxy on 127.0.0.1, and resolves when it responds. */
 export async function startBehindDoor({ port = 0, ...options }: ServerOptions): Promise<Server> {
   if (port !== 0 && !(await isFree(port, NAMES[0]))) {
-    throw new Error(`${options.title} was to listen on port ${port} of 127.0.0.1, which is taken. Choose another.`);
+    throw new Error(`${options.title} cannot listen on port ${port} of 127.0.0.1, which is taken. Choose another.`);
   }
   const drawn = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
   // macOS has only 127.0.0.1 on its loopback interface. There the random port is all that hides the engine.
@@ -24,7 +24,7 @@ export async function startBehindDoor({ port = 0, ...options }: ServerOptions): 
   const server = await startServer({ ...options, host });
   const far = new URL(server.endpoint);
   const sockets = new Set<Socket>();
-  // As the engine itself, the door keeps no process alive.
+  // Like the engine, the proxy must not keep this process alive.
   const keep = (socket: Socket) => {
     sockets.add(socket.unref());
     socket.on('error', () => {}).once('close', () => sockets.delete(socket));
@@ -38,13 +38,13 @@ export async function startBehindDoor({ port = 0, ...options }: ServerOptions): 
       near.end(`HTTP/1.1 403 Forbidden\r\ncontent-length: ${length}\r\nconnection: close\r\n\r\n${REFUSAL}`);
       return;
     }
-    // What follows on the connection is of the same program.
+    // Later requests on this connection come from the same program, so they are not inspected.
     const engine = keep(connect({ host, port: Number(far.port), noDelay: true }));
     engine.write(head);
     near.pipe(engine).pipe(near);
     near.once('close', () => engine.destroy());
     engine.once('close', () => near.destroy());
-    // It has ended by itself: nothing is there any more, and so it looks.
+    // The engine has exited. Stop listening, so that clients see a refused connection too.
     engine.once('error', ({ code }: NodeJS.ErrnoException) => code === 'ECONNREFUSED' && door.close());
   });
   door.listen(port, NAMES[0]);
@@ -65,10 +65,10 @@ export async function startBehindDoor({ port = 0, ...options }: ServerOptions): 
   };
 }
 
-/** What came until the first request's head was complete. */
+/** Reads until the headers of the first request are complete. */
 async function headOf(socket: Socket): Promise<Buffer> {
   let head = Buffer.alloc(0);
-  while (!socket.destroyed && !head.includes('\r\n\r\n') && head.length < MOST_HEAD_BYTES) {
+  while (!socket.destroyed && !head.includes('\r\n\r\n') && head.length < MAX_HEAD_BYTES) {
     const part = socket.read() as Buffer | null;
     if (part !== null) head = Buffer.concat([head, part]);
     else await Promise.race([once(socket, 'readable'), once(socket, 'close')]).catch(() => {});

@@ -1,6 +1,6 @@
 /**
- * Runs a server of this machine as a child process: on a free port of a loopback address, until it answers, silent in the
- * terminal, ended by `stop()` or with this process.
+ * Runs a local server as a child process on a loopback port, with its output captured. It ends on `stop()` or with this
+ * process.
  */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -22,19 +22,19 @@ interface Command {
   readonly args: readonly string[];
 }
 
-/** The command for a server that listens there, and on no other address. */
+/** Builds the command for a server that listens only on this address. */
 type CommandAt = (port: number, host: string) => Command;
 
-/** What an engine says when asked whether it could run here: how to start it, or what is missing. */
+/** The result of looking for an engine: how to start it, or why it cannot run. */
 export type EngineProbe =
   | {
       readonly title: string;
       readonly traits: string;
-      /** What makes it usable here. */
+      /** Why it is available, for the user. */
       readonly found: string;
-      /** Fetches what is needed to start it, and says how to. */
+      /** Downloads anything that is missing, and returns the start command. */
       readonly prepare: (say: (line: string) => void, file?: string) => Promise<CommandAt>;
-      /** It answers web pages, of every origin: only a door of our own may be in reach of them. */
+      /** It allows requests from any web origin, so it has to run behind the origin guard. */
       readonly answersPages?: boolean;
     }
   | { readonly title: string; readonly missing: string };
@@ -42,17 +42,17 @@ export type EngineProbe =
 export interface Server {
   readonly endpoint: string;
   readonly pid: number;
-  /** Kills the process and waits until it is gone. May be called again. */
+  /** Kills the process and waits for it to exit. Idempotent. */
   stop(): Promise<void>;
   /** Resolves when the process has exited, with its exit status and last output. Keeps the event loop alive until then. */
   untilExit(): Promise<string>;
 }
 
 export interface ServerOptions {
-  /** What to call it in messages. */
+  /** The server's name in messages. */
   readonly title: string;
   readonly command: CommandAt;
-  /** The port to use, and no other. Default: a free one. */
+  /** Requires this port. Default: a free one. */
   readonly port?: number | undefined;
   /** The loopback address to listen on. Default `127.0.0.1`. */
   readonly host?: string;
@@ -60,13 +60,16 @@ export interface ServerOptions {
   readonly isPersistent?: boolean;
 }
 
-/** Starts a server and waits until it answers HTTP; a lost race for a port is run again with another one. */
+/**
+ * Starts a server and waits until it responds to HTTP. If another process takes the chosen port first, it retries with
+ * a new one.
+ */
 export async function startServer(options: ServerOptions): Promise<Server> {
   const { host = '127.0.0.1' } = options;
   for (let attempt = 1; ; attempt++) {
     const port = options.port ?? (await freePort(host));
     if (options.port !== undefined && !(await isFree(port, host))) {
-      throw new Error(`${options.title} was to listen on port ${port} of ${host}, which is taken. Choose another.`);
+      throw new Error(`${options.title} cannot listen on port ${port} of ${host}, which is taken. Choose another.`);
     }
     try {
       return await startOn(host, port, options);
@@ -77,10 +80,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
   }
 }
 
-/**
- * Waits until something answers HTTP at `endpoint`, whatever it says. `check` is called before each try, and throws
- * to give up early.
- */
+/** Waits for any HTTP response from `endpoint`. `check` runs before each attempt, and may throw to give up early. */
 export async function untilAnswers(endpoint: string, check: () => void = () => {}): Promise<void> {
   const limit = AbortSignal.timeout(ANSWER_LIMIT_MS);
   for (;;) {
@@ -106,8 +106,8 @@ class EarlyExit extends Error {
 async function startOn(host: string, port: number, options: ServerOptions): Promise<Server> {
   const { title, command, isPersistent = false } = options;
   const { file, args } = command(port, host);
-  // Detached: Ctrl-C in the terminal is for this process, which may still need the server for an orderly end.
-  // On Windows a hidden console does the same, and only a child that is not detached ends with its parent.
+  // Detached, so that Ctrl-C reaches only this process, which may still need the server to shut down cleanly. On
+  // Windows a hidden console has the same effect, and only an attached child ends with its parent.
   const detached = process.platform !== 'win32';
   let failure: string | undefined;
   const server = new Subprocess(file, args, {
@@ -146,7 +146,7 @@ async function kill(server: Subprocess, gracefully: boolean): Promise<void> {
   await server.end('SIGKILL');
 }
 
-/** Asks once; says why nothing answered, or nothing at all. */
+/** Sends one request. Returns the reason for its failure, or undefined if there was a response. */
 function probe(endpoint: string): Promise<string | undefined> {
   const request = endpoint.startsWith('https:') ? httpsRequest : httpRequest;
   return new Promise((resolve) => {
@@ -160,8 +160,8 @@ function probe(endpoint: string): Promise<string | undefined> {
 }
 
 /**
- * A free port below the ranges that systems give to outgoing connections, so that none of those can take it before
- * the server does; random, so that processes starting at the same moment seldom choose the same.
+ * Picks a free port below the ephemeral range, so that no outgoing connection takes it before the server does. The
+ * choice is random, so that concurrent processes seldom collide.
  */
 export async function freePort(host: string): Promise<number> {
   for (;;) {

@@ -1,12 +1,12 @@
-/** Arguments of programs that are started by npm: read by Node's own parser, and refused in a sentence, never in a stack. */
+/** Parses the arguments of npm scripts, and reports bad ones with a message instead of a stack trace. */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 
-/** Arguments that cannot be used: the message is for people, and says what was expected. */
+/** Invalid arguments. The message is meant for the user, and states what was expected. */
 export class BadArguments extends Error {}
 
 /**
- * @param command how the program is called, for the message
- * @throws BadArguments for an option that is not known, or has no value
+ * @param command the program's invocation, for the error message
+ * @throws BadArguments for an unknown option or a missing value
  */
 export function parseArguments<O extends NonNullable<ParseArgsConfig['options']>>(
   argv: readonly string[],
@@ -16,19 +16,19 @@ export function parseArguments<O extends NonNullable<ParseArgsConfig['options']>
   try {
     return parseArgs({ args: [...argv], options }).values;
   } catch (error) {
-    // Only the first sentence of Node's: the rest is advice on things that do not exist here.
+    // Keep only Node's first sentence: the rest is advice that does not apply here.
     const [what] = (error as Error).message.split(/\.\s|\n/);
-    throw new BadArguments(`${what?.replace(/\.$/, '')}. Expected are the options of: ${command} -- --help`);
+    throw new BadArguments(`${what?.replace(/\.$/, '')}. For the options, run: ${command} -- --help`);
   }
 }
 
-/** A whole number from `least` to `most`. @throws BadArguments */
+/** Parses an integer from `min` to `max`. @throws BadArguments */
 export function wholeNumber(option: string, text: string, least: number, most: number): number {
   if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
   throw unusable(option, text, `a whole number from ${least} to ${most}`);
 }
 
-/** One of a list; undefined if the option is left out. @throws BadArguments */
+/** Parses one of a list of values. Returns undefined if the option is absent. @throws BadArguments */
 export function oneOf<T extends string>(option: string, text: string | undefined, all: readonly T[]): T | undefined {
   const found = all.find((name) => name === text);
   if (text === undefined || found !== undefined) return found;

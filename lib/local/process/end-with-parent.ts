@@ -1,14 +1,14 @@
 /**
- * Ties child processes to the life of this one: however this process goes, `kill -9` included, they go with it.
+ * Kills child processes when this process exits, even by `kill -9`.
  *
- * A process cannot clean up after its own SIGKILL, so one small `sh` does it. It reads the pids to watch over from a
- * pipe whose other end only this process holds: the pipe's end is the news that this process is gone.
+ * A process cannot clean up after its own SIGKILL, so a small `sh` reaper does it. The reaper reads pids from a pipe
+ * whose write end only this process holds, and treats end-of-file as the death of this process.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 
-// Signals are ignored because the reaper has to outlive whatever ends its parent. It cannot linger: the pipe ends.
-// SIGKILL is the one signal that also ends a process stopped by SIGSTOP.
+// The reaper ignores signals because it must outlive its parent. It still exits when the pipe closes. It sends SIGKILL,
+// the only signal that also ends a stopped process.
 const SCRIPT = `
 trap '' HUP INT QUIT TERM
 pids=' '
@@ -26,8 +26,8 @@ const tied = new Set<number>();
 let pipe: Socket | undefined;
 
 /**
- * Kills `child` when this process ends, in whatever way. Call it right after `spawn`; a child that ends by itself is
- * let go. Keeps no event loop alive. Needs `sh`: without one (Windows) the child is not tied.
+ * Kills `child`, or its whole process group, when this process exits. Call it right after `spawn`. It does not keep the
+ * event loop alive. It needs `sh`, so it has no effect on Windows.
  */
 export function endWithParent(child: ChildProcess, { group = false } = {}): void {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
@@ -43,7 +43,7 @@ export function endWithParent(child: ChildProcess, { group = false } = {}): void
 }
 
 function startReaper(): Socket {
-  // Detached is a session of its own: Ctrl-C and a closing terminal reach neither the reaper nor, early, its wards.
+  // In its own session, the reaper receives neither Ctrl-C nor the hang-up of a closing terminal.
   const reaper = spawn('sh', ['-c', SCRIPT], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
   const stdin = reaper.stdin as Socket;
   const forget = () => {
@@ -51,7 +51,7 @@ function startReaper(): Socket {
   };
   reaper.on('error', forget).on('exit', forget).unref();
   stdin.on('error', forget).unref();
-  // Somebody may have killed an earlier reaper: the new one takes over its wards.
+  // If an earlier reaper was killed, the new one takes over its pids.
   for (const pid of tied) stdin.write(`+${pid}\n`);
   return stdin;
 }

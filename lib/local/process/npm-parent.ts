@@ -1,15 +1,15 @@
 /**
- * Notices that the npm which started this process has ended. npm passes SIGTERM on to its shell alone, and SIGKILL to no
- * process at all: without this, all of `npm start` would run on after npm was ended.
+ * Detects the exit of the npm that started this process. npm forwards SIGTERM only to its shell, and cannot forward
+ * SIGKILL, so `npm start` would otherwise keep running after npm was killed.
  */
 import { readFileSync } from 'node:fs';
 
 const LOOK_EVERY_MS = 250;
 
 /**
- * Calls `gone` once, as soon as npm or its shell has ended. Without npm it never does: a program in the background
- * rightly outlives its terminal's shell. Keeps no event loop alive.
- * @returns the way to stop looking
+ * Calls `onExit` once, when npm or its shell has exited. It does nothing outside npm, because a background program
+ * should outlive its shell. It does not keep the event loop alive.
+ * @returns a function that stops watching
  */
 export function watchNpmParent(gone: () => void, env: NodeJS.ProcessEnv = process.env): () => void {
   if (env.npm_lifecycle_event === undefined) return () => {};
@@ -24,10 +24,10 @@ export function watchNpmParent(gone: () => void, env: NodeJS.ProcessEnv = proces
   return () => clearInterval(looking);
 }
 
-/** npm, where a shell stands between it and this process; known only where there is a /proc. */
+/** The pid of npm, if the parent is a shell that npm started. Needs /proc. */
 function npmAbove(parent: number): number | undefined {
   try {
-    // The name is in parentheses and may hold anything: the fields are counted from behind it.
+    // The parenthesised name may contain any character, so fields are counted from its end.
     const [, name, fields] = /^\d+ \((.*)\) (.*)$/s.exec(readFileSync(`/proc/${parent}/stat`, 'utf8')) ?? [];
     return /sh$/.test(name ?? '') ? Number(fields?.split(' ')[1]) : undefined;
   } catch {

@@ -1,4 +1,4 @@
-/** Programs run from the sources as from a build. */
+/** Makes a program runnable by plain Node, both from the sources and from a build. */
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
@@ -7,9 +7,9 @@ import { packageRoot } from '../../base/package-root.js';
 const made = new Map<string, string>();
 
 /**
- * What node can run of a program: JavaScript as it is, TypeScript as one file that is made of it here, with another one for what it
- * imports late. That takes a tenth of a second, once for all processes that this one starts; translated as it is loaded, each of
- * them would take a second to start.
+ * Returns the path of a JavaScript file that runs `program`. TypeScript is bundled, with separate chunks for dynamic
+ * imports. Bundling takes about 0.1 s once per parent, whereas transpiling on load would add a second to each child's
+ * start.
  */
 export function runnable(program: string): string {
   if (!program.endsWith('.ts')) return program;
@@ -19,12 +19,12 @@ export function runnable(program: string): string {
 }
 
 function bundle(program: string): string {
-  // Only sources need esbuild: the package does without.
+  // Loaded lazily: the published package does not need esbuild.
   const { buildSync } = createRequire(import.meta.url)('esbuild') as typeof import('esbuild');
   const { outputFiles } = buildSync({
     entryPoints: [program],
     outdir: join(packageRoot(), 'node_modules', '.cache', 'tenure-programs'),
-    // Named after what is in them, so that they are as good for others that are started from the same sources.
+    // Content hashes in the names let all processes that run the same sources share the files.
     entryNames: '[name]-[hash]',
     chunkNames: '[name]-[hash]',
     outExtension: { '.js': '.mjs' },

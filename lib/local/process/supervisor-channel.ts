@@ -1,10 +1,10 @@
 /**
- * The child's side of `supervised-process.ts`: its task, its reports, and the orders that it takes. Without its parent a
- * supervised process ends at once.
+ * The child's side of `supervised-process.ts`: reads its task, sends reports and receives commands. The child exits as
+ * soon as its parent is gone.
  */
 import { once } from 'node:events';
 
-/** What this process was started for: its only argument. */
+/** The task that the parent passed as the only argument. */
 export const givenTask = <Task>(): Task => JSON.parse(process.argv[2] as string) as Task;
 
 export class SupervisorChannel<Report, Order> {
@@ -12,12 +12,12 @@ export class SupervisorChannel<Report, Order> {
     process.on('disconnect', () => process.exit());
   }
 
-  /** Sent to the parent, in the order of the calls. */
+  /** Sends a report. Reports arrive in order. */
   report(report: Report): void {
     if (process.connected) process.send?.(report, () => {});
   }
 
-  /** The next order: for a process that cannot begin without one. */
+  /** Waits for the next command. */
   async nextOrder<Expected extends Order>(): Promise<Expected> {
     const [order] = await once(process, 'message');
     return order as Expected;
@@ -27,12 +27,12 @@ export class SupervisorChannel<Report, Order> {
     process.on('message', (order) => obey(order as Order));
   }
 
-  /** Calls `end` at SIGTERM, once. */
+  /** Calls `end` on the first SIGTERM. */
   onEnd(end: () => void): void {
     process.once('SIGTERM', end);
   }
 
-  /** Lets go of the parent. If nothing else keeps it, the process then ends by itself. */
+  /** Disconnects from the parent, so that the process exits once its event loop is empty. */
   close(): void {
     process.removeAllListeners('disconnect');
     process.disconnect?.();

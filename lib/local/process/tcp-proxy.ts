@@ -1,33 +1,33 @@
 /**
- * A TCP proxy before the engine for one candidate alone, which can be cut and mended: a network partition of that process.
- * While it is cut nothing passes in either direction, and neither side is notified, as where a cable is pulled. What was
- * sent meanwhile arrives late, when the proxy is mended, unless its sender has hung up: TCP sends again what was lost.
+ * A TCP proxy between one process and the engine, which simulates a network partition. While it is cut, nothing passes
+ * in either direction and neither side is notified. When it is restored, the buffered data arrives late, as with TCP
+ * retransmission, unless the sender has closed the connection.
  */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
 export interface TcpProxy {
-  /** What the candidate is given instead of the engine's own endpoint. */
+  /** The URL to use instead of the engine's. */
   readonly endpoint: string;
   readonly isCut: boolean;
   cut(): void;
   mend(): void;
-  /** Ends all connections. */
+  /** Closes all connections. */
   close(): void;
 }
 
-/** One direction of one connection: what arrives at `from` is sent on at `to`. */
+/** One direction of a connection. */
 interface Direction {
   readonly from: Socket;
   readonly to: Socket;
 }
 
-/** Whether an engine can be reached through a proxy: with TLS it is known by its own name. */
+/** Whether an engine can be proxied. With TLS it cannot, because the certificate would not match. */
 export function canProxy(endpoint: string): boolean {
   return new URL(endpoint).protocol === 'http:';
 }
 
-/** Opens a proxy to the engine at `endpoint`, on a free port of this machine. */
+/** Opens a proxy to the engine at `endpoint`, on a free loopback port. */
 export async function openTcpProxy(endpoint: string): Promise<TcpProxy> {
   const { hostname, port } = new URL(endpoint);
   const far = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) };
@@ -38,7 +38,7 @@ export async function openTcpProxy(endpoint: string): Promise<TcpProxy> {
     const direction = { from, to };
     directions.add(direction);
     if (!isCut) from.pipe(to);
-    // A broken one is closed as well: that is all there is to do.
+    // An error is followed by `close`, which cleans up.
     from.on('error', () => {});
     from.once('close', () => {
       directions.delete(direction);
@@ -52,7 +52,7 @@ export async function openTcpProxy(endpoint: string): Promise<TcpProxy> {
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  // The candidates keep this one alive, not their proxies.
+  // A proxy must not keep this process alive.
   server.unref();
 
   return {

@@ -1,4 +1,4 @@
-/** What a screen reader would stumble over, as axe finds it. */
+/** Checks a page's accessibility with axe. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Page } from 'playwright-core';
@@ -11,7 +11,7 @@ interface Found {
   readonly nodes: readonly { readonly html: string }[];
 }
 
-/** Each complaint in a line; none where the page is in order. */
+/** Returns one line per violation. */
 export async function complaints(page: Page): Promise<string[]> {
   await page.evaluate(AXE);
   const { violations } = (await page.evaluate('axe.run()')) as { violations: Found[] };

@@ -1,4 +1,4 @@
-/** The page of a cell in a real browser: what a stock ZooKeeper client does is drawn while it is done. */
+/** The cell page in a real browser, while a stock ZooKeeper client changes the tree. */
 import { promisify } from 'node:util';
 import { type Client, CreateMode, createClient } from 'node-zookeeper-client';
 import type { Page } from 'playwright-core';
@@ -61,7 +61,7 @@ describe.skipIf(chromium === undefined)('the page of a cell', () => {
     await gateway?.close();
   });
 
-  test('a node appears when it is made, marked as new, with its session and gateway, fires its watch, and goes with its session', async () => {
+  test('shows a new node with its session and gateway, counts its watch, and removes it with its session', async () => {
     client.exists(
       '/shop/leader',
       () => {},
@@ -89,7 +89,7 @@ describe.skipIf(chromium === undefined)('the page of a cell', () => {
     await until('the watch to have fired', async () => (await watches.textContent()) === '0');
   });
 
-  test('a large node is shown in part, and from nearer when asked; names are text', async () => {
+  test('truncates a large node, opens its subtree on request, and escapes names', async () => {
     await create('/many', CreateMode.PERSISTENT);
     await Promise.all(Array.from({ length: 70 }, (_, n) => create(`/many/n${n}`, CreateMode.PERSISTENT)));
     await create('/deep', CreateMode.PERSISTENT);
@@ -105,7 +105,7 @@ describe.skipIf(chromium === undefined)('the page of a cell', () => {
   });
 
   test.each(['light', 'dark'] as const)(
-    '%s: axe finds nothing, texts can be read, and nothing is too wide',
+    '%s: passes axe, has enough contrast, and does not overflow',
     async (colorScheme) => {
       const page = await open({ colorScheme, viewport: { width: 390, height: 844 } });
       await until('the tree', async () => (await nodes(page)).length > 0);
@@ -115,7 +115,7 @@ describe.skipIf(chromium === undefined)('the page of a cell', () => {
     },
   );
 
-  test('a cell that is not there is no error of the console', async () => {
+  test('reports a missing cell without failing', async () => {
     const { tableName, client: dynamodb } = table;
     const other = await openCellConsole({ protocol: zookeeperProtocol, cell: 'none', tableName, client: dynamodb });
     try {

@@ -1,4 +1,4 @@
-/** The page of a cluster in a real browser: what it shows, to whom, and what it says when it does not know. */
+/** The cluster page in a real browser: content, accessibility and stale data. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { ClusterView } from '../../../lib/console/cluster-view.js';
@@ -17,7 +17,7 @@ const chromium = findChromium();
 let shown: Console;
 let pages: Pages;
 let asked = 0;
-/** What the console finds when it looks. */
+/** The result of the console's next read. */
 let look: () => ClusterView = sampleCluster;
 
 const open = (settings?: PageSettings): Promise<Page> => pages.open(`${shown.viewUrl}cluster.html`, settings);
@@ -46,7 +46,7 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
     await shown?.close();
   });
 
-  test('shows members by zone, the registrar, the brake, and the lanes of each pool, as text alone', async () => {
+  test("shows members by zone, the registrar, the brake and each pool's lanes, and escapes all text", async () => {
     const page = await open();
     expect(await page.textContent('#headline')).toBe('7 members');
     expect(await page.textContent('#why')).toMatch(/^3 up, 1 starting, 1 draining, 1 down, 1 silent\. Many members/);
@@ -64,7 +64,7 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
     expect(await page.textContent('[data-pool="invoices"] .tasks')).toMatch(
       /^More than 2,016 tasks are open, the oldest due/,
     );
-    expect(await page.textContent('[data-pool="stuck"] .tasks')).toBe(`Not known: ${HOSTILE}.`);
+    expect(await page.textContent('[data-pool="stuck"] .tasks')).toBe(`Unknown: ${HOSTILE}.`);
     expect(await page.textContent('[data-owner="web-1"] small')).toMatch(/^\d+ lanes, [\d,]+ open/);
     expect(await page.locator('main img').count()).toBe(0);
     expect(await page.title()).toBe('Cluster shop – Tenure');
@@ -81,7 +81,7 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
   });
 
   test.each(['light', 'dark'] as const)(
-    '%s: axe finds nothing, texts can be read, and nothing is too wide',
+    '%s: passes axe, has enough contrast, and does not overflow',
     async (colorScheme) => {
       const page = await open({ colorScheme, viewport: { width: 390, height: 844 } });
       expect(await complaints(page)).toEqual([]);
@@ -92,7 +92,7 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
     },
   );
 
-  test('by keyboard: another cluster is chosen, and the address names it', async () => {
+  test('selects another cluster by keyboard, and updates the URL', async () => {
     const page = await open();
     await page.focus('#clusters button:last-child');
     await page.keyboard.press('Enter');
@@ -101,24 +101,24 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
     expect(await page.getAttribute('#clusters button:last-child', 'aria-pressed')).toBe('true');
   });
 
-  test('what cannot be read is not called the present, and a page that nobody sees asks nothing', async () => {
+  test('marks data as stale after a failed read, and does not poll while hidden', async () => {
     const page = await open();
     look = () => {
       throw new TenureError('RequestFailed', 'arn:aws:dynamodb:secret');
     };
     await until('the failure', async () => (await page.getAttribute('#summary', 'data-state')) === 'unknown');
-    expect(await page.textContent('#headline')).toMatch(/^Not known\. Last seen \d\d:\d\d:\d\d: 7 members$/);
-    expect(await page.textContent('#why')).toBe('The console runs, but the table does not answer.');
+    expect(await page.textContent('#headline')).toMatch(/^Unknown\. Last seen \d\d:\d\d:\d\d: 7 members$/);
+    expect(await page.textContent('#why')).toBe('The console is running, but the table does not answer.');
     look = sampleCluster;
     await until('the members again', async () => (await page.textContent('#headline')) === '7 members');
 
-    // Its own clock would be that of all pages here: nothing is opened after it.
+    // The fake clock affects all pages of the context, so no page is opened after this.
     await page.clock.install();
     await page.evaluate("Object.defineProperty(document, 'hidden', { value: true, configurable: true })");
     await page.evaluate("document.dispatchEvent(new Event('visibilitychange'))");
     const before = asked;
     await page.clock.runFor(20_000);
-    await page.evaluate("fetch('icon.svg').then((answer) => answer.text())"); // what it had asked before has arrived
+    await page.evaluate("fetch('icon.svg').then((answer) => answer.text())"); // Earlier requests have finished by now.
     expect(asked).toBe(before);
   });
 });

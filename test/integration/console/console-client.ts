@@ -1,4 +1,4 @@
-/** Asks a console over HTTP, as the page does: its stream of facts, and what its buttons ask for. */
+/** An HTTP client for the console's event stream and actions. */
 import { expect } from 'vitest';
 import { anySignal } from '../../../lib/base/latch.js';
 import type { Console } from '../../../lib/console/console.js';
@@ -10,7 +10,7 @@ export interface Message {
   id?: string;
 }
 
-/** Reads a stream until `enough` of it came. */
+/** Reads a stream until `enough` returns true. */
 export async function readFrom(
   shown: Console,
   path: string,

@@ -1,9 +1,9 @@
-/** The contrast of all texts of a page, computed as WCAG 2 does, from the colours that the browser has settled on. */
+/** Computes the WCAG 2 contrast of all text on a page, from its computed colours. */
 import type { Page } from 'playwright-core';
 
 const LEAST = 4.5;
 
-/** Run within the page: each text in sight, its colour, and the colours behind it from the top down. */
+/** Runs in the page. Returns each visible text with its colour and its backgrounds, topmost first. */
 const COLLECT = `(() => {
   const pen = document.createElement('canvas').getContext('2d', { willReadFrequently: true });
   const rgba = (colour) => {
@@ -12,7 +12,7 @@ const COLLECT = `(() => {
     pen.fillRect(0, 0, 1, 1);
     return [...pen.getImageData(0, 0, 1, 1).data];
   };
-  // Within the lanes what is written on a bar is on no element's background.
+  // Text on a timeline bar has no element background behind it.
   const theme = getComputedStyle(document.documentElement);
   const named = (name) => rgba(theme.getPropertyValue('--' + name));
   const found = [];

@@ -1,6 +1,7 @@
 /**
- * What it costs to redraw the lanes, in Chromium: `npx tsx test/integration/console/drawing.ts`. Twelve candidates and five minutes
- * of history, each span of time for five seconds; a drawing is timed from its beginning until the page is laid out.
+ * Measures the cost of redrawing the timeline in Chromium: `npx tsx test/integration/console/drawing.ts`. It uses
+ * twelve candidates and five minutes of history, and runs each time range for five seconds. A drawing is timed until
+ * layout has finished.
  */
 import '../../support/no-aws.js';
 import { startConsole } from '../../../lib/console/console.js';
@@ -15,7 +16,7 @@ interface Cost {
   readonly elements: number;
 }
 
-/** Run within the page. */
+/** Runs in the page. */
 const MEASURE = `new Promise((resolve) => {
   const { plot } = Plot;
   const host = document.getElementById('lanes');
@@ -52,7 +53,7 @@ try {
     const at = (part: number) => sorted[Math.floor(part * (sorted.length - 1))]?.toFixed(1);
     const often = (times.length / (forMs / 1000)).toFixed(1);
     console.log(
-      `${name}: ${elements} elements, ${often} drawings a second, ${at(0.5)} ms in the middle, ${at(0.9)} ms (p90)`,
+      `${name}: ${elements} elements, ${often} drawings per second, ${at(0.5)} ms (median), ${at(0.9)} ms (p90)`,
     );
   }
 } finally {

@@ -1,4 +1,4 @@
-/** A table with more than one election, in a real browser: the row to choose from, and the address that chooses one. */
+/** Selecting one of several elections, by button and by URL, in a real browser. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type Console, startConsole, tableSource } from '../../../lib/console/console.js';
 import { Election, type Leadership } from '../../../lib/index.js';
@@ -25,7 +25,7 @@ describe.skipIf(chromium === undefined)('a page of several elections', () => {
     const { client, tableName } = table;
     for (const [name, id] of Object.entries(OFFICES)) {
       if (id === undefined) continue;
-      // A long lease: a busy machine must not cost a leader its term in the middle of a test.
+      // A long lease, so that a leader on a busy machine does not lose its term during a test.
       const timings = { leaseMs: 20_000, renewMs: 1_000 };
       const candidate = new Election({ name, id, tableName, client, ...timings });
       candidates.push(candidate);
@@ -41,31 +41,31 @@ describe.skipIf(chromium === undefined)('a page of several elections', () => {
   afterAll(async () => {
     await pages?.close();
     await shown?.close();
-    // A close alone would wait for the end of a lease that nobody has given back.
+    // Resign first, because close() alone would wait for the lease to end.
     await Promise.all(leaderships.map((leadership) => leadership.resign()));
     await Promise.all(candidates.map((candidate) => candidate.close()));
     table?.client.destroy();
   });
 
-  test('has a row of them, each with its leader; one is chosen by its button, and the address keeps it', async () => {
+  test('lists each with its leader, selects one by button, and keeps the choice in the URL', async () => {
     const page = await pages.open(shown.url);
     expect((await leader(page)).id).toBe('ada');
     await until('the row', async () => (await page.textContent(choice('mail')))?.includes('ben leads term 1'));
-    expect(await page.textContent(choice('search'))).toContain('Nobody was ever elected');
+    expect(await page.textContent(choice('search'))).toContain('No leader has been elected yet');
     const pressed = () => page.locator('#elections [aria-pressed="true"]').getAttribute('data-election');
     expect(await pressed()).toBe('billing');
     await page.click(choice('mail'));
-    await until('the other office', async () => (await leader(page)).id === 'ben');
+    await until('the other election', async () => (await leader(page)).id === 'ben');
     expect(await pressed()).toBe('mail');
     expect(await page.textContent('#election-name')).toBe('Election mail');
     expect((await page.locator('#log li').allTextContents()).join()).not.toContain('ada');
     expect(await page.getAttribute('#lanes', 'aria-label')).toContain('term 1 of ben');
     expect(new URL(page.url()).search).toBe('?election=mail');
     await page.reload();
-    await until('the same office', async () => (await leader(page)).id === 'ben');
+    await until('the same election', async () => (await leader(page)).id === 'ben');
   });
 
-  test('the address chooses one, and its buttons act on that one alone', async () => {
+  test('selects one by URL, and applies actions only to that one', async () => {
     const address = new URL(shown.url);
     address.searchParams.set('election', 'mail');
     const page = await pages.open(address.href);
@@ -77,26 +77,29 @@ describe.skipIf(chromium === undefined)('a page of several elections', () => {
     );
     await until('the challenge', async () => (await page.locator('#log [data-is="challenge"]').count()) > 0);
     await page.click(choice('billing'));
-    await until('the other office', async () => (await leader(page)).id === 'ada');
+    await until('the other election', async () => (await leader(page)).id === 'ada');
     expect(await page.locator('#log [data-is="challenge"]').count()).toBe(0);
   });
 
-  test('an office that nobody ever held can be chosen: nothing can be done to its leader', async () => {
+  test('disables the actions of an election that has never had a leader', async () => {
     const page = await pages.open(shown.url);
     await leader(page);
     await page.focus(choice('search'));
     await page.keyboard.press('Enter');
-    await until('the office', async () => (await page.textContent('#headline')) === 'Nobody was ever elected');
+    await until('the election', async () => (await page.textContent('#headline')) === 'No leader has been elected yet');
     expect(await page.isDisabled('#challenge')).toBe(true);
     expect(await page.isDisabled('#revoke')).toBe(true);
   });
 
-  test('a name that is not there is said to be that: no other election stands in for it', async () => {
+  test('reports an unknown name, instead of showing another election', async () => {
     const page = await pages.open(`${shown.viewUrl}?election=none`);
-    await until('the words', async () => (await page.textContent('#headline')) === 'There is no election "none" here');
+    await until(
+      'the headline',
+      async () => (await page.textContent('#headline')) === 'There is no election "none" here',
+    );
   });
 
-  test('one election alone has no row', async () => {
+  test('hides the selector if there is only one election', async () => {
     const { client, tableName } = table;
     const single = await startConsole({ source: tableSource({ tableName, client, elections: ['billing'] }), port: 0 });
     try {

@@ -1,4 +1,4 @@
-/** The console beside the candidates of `npm start`, over HTTP: what may be done to a process, and what the page gets to know of it. */
+/** The console of `npm start` over HTTP: actions on processes, and the resulting events. */
 import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
 import { type Console, startConsole } from '../../../lib/console/console.js';
 import { localSource, openLocalConsole } from '../../../lib/demo/console/local-source.js';
@@ -12,12 +12,12 @@ const TITLE = 'an engine of the tests';
 let local: TestGroup;
 let shown: Console;
 
-/** The token is the console's own: it is in its address. */
+/** The console generates the token, and includes it in its URL. */
 const token = () => new URL(shown.url).searchParams.get('token') ?? '';
 const act = (action: string, id: string) => askOf(shown, { action, election: local.election, id }, { token: token() });
 const read = (enough: (seen: Message[]) => boolean) => readFrom(shown, `/events?token=${token()}`, enough);
 
-/** What the stream last said of each candidate. */
+/** The latest event of each candidate. */
 const candidates = (seen: Message[]) =>
   new Map(facts(seen, 'candidate').map(({ data }) => [data.id as string, data] as const));
 
@@ -35,8 +35,8 @@ afterAll(async () => {
   await local?.close();
 });
 
-describe('the console beside candidates on this machine', () => {
-  test('has a port of its own, names the engine, and shows the processes that are there', async () => {
+describe('the console of local candidates', () => {
+  test('uses a free port, names the engine, and lists the processes', async () => {
     const other = await openLocalConsole({ group: local.group, client: local.client, title: TITLE });
     try {
       expect(other.port).not.toBe(shown.port);
@@ -52,7 +52,7 @@ describe('the console beside candidates on this machine', () => {
     expect(facts(seen, 'term').at(-1)?.data).toMatchObject({ election: local.election, holder: leader?.id });
   });
 
-  test('closing it takes nothing from them', async () => {
+  test('closing it does not affect the candidates', async () => {
     const { group } = local;
     const before = group.listenerCount('report');
     const other = await openLocalConsole({ group, client: local.client, title: TITLE });
@@ -65,25 +65,25 @@ describe('the console beside candidates on this machine', () => {
   });
 });
 
-describe('what may be done to a process', () => {
-  test('it is cut off and joined again, and each is shown', async () => {
+describe('actions on a process', () => {
+  test('partitions and reconnects it, and reports both', async () => {
     const member = await standby();
     const name = `${member.id} (process ${member.pid})`;
-    expect(await act('cut', member.id)).toEqual({ status: 200, said: `${name} is cut off` });
+    expect(await act('cut', member.id)).toEqual({ status: 200, said: `${name} is partitioned` });
     expect(member).toMatchObject({ isCutOff: true, isAlive: true });
     const cut = await read((all) => candidates(all).get(member.id)?.isCutOff === true);
-    expect(facts(cut, 'note').map(({ data }) => data.text)).toContain(`${name} is cut off`);
-    expect(await act('cut', member.id)).toEqual({ status: 409, error: `${member.id} is cut off already.` });
-    expect(await act('join', member.id)).toEqual({ status: 200, said: `${name} is joined again` });
+    expect(facts(cut, 'note').map(({ data }) => data.text)).toContain(`${name} is partitioned`);
+    expect(await act('cut', member.id)).toEqual({ status: 409, error: `${member.id} is already partitioned.` });
+    expect(await act('join', member.id)).toEqual({ status: 200, said: `${name} is reconnected` });
     await read((all) => candidates(all).get(member.id)?.isCutOff === false);
-    expect(await act('join', member.id)).toEqual({ status: 409, error: `${member.id} is not cut off.` });
+    expect(await act('join', member.id)).toEqual({ status: 409, error: `${member.id} is not partitioned.` });
   });
 
-  test('a process that is cut off has its first error shown, and not one for each request', async () => {
+  test('logs only the first error of a partitioned process', async () => {
     const member = await standby();
     const complaints = (all: Message[]) =>
       facts(all, 'note').filter(({ data }) => data.text === `${member.id} reports an error`).length;
-    // A tick comes after all that there is to report.
+    // A tick follows all pending events.
     const isAll = (all: Message[]) => all.some(({ event }) => event === 'tick');
     const before = complaints(await read(isAll));
     let errors = 0;
@@ -99,20 +99,20 @@ describe('what may be done to a process', () => {
     await until('a standby again', () => member.status === 'standby');
   });
 
-  test('a process that is asked to end leaves in order, and then nothing can be done to it', async () => {
+  test('stops it gracefully, and rejects further actions on it', async () => {
     const leader = await until('a leader', () => local.group.leader);
     await standby();
     const { said } = await act('end', leader.id);
-    expect(said).toContain(`leader of term ${leader.term}, is asked to end`);
+    expect(said).toContain(`leader of term ${leader.term}, is asked to shut down`);
     const seen = await read((all) => candidates(all).get(leader.id)?.status === 'left');
     expect(facts(seen, 'vacancy').at(-1)?.data).toMatchObject({ term: leader.term, reason: 'resigned' });
     for (const action of ['cut', 'pause', 'kill']) {
-      expect(await act(action, leader.id)).toEqual({ status: 409, error: `${leader.id} has ended already.` });
+      expect(await act(action, leader.id)).toEqual({ status: 409, error: `${leader.id} has already exited.` });
     }
     expect((await act('cut', 'nobody')).error).toContain('There is no candidate "nobody"');
   });
 
-  test('where the engine is behind TLS there is no line to cut, and no button for it', async () => {
+  test('offers no partition for an engine behind TLS', async () => {
     const { options } = local.group;
     const group = new CandidateGroup({ ...options, endpoint: 'https://dynamodb.eu-central-1.amazonaws.com' });
     const source = localSource({ group, client: local.client, title: TITLE });
@@ -122,7 +122,7 @@ describe('what may be done to a process', () => {
     try {
       const { status, error } = await askOf(other, { action: 'cut', election: options.election, id: 'ada' });
       expect(status).toBe(409);
-      expect(error).toContain('"cut" cannot be done here');
+      expect(error).toContain('"cut" is not available here');
     } finally {
       await other.close();
     }

@@ -1,4 +1,4 @@
-/** The page as it is looked at: widths, themes, contrast, movement, size; with all that it can show in sight at once. */
+/** The page's layout, themes, contrast, motion and size, with every kind of mark on screen. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type Console, startConsole } from '../../../lib/console/console.js';
@@ -12,8 +12,8 @@ import { TOKEN } from './test-group.js';
 const chromium = findChromium();
 const WIDTHS = [1440, 1280, 768, 390];
 const THEMES = ['light', 'dark'] as const;
-/** Without the charting library, which is not our own to make smaller. */
-const MOST_BYTES = 72_000;
+/** Excludes the charting library. */
+const MAX_BYTES = 72_000;
 const FIVE_MINUTES = '300000';
 
 let shown: Console;
@@ -21,7 +21,7 @@ let pages: Pages;
 
 const open = (settings?: PageSettings): Promise<Page> => pages.open(shown.url, settings);
 
-/** How often the lanes are drawn in a second of the page's own clock. */
+/** Counts the timeline's redraws per second, on the page's clock. */
 const DRAWINGS = `new Promise((resolve) => {
   let n = 0;
   const { plot } = Plot;
@@ -31,7 +31,7 @@ const DRAWINGS = `new Promise((resolve) => {
   requestAnimationFrame(look);
 })`;
 
-describe.skipIf(chromium === undefined)('the looks of the page', () => {
+describe.skipIf(chromium === undefined)('the appearance of the page', () => {
   beforeAll(async () => {
     shown = await startConsole({ source: sampleSource(), port: 0, token: TOKEN });
     pages = await Pages.start(chromium!);
@@ -44,24 +44,24 @@ describe.skipIf(chromium === undefined)('the looks of the page', () => {
     await shown?.close();
   });
 
-  test('each thing that happened has a shape of its own in the lanes', async () => {
+  test('draws each kind of event with its own shape', async () => {
     const page = await open();
     await leader(page);
     await page.selectOption('#span', FIVE_MINUTES);
     const things: [string, string, string][] = [
       ['terms', 'path, rect', 'accent'],
-      ['refused writes', 'path', 'bad'],
+      ['rejected writes', 'path', 'bad'],
       ['challenges', 'path', 'gap'],
       ['cut-offs', 'path', 'ink'],
-      ['the line of now', 'line', 'ink'],
+      ['the marker of the present', 'line', 'ink'],
     ];
     for (const [what, shape, colour] of things) {
       await until(what, async () => (await shapes(page, shape, colour)) > 0);
     }
     for (const [what, selector] of [
-      ['leases that ran out', '[fill^="url(#fading-"]'],
+      ['expired leases', '[fill^="url(#fading-"]'],
       ['times without a leader', '[fill="url(#nobody)"]'],
-      ['processes that stood still', '[stroke-dasharray="3 4"] line'],
+      ['paused processes', '[stroke-dasharray="3 4"] line'],
     ] as const) {
       expect(await page.locator(`#lanes ${selector}`).count(), what).toBeGreaterThan(0);
     }
@@ -69,11 +69,11 @@ describe.skipIf(chromium === undefined)('the looks of the page', () => {
     expect(await page.getAttribute('#lanes svg', 'aria-hidden')).toBe('true');
   });
 
-  test('the distribution shows failovers and hand-overs apart, in a pattern and in figures', async () => {
+  test('separates failovers from hand-overs in the histogram and its table', async () => {
     const page = await open();
     await leader(page);
     const picture = '#histogram [role="img"]';
-    for (const fill of ['var(--accent)', 'url(#given-back)']) {
+    for (const fill of ['var(--accent)', 'url(#released)']) {
       await until(fill, async () => (await page.locator(`${picture} [fill="${fill}"]`).count()) > 0);
     }
     const counts = await page.locator('.figures td:nth-child(2)').allTextContents();
@@ -81,7 +81,7 @@ describe.skipIf(chromium === undefined)('the looks of the page', () => {
     expect(label).toContain(`${counts.reduce((sum, count) => sum + Number(count), 0)} changes of leader`);
   });
 
-  test('in no window is anything too wide, and the pictures are redrawn for it', async () => {
+  test('fits every window width, and redraws the charts for it', async () => {
     const page = await open();
     await leader(page);
     const fits = async (width: number) => {
@@ -96,11 +96,11 @@ describe.skipIf(chromium === undefined)('the looks of the page', () => {
       await page.setViewportSize({ width, height: 900 });
       await fits(width);
     }
-    await page.reload(); // a telephone shows it small from the beginning
+    await page.reload(); // A phone starts at this size.
     await fits(WIDTHS.at(-1)!);
   });
 
-  test.each(THEMES)('every text has a contrast of 4.5 and more: %s', async (colorScheme) => {
+  test.each(THEMES)('all text has a contrast of at least 4.5: %s', async (colorScheme) => {
     const page = await open({ colorScheme });
     await leader(page);
     await until('a term with its number', async () =>
@@ -112,7 +112,7 @@ describe.skipIf(chromium === undefined)('the looks of the page', () => {
     expect(bad).toEqual([]);
   });
 
-  test('the theme follows the system, and the button wins and is remembered', async () => {
+  test('follows the system theme, unless the user has chosen one', async () => {
     const page = await open({ colorScheme: 'dark' });
     const theme = () => page.getAttribute('html', 'data-theme');
     expect(await theme()).toBe('dark');
@@ -126,7 +126,7 @@ describe.skipIf(chromium === undefined)('the looks of the page', () => {
     expect(await theme()).toBe('dark');
   });
 
-  test('the page is small, and all of it comes from the console', async () => {
+  test('is small, and loads everything from the console', async () => {
     const page = await open();
     let [own, library] = [0, 0];
     const foreign: string[] = [];
@@ -145,12 +145,12 @@ describe.skipIf(chromium === undefined)('the looks of the page', () => {
     await page.reload();
     await leader(page);
     await until('the files', () => own > 20_000 && library > 400_000);
-    expect(own).toBeLessThan(MOST_BYTES);
+    expect(own).toBeLessThan(MAX_BYTES);
     expect(foreign).toEqual([]);
   });
 
-  // Last, because the clock that it turns is that of all pages here.
-  test('the lanes glide, but are never drawn more than ten times a second; with reduced motion there are steps', async () => {
+  // This test is last, because its fake clock affects all pages.
+  test('redraws the timeline at most ten times a second, and less often with reduced motion', async () => {
     const page = await open();
     await page.clock.install();
     await page.reload();

@@ -1,4 +1,4 @@
-/** What the page says in each state, from planted events: a dead leader with lease left, no election, one that is not there. */
+/** The page's text in each state, driven by scripted events. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { startConsole } from '../../../lib/console/console.js';
 import type { ConsoleEvent, EmitEvent } from '../../../lib/console/console-events.js';
@@ -10,7 +10,7 @@ import { drawnToFit, log, Pages, row } from './pages.js';
 
 const chromium = findChromium();
 const election = 'billing';
-/** No test waits for its end. */
+/** Long enough never to expire during a test. */
 const leaseMs = 600_000;
 
 const candidate = (id: string, status: string): ConsoleEvent => {
@@ -24,7 +24,7 @@ const ledBy = (holder: string, term: number): ConsoleEvent => {
 let pages: Pages;
 const undo: (() => Promise<void>)[] = [];
 
-/** A console of which the test itself is the source. */
+/** Starts a console whose events the test supplies. */
 async function planted(...events: ConsoleEvent[]) {
   let emit: EmitEvent = () => {};
   const source: ConsoleSource = {
@@ -48,7 +48,7 @@ async function planted(...events: ConsoleEvent[]) {
 
 const THREE = [candidate('ada', 'leading'), candidate('ben', 'standby'), candidate('cleo', 'standby')];
 
-describe.skipIf(chromium === undefined)('the page says only what is known', () => {
+describe.skipIf(chromium === undefined)('the states of the page', () => {
   beforeAll(async () => {
     pages = await Pages.start(chromium!);
   });
@@ -60,31 +60,31 @@ describe.skipIf(chromium === undefined)('the page says only what is known', () =
 
   afterAll(() => pages?.close());
 
-  test('a dead leader has what is left of its lease: nobody led only after that', async () => {
+  test('shows a dead leader with its remaining lease, and no leader only after the expiry', async () => {
     const { url, emit } = await planted(...THREE, ledBy('ada', 1));
     const page = await pages.open(url);
     const headline = () => page.textContent('#headline');
     await until('the leader', async () => (await headline()) === 'ada leads term 1');
     emit(candidate('ada', 'dead'));
     await until('its end', async () => /^ada is dead; its lease ends in 9 min \d+ s$/.test((await headline()) ?? ''));
-    emit({ is: 'expired', election, at: Date.now(), term: 1, holder: 'ada', text: 'the lease of ada has run out' });
-    await until('the end of its lease', async () => (await headline()) === 'Nobody leads');
-    expect(await page.textContent('#why')).toContain('The lease of ada, leader of term 1, has run out');
+    emit({ is: 'expired', election, at: Date.now(), term: 1, holder: 'ada', text: 'the lease of ada has expired' });
+    await until('the end of its lease', async () => (await headline()) === 'No leader');
+    expect(await page.textContent('#why')).toContain('The lease of ada, leader of term 1, has expired');
     expect(await complaints(page)).toEqual([]);
   });
 
-  test('no election: what to type', async () => {
+  test('suggests a command if there is no election', async () => {
     const page = await pages.open((await planted()).url);
-    await until('the words', async () => (await page.textContent('#headline')) === 'There is no election yet');
+    await until('the headline', async () => (await page.textContent('#headline')) === 'There is no election yet');
     expect(await page.textContent('#to-type')).toBe('tenure run billing -- sleep 600');
     expect(await complaints(page)).toEqual([]);
   });
 
-  test('an election in the address that is not there: it says so, and offers the others', async () => {
+  test('reports an unknown election in the URL, and offers the others', async () => {
     const { url } = await planted(...THREE, ledBy('ada', 1));
     const page = await pages.open(`${url}&election=payroll`);
     await until(
-      'the words',
+      'the headline',
       async () => (await page.textContent('#headline')) === 'There is no election "payroll" here',
     );
     expect(await page.isDisabled('#challenge')).toBe(true);
@@ -92,14 +92,14 @@ describe.skipIf(chromium === undefined)('the page says only what is known', () =
     await until('the other one', async () => (await page.textContent('#headline')) === 'ada leads term 1');
   });
 
-  test('a table that does not answer: nothing is said of now, in words for people', async () => {
+  test('marks the data as stale while the table does not answer', async () => {
     const { url, emit } = await planted(...THREE, ledBy('ada', 1));
     const page = await pages.open(url);
     const at = Date.now();
     emit({ is: 'trouble', election, at, heardAt: at, message: 'the table does not answer', text: 'no answer' });
-    const known = /^Not known\. When last heard, \d\d:\d\d:\d\d, ada led term 1$/;
-    await until('the words', async () => known.test((await page.textContent('#headline')) ?? ''));
-    expect(await page.textContent('#why')).toBe('The console runs, but the table does not answer.');
+    const known = /^Unknown\. At \d\d:\d\d:\d\d, ada led term 1$/;
+    await until('the headline', async () => known.test((await page.textContent('#headline')) ?? ''));
+    expect(await page.textContent('#why')).toBe('The console is running, but the table does not answer.');
     expect(await page.textContent('#left')).toBe('unknown');
     expect(await page.locator('button[data-action]:enabled').count()).toBe(0);
     expect(await complaints(page)).toEqual([]);
@@ -108,7 +108,7 @@ describe.skipIf(chromium === undefined)('the page says only what is known', () =
     expect((await log(page))[0]).toContain('the table answers again');
   });
 
-  test('after a key was pressed the focus stays where it was, and so does all that is on the page', async () => {
+  test('keeps the focus and the layout after a key press', async () => {
     const { url, emit } = await planted(...THREE, ledBy('ada', 1));
     const page = await pages.open(url);
     await page.waitForSelector('#challenge:enabled');
@@ -123,7 +123,7 @@ describe.skipIf(chromium === undefined)('the page says only what is known', () =
     await page.keyboard.press('Enter');
     await until('the answer', async () => (await page.textContent('#said')) === 'Done: as you said.');
     emit({ is: 'vacancy', election, at: Date.now(), term: 1, previous: 'ada', reason: 'resigned', dead: false });
-    await until('the vacancy', async () => (await page.textContent('#headline')) === 'Nobody leads');
+    await until('the release', async () => (await page.textContent('#headline')) === 'No leader');
     expect(await focused()).toBe('challenge');
     expect(await page.isDisabled('#challenge')).toBe(true);
     expect(await places()).toEqual(before);

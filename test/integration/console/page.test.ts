@@ -1,4 +1,4 @@
-/** The page in a real browser, on real processes: what is seen and pressed while leaders come and go. */
+/** The election page in a real browser, with real candidate processes. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, inject, test } from 'vitest';
 import type { Console } from '../../../lib/console/console.js';
@@ -11,13 +11,13 @@ import { startTestGroup, type TestGroup } from './test-group.js';
 const chromium = findChromium();
 if (chromium === undefined) console.log(`[console] the page is not tested: it ${NO_CHROMIUM}`);
 
-/** Candidates, a console beside them, and its pages. */
+/** Candidates, their console and its pages. */
 class Stage {
   local!: TestGroup;
   shown!: Console;
   pages!: Pages;
 
-  /** For the tests of the suite in which it is made. */
+  /** Registers hooks in the enclosing suite. */
   constructor(readonly candidates: number) {
     beforeAll(async () => {
       this.local = await startTestGroup({ candidates, leaseMs: 8_000, endpoint: inject('engines').main.endpoint });
@@ -32,41 +32,43 @@ class Stage {
     });
   }
 
-  /** A page that has caught up: while a new one reads the history, it may show the leader of an earlier test. */
+  /**
+   * Opens a page and waits until it has caught up. While it replays the history, it may show an earlier test's leader.
+   */
   async open(): Promise<Page> {
     const page = await this.pages.open(this.shown.url);
     await this.active(page);
     return page;
   }
 
-  /** Waits for standbys, so that another candidate can follow. */
+  /** Waits for standbys, so that a failover is possible. */
   async standbys(enough: number): Promise<void> {
     const { group } = this.local;
     await until('standbys', () => group.alive.filter(({ status }) => status === 'standby').length >= enough);
   }
 
-  /** The leader that the page shows, once its work has started: on a busy machine another may come to office before that. */
+  /** Waits until the displayed leader has started its work. On a busy machine, the leader may change before that. */
   active(page: Page): Promise<{ id: string; term: number }> {
-    return until('a leader at work', async () => {
+    return until('an active leader', async () => {
       const shownNow = await leader(page);
       return this.local.group.leader?.lastWriteTerm === shownNow.term ? shownNow : undefined;
     });
   }
 
-  /** Presses the button that starts another candidate, in the place of one that has ended. */
+  /** Replaces an exited candidate by pressing the Add button. */
   async addOne(page: Page): Promise<void> {
     await page.click('#add');
     await until('a candidate more', () => this.local.group.alive.length === this.candidates);
   }
 }
 
-// Leases run out side by side: the tests of a suite follow each other, and the suites do not wait for each other.
+// Suites run concurrently, to wait for their leases in parallel. The tests within a suite run in order.
 const SIDE_BY_SIDE = { concurrent: true };
 
 describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
   const stage = new Stage(3);
 
-  test.sequential('shows an election: who leads, in words and as a bar in its lane, why, what is left of the lease, which candidate is next', async () => {
+  test.sequential('shows the leader in the headline and the timeline, with the reason, the remaining lease and the successors', async () => {
     const page = await stage.open();
     const { id, term } = await leader(page);
     expect(stage.local.group.all.map((member) => member.id)).toContain(id);
@@ -80,11 +82,11 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
     expect(await page.getAttribute('#lanes', 'aria-label')).toContain(`term ${term} of ${id}`);
     await until('a bar for the term', async () => (await shapes(page, 'path, rect', 'accent')) > 0);
     expect(await page.locator('#lanes text').allTextContents()).toContain(`★ ${(await leader(page)).id}`);
-    // The token is not left where it is copied along.
+    // The token is removed from the URL.
     expect(page.url()).not.toContain('token');
   });
 
-  test.sequential('a leader that is asked to end by its button gives the office back, and leaves', async () => {
+  test.sequential('Stop makes the leader release its lease and exit', async () => {
     const page = await stage.open();
     const { id, term } = await leader(page);
     await stage.standbys(1);
@@ -92,20 +94,20 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
     await until('its end to be shown', async () => (await page.textContent('#ended'))?.includes(`${id} (left)`));
     const after = await leader(page, term);
     expect(after.id).not.toBe(id);
-    expect(await page.textContent('#why')).toContain(`${id} gave the office back`);
+    expect(await page.textContent('#why')).toContain(`${id} released the lease`);
     await until(
       'the hand-over in the figures',
       async () => Number(await page.textContent('.figures .hand-over td')) >= 1,
     );
-    await until('the log', async () => (await log(page)).some((text) => text.includes(`${id} has ended in order`)));
+    await until('the log', async () => (await log(page)).some((text) => text.includes(`${id} has shut down`)));
     await stage.addOne(page);
   });
 
-  test.sequential('a challenge by its button ends the term', async () => {
+  test.sequential('Challenge ends the term', async () => {
     const page = await stage.open();
     const { term } = await leader(page);
     await stage.standbys(1);
-    // As an operator would, it presses again if the console says that the office has just changed hands.
+    // Like an operator, press again if the leader has just changed.
     await until('a challenge that is accepted', async () => {
       const [answer] = await Promise.all([page.waitForResponse('**/actions'), page.click('#challenge')]);
       return answer.ok();
@@ -114,7 +116,7 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
     await until('the challenge in the log', async () => (await page.locator('#log [data-is="challenge"]').count()) > 0);
   });
 
-  test.sequential('a standby is put in office by its button: the office goes to that one', async () => {
+  test.sequential('Promote makes that standby the leader', async () => {
     const page = await stage.open();
     const { id, term } = await leader(page);
     await stage.standbys(1);
@@ -122,16 +124,16 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
     await page.click(`${row(heir.id)} [data-action="transfer"]`);
     expect((await leader(page, term)).id, (await log(page)).join('\n')).toBe(heir.id);
     expect(await page.locator(`${row(heir.id)} [data-action="transfer"]`).isHidden()).toBe(true);
-    expect(await page.textContent('#why')).toContain(`${id} gave the office back`);
+    expect(await page.textContent('#why')).toContain(`${id} released the lease`);
   });
 
-  test.sequential('comes back by itself after the console was stopped and started again, and doubles nothing', async () => {
+  test.sequential('reconnects after a restart of the console, without duplicate events', async () => {
     const page = await stage.open();
     const { id } = await leader(page);
     const { port } = stage.shown;
     await stage.shown.close();
     await page.waitForSelector('#link:not([data-state="live"])');
-    expect(await page.textContent('#link')).toContain('trying again');
+    expect(await page.textContent('#link')).toContain('retrying');
     await until('the lease to be unknown', async () => (await page.textContent('#left')) === 'unknown');
     expect(await page.isDisabled('#challenge')).toBe(true);
     stage.shown = await stage.local.open({ port });
@@ -143,7 +145,7 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
     await until('buttons that work again', async () => !(await page.isDisabled('#challenge')));
   });
 
-  test.sequential('a stream that was cut alone goes on where it stopped, and doubles nothing', async () => {
+  test.sequential('resumes an interrupted stream, without duplicate events', async () => {
     const line = await openTcpProxy(stage.shown.viewUrl);
     try {
       const page = await stage.pages.open(stage.shown.url.replace(stage.shown.viewUrl, `${line.endpoint}/`));
@@ -163,14 +165,14 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
     }
   });
 
-  test.sequential('without the token the page only shows: buttons are there, and do nothing', async () => {
+  test.sequential('disables the buttons without the token', async () => {
     const page = await stage.pages.open(stage.shown.viewUrl);
     await leader(page);
     expect(await page.isVisible('#readonly')).toBe(true);
     expect(await page.locator('button[data-action]:enabled').count()).toBe(0);
   });
 
-  test.sequential('by keyboard alone: each button is reached with its focus in sight, and a revoke is explained and called off', async () => {
+  test.sequential('reaches each button by keyboard with a visible focus, and can cancel a revoke', async () => {
     const page = await stage.open();
     const { id, term } = await leader(page);
     const reached = new Set<string>();
@@ -183,7 +185,7 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
         '[document.activeElement.id || document.activeElement.ariaLabel, getComputedStyle(document.activeElement).outlineStyle]',
       )) as [string | null, string];
       if (name !== null) reached.add(name);
-      // After the last one the focus leaves the page, for the browser's own buttons.
+      // After the last button, the focus moves to the browser's own controls.
       if (name !== null) expect(outline, `the focus on ${name}`).not.toBe('none');
     }
     expect([...reached]).toEqual(expect.arrayContaining(wanted));
@@ -192,14 +194,14 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
     await page.waitForSelector('#confirm[open]');
     const text = await page.textContent('#confirm');
     expect(text).toContain(`Revoke ${id}, leader of term ${term}?`);
-    expect(text).toContain('Not answering is no proof');
+    expect(text).toContain('Being unresponsive is not enough');
     expect(await page.evaluate('document.activeElement.value')).toBe('cancel');
     await page.keyboard.press('Escape');
     await page.waitForSelector('#confirm:not([open])', { state: 'attached' });
     expect((await leader(page)).term).toBe(term);
   });
 
-  test.sequential('a revoke of a dead leader frees the office at once', async () => {
+  test.sequential('revoking a dead leader frees the lease immediately', async () => {
     const page = await stage.open();
     const { id, term } = await leader(page);
     await stage.standbys(1);
@@ -208,15 +210,15 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
     await page.check('#dead');
     await page.click('#confirm-yes');
     await leader(page, term);
-    await until('the vacancy in the log', async () => /revoked with proof of death/.test((await log(page)).join('\n')));
+    await until('the release in the log', async () => /revoked with proof of death/.test((await log(page)).join('\n')));
     await stage.addOne(page);
   });
 });
 
-describe.skipIf(chromium === undefined)('the page, when a lease has to run out', SIDE_BY_SIDE, () => {
+describe.skipIf(chromium === undefined)('the page during a lease expiry', SIDE_BY_SIDE, () => {
   const stage = new Stage(2);
 
-  test.sequential('a leader is killed by its button: the next one is seen, with the time that it took', async () => {
+  test.sequential('Kill leads to a failover, which is shown with its duration', async () => {
     const page = await stage.open();
     const before = await leader(page);
     await stage.standbys(1);
@@ -224,7 +226,7 @@ describe.skipIf(chromium === undefined)('the page, when a lease has to run out',
     await until('its end to be shown', async () => (await page.textContent('#ended'))?.includes(`${before.id} (dead)`));
     const after = await leader(page, before.term);
     expect(after.id).not.toBe(before.id);
-    expect(await page.textContent('#why')).toContain(`the lease of ${before.id} ran out`);
+    expect(await page.textContent('#why')).toContain(`the lease of ${before.id} expired`);
     await until(
       'the failover in the figures',
       async () => Number(await page.textContent('.figures .failover td')) >= 1,
@@ -233,18 +235,18 @@ describe.skipIf(chromium === undefined)('the page, when a lease has to run out',
     await stage.addOne(page);
   });
 
-  test.sequential('a paused leader is deposed, and resumed its late writes are refused: all of it is seen', async () => {
+  test.sequential('shows that a paused leader is replaced, and that its late writes are rejected', async () => {
     const page = await stage.open();
     await stage.standbys(1);
-    // Its work has started: so it has writes ready when it is paused.
+    // The leader's work has started, so it can prepare writes before the pause.
     const { id, term } = await stage.active(page);
     await page.click(`${row(id)} [data-action="pause"]`);
     await page.waitForSelector(`${row(id)}[data-status="paused"]`);
     const after = await leader(page, term);
-    // Late are those writes that come after one of a later term.
+    // A write is late only after a later term has written.
     await until('a write of a later term', () => (stage.local.group.leader?.lastWriteTerm ?? 0) >= after.term);
     await page.click(`${row(id)} [data-action="resume"]`);
-    await until('two refused writes', async () => {
+    await until('two rejected writes', async () => {
       if ((await page.locator('#log [data-is="refused"]').count()) >= 2) return true;
       throw new Error(`The log: ${(await log(page)).join(' | ')}`);
     });
@@ -252,10 +254,10 @@ describe.skipIf(chromium === undefined)('the page, when a lease has to run out',
   });
 });
 
-describe.skipIf(chromium === undefined)('the page of a leader that is cut off', SIDE_BY_SIDE, () => {
+describe.skipIf(chromium === undefined)('the page during a partition', SIDE_BY_SIDE, () => {
   const stage = new Stage(2);
 
-  test.sequential('a leader that is cut off keeps its process and loses its term; joined again, it follows', async () => {
+  test.sequential('a partitioned leader keeps running, loses its term, and is a standby after it reconnects', async () => {
     const page = await stage.open();
     await stage.standbys(1);
     const { id, term } = await stage.active(page);
@@ -263,15 +265,15 @@ describe.skipIf(chromium === undefined)('the page of a leader that is cut off', 
     await page.focus(`${row(id)} [data-action="cut"]`);
     await page.keyboard.press('Enter');
     await page.waitForSelector(`${row(id)}[data-cut]`);
-    expect(await page.textContent(row(id))).toContain('leading, cut off');
-    expect(await page.textContent('#why')).toContain('It is cut off from the table');
-    // The focus is now on the button that takes it back.
-    expect(await page.evaluate('document.activeElement.ariaLabel')).toBe(`Join again ${id}`);
+    expect(await page.textContent(row(id))).toContain('leading, partitioned');
+    expect(await page.textContent('#why')).toContain('It is partitioned from the table');
+    // The focus has moved to the Reconnect button.
+    expect(await page.evaluate('document.activeElement.ariaLabel')).toBe(`Reconnect ${id}`);
     const after = await leader(page, term);
     expect(after.id).not.toBe(id);
     expect(await page.textContent('#next')).not.toContain(id);
-    await until('its own word', async () =>
-      (await log(page)).some((text) => text.includes(`${id} knows that its term ${term} is over`)),
+    await until('its own report', async () =>
+      (await log(page)).some((text) => text.includes(`${id} has stepped down from term ${term}`)),
     );
     await until('the cut in its lane', async () => (await shapes(page, 'path', 'ink')) > 0);
     await until('a write of a later term', () => (stage.local.group.leader?.lastWriteTerm ?? 0) >= after.term);
@@ -279,7 +281,7 @@ describe.skipIf(chromium === undefined)('the page of a leader that is cut off', 
     await page.keyboard.press('Enter');
     await page.waitForSelector(`${row(id)}:not([data-cut])[data-status="standby"]`);
     await until(
-      'two refused writes',
+      'two rejected writes',
       async () => (await page.locator('#log [data-is="refused"]').count()) >= refused + 2,
     );
     expect(await page.textContent(row(id))).toContain(`standby, process ${pid}`);

@@ -1,16 +1,16 @@
-/** Pages of the console in a real browser, and what the tests read there. */
+/** Opens console pages in a real browser, and reads their content. */
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { expect } from 'vitest';
 import { until } from '../../support/until.js';
 import { openBrowser } from './browser.js';
 
-/** That the stream breaks where the console is stopped is Chromium's own complaint. */
+/** Chromium logs these errors itself when a stopped console breaks the stream. */
 const BROKEN = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED|ERR_CONNECTION_RESET|ERR_EMPTY_RESPONSE/;
 
-/** Pages share one process for their scripts: a process for each would cost as much as the page itself. */
+/** Pages share one renderer process, because a process for each would double their cost. */
 const SPARING = ['--disable-site-isolation-trials', '--renderer-process-limit=1'];
 
-/** One for all that use it at the same time. Left open until the next ones come, it was seen to keep a core busy with nothing. */
+/** Shared by concurrent users, and closed after the last, because an idle browser was seen to keep a core busy. */
 let browser: Promise<Browser> | undefined;
 let users = 0;
 
@@ -21,12 +21,12 @@ export interface PageSettings {
 }
 
 export class Pages {
-  /** The errors of the pages: none may be left at the end of a test. */
+  /** Errors logged by the pages. Any entry fails the test. */
   readonly #complaints: string[] = [];
 
   private constructor(
     private readonly context: BrowserContext,
-    /** While it is open, so is the process of the others. */
+    /** Keeps the shared renderer process alive. */
     private readonly first: Page,
   ) {}
 
@@ -37,7 +37,7 @@ export class Pages {
     return new Pages(context, await context.newPage());
   }
 
-  /** A page that is linked to its console. */
+  /** Opens a page, and waits until it is connected. */
   async open(address: string, { viewport, ...media }: PageSettings = {}): Promise<Page> {
     const page = await this.context.newPage();
     await page.setViewportSize(viewport ?? { width: 1280, height: 1000 });
@@ -51,7 +51,7 @@ export class Pages {
     return page;
   }
 
-  /** Closes all pages, and fails where one had something to complain of. */
+  /** Closes all pages, and fails if any has logged an error. */
   async clear(): Promise<void> {
     for (const page of this.context.pages()) if (page !== this.first) await page.close();
     expect(this.#complaints.splice(0)).toEqual([]);
@@ -67,7 +67,7 @@ export class Pages {
   }
 }
 
-/** The leader that the page shows, in a term after `beyond`. */
+/** Waits until the page shows a leader in a term after `beyond`. */
 export function leader(page: Page, beyond = 0): Promise<{ id: string; term: number }> {
   return until('a leader on the page', async () => {
     const [, id, term] = /^(\S+) leads term (\d+)$/.exec((await page.textContent('#headline')) ?? '') ?? [];
@@ -78,7 +78,7 @@ export function leader(page: Page, beyond = 0): Promise<{ id: string; term: numb
 export const row = (id: string) => `#candidates [data-id="${id}"]`;
 export const log = (page: Page) => page.locator('#log li').allTextContents();
 
-/** Waits until a picture is drawn for the room that it has. @param picture `#lanes` or `#histogram` */
+/** Waits until a chart is redrawn for its container's width. @param picture `#lanes` or `#histogram` */
 export async function drawnToFit(page: Page, picture: string): Promise<void> {
   await until(`${picture} to fit`, async () => {
     const drawn = Number(await page.getAttribute(`${picture} svg`, 'width'));
@@ -89,7 +89,7 @@ export async function drawnToFit(page: Page, picture: string): Promise<void> {
   });
 }
 
-/** How many shapes of the lanes have a colour of the theme, by its name. */
+/** Counts the timeline's shapes that have the named theme colour. */
 export function shapes(page: Page, shape: string, colour: string): Promise<number> {
   return page.locator(`#lanes [fill="var(--${colour})"] ${shape}, #lanes [stroke="var(--${colour})"] ${shape}`).count();
 }

@@ -1,6 +1,6 @@
 /**
- * Takes the pictures of docs/operating/console.md, of a real run: `npx tsx test/integration/console/pictures.ts [FOLDER]`. Leaders are killed,
- * paused, cut off and challenged by the page's own buttons, and each picture is of what the page then shows.
+ * Takes the screenshots of docs/operating/console.md from a real run: `npx tsx test/integration/console/pictures.ts
+ * [FOLDER]`. It injects the faults with the page's own buttons.
  */
 import '../../support/no-aws.js';
 import { writeFile } from 'node:fs/promises';
@@ -21,7 +21,7 @@ import { until } from '../../support/until.js';
 import { findChromium, NO_CHROMIUM, openBrowser } from './browser.js';
 import { startTestGroup } from './test-group.js';
 
-const MOST_BYTES = 40_000;
+const MAX_BYTES = 40_000;
 const folder = process.argv[2] ?? join(packageRoot(), 'docs', 'img');
 
 const program = findChromium();
@@ -30,7 +30,7 @@ const local = await startTestGroup({ candidates: 3, election: 'billing' });
 const shown = await local.open();
 const browser = await openBrowser(program);
 
-/** The leader by the page's own words. */
+/** Reads the leader from the headline. */
 async function leader(page: Page): Promise<{ id: string; term: number }> {
   const words = await until('a leader on the page', async () =>
     /^(\S+) leads term (\d+)$/.exec((await page.textContent('#headline')) ?? ''),
@@ -38,7 +38,7 @@ async function leader(page: Page): Promise<{ id: string; term: number }> {
   return { id: words[1]!, term: Number(words[2]) };
 }
 
-/** Presses a button on the leader, and waits for the next one, and for so many of its heartbeats. */
+/** Presses a button for the leader, and waits until its successor has sent `heartbeats` heartbeats. */
 async function next(page: Page, press: (id: string) => Promise<void>, heartbeats: number): Promise<string> {
   const { id, term } = await leader(page);
   await press(id);
@@ -56,10 +56,10 @@ async function picture(page: Page, name: string): Promise<void> {
   const image = await asWebp(page, await page.screenshot());
   await writeFile(path, image);
   console.log(`${path}: ${Math.round(image.length / 1000)} KB`);
-  if (image.length > MOST_BYTES) throw new Error(`${path} has ${image.length} bytes, and ${MOST_BYTES} are the most.`);
+  if (image.length > MAX_BYTES) throw new Error(`${path} has ${image.length} bytes, but the limit is ${MAX_BYTES}.`);
 }
 
-/** The browser packs pictures tighter than PNG does, and they travel with the package. */
+/** Converts to WebP, which is smaller than PNG. The screenshots ship with the package. */
 async function asWebp(page: Page, png: Buffer): Promise<Buffer> {
   const data = await page.evaluate(`(async () => {
     const image = new Image();
@@ -74,7 +74,7 @@ async function asWebp(page: Page, png: Buffer): Promise<Buffer> {
   return Buffer.from(String(data).replace(/^.*,/, ''), 'base64');
 }
 
-/** Members share the tasks of a pool; a fourth one has just joined, and lanes move to it. */
+/** Captures a cluster just after a fourth member has joined, while lanes move to it. */
 async function cluster(): Promise<void> {
   const { client, tableName, group } = local;
   const { endpoint } = group.options;
@@ -109,7 +109,7 @@ async function cluster(): Promise<void> {
   }
 }
 
-/** Three gateways, and candidates of a stock client: the last one has just come. */
+/** Captures a cell with three gateways, just after the last candidate has joined. */
 async function cell(): Promise<void> {
   const { client, tableName } = local;
   const [name, table] = ['shop', { tableName, client }];
@@ -163,7 +163,7 @@ try {
   await page.click('#theme');
   await page.mouse.move(0, 0);
   await page.evaluate('document.activeElement.blur()');
-  // The moment that the console is for: the leader is dead, and its lease runs out.
+  // Capture the moment between the leader's death and the expiry of its lease.
   await press(page, 'kill', (await leader(page)).id);
   await until('a lease half gone', async () => Number.parseFloat((await page.textContent('#left')) ?? '9') < 1.5);
   await picture(page, 'dark');

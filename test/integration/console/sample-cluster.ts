@@ -1,12 +1,12 @@
-/** A made-up cluster for the looks of its page: every status, names that are no friends, lanes that move, a pool that cannot be read. */
+/** A sample cluster with every status, hostile names, moving lanes and an unreadable pool. */
 import type { ClusterView, PoolView } from '../../../lib/console/cluster-view.js';
 
-/** What a process may call itself, or say of itself. */
+/** Markup that a process could put in its id or metadata. */
 export const HOSTILE = '<img src=x onerror="document.title=`taken`">';
 
 const LANES = 64;
 
-/** @param turn some lanes have another owner with each */
+/** @param turn each value reassigns some lanes */
 export function sampleCluster(turn = 0): ClusterView {
   const now = Date.now();
   const member = (id: string, zone: string | undefined, more: Partial<ClusterView['members'][number]> = {}) => ({

@@ -1,6 +1,6 @@
 /**
- * A source of made-up events: all that the page can show is there at once, with nothing to wait for. Twelve candidates,
- * five minutes of terms, heartbeats, kills, pauses, cut-offs, challenges and refused writes; the last leader leads.
+ * A source of sample events that covers everything the page can show: twelve candidates, and five minutes of terms,
+ * heartbeats, kills, pauses, partitions, challenges and rejected writes. The last term is still running.
  */
 import type { ConsoleEvent, EmitEvent, Passing } from '../../../lib/console/console-events.js';
 import type { ConsoleSource } from '../../../lib/console/console-source.js';
@@ -16,7 +16,7 @@ export function sampleSource(): ConsoleSource {
   let beating: NodeJS.Timeout | undefined;
   let turn = 0;
   return {
-    title: 'planted facts',
+    title: 'sample events',
     actions: ['challenge', 'transfer', 'revoke', 'kill', 'pause', 'resume', 'cut', 'join', 'end', 'add'],
     clusters: {
       names: () => ['shop', 'bank'],
@@ -68,7 +68,7 @@ function history(now: number): ConsoleEvent[] {
       facts.push({ is: 'heartbeat', election: ELECTION, at, term, holder, beat, leaseMs: LEASE_MS });
     }
     facts.push(...asides(term, at, nameOf(term + 2), candidate));
-    // So the next term begins by a hand-over.
+    // The next term then starts with a hand-over.
     if (term % 3 === 2)
       facts.push({ is: 'vacancy', election: ELECTION, at, term, previous: holder, reason: 'resigned', dead: false });
     at += term % 3 === 2 ? 60 : LEASE_MS + 100;
@@ -86,7 +86,7 @@ function history(now: number): ConsoleEvent[] {
 
 const howOf = (isGivenBack: boolean): Passing => (isGivenBack ? 'hand-over' : 'failover');
 
-/** What happens beside the terms, to a candidate that does not lead. */
+/** Emits the events of a standby. */
 function asides(
   term: number,
   at: number,

@@ -1,4 +1,4 @@
-/** The console over HTTP, on a real table: the stream and how it resumes, which requests may act, and what is refused. */
+/** The console's HTTP interface on a real table: streaming, resumption, authorisation and validation. */
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Console, startConsole, tableSource } from '../../../lib/console/console.js';
@@ -8,7 +8,7 @@ import { until } from '../../support/until.js';
 import { askOf, facts, type Message, readFrom } from './console-client.js';
 import { TOKEN } from './test-group.js';
 
-const name = 'office';
+const name = 'billing';
 const undo: (() => Promise<unknown>)[] = [];
 let shown: Console;
 let tableName: string;
@@ -18,7 +18,7 @@ const read = (path: string, enough: (seen: Message[]) => boolean, headers?: Reco
   readFrom(at, path, enough, headers);
 const act = (body: unknown, options?: Parameters<typeof askOf>[2]) => askOf(shown, body, options);
 
-/** With headers that a browser, and fetch, would not let one set. */
+/** Sends a request with headers that fetch does not allow. */
 function raw(headers: Record<string, string>, path = '/'): Promise<{ status: number; body: string }> {
   return new Promise((resolve, reject) => {
     const asking = request({ host: '127.0.0.1', port: shown.port, path, headers }, (answer) => {
@@ -33,7 +33,7 @@ function raw(headers: Record<string, string>, path = '/'): Promise<{ status: num
 }
 
 function stand(id: string): { candidate: Election; stop: () => Promise<void> } {
-  // A long lease: a busy machine must not cost a leader its term in the middle of a test.
+  // A long lease, so that a leader on a busy machine does not lose its term during a test.
   const timings = { leaseMs: 10_000, renewMs: 1_000, stepDownMs: 200, requestTimeoutMs: 900 };
   const candidate = new Election({
     name,
@@ -79,7 +79,7 @@ afterAll(async () => {
 });
 
 describe.concurrent('the stream', () => {
-  test('carries the leader, its heartbeats, and the line of succession', async () => {
+  test('carries the leader, its heartbeats and the roster', async () => {
     const seen = await read('/events', (all) => {
       const line = facts(all, 'roster').at(-1)?.data.line as { id: string }[] | undefined;
       return facts(all, 'heartbeat').length >= 3 && line?.length === 2;
@@ -95,7 +95,7 @@ describe.concurrent('the stream', () => {
     expect(beats).toEqual([...new Set(beats)].sort((a, b) => a - b));
   });
 
-  test('goes on where a page stopped, by its header or by its address, with nothing doubled and nothing left out', async () => {
+  test('resumes by header or query, without duplicates or gaps', async () => {
     const before = await read('/events', (all) => facts(all, 'heartbeat').length >= 2);
     const ids = before.flatMap(({ id }) => id ?? []);
     const after = ids[1]!;
@@ -109,10 +109,13 @@ describe.concurrent('the stream', () => {
     }
   });
 
-  test.each(['nonsense', 'abc.1', '.', '0.0.0'])('begins again for a place that is not of this run: %s', async (id) => {
-    const seen = await read('/events', (all) => facts(all, 'term').length > 0, { 'last-event-id': id });
-    expect(seen[0]?.data.resumed).toBe(false);
-  });
+  test.each(['nonsense', 'abc.1', '.', '0.0.0'])(
+    'starts over for an event id that is not from this run: %s',
+    async (id) => {
+      const seen = await read('/events', (all) => facts(all, 'term').length > 0, { 'last-event-id': id });
+      expect(seen[0]?.data.resumed).toBe(false);
+    },
+  );
 
   test('says whether this page may act', async () => {
     const [hello] = await read(`/events?token=${TOKEN}`, (all) => all.length > 0);
@@ -120,13 +123,13 @@ describe.concurrent('the stream', () => {
     expect(hello?.data.actions).toEqual(['challenge', 'transfer', 'revoke']);
   });
 
-  test('does not give away the attempt of a challenge', async () => {
+  test('does not leak the owner token of a challenge', async () => {
     const seen = await read('/events', (all) => facts(all, 'heartbeat').length > 0);
     expect(JSON.stringify(seen)).not.toContain('attempt');
   });
 });
 
-describe.concurrent('which requests are answered', () => {
+describe.concurrent('request authorisation', () => {
   test('a Host header with a foreign name is refused', async () => {
     for (const path of ['/', '/events', '/main.js']) {
       const { status, body } = await raw({ host: `evil.example:${shown.port}` }, path);
@@ -152,7 +155,7 @@ describe.concurrent('which requests are answered', () => {
     }
   });
 
-  test('the page is served with a policy that lets in nothing foreign, and asks for nothing elsewhere', async () => {
+  test('the page has a strict content security policy, and no external references', async () => {
     const answer = await fetch(shown.viewUrl);
     expect(answer.headers.get('content-security-policy')).toContain("default-src 'none'");
     expect(answer.headers.get('referrer-policy')).toBe('no-referrer');
@@ -163,8 +166,8 @@ describe.concurrent('which requests are answered', () => {
 describe.concurrent('bad requests', () => {
   test.each([
     ['no JSON', undefined, 'not json', 400, 'must be JSON'],
-    ['an unknown action', { action: 'explode', election: name }, undefined, 400, 'This is not an action'],
-    ['a word too many', { action: 'challenge', election: name, force: true }, undefined, 400, 'force'],
+    ['an unknown action', { action: 'explode', election: name }, undefined, 400, 'Invalid action'],
+    ['an unknown field', { action: 'challenge', election: name, force: true }, undefined, 400, 'force'],
     [
       'a revoke without a term',
       { action: 'revoke', election: name, holder: 'ada', dead: false },
@@ -174,20 +177,20 @@ describe.concurrent('bad requests', () => {
     ],
     ['an election that is not watched', { action: 'challenge', election: 'other' }, undefined, 409, 'does not watch'],
     [
-      'what needs processes',
+      'an action on a process',
       { action: 'kill', election: name, id: 'ada' },
       undefined,
       409,
       'challenge, transfer, revoke',
     ],
-    ['a transfer to nobody', { action: 'transfer', election: name, id: '' }, undefined, 400, 'id'],
+    ['a transfer to an empty id', { action: 'transfer', election: name, id: '' }, undefined, 400, 'id'],
     ['a transfer to the leader', { action: 'transfer', election: name, id: 'ada' }, undefined, 400, 'leads election'],
     [
-      'a term that is not in office',
+      'a revoke of another term',
       { action: 'revoke', election: name, holder: 'ada', term: 99, dead: false },
       undefined,
       409,
-      'nobody was revoked',
+      'nothing was revoked',
     ],
   ])('%s', async (_, body, text, status, says) => {
     const answer = await act(body, { text });
@@ -195,14 +198,14 @@ describe.concurrent('bad requests', () => {
     expect(answer.error).toContain(says);
   });
 
-  test('a body that is too large, a file that is not there, an unknown method', async () => {
+  test('an oversized body, a missing file and an unknown method', async () => {
     expect((await act({}, { text: 'x'.repeat(10_000) })).status).toBe(413);
     expect((await fetch(new URL('/../package.json', shown.viewUrl))).status).toBe(404);
     expect((await raw({ host: 'localhost' }, '/..%2f..%2fpackage.json')).status).toBe(404);
     expect((await fetch(shown.viewUrl, { method: 'DELETE' })).status).toBe(404);
   });
 
-  test('the charting library comes from the console itself, and nothing else of where it lies', async () => {
+  test('serves the charting library, but no other files from its folder', async () => {
     for (const name of ['plot.umd.min.js', 'd3.min.js']) {
       const answer = await fetch(new URL(`/vendor/${name}`, shown.viewUrl));
       expect(answer.status).toBe(200);
@@ -214,7 +217,7 @@ describe.concurrent('bad requests', () => {
     }
   });
 
-  test('options that cannot be used', async () => {
+  test('invalid options', async () => {
     const source = () => tableSource({ tableName, client, elections: [name] });
     await expect(startConsole({ source: source(), host: '0.0.0.0' })).rejects.toThrow('beyondThisMachine');
     await expect(startConsole({ source: source(), port: 70_000 })).rejects.toThrow('port');
@@ -224,7 +227,7 @@ describe.concurrent('bad requests', () => {
     expect(() => tableSource({ tableName, client, elections: [] })).toThrow('one name or more');
   });
 
-  test('for others than this machine, looking on needs the token too', async () => {
+  test('on a non-loopback address, reading requires the token too', async () => {
     const source = tableSource({ tableName, client, elections: [name] });
     const open = await startConsole({ source, host: '0.0.0.0', port: 0, beyondThisMachine: true, token: TOKEN });
     try {
@@ -240,7 +243,7 @@ describe.concurrent('bad requests', () => {
 });
 
 describe.concurrent('a table that cannot be read', () => {
-  test('is reported once, with what is wrong', async () => {
+  test('is reported once, with the cause', async () => {
     const source = tableSource({ tableName: 'there-is-none', client, elections: [name] });
     const other = await startConsole({ source, port: 0 });
     try {
@@ -258,7 +261,7 @@ describe.concurrent('a table that cannot be read', () => {
   });
 });
 
-// One after the other, and last: each changes the leader.
+// These run last and in order, because each changes the leader.
 describe('acting', () => {
   test('a challenge is shown, and ends the term', async () => {
     const before = await read('/events', (all) => facts(all, 'heartbeat').length > 0);
@@ -269,7 +272,7 @@ describe('acting', () => {
     expect(facts(seen, 'challenge').at(-1)?.data).toMatchObject({ term, reason: 'operator at the console' });
   });
 
-  test('a revoke is shown, with what it means for the next leader', async () => {
+  test('a revoke is shown, with its effect on the next election', async () => {
     const before = await read('/events', (all) => facts(all, 'heartbeat').length > 0);
     const { term, holder } = facts(before, 'term').at(-1)!.data as { term: number; holder: string };
     const answer = await act({ action: 'revoke', election: name, term, holder, dead: false });
@@ -279,7 +282,7 @@ describe('acting', () => {
     expect(facts(seen, 'vacancy').at(-1)?.data.why).toContain('may be alive');
   });
 
-  test('a discovered election joins', async () => {
+  test('a discovered election is added', async () => {
     const source = tableSource({ tableName, client, elections: async () => [name] });
     const other = await startConsole({ source, port: 0 });
     try {

@@ -1,4 +1,4 @@
-/** A real engine, candidates on it, and a console beside: for the tests and the pictures. */
+/** Starts an engine, candidates and a console, for the tests and the screenshots. */
 import { randomBytes } from 'node:crypto';
 import { type Console, startConsole } from '../../../lib/console/console.js';
 import { localSource } from '../../../lib/demo/console/local-source.js';
@@ -15,7 +15,7 @@ export interface TestGroup {
   readonly client: ReturnType<typeof engineClient>;
   readonly tableName: string;
   readonly election: string;
-  /** A console on them; the caller closes it. */
+  /** Opens a console, which the caller must close. */
   open(options?: { port?: number }): Promise<Console>;
   close(): Promise<void>;
 }
@@ -23,9 +23,9 @@ export interface TestGroup {
 interface TestGroupOptions {
   readonly candidates?: number;
   readonly leaseMs?: number;
-  /** Of an engine that runs already. Default: one is started, and ended with them. */
+  /** A running engine. Default: one is started, and stopped with the group. */
   readonly endpoint?: string;
-  /** Default: a new name, because an engine of the environment may have elections already. */
+  /** Default: a unique name, because a shared engine may already have elections. */
   readonly election?: string;
 }
 

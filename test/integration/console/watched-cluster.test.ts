@@ -1,4 +1,4 @@
-/** What the console reads of a cluster on a real engine: members and lanes as they are, and the brake by its own eyes. */
+/** The console's view of a cluster on a real engine: members, lanes and the brake. */
 import { randomBytes } from 'node:crypto';
 import { PutItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
@@ -9,7 +9,7 @@ import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 
-test('members, registrar and lanes; a pool without its table; and many that are silent at once', async () => {
+test('reads members, registrar and lanes, tolerates a missing task table, and detects mass unresponsiveness', async () => {
   const { client, tableName } = await freshTable();
   const workTable = `work-${randomBytes(4).toString('hex')}`;
   await createWorkTable({ client, tableName: workTable });
@@ -24,7 +24,7 @@ test('members, registrar and lanes; a pool without its table; and many that are 
   await pool.submit(1);
   await pool.submit(2);
   await using lost = new Workforce({ cluster, name: 'lost', tableName: `${workTable}-gone`, lanes: 1 });
-  await lost.submit(1).catch(() => {}); // the plan is there now, and the table is not
+  await lost.submit(1).catch(() => {}); // The plan exists now, but the table does not.
 
   const source = tableSource({ tableName, client, elections: ['cluster.shop', 'billing'] });
   expect(source.clusters.names()).toEqual(['shop']);
@@ -51,7 +51,7 @@ test('members, registrar and lanes; a pool without its table; and many that are 
   );
   const alive = Items.find(({ holder, beat }) => holder !== undefined && beat?.N !== '0')!;
   for (const id of ['ben', 'cleo', 'dora']) {
-    const Item = { ...alive, sk: { S: `${MEMBER_PREFIX}${id}#of-${id}` } }; // as of a process that has died
+    const Item = { ...alive, sk: { S: `${MEMBER_PREFIX}${id}#of-${id}` } }; // As if the process had died.
     await client.send(new PutItemCommand({ TableName: tableName, Item }));
   }
   await cluster.override('ben', 'down', { why: 'its disk is full' });

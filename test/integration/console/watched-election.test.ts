@@ -1,4 +1,4 @@
-/** What the console logs of an operator's own actions. */
+/** The console's logging of an operator's actions. */
 import { expect, onTestFinished, test } from 'vitest';
 import type { ConsoleEvent } from '../../../lib/console/console-events.js';
 import { WatchedElection } from '../../../lib/console/watched-election.js';
@@ -6,7 +6,7 @@ import { Election } from '../../../lib/index.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 
-test('a challenge is logged once, even if the next term is known before the table has answered it', async () => {
+test('logs a challenge once, even if the next term is observed before the response arrives', async () => {
   const { client, tableName } = await freshTable();
   const options = { name: 'billing', tableName, client, leaseMs: 600_000 };
   const leader = new Election({ ...options, id: 'ada' });
@@ -22,7 +22,7 @@ test('a challenge is logged once, even if the next term is known before the tabl
   await until('the leader', () => watched.tracker.office.holder === 'ada');
 
   const answered = watched.challenge();
-  watched.tracker.termBegan({ term: 2, holder: 'ben', leaseMs: 600_000, at: Date.now() }); // as a local candidate reports it
+  watched.tracker.termBegan({ term: 2, holder: 'ben', leaseMs: 600_000, at: Date.now() }); // As a local candidate would report it.
   await answered;
 
   expect(events.filter(({ is }) => is === 'challenge')).toMatchObject([

@@ -1,4 +1,4 @@
-/** `npm start` as a process of its own, for the tests. */
+/** Runs `npm start` as a child process. */
 
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
@@ -7,10 +7,9 @@ import { Subprocess } from '../../../lib/local/process/subprocess.js';
 
 export const PROGRAM = [process.execPath, join(packageRoot(), 'bin', 'start.mjs')] as const;
 
-/** Calls a function when the test has finished. */
 type Test = Pick<TestContext, 'onTestFinished'>;
 
-/** The environment of the tests, which may have been started by npm, without an engine or credentials of its own. */
+/** The tests' environment, without npm's marker, an engine or credentials. */
 const OWN_ENV = Object.fromEntries(
   Object.entries(process.env).filter(
     ([name]) => name !== 'npm_lifecycle_event' && (!name.startsWith('AWS_') || name === 'AWS_CA_BUNDLE'),

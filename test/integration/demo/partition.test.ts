@@ -1,18 +1,18 @@
-/** A partition of one candidate, on a real engine: what it believes, who leads, and how it comes back. */
+/** Network partitions of one candidate, on a real engine. */
 import { expect, type TestContext, test } from 'vitest';
 import type { CandidateGroup } from '../../../lib/demo/election/candidate-group.js';
 import type { CandidateProcess } from '../../../lib/demo/election/candidate-process.js';
 import { until } from '../../support/until.js';
 import { startTestGroup } from '../console/test-group.js';
 
-/** A group and an engine of its own for each test: they wait for leases side by side. */
+/** Each test has its own group and engine, so that the tests can wait for their leases concurrently. */
 async function start({ onTestFinished }: TestContext, candidates: number): Promise<CandidateGroup> {
   const local = await startTestGroup({ candidates, leaseMs: 8_000 });
   onTestFinished(() => local.close());
   return local.group;
 }
 
-/** A leader at work, with everybody else in the line. */
+/** Waits for a leader that has written, while all other candidates are standbys. */
 const settled = (group: CandidateGroup) =>
   until('a leader with standbys', () => {
     const { leader, alive } = group;
@@ -24,12 +24,12 @@ const settled = (group: CandidateGroup) =>
 const successorOf = (group: CandidateGroup, { term }: CandidateProcess) =>
   until('another leader', () => ((group.leader?.term ?? 0) > term ? group.leader : undefined));
 
-test.concurrent('a leader that is cut off loses its term by its own clock, another leads, and it comes back as a follower', async (context) => {
+test.concurrent('a partitioned leader steps down by its own clock, is replaced, and returns as a standby', async (context) => {
   const group = await start(context, 3);
   const leader = await settled(group);
   const { term, pid } = leader;
   await group.cutOff(leader);
-  expect(leader).toMatchObject({ status: 'cut off', activity: 'leading', isCutOff: true });
+  expect(leader).toMatchObject({ status: 'partitioned', activity: 'leading', isCutOff: true });
   const next = await successorOf(group, leader);
   // It received nothing: its own clock ended the term.
   await until('the end of its term', () => leader.lost?.term === term);
@@ -40,7 +40,7 @@ test.concurrent('a leader that is cut off loses its term by its own clock, anoth
   expect(leader).toMatchObject({ isAlive: true, isCutOff: true, pid });
   group.rejoin(leader);
   await until('a follower', () => leader.status === 'standby');
-  // One of its ordinary writes may have been under way as well.
+  // One of its regular writes may also have been in flight.
   const refused = (by: string) => leader.refusals.some((refusal) => refusal.by === by);
   await until('the refusal of both late writes', () => refused('stamp') && refused('check'));
   for (const refusal of leader.refusals) expect(refusal).toMatchObject({ term, found: next.term });
@@ -49,7 +49,7 @@ test.concurrent('a leader that is cut off loses its term by its own clock, anoth
   expect(group.leader).toBe(next);
 });
 
-test.concurrent('a standby that is cut off costs the leader nothing, and may be cut off while it is paused', async (context) => {
+test.concurrent('a partitioned standby does not affect the leader, and can be partitioned while paused', async (context) => {
   const group = await start(context, 2);
   const leader = await settled(group);
   const standby = group.alive.find((candidate) => candidate !== leader)!;
@@ -57,7 +57,7 @@ test.concurrent('a standby that is cut off costs the leader nothing, and may be 
   await group.cutOff(standby);
   expect(standby).toMatchObject({ status: 'paused', isCutOff: true });
   group.resume(standby);
-  expect(standby.status).toBe('cut off');
+  expect(standby.status).toBe('partitioned');
   const { heartbeats } = leader;
   await until('heartbeats', () => leader.heartbeats > heartbeats + 2 || !leader.isLeading);
   expect(leader.isLeading).toBe(true);
@@ -65,7 +65,7 @@ test.concurrent('a standby that is cut off costs the leader nothing, and may be 
   await until('a standby again', () => standby.status === 'standby');
 });
 
-test.concurrent('a candidate that is cut off and killed leaves nothing behind, and is cut off no more', async (context) => {
+test.concurrent('a candidate that is killed during a partition is shown as dead, and is replaced', async (context) => {
   const group = await start(context, 2);
   const leader = await settled(group);
   await group.cutOff(leader);

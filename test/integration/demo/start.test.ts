@@ -1,18 +1,18 @@
-/** `npm start` as a newcomer runs it: a process of its own, with candidates of its own, and what is left of it after. */
+/** `npm start` as a real process: its output, its exit codes and its cleanup. */
 import { describe, expect, test } from 'vitest';
 import type { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { until } from '../../support/until.js';
 import { isDead, isGone } from '../local/helpers.js';
 import { launch, PROGRAM, start } from './npm-start.js';
 
-/** For several at a time: a request has as much longer to be answered, and the first election waits for no lease. */
+/** For concurrent tests. A long lease lengthens the request timeouts, and does not delay the first election. */
 const PATIENT = ['--tour', '--lease', '15000', '--engine', 'dynoxide'];
 
-/** As npm calls it: with a shell in between. */
+/** Runs a program as npm does, through a shell. */
 const AS_NPM = `const { spawn } = require('node:child_process');
   spawn('sh', ['-c', '"$0" "$@"; exit $?', ...process.argv.slice(1)], { stdio: 'inherit' }).on('exit', process.exit);`;
 
-/** Waits until a leader has been elected; gives the candidates' processes and the engine's endpoint. */
+/** Waits for the first election, and returns the candidates' pids and the engine's endpoint. */
 async function elected(tour: Subprocess): Promise<{ pids: number[]; endpoint: string }> {
   await tour.waitFor('is elected: term 1');
   const pids = [...output.matchAll(/\(process (\d+)\)/g)].map((match) => Number(match[1]));
@@ -27,53 +27,53 @@ async function untilAllGone({ pids, endpoint }: { pids: number[]; endpoint: stri
 }
 
 describe('npm start without a terminal', () => {
-  test('prints the whole tour, sums it up, and ends with exit code 0', async (context) => {
+  test('prints the whole tour and its summary, and exits with code 0', async (context) => {
     const tour = start(context, '--tour', '--engine', 'dynoxide');
     const ends = await elected(tour);
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const steps = [
-      /engine: dynoxide .*it was asked for/,
+      /engine: dynoxide .*as requested/,
       /lease 3,000 ms, heartbeat every 900 ms/,
       /1\. An election/,
       /is elected: term 1/,
       /proclaims "process \d+"/,
-      /heartbeat \d+ of \w+ landed/,
+      /heartbeat \d+ of \w+ took/,
       /8 heartbeats: \d+ writes by the leader, \d+ reads by 2 standbys/,
-      /2\. SIGKILL/,
+      /3\. SIGKILL/,
       /is killed/,
-      /is elected: term \d+, [\d,]+ ms after the (office became vacant|last heartbeat)/,
-      /joins the line as a standby/,
-      /3\. The machine is gone/,
+      /is elected: term \d+, [\d,]+ ms after the (lease was released|last heartbeat)/,
+      /joins as a standby/,
+      /4\. Machine loss/,
       /and its guardian are killed/,
       /is elected: term \d+, [\d,]+ ms after the last heartbeat/,
-      /joins the line as a standby/,
-      /4\. SIGSTOP/,
-      /two fenced writes ready/,
+      /joins as a standby/,
+      /5\. SIGSTOP/,
+      /prepares two fenced writes/,
       /is elected: term \d+, [\d,]+ ms after the last heartbeat/,
-      /is continued/,
-      /neither late write did any harm/,
-      /5\. SIGTERM/,
-      /has ended with exit code 0/,
-      /What was measured/,
+      /is resumed/,
+      /both stale writes were rejected/,
+      /6\. SIGTERM/,
+      /has exited with code 0/,
+      /Measurements/,
       /loss of \w+ +[\d,]+ ms +3,000 ms +\+/,
       /SIGSTOP of \w+ +[\d,]+ ms +3,000 ms +\+/,
       /guarded crash +the next leader after \d+ ms/,
-      /nobody led for \d+ ms/,
+      /no leader for \d+ ms/,
       /reads +[\d.]+ per heartbeat and standby/,
       /writes +[\d.]+ per heartbeat/,
-      /fenced writes +\d+ accepted \(\d+ by stamp, \d+ by check\), \d+ refused/,
+      /fenced writes +\d+ accepted \(\d+ by stamp, \d+ by check\), \d+ rejected/,
       /invariants: all held/,
-      /one leader at a time +\d+ passings/,
-      /All went as it should/,
+      /one leader at a time +\d+ successful/,
+      /The tour passed/,
     ];
     let rest = tour.output;
     for (const step of steps) {
       expect(rest).toMatch(step);
       rest = rest.slice(rest.search(step) + 1);
     }
-    // Both terms of each refusal, in whatever order they came.
+    // Each rejection names both terms. The rejections may come in either order.
     for (const where of ['the item carries', 'the fence is at']) {
-      const refusal = new RegExp(`fenced write is refused: it carried term (\\d+), and ${where} term (\\d+)`);
+      const refusal = new RegExp(`fenced write is rejected: it carried term (\\d+), and ${where} term (\\d+)`);
       const [, carried, met] = refusal.exec(tour.output) ?? [];
       expect(Number(met)).toBeGreaterThan(Number(carried));
     }
@@ -81,15 +81,15 @@ describe('npm start without a terminal', () => {
   });
 });
 
-describe.concurrent('npm start that does not come to its end', () => {
+describe.concurrent('an interrupted npm start', () => {
   test.for<[string, NodeJS.Signals, number | null]>([
-    ['asked to end', 'SIGTERM', 143],
+    ['terminated', 'SIGTERM', 143],
     ['interrupted', 'SIGINT', 130],
     ['killed', 'SIGKILL', null],
   ])('%s, it leaves no process behind', async ([, signal, code], context) => {
     const tour = start(context, ...PATIENT);
     const ends = await elected(tour);
-    // One that stands still can hear nothing, and has to go all the same.
+    // A stopped process handles no signals, but must be cleaned up too.
     process.kill(ends.pids[0] as number, 'SIGSTOP');
     tour.kill(signal);
     expect(await tour.closed).toEqual({ code, signal: code === null ? signal : null });
@@ -97,7 +97,7 @@ describe.concurrent('npm start that does not come to its end', () => {
   });
 
   test.for<NodeJS.Signals>(['SIGTERM', 'SIGKILL'])(
-    'an npm that is ended by %s leaves no process behind',
+    'leaves no process behind if npm receives %s',
     async (signal, context) => {
       const npm = launch(context, [process.execPath, '-e', AS_NPM, ...PROGRAM, ...PATIENT], {
         npm_lifecycle_event: 'start',
@@ -105,32 +105,32 @@ describe.concurrent('npm start that does not come to its end', () => {
       const ends = await elected(npm);
       npm.kill(signal);
       await untilAllGone(ends);
-      // The output ends when the last that holds it has ended.
+      // The output closes when the last process that holds it has exited.
       await npm.closed;
-      expect(npm.output).not.toMatch(/What was measured/);
+      expect(npm.output).not.toMatch(/Measurements/);
     },
   );
 
-  test('a candidate that ends by itself fails the tour, in a sentence', async (context) => {
+  test('fails with a clear message if a candidate exits unexpectedly', async (context) => {
     const tour = start(context, ...PATIENT);
     const ends = await elected(tour);
     process.kill(ends.pids[1] as number, 'SIGKILL');
     expect(await tour.closed).toEqual({ code: 1, signal: null });
-    expect(tour.output).toMatch(/ben ended by itself \(SIGKILL\)/);
-    expect(tour.output).toMatch(/To see it again: npm start -- --tour --lease 15000 --engine dynoxide/);
+    expect(tour.output).toMatch(/ben exited unexpectedly \(SIGKILL\)/);
+    expect(tour.output).toMatch(/To reproduce: npm start -- --tour --lease 15000 --engine dynoxide/);
     await untilAllGone(ends);
   });
 });
 
-describe.concurrent('arguments that cannot be used', () => {
-  // What is said of each of them is in start-options.test.ts.
-  test('end with exit code 2 and one sentence', async (context) => {
+describe.concurrent('invalid arguments', () => {
+  // start-options.test.ts checks each message.
+  test('exit with code 2 and a one-line message', async (context) => {
     const tour = start(context, '--lease', '50');
     expect(await tour.closed).toEqual({ code: 2, signal: null });
     expect(tour.output.trim()).toBe('`leaseMs` must be a whole number of milliseconds from 100 to 900000, but is 50.');
   });
 
-  test('--help shows what there is', async (context) => {
+  test('--help lists the options', async (context) => {
     const tour = start(context, '--help');
     expect(await tour.closed).toEqual({ code: 0, signal: null });
     for (const option of ['--tour', '--lease', '--heartbeat', '--engine', '--candidates'])

@@ -1,4 +1,4 @@
-/** The tours of `npm start` that show more than an election run to their ends, side by side: most of the time they wait for leases. */
+/** Runs the cluster and cell tours to completion. They run concurrently, because they mostly wait for leases. */
 import { describe, expect, test } from 'vitest';
 import { until } from '../../support/until.js';
 import { isGone } from '../local/helpers.js';
@@ -9,17 +9,17 @@ describe.concurrent('a tour', () => {
     const tour = start(context, '--cluster', '--tour', '--tasks', '50', '--lease', '4000', '--engine', 'dynoxide');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const steps = [
-      /all are members, and (\w+) leads/,
-      /has divided the work into lanes: (\w+ \d+(, )?){4}/,
+      /all have joined; (\w+) leads/,
+      /has assigned the lanes: (\w+ \d+(, )?){4}/,
       /(\w+) \(process \d+\) is killed with/,
-      /the others go on, and have its lanes now/,
+      /the other workers have taken over its lanes/,
       /(\w+), leader of term \d+, is paused/,
       /(\w+) leads term \d+, after [\d,]+ ms/,
-      /emil and fay are members/,
-      /is a member again/,
+      /emil and fay have joined/,
+      /has rejoined/,
       /\(process \d+\), leader of term \d+, is killed with/,
       /Counted from the table/,
-      /50 tasks, 50 results, 50 payments, each booked once: 2 processes killed/,
+      /50 tasks, 50 results, 50 payments, each recorded once: 2 processes killed/,
     ];
     let rest = tour.output;
     for (const step of steps) {
@@ -30,15 +30,15 @@ describe.concurrent('a tour', () => {
     await until('all processes to be gone', () => pids.every(isGone));
   });
 
-  test("a stock client's election outlives its gateway, and a dead leader is followed by the next", async (context) => {
+  test("a stock client's election survives its gateway, and a dead leader is replaced", async (context) => {
     const tour = start(context, '--cell', '--lease', '6000', '--engine', 'dynoxide');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const said = tour.output;
-    const [, leader] = /(\w+) leads: no node is before candidate-0000000000/.exec(said)!;
+    const [, leader] = /(\w+) leads: candidate-0000000000 is the lowest node/.exec(said)!;
     expect(said).toMatch(new RegExp(`gateway \\d \\(process \\d+\\), which serves ${leader}, is killed`));
     expect(said).toMatch(new RegExp(`${leader} is connected to gateway \\d after .*: the same session, the same node`));
     expect(said).toMatch(
-      new RegExp(`3 sessions were opened, \\d went on at another gateway, 1 expired; ${leader}, then \\w+ led`),
+      new RegExp(`3 sessions were opened, \\d moved to another gateway, 1 expired; ${leader}, then \\w+ led`),
     );
     const watches = said.match(/watches: .*/g)!.map((line) => line.match(/\d(?= at gateway)/g)!.map(Number));
     expect(watches.map((counts) => counts.reduce((sum, count) => sum + count))).toEqual([2, 2, 1]);

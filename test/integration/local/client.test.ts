@@ -1,4 +1,4 @@
-/** How programs reach an engine: in this process, and in child processes that know nothing of engines. */
+/** Connecting to an engine, from this process and from unmodified child processes. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, expect, test, vi } from 'vitest';
@@ -17,7 +17,7 @@ describe('clients and child processes', () => {
     expect(await client.config.region()).toBe('us-east-1');
   });
 
-  test('get the real credentials for the endpoint of the environment, and for no other', async () => {
+  test('use real credentials only for the endpoint in the environment', async () => {
     vi.stubEnv('AWS_ENDPOINT_URL_DYNAMODB', 'https://dynamodb.eu-west-1.amazonaws.com');
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'AKIAREAL');
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');
@@ -45,7 +45,7 @@ describe('clients and child processes', () => {
       const { TableNames } = await new DynamoDBClient({}).send(new ListTablesCommand({}));
       console.log(JSON.stringify(TableNames));
       process.emitWarning('something else');`;
-    // A profile in the user's environment must not come before the engine's credentials.
+    // A profile in the user's environment must not override the engine's credentials.
     const env = { ...process.env, AWS_PROFILE: 'of-another-world', ...engineEnv(endpoint) };
     const { stdout, stderr } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', source], {
       cwd: packageRoot(),

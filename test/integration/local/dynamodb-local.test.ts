@@ -1,4 +1,4 @@
-/** Fetching DynamoDB Local, with programs that stand in for Maven: whole or not at all, and errors to act on. */
+/** Downloading DynamoDB Local with a fake Maven: atomicity, verification and error messages. */
 import { mkdir, readdir, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
@@ -7,14 +7,14 @@ import { bareFolder, eachOnItsOwn, program, tempFolder } from './helpers.js';
 
 eachOnItsOwn();
 
-/** That of what the programs of these tests bring: `echo whole`. */
+/** The SHA-256 of the fake jar, `echo whole`. */
 const WHOLE = '3661291e28107bb940142d346bdb3a86da68415ae7fe451374d403c6037b9fa5';
 const pinned = { id: '', sums: new Map([['DynamoDBLocal-3.1.0.jar', WHOLE]]) };
 const bringing = (word: string) =>
   `for a; do case $a in -DoutputDirectory=*) echo ${word} > "\${a#*=}/DynamoDBLocal-3.1.0.jar"; esac; done`;
 
 describe('fetching with Maven', () => {
-  test('two at once both end with a whole engine', async () => {
+  test('two concurrent downloads both produce a complete engine', async () => {
     const folder = await tempFolder();
     const bin = await bareFolder();
     await program(bin, 'mvn', bringing('whole'));
@@ -26,10 +26,10 @@ describe('fetching with Maven', () => {
     expect(await readdir(folder)).toEqual(['dynamodb-local-3.1.0']);
     expect(await readdir(target)).toEqual(['DynamoDBLocal-3.1.0.jar']);
     expect(said).toHaveLength(3);
-    expect(said[0]).toContain('fetching DynamoDB Local 3.1.0 with Maven');
+    expect(said[0]).toContain('downloading DynamoDB Local 3.1.0 with Maven');
   });
 
-  test('what killed fetches left is swept away, what may be at work is not', async () => {
+  test('removes the folders of killed downloads, but not of running ones', async () => {
     const folder = await tempFolder();
     const bin = await bareFolder();
     await program(bin, 'mvn', 'exit 1');
@@ -41,35 +41,35 @@ describe('fetching with Maven', () => {
     expect(await readdir(folder)).toEqual(['engine.unfinished-new', 'other']);
   });
 
-  test('a Maven that fails is quoted, and leaves nothing behind', async () => {
+  test('quotes a failed Maven, and leaves no files behind', async () => {
     const folder = await tempFolder();
     const bin = await bareFolder();
     await program(bin, 'mvn', `echo '[ERROR] Unknown host repo.example'; exit 1`);
     vi.stubEnv('PATH', bin);
     await expect(fetchDynamoDbLocal(join(folder, 'engine'), () => {})).rejects.toThrow(
-      /^Maven failed \(1\) while fetching DynamoDB Local 3\.1\.0\..* Its last output:\n\[ERROR\] Unknown host repo\.example$/,
+      /^Maven failed \(1\) while downloading DynamoDB Local 3\.1\.0\..* Its last output:\n\[ERROR\] Unknown host repo\.example$/,
     );
     expect(await readdir(folder)).toEqual([]);
   });
 
-  test('a Maven that brings nothing is not believed', async () => {
+  test('fails if Maven succeeds without downloading the jar', async () => {
     const folder = await tempFolder();
     const bin = await bareFolder();
     await program(bin, 'mvn', 'exit 0');
     vi.stubEnv('PATH', bin);
     await expect(fetchDynamoDbLocal(join(folder, 'engine'), () => {})).rejects.toThrow(
-      'brought no DynamoDBLocal-3.1.0.jar',
+      'did not download DynamoDBLocal-3.1.0.jar',
     );
     expect(await readdir(folder)).toEqual([]);
   });
 
-  test('a file that is not the pinned one is thrown away, with all others', async () => {
+  test('discards the download if a file does not match its pinned hash', async () => {
     const folder = await tempFolder();
     const bin = await bareFolder();
     await program(bin, 'mvn', bringing('forged'));
     vi.stubEnv('PATH', bin);
     await expect(fetchDynamoDbLocal(join(folder, 'engine'), () => {}, pinned)).rejects.toThrow(
-      `not the pinned one: DynamoDBLocal-3.1.0.jar must have SHA-256 ${WHOLE}`,
+      `does not match its pinned hash: DynamoDBLocal-3.1.0.jar must have SHA-256 ${WHOLE}`,
     );
     expect(await readdir(folder)).toEqual([]);
   });

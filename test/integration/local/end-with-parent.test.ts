@@ -1,4 +1,4 @@
-/** Children live no longer than their parent, shown with a real parent, a real engine, and real signals. */
+/** Children do not outlive their parent. Uses a real parent, a real engine and real signals. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -9,8 +9,8 @@ import { afterwards, eachOnItsOwn, isDead, isGone, tablesAt } from './helpers.js
 
 eachOnItsOwn();
 
-describe('life and death', () => {
-  /** A parent of its own, that starts an engine, says where, and does what `then` says. */
+describe('the lifetime of an engine', () => {
+  /** Starts a parent process that starts an engine, prints its address, and then runs the code in `then`. */
   const parent = async (then: string) => {
     const source = `
       import { startEngine } from ${JSON.stringify(built('lib/local/engine/engine.ts'))};
@@ -40,13 +40,13 @@ describe('life and death', () => {
     },
   );
 
-  test('an engine keeps no program alive that has ended', async () => {
+  test('an engine does not keep a finished program alive', async () => {
     const { exit, endpoint } = await parent('');
     expect(await exit).toEqual([0, null]);
     await until('the endpoint to be dead', () => isDead(endpoint));
   });
 
-  test('stop works as the last act of a program', async () => {
+  test('stop() resolves as the last statement of a program', async () => {
     const { exit, lines } = await parent(`await engine.stop(); console.log('stopped');`);
     expect((await lines.next()).value).toBe('stopped');
     expect(await exit).toEqual([0, null]);
@@ -57,7 +57,7 @@ describe('life and death', () => {
       console.log('ready');`;
     const { child, lines, endpoint } = await parent(then);
     expect((await lines.next()).value).toBe('ready');
-    // What a terminal does: the signal goes to the whole process group.
+    // A terminal signals the whole process group.
     process.kill(-child.pid, 'SIGINT');
     expect((await lines.next()).value).toBe('interrupted');
     expect(await tablesAt(endpoint)).toEqual([]);

@@ -1,4 +1,4 @@
-/** The engines as a user meets them: which one is chosen and why, started, reached, stopped. */
+/** Choosing, starting and stopping engines. */
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer } from 'node:net';
@@ -15,9 +15,7 @@ describe('starting and stopping', () => {
   test('dynoxide', async () => {
     const engine = await start({ engine: 'dynoxide' });
     expect(engine.name).toBe('dynoxide');
-    expect(engine.line).toMatch(
-      /^engine: dynoxide \S+ on http:\/\/127\.0\.0\.1:\d+ \(in memory; .*it was asked for\)$/,
-    );
+    expect(engine.line).toMatch(/^engine: dynoxide \S+ on http:\/\/127\.0\.0\.1:\d+ \(in memory; .*as requested\)$/);
     expect(await tablesAt(engine.endpoint)).toEqual([]);
     await engine.stop();
     expect(isGone(engine.pid as number)).toBe(true);
@@ -25,7 +23,7 @@ describe('starting and stopping', () => {
     await engine.stop();
   });
 
-  test.skipIf(!javaIsHere)('DynamoDB Local, fetched when it is not there yet', async () => {
+  test.skipIf(!javaIsHere)('DynamoDB Local, downloaded if necessary', async () => {
     const engine = await start({ engine: 'dynamodb-local' });
     expect(engine.name).toBe('dynamodb-local');
     expect(engine.line).toMatch(/^engine: DynamoDB Local \S+ on http:\/\/127\.0\.0\.1:\d+ \(/);
@@ -41,7 +39,7 @@ describe('starting and stopping', () => {
     for (const { endpoint } of engines) expect(await tablesAt(endpoint)).toEqual([]);
   });
 
-  test('on the port asked for, or an error that says it is taken', async () => {
+  test('on the requested port, or fails if that is taken', async () => {
     const taken = createServer().listen(0, '127.0.0.1');
     await once(taken, 'listening');
     const { port } = taken.address() as AddressInfo;
@@ -51,7 +49,7 @@ describe('starting and stopping', () => {
     expect((await start({ engine: 'dynoxide', port })).endpoint).toBe(`http://127.0.0.1:${port}`);
   });
 
-  test('one that stops by itself is no trouble to stop', async () => {
+  test('stop() succeeds after the engine has died', async () => {
     const engine = await start({ engine: 'dynoxide' });
     process.kill(engine.pid as number, 'SIGKILL');
     await until('the engine to die', () => isDead(engine.endpoint));
@@ -69,17 +67,17 @@ describe('choosing', () => {
   test('dynoxide comes first if preferred', async () => {
     const engine = await start({ prefer: 'dynoxide' });
     expect(engine.name).toBe('dynoxide');
-    expect(engine.line).toContain('it is preferred here');
+    expect(engine.line).toContain('the preferred engine');
   });
 
-  test('dynoxide when there is no Java, and the line says why', async () => {
+  test('falls back to dynoxide without Java, and says why', async () => {
     vi.stubEnv('PATH', await bareFolder());
     const engine = await start();
     expect(engine.name).toBe('dynoxide');
     expect(engine.line).toContain('no DynamoDB Local 3.1.0: there is no java on the PATH (it needs Java 17+)');
   });
 
-  test('Java that is too old is not good enough', async () => {
+  test('skips a Java that is too old', async () => {
     const folder = await bareFolder();
     await program(folder, 'java', `echo 'java version "1.8.0_402"' >&2`);
     vi.stubEnv('PATH', folder);
@@ -88,12 +86,12 @@ describe('choosing', () => {
     );
   });
 
-  test('an unknown name is refused with the known ones', async () => {
+  test('rejects an unknown name, and lists the known ones', async () => {
     await expect(start({ engine: 'scylla' as never })).rejects.toThrow(
-      'Unknown engine "scylla". Known are: endpoint, dynamodb-local, dynoxide.',
+      'Unknown engine "scylla". Expected one of: endpoint, dynamodb-local, dynoxide.',
     );
     await expect(start({ prefer: 'endpoint' as never })).rejects.toThrow(
-      'Unknown prefer "endpoint". Known are: dynamodb-local, dynoxide.',
+      'Unknown prefer "endpoint". Expected one of: dynamodb-local, dynoxide.',
     );
   });
 });
@@ -122,12 +120,12 @@ describe('the endpoint from the environment', () => {
     expect((await starting).endpoint).toBe(`http://127.0.0.1:${port}`);
   });
 
-  test('gives way to an engine asked for by name', async () => {
+  test('is overridden by an explicit engine', async () => {
     vi.stubEnv('AWS_ENDPOINT_URL_DYNAMODB', 'http://127.0.0.1:1');
     expect((await start({ engine: 'dynoxide' })).name).toBe('dynoxide');
   });
 
-  test('has to be there when asked for, and a URL', async () => {
+  test('must be set to a URL if it is requested', async () => {
     await expect(start({ engine: 'endpoint' })).rejects.toThrow('AWS_ENDPOINT_URL_DYNAMODB is not set');
     vi.stubEnv('AWS_ENDPOINT_URL_DYNAMODB', 'localhost:8000');
     await expect(start()).rejects.toThrow('AWS_ENDPOINT_URL_DYNAMODB is "localhost:8000", but has to be a URL');

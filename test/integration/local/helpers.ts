@@ -1,4 +1,4 @@
-/** What the tests of the engines share: whether one is there, programs that stand in for others, and tidying up. */
+/** Helpers for the engine tests: liveness checks, fake programs and cleanup. */
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,12 +8,12 @@ import { type Engine, type EngineOptions, engineClient, startEngine } from '../.
 
 const cleanUps: (() => unknown)[] = [];
 
-/** Has `undo` done after the test, the latest first. */
+/** Registers a cleanup. Cleanups run after the test, in reverse order. */
 export function afterwards(undo: () => unknown): void {
   cleanUps.push(undo);
 }
 
-/** Gives each test an environment that says nothing of AWS, and tidies up after it. */
+/** Clears the AWS variables before each test, and runs the cleanups after it. */
 export function eachOnItsOwn(): void {
   beforeEach(() => {
     const ours = /^AWS_(ENDPOINT_URL|ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN|PROFILE|REGION)/;
@@ -41,7 +41,7 @@ export async function tablesAt(endpoint: string): Promise<string[] | undefined> 
   }
 }
 
-/** Nobody listens there; slow is not dead. */
+/** Whether connections are refused. A slow engine does not count as dead. */
 export async function isDead(endpoint: string): Promise<boolean> {
   const failure = await tablesAt(endpoint).then(
     () => undefined,
@@ -65,14 +65,14 @@ export async function tempFolder(): Promise<string> {
   return folder;
 }
 
-/** A folder to be the whole PATH: no Java, no Maven, and just the `sh` that `endWithParent` needs. */
+/** A folder to use as the whole PATH. It has no Java or Maven, only the `sh` that `endWithParent` needs. */
 export async function bareFolder(): Promise<string> {
   const folder = await tempFolder();
   await program(folder, 'sh', 'exec /bin/sh "$@"');
   return folder;
 }
 
-/** Puts a program into the folder, written for `sh`. */
+/** Writes an executable shell script into the folder. */
 export async function program(folder: string, name: string, script: string): Promise<void> {
   const file = join(folder, name);
   await writeFile(file, `#!/bin/sh\n${script}\n`);

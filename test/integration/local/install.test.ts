@@ -1,4 +1,4 @@
-/** What `npm start` and `npm test` install by themselves: when, and what they say where it cannot be done. */
+/** The automatic installation of dependencies by `npm start` and `npm test`. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
@@ -15,7 +15,7 @@ const WANTED = {
 };
 const INSTALLED = { 'node_modules/a': { version: '1.0.0' } };
 
-/** A clone of something small: `installed` is what npm noted last, if it ever came to its end. */
+/** Creates a small fake clone. `installed` is npm's record of its last completed install. */
 async function clone(installed?: object, folders: string[] = ['node_modules/a']): Promise<string> {
   const root = await tempFolder();
   await writeFile(join(root, 'package.json'), JSON.stringify({ name: 'clone', engines: { node: '>=20.6.0' } }));
@@ -27,33 +27,33 @@ async function clone(installed?: object, folders: string[] = ['node_modules/a'])
   return root;
 }
 
-describe('what is missing', () => {
-  test('nothing, when all is there but what belongs to other platforms', async () => {
+describe('the missing packages', () => {
+  test('none, if only packages for other platforms are absent', async () => {
     expect(whatIsMissing(await clone(INSTALLED))).toBeUndefined();
   });
 
-  test('nothing, in the folder in which these tests run', () => {
+  test('none, in this repository', () => {
     expect(whatIsMissing(packageRoot())).toBeUndefined();
   });
 
-  test('everything, after an install that was interrupted', async () => {
+  test('all, after an interrupted install', async () => {
     expect(whatIsMissing(await clone())).toBe('nothing is installed yet');
   });
 
-  test('a package that was not installed, or was removed by hand, or is of another version', async () => {
+  test('a package that was never installed, was removed, or has another version', async () => {
     expect(whatIsMissing(await clone({}))).toBe('node_modules/a is missing');
     expect(whatIsMissing(await clone(INSTALLED, ['node_modules']))).toBe('node_modules/a is missing');
     const other = await clone({ 'node_modules/a': { version: '0.9.0' } });
     expect(whatIsMissing(other)).toBe('node_modules/a is 0.9.0, not 1.0.0');
   });
 
-  test('a lock file that cannot be read is said to be missing', async () => {
+  test('an unreadable lock file is reported as missing', async () => {
     await expect(async () => whatIsMissing(await tempFolder())).rejects.toThrow(/no readable package-lock\.json/);
   });
 });
 
 describe('installing', () => {
-  /** Has `npm` be this script. */
+  /** Replaces `npm` with this script. */
   const npm = async (script: string) => {
     const folder = await tempFolder();
     await program(folder, 'npm', script);
@@ -61,13 +61,13 @@ describe('installing', () => {
     vi.stubEnv('PATH', `${folder}:/usr/bin:/bin`);
   };
 
-  test('says nothing and does nothing when all is there', async () => {
+  test('does nothing if everything is installed', async () => {
     const say = vi.fn();
     expect(await ensureInstalled(await clone(INSTALLED), { say })).toBe(false);
     expect(say).not.toHaveBeenCalled();
   });
 
-  test('says one line, and then all is there', async () => {
+  test('prints one line, and installs everything', async () => {
     await npm(`echo 'npm warn Unknown user config' >&2
       mkdir -p node_modules/a && echo '${JSON.stringify({ packages: INSTALLED })}' > node_modules/.package-lock.json`);
     const said: string[] = [];
@@ -76,7 +76,7 @@ describe('installing', () => {
     expect(said).toEqual(['installing the dependencies (once, up to a minute) ...']);
   });
 
-  test('one that fails ends with what to do, and npm’s last lines without its warnings', async () => {
+  test('reports a failure with advice and npm’s last lines, without its warnings', async () => {
     await npm(`echo 'npm warn Unknown user config' >&2; echo 'npm error network down' >&2; exit 3`);
     const failure: Error = await ensureInstalled(await clone(), { say: () => {} }).catch((error) => error);
     expect(failure.message).toMatch(/^Installing the dependencies failed: npm ci ended with 3\. It needs the network/);
@@ -84,7 +84,7 @@ describe('installing', () => {
     expect(failure.message).not.toMatch(/warn/);
   });
 
-  test('an npm that reports success and installs nothing is not trusted', async () => {
+  test('fails if npm succeeds without installing anything', async () => {
     await npm('exit 0');
     await expect(ensureInstalled(await clone(), { say: () => {} })).rejects.toThrow(/nothing is installed yet/);
   });

@@ -1,4 +1,4 @@
-/** The one way to run a candidate as a process: its task, reports and orders, pauses, ends, and what it leaves behind. */
+/** Supervised processes: their task, reports, commands, pauses and exits. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
 import { programBeside } from '../../../lib/base/thread.js';
@@ -32,7 +32,7 @@ async function start(options: { program?: string; env?: Record<string, string> }
 
 const begun = ({ reports }: { reports: unknown[] }) => until('the first report', () => reports.length > 0);
 
-test('is given its task, its engine and its environment, and answers orders', async () => {
+test('receives its task, engine and environment, and answers commands', async () => {
   const started = await start({ env: { MARK: 'x' } });
   const { child, reports } = started;
   await begun(started);
@@ -43,7 +43,7 @@ test('is given its task, its engine and its environment, and answers orders', as
   expect(child).toMatchObject({ isAlive: true, isPaused: false, endRequested: false, exit: undefined });
 });
 
-test('ends in order at SIGTERM, and by itself without its channel', async () => {
+test('exits cleanly on SIGTERM, and after closing its channel', async () => {
   const [ended, finished] = [await start(), await start()];
   await Promise.all([begun(ended), begun(finished)]);
   expect(await ended.child.end('SIGTERM')).toEqual({ code: 0, signal: null });
@@ -57,13 +57,13 @@ test('ends in order at SIGTERM, and by itself without its channel', async () => 
   expect(finished.exits).toHaveLength(1);
 });
 
-test('paused it does nothing; continued it goes on; SIGTERM continues it first', async () => {
+test('does nothing while paused, and is resumed before SIGTERM', async () => {
   const started = await start();
   const { child, reports } = started;
   await begun(started);
   child.pause();
   child.send('while paused');
-  await sleep(200); // long beside a message: what is to be seen is that none comes
+  await sleep(200); // Far longer than a message takes, to show that none arrives.
   expect(child.isPaused).toBe(true);
   expect(reports).toHaveLength(1);
   child.resume();
@@ -73,7 +73,7 @@ test('paused it does nothing; continued it goes on; SIGTERM continues it first',
   expect(child.isPaused).toBe(false);
 });
 
-test('one that crashes is distinguished from one that was ended, with its last output', async () => {
+test('distinguishes a crash from a requested exit, and keeps the last output', async () => {
   const [crashed, killed] = [await start(), await start()];
   await Promise.all([begun(crashed), begun(killed)]);
   crashed.child.send('crash');
@@ -85,7 +85,7 @@ test('one that crashes is distinguished from one that was ended, with its last o
   expect(isGone(killed.child.pid)).toBe(true);
 });
 
-test('one that cannot be started has exited, and can be ended', async () => {
+test('a failed start counts as an exit, and end() still resolves', async () => {
   vi.spyOn(process, 'execPath', 'get').mockReturnValue('/nonexistent/node');
   const { child, exits, errors } = await start({ program: '/nonexistent/program.js' });
   expect(await child.end()).toEqual({ code: null, signal: null });

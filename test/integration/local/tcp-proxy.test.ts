@@ -1,4 +1,4 @@
-/** The proxy between one candidate and the engine: what passes while it is whole, while it is cut, and when it is mended. */
+/** The partition proxy: traffic before, during and after a cut. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,7 +9,7 @@ import { afterwards, eachOnItsOwn } from './helpers.js';
 
 eachOnItsOwn();
 
-/** Long beside a round trip on this machine; what is to be seen is that nothing comes. */
+/** Far longer than a local round trip, to show that nothing arrives. */
 const QUIET_MS = 200;
 
 interface Peer {
@@ -27,7 +27,7 @@ function listenTo(socket: Socket): Peer {
   return { socket, heard: () => text };
 }
 
-/** An engine that hears all, and a proxy before it. */
+/** Starts a server that records its input, and a proxy in front of it. */
 async function scene(): Promise<{ proxy: TcpProxy; engine: Peer[]; dial: () => Peer }> {
   const engine: Peer[] = [];
   const server = createServer({ allowHalfOpen: true }, (socket) => engine.push(listenTo(socket)));
@@ -40,7 +40,7 @@ async function scene(): Promise<{ proxy: TcpProxy; engine: Peer[]; dial: () => P
 }
 
 describe('a proxy', () => {
-  test('carries both ways', async () => {
+  test('forwards in both directions', async () => {
     const { engine, dial } = await scene();
     const near = dial();
     near.socket.write('question');
@@ -49,7 +49,7 @@ describe('a proxy', () => {
     await until('the answer', () => near.heard() === 'answer');
   });
 
-  test('that is cut carries nothing either way and neither side notices; mended, it delivers what was sent', async () => {
+  test('silently blocks both directions while cut, and delivers the data when restored', async () => {
     const { proxy, engine, dial } = await scene();
     const near = dial();
     near.socket.write('before');
@@ -66,7 +66,7 @@ describe('a proxy', () => {
     await until('the rest', () => engine[0]!.heard() === 'before, during, after');
   });
 
-  test('that is cut lets in no new connection, until it is mended', async () => {
+  test('holds new connections while cut', async () => {
     const { proxy, engine, dial } = await scene();
     proxy.cut();
     const near = dial();
@@ -77,7 +77,7 @@ describe('a proxy', () => {
     await until('the greeting', () => engine[0]?.heard() === 'hello');
   });
 
-  test('a write whose sender gave it up while it was cut lands late all the same', async () => {
+  test('delivers a write late, even if its sender gave up during the cut', async () => {
     const { proxy, engine, dial } = await scene();
     const near = dial();
     near.socket.write('a');
@@ -90,7 +90,7 @@ describe('a proxy', () => {
     await until('the late write', () => engine[0]!.heard() === 'ab');
   });
 
-  test('ends with either end', async () => {
+  test('closes a connection when either side does', async () => {
     const { engine, dial } = await scene();
     const first = dial();
     await until('a connection', () => engine.length === 1);
@@ -104,7 +104,7 @@ describe('a proxy', () => {
     await nearHears;
   });
 
-  test('an engine that is not there ends the connection', async () => {
+  test('closes the connection if the engine is down', async () => {
     const nobody = createServer().listen(0, '127.0.0.1');
     await once(nobody, 'listening');
     const { port } = nobody.address() as AddressInfo;
@@ -116,7 +116,7 @@ describe('a proxy', () => {
   });
 });
 
-test('an engine behind TLS has no proxy: it is known by its own name', () => {
+test('cannot be used for an engine behind TLS', () => {
   expect(canProxy('https://dynamodb.eu-central-1.amazonaws.com')).toBe(false);
   expect(canProxy('http://[::1]:8000')).toBe(true);
 });

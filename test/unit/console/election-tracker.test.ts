@@ -1,4 +1,4 @@
-/** What the console makes of what it sees: each event once, in order; and what is kept when there were many. */
+/** The console's deduplication and ordering of events, and its bounded history. */
 import { describe, expect, test } from 'vitest';
 import type { ConsoleEvent } from '../../../lib/console/console-events.js';
 import { ElectionTracker } from '../../../lib/console/election-tracker.js';
@@ -18,7 +18,7 @@ const begun = (term: number, holder: string, at: number, rest: { previous?: stri
 });
 
 describe('the tracker of an election', () => {
-  test('emits the same change once, wherever it was seen, and nothing older after something newer', () => {
+  test('emits each change once, and never an older one after a newer one', () => {
     const { events, tracker } = tracked();
     tracker.termBegan(begun(1, 'ada', 1_000));
     tracker.termBegan(begun(1, 'ada', 1_000));
@@ -32,7 +32,7 @@ describe('the tracker of an election', () => {
     expect(events.map(({ is }) => is)).toEqual(['term', 'heartbeat', 'vacancy']);
   });
 
-  test('measures how long nobody led: from the end of the lease, or from the vacancy', () => {
+  test('measures the time without a leader from the expiry or the release', () => {
     const { events, tracker } = tracked();
     tracker.termBegan(begun(1, 'ada', 1_000));
     tracker.heartbeat({ term: 1, beat: 1, at: 1_900 });
@@ -47,23 +47,23 @@ describe('the tracker of an election', () => {
     ]);
     expect(events[2]).toMatchObject({
       text: 'ben leads term 2',
-      why: 'the lease of ada ran out, 100 ms before',
+      why: 'the lease of ada expired, 100 ms earlier',
     });
   });
 
-  test('a crash that a guardian has seen is a failover, and frees the office at once', () => {
+  test('counts a crash that a guardian reported as a failover, with the lease free immediately', () => {
     const { events, tracker } = tracked();
     tracker.termBegan(begun(1, 'ada', 1_000));
     tracker.vacated({ term: 1, previous: 'ada', reason: 'crashed', dead: true, at: 1_900 });
     tracker.termBegan(begun(2, 'ben', 2_000, { previous: 'ada', reason: 'crashed' }));
     expect(events[1]).toMatchObject({ is: 'vacancy', why: expect.stringMatching(/process died.*free at once/) });
     expect(events[2]).toMatchObject({
-      why: 'the process of ada died, 100 ms before',
+      why: 'ada crashed, 100 ms earlier',
       passed: { how: 'failover', leaderlessMs: 100 },
     });
   });
 
-  test('says that a lease has run out when the record was read after its end, once for each silence', () => {
+  test("reports an expiry once, when a read after the lease's end shows no heartbeat", () => {
     const { events, tracker } = tracked();
     tracker.termBegan(begun(1, 'ada', 1_000));
     for (const at of [3_999, 4_000, 4_100]) tracker.looked(at);
@@ -80,15 +80,15 @@ describe('the tracker of an election', () => {
     expect(events).toHaveLength(5);
   });
 
-  test('says of terms that came and went unseen, and measures nothing across them', () => {
+  test('reports unobserved terms, and measures no gap across them', () => {
     const { events, tracker } = tracked();
     tracker.termBegan(begun(1, 'ada', 1_000));
     tracker.termBegan(begun(4, 'ben', 9_000, { previous: 'cleo', reason: 'expired' }));
     expect(events[1]).toMatchObject({ passed: undefined });
-    expect(events[1]?.why).toContain('2 terms before it came and went unseen');
+    expect(events[1]?.why).toContain('2 terms before it went unobserved');
   });
 
-  test('reports a proof of death that comes after the revoke', () => {
+  test('reports a confirmation of death that follows the revoke', () => {
     const { events, tracker } = tracked();
     tracker.termBegan(begun(1, 'ada', 1_000));
     tracker.vacated({ term: 1, previous: 'ada', reason: 'revoked', at: 2_000 });
@@ -96,8 +96,8 @@ describe('the tracker of an election', () => {
     tracker.vacated({ term: 1, previous: 'ada', reason: 'revoked', dead: true, at: 2_000 });
     expect(events.map(({ text }) => text)).toEqual([
       'ada leads term 1',
-      'the office is vacant after term 1',
-      'ada is proved dead',
+      'no leader after term 1',
+      'ada is confirmed dead',
     ]);
     expect(events[1]?.why).toContain('may be alive');
   });
@@ -123,7 +123,7 @@ describe('the history', () => {
     leaseMs: 1,
   });
 
-  test('gives what came after a number, and says so when that is forgotten', () => {
+  test('returns the events after a number, or undefined if some were dropped', () => {
     const history = new EventHistory(3);
     for (const text of ['a', 'b', 'c', 'd']) history.add(note(text));
     expect(history.after(2)?.map(({ n }) => n)).toEqual([3, 4]);
@@ -133,7 +133,7 @@ describe('the history', () => {
     expect(history.after(5)).toBeUndefined();
   });
 
-  test('has an end to its memory, however much candidates write of themselves', () => {
+  test("bounds its memory, however large the candidates' values are", () => {
     const history = new EventHistory();
     const long = 'x'.repeat(380_000);
     for (let n = 0; n < 60; n += 1) history.add({ ...note(`${n}`), why: long });
@@ -154,13 +154,13 @@ describe('the history', () => {
     expect(all.at(-1)?.event).toMatchObject({ id: '10999' });
   });
 
-  test('keeps the latest state of each thing that it forgets', () => {
+  test('keeps the latest dropped event for each key', () => {
     const history = new EventHistory(2);
     for (const event of [term(1), term(2), note('a'), note('b')]) history.add(event);
     expect(history.all().map(({ n }) => n)).toEqual([2, 3, 4]);
   });
 
-  test('wakes a page that waits for more', async () => {
+  test('wakes a waiting page', async () => {
     const history = new EventHistory();
     const waiting = history.more(0, new AbortController().signal);
     history.add(note('a'));

@@ -1,12 +1,12 @@
 /**
- * Whatever one candidate writes into its record: the console makes events of it that are short and text alone, or reports that
- * the record cannot be read; and the page, which folds these events, goes on.
+ * For any lease record, the console emits short, plain-text events or reports the record as unreadable, and the page
+ * can apply those events.
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ConsoleEvent } from '../../../lib/console/console-events.js';
 // @ts-expect-error It is the page's own module, which has no types.
-import { nextInLine, officeOf, State } from '../../../lib/console/public/state.js';
+import { leadershipOf, nextInLine, State } from '../../../lib/console/public/state.js';
 import { WatchedElection } from '../../../lib/console/watched-election.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { Election } from '../../../lib/index.js';
@@ -14,7 +14,7 @@ import { spoilt, UNSEEN } from '../../support/hostile.js';
 
 const numRuns = Number(process.env.FUZZ_RUNS ?? 300);
 const seed = Number(process.env.FUZZ_SEED ?? 20_261_220);
-const MOST_CHARACTERS = 10_000;
+const MAX_CHARACTERS = 10_000;
 
 const good = (): Item => ({
   ...{ term: { N: '7' }, beat: { N: '5' }, holder: { S: 'ada' }, attempt: { S: 'an-attempt' } },
@@ -22,9 +22,9 @@ const good = (): Item => ({
   ...{ acquiredAt: { N: `${Date.now()}` }, renewedAt: { N: `${Date.now()}` } },
 });
 
-/** All that the console says of a record, from its first read to what it makes of that. */
+/** Returns the events that the console emits after reading a record. */
 async function eventsOf(item: Item): Promise<ConsoleEvent[]> {
-  // In the client's place, because no engine would keep all of this.
+  // A fake client, because an engine would reject some of these items.
   const client = { send: async () => ({ Item: item, Items: [] }) };
   const election = new Election({ name: 'evil', tableName: 'table', client: client as never, id: 'console' });
   const watched = new WatchedElection(election, { oneClock: false });
@@ -32,7 +32,7 @@ async function eventsOf(item: Item): Promise<ConsoleEvent[]> {
   await new Promise<void>((seen) => {
     watched.start((event) => {
       events.push(event);
-      if (event.is !== 'election') seen(); // that there is one, it says before it has read anything
+      if (event.is !== 'election') seen(); // The election is announced before the first read.
     });
   });
   await watched.close();
@@ -44,12 +44,12 @@ test(`hostile records, ${numRuns} times from seed ${seed}`, { timeout: 60_000 + 
     const events = await eventsOf(item);
     const page = new State();
     for (const event of events) {
-      expect(JSON.stringify(event).length).toBeLessThan(MOST_CHARACTERS);
+      expect(JSON.stringify(event).length).toBeLessThan(MAX_CHARACTERS);
       for (const text of Object.values(event)) if (typeof text === 'string') expect(text).not.toMatch(UNSEEN);
-      page.take(event);
+      page.apply(event);
     }
     for (const known of page.elections.values()) {
-      officeOf(known, Date.now());
+      leadershipOf(known, Date.now());
       nextInLine(known);
     }
   });

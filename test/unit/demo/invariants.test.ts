@@ -1,4 +1,4 @@
-/** Each check of the candidates passes on a good history, and fails on one in which exactly its rule is broken. */
+/** Each of the demo's checks passes on a valid history, and fails on one that violates only its rule. */
 import { describe, expect, test } from 'vitest';
 import type { CandidateReport, FencedBy } from '../../../lib/demo/election/candidate-messages.js';
 import { ALLOWANCE_MS, failoverBoundMs, Invariants } from '../../../lib/demo/election/invariants.js';
@@ -18,7 +18,7 @@ const wrote = (id: string, term: number, seq: number, by: FencedBy = 'stamp'): R
   { is: 'accepted', by, term, seq },
 ];
 
-/** Two terms as they should be, with the second leader's reports first: nothing depends on the order of arrival. */
+/** Two valid terms. The second leader's reports come first, because arrival order must not matter. */
 const GOOD: Reported[] = [
   elected('ben', 2, 200),
   claim('ben', 2, 210),
@@ -40,7 +40,7 @@ function judge(...history: Reported[]): string[] {
 }
 
 describe('the invariants of the candidates', () => {
-  test('a good history breaks none, and what was compared is counted', () => {
+  test('a valid history has no violations, and its evidence is counted', () => {
     const invariants = new Invariants(timings);
     for (const [id, report] of GOOD) invariants.see(id, report);
     invariants.failover('SIGKILL of ada', 3_050);
@@ -51,12 +51,16 @@ describe('the invariants of the candidates', () => {
   test.each<[string, RegExp, Reported[]]>([
     ['two leaders at a time', /^S1: ada in term 1 and ben in term 2 both passed/, [claim('ada', 1, 220)]],
     ['two leaders at a time, reported the other way round', /^S1: ben in term 2 and ada/, [claim('ben', 2, 150)]],
-    ['a term that two claim', /^S3: both ben and cleo passed assertHeld\(\) in term 2/, [claim('cleo', 2, 220)]],
-    ['a term given twice', /^S3: term 2 was reported elected by ben and again by cleo/, [elected('cleo', 2, 300)]],
-    ['a term that falls', /^S3: cleo was elected in term 3 at a time on the wrong side/, [elected('cleo', 3, 150)]],
-    ['a claim after the end', /^S9: assertHeld\(\) of ada passed in term 1 2\.0 ms after/, [claim('ada', 1, 197)]],
+    ['two holders of one term', /^S3: both ben and cleo passed assertHeld\(\) in term 2/, [claim('cleo', 2, 220)]],
+    ['a term elected twice', /^S3: term 2 was reported elected by ben and again by cleo/, [elected('cleo', 2, 300)]],
+    ['a decreasing term', /^S3: cleo was elected in term 3 at a time on the wrong side/, [elected('cleo', 3, 150)]],
     [
-      'elected while in office',
+      'assertHeld() succeeds after the loss',
+      /^S9: assertHeld\(\) of ada passed in term 1 2\.0 ms after/,
+      [claim('ada', 1, 197)],
+    ],
+    [
+      'elected while leading',
       /^S9: ben was elected in term 3 before its term 2 was reported lost/,
       [elected('ben', 3, 300)],
     ],
@@ -73,11 +77,11 @@ describe('the invariants of the candidates', () => {
     expect(judge(...GOOD, ...planted)).toContainEqual(expect.stringMatching(sentence));
   });
 
-  test('the histories of the two items are compared each with itself', () => {
+  test('the two items have separate histories', () => {
     expect(judge(...GOOD, wrote('ada', 1, 90, 'check'), wrote('ben', 2, 91, 'check'))).toEqual([]);
   });
 
-  test('a failover later than L1 with its allowance is found, an earlier one is not', () => {
+  test('only a failover beyond the bound and its allowance is a violation', () => {
     const invariants = new Invariants(timings);
     const most = failoverBoundMs(timings) + ALLOWANCE_MS;
     invariants.failover('SIGKILL of ada', most);
@@ -88,11 +92,11 @@ describe('the invariants of the candidates', () => {
     ]);
   });
 
-  test('L1 is the lag, the lease by two clocks that err, the courtesy, a read and two writes', () => {
+  test('the failover bound is the lag, the lease with clock drift, the stagger delay, a read and two writes', () => {
     expect(failoverBoundMs({ ...timings, leaseMs: 990, renewMs: 300, drift: 0.01 })).toBe(300 + 50 + 1_010 + 50 + 150);
   });
 
-  test('one breach is not reported for ever', () => {
+  test('the list of violations is capped', () => {
     const flood = Array.from({ length: 500 }, (_, n) => claim('ada', 1, 210 + n));
     expect(judge(...GOOD, ...flood).length).toBeLessThanOrEqual(20);
   });

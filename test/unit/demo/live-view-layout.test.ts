@@ -1,4 +1,4 @@
-/** The picture of the live view: what it shows, and that it fits into any terminal. */
+/** The content of the live views, and their layout at any terminal size. */
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { layOutCluster } from '../../../lib/demo/cluster/view-layout.js';
@@ -23,7 +23,7 @@ const state: LiveViewState = {
 };
 
 describe('the live view', () => {
-  test('shows who leads, what is left of the lease, heartbeats, candidates, the last events, and the keys', () => {
+  test('shows the leader, the remaining lease, heartbeats, candidates, recent events and keys', () => {
     const text = layOut(state, terminal);
     expect(text).toContain('  ada leads term 3, for 12.3 s');
     expect(text).toContain(`  lease       ${'#'.repeat(25)}${'.'.repeat(25)}  1.5 s left`);
@@ -37,14 +37,14 @@ describe('the live view', () => {
   test.each([
     ['paused', 'ada, leader of term 3, is paused', '; its lease ends in 1.5 s'],
     ['dead', 'ada, leader of term 3, is dead', '; its lease ends in 1.5 s'],
-    ['over', 'ada, leader of term 3, leads no more', '; its lease ends in 1.5 s'],
-  ] as const)('a leader that is %s holds its lease to the end; then nobody leads', (gone, fate, left) => {
+    ['over', 'ada, leader of term 3, has stepped down', '; its lease ends in 1.5 s'],
+  ] as const)('a leader that is %s holds its lease until it expires', (gone, fate, left) => {
     const office = { ...state.leadership!, gone };
     expect(layOut({ ...state, office }, terminal)).toContain(`  ${fate}${left}`);
-    expect(layOut({ ...state, office, leftMs: 0 }, terminal)).toContain(`  nobody leads: ${fate}`);
+    expect(layOut({ ...state, office, leftMs: 0 }, terminal)).toContain(`  no leader: ${fate}`);
   });
 
-  test('explains its keys, and forgets no other', () => {
+  test('the help explains every key', () => {
     const text = layOut({ ...state, help: true }, { ...terminal, columns: 130 });
     const keys = [...text.at(-1)!.matchAll(/(?:^| {2})(\S) /g)].map((match) => match[1]!);
     expect(keys).toHaveLength(11);
@@ -52,7 +52,7 @@ describe('the live view', () => {
     expect(text.join()).not.toContain('event 49');
   });
 
-  test('a terminal of 60 by 20 shows the address, the candidates, events and how to quit, whole', () => {
+  test('a 60 by 20 terminal shows the URL, the candidates, events and how to quit', () => {
     const title = 'http://127.0.0.1:40123/';
     const text = layOut({ ...state, title }, { ...terminal, columns: 60, rows: 20 });
     expect(text[0]).toContain(title);
@@ -61,19 +61,19 @@ describe('the live view', () => {
     expect(text.filter((line) => line.includes('event '))).not.toHaveLength(0);
   });
 
-  test('shows what a terminal would execute', () => {
+  test('escapes control sequences', () => {
     const events = [{ time: '12:00:00', text: 'a\u001b[2Jb\nc' }];
     expect(layOut({ ...state, events }, terminal)).toContain('12:00:00  a\\u001b[2Jb\\u000ac');
   });
 
-  test('before the first election nobody leads, and nothing is left', () => {
+  test('shows no leader and no lease before the first election', () => {
     const text = layOut({ ...state, office: undefined, leftMs: 0, heartbeatAges: [], events: [] }, terminal);
-    expect(text).toContain('  nobody leads yet');
+    expect(text).toContain('  no leader yet');
     expect(text).toContain(`  lease       ${'.'.repeat(50)}  0.0 s left`);
   });
 
-  test('a broken invariant stands above the events', () => {
-    expect(layOut({ ...state, broken: ['S1: two leaders'] }, terminal)).toContain('BROKEN  S1: two leaders');
+  test('shows a violation above the events', () => {
+    expect(layOut({ ...state, broken: ['S1: two leaders'] }, terminal)).toContain('VIOLATION  S1: two leaders');
   });
 
   test.each([true, false])('fits every size; colour: %s', (colour) => {
@@ -87,7 +87,7 @@ describe('the live view', () => {
     }
   });
 
-  test('NO_COLOR takes the colours away, and a locale without UTF-8 the marks', () => {
+  test('NO_COLOR disables colours, and a locale without UTF-8 selects ASCII', () => {
     expect(terminalPreferences({ LANG: 'en_US.UTF-8' })).toEqual({ colour: true, unicode: true });
     expect(terminalPreferences({ LANG: 'C', NO_COLOR: '1' })).toEqual({ colour: false, unicode: false });
     const plain = layOut(state, terminal).join('');
@@ -98,7 +98,7 @@ describe('the live view', () => {
   });
 });
 
-test('the live view of a cluster shows who leads, how far the tasks are, and the place of each lane', () => {
+test('the cluster view shows the leader, the progress of the tasks, and the owner of each lane', () => {
   const member = { status: 'up', pid: 4711, zone: 'a', paid: 7 };
   const members = [
     { ...member, id: 'ada', lanes: [0, 3] },
@@ -107,8 +107,8 @@ test('the live view of a cluster shows who leads, how far the tasks are, and the
   const tasks = { all: 1_000, ended: 500, running: 12 };
   const shown = { title: 'here', leader: { id: 'ben', term: 3 }, tasks, lanes: 4, members, events: state.events };
   const text = layOutCluster(shown, terminal);
-  expect(text).toContain('  ben leads term 3, and deals the lanes to the members');
-  expect(text).toContain(`  tasks  ${'#'.repeat(25)}${'.'.repeat(25)}  500 of 1,000, 12 under way`);
+  expect(text).toContain('  ben leads term 3, and assigns the lanes');
+  expect(text).toContain(`  tasks  ${'#'.repeat(25)}${'.'.repeat(25)}  500 of 1,000, 12 in flight`);
   expect(text.find((line) => line.startsWith('  ada'))).toMatch(/up +4711 +a +7 {2}#\.\.#$/);
   expect(text.findLast((line) => line.startsWith('  ben'))).toMatch(/leads .* \.#\.\.$/);
   expect(layOutCluster({ ...shown, leader: undefined }, terminal).join()).toContain('no member leads');

@@ -1,10 +1,10 @@
-/** The arguments of `npm start`: what they mean, and that a wrong one is answered in a sentence. */
+/** Parsing and validation of the arguments of `npm start`. */
 import { describe, expect, test } from 'vitest';
 import { parseOptions } from '../../../lib/demo/start-options.js';
 import { BadArguments } from '../../../lib/local/process/arguments.js';
 
 describe('the arguments of npm start', () => {
-  test('none: a brisk lease, the library’s proportions, three candidates, any engine', () => {
+  test('default to a short lease, three candidates and any engine', () => {
     expect(parseOptions([])).toEqual({
       tour: false,
       help: false,
@@ -18,7 +18,7 @@ describe('the arguments of npm start', () => {
     });
   });
 
-  test('each is taken, and the command to repeat it names them', () => {
+  test('are parsed, and included in the command that reproduces the run', () => {
     const argv = ['--tour', '--lease', '2000', '--heartbeat=500', '--engine', 'dynamodb-local', '--candidates', '5'];
     expect(parseOptions(argv)).toMatchObject({
       tour: true,
@@ -31,16 +31,16 @@ describe('the arguments of npm start', () => {
 
   test.each([
     [['--lease', 'soon'], '--lease must be a whole number of milliseconds, such as --lease 3000, but is "soon".'],
-    [['--lease', '-5'], /^Option '--lease' argument is ambiguous\. Expected are the options of: npm start -- --help$/],
+    [['--lease', '-5'], /^Option '--lease' argument is ambiguous\. For the options, run: npm start -- --help$/],
     [['--lease', '50'], '`leaseMs` must be a whole number of milliseconds from 100 to 900000, but is 50.'],
     [['--heartbeat', '2000'], /2 \* renewMs \+ requestTimeoutMs \+ stepDownMs must be at most/],
     [['--engine', 'oracle'], '--engine must be one of dynoxide, dynamodb-local, endpoint, but is "oracle".'],
     [['--candidates', '1'], '--candidates must be a whole number from 2 to 9, but is "1".'],
     [['--candidates', '10'], '--candidates must be a whole number from 2 to 9, but is "10".'],
-    [['--tasks', '20'], '--tasks is for npm start with --cluster: leave it out, or add that.'],
+    [['--tasks', '20'], '--tasks requires --cluster.'],
     [['--speed', '3'], /Unknown option '--speed'.*npm start -- --help/],
     [['tour'], /Unexpected argument 'tour'/],
-  ])('%j is refused, and the sentence says what was expected', (argv, sentence) => {
+  ])('%j is rejected with what was expected', (argv, sentence) => {
     expect(() => parseOptions(argv)).toThrow(BadArguments);
     expect(() => parseOptions(argv)).toThrow(sentence);
   });

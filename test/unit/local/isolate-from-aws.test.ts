@@ -5,7 +5,7 @@ import { isolateFromAws } from '../../../lib/local/engine/isolate-from-aws.js';
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
-test('no source of credentials and no remote endpoint is left', () => {
+test('removes all credential sources and remote endpoints', () => {
   const env = {
     PATH: '/bin',
     AWS_ACCESS_KEY_ID: 'real',

@@ -1,8 +1,8 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!DOCTYPE Configure PUBLIC "-//Jetty//Configure//EN" "https://jetty.org/configure_10_0.dtd">
 <!--
-  DynamoDB Local as its own main class starts it, except for who may connect. That one listens on all interfaces and answers
-  pages of every origin; this one listens on this machine alone, under its own names alone, and allows no page to ask.
+  Starts DynamoDB Local like its own main class, except for access. That class listens on all interfaces and allows every
+  web origin. This configuration listens on loopback, accepts only local host names, and allows no origin.
 -->
 <Configure id="server" class="org.eclipse.jetty.server.Server">
   <Call name="addConnector">
@@ -33,7 +33,7 @@
               <Arg type="boolean">false</Arg><!-- no delays -->
             </New>
           </Arg>
-          <Arg>none</Arg><!-- the origins whose pages may ask -->
+          <Arg>none</Arg><!-- the allowed CORS origins -->
         </New>
       </Set>
     </New>

@@ -12,7 +12,7 @@
       <artifactId>DynamoDBLocal</artifactId>
       <version>3.1.0</version>
     </dependency>
-    <!-- Reads dynamodb-local.xml. Of the version of the Jetty that DynamoDB Local brings. -->
+    <!-- Reads dynamodb-local.xml. Its version must match the Jetty in DynamoDB Local. -->
     <dependency>
       <groupId>org.eclipse.jetty</groupId>
       <artifactId>jetty-xml</artifactId>

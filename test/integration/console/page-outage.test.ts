@@ -1,4 +1,4 @@
-/** The page while its console or its table is stopped by a real SIGSTOP: it never takes its own blindness for a leader's silence. */
+/** Stops the console or the table with SIGSTOP. The page must never report its own outage as the leader's failure. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
 import { createTable, Election } from '../../../lib/index.js';
@@ -10,10 +10,10 @@ import { findChromium } from './browser.js';
 import { log, Pages } from './pages.js';
 
 const chromium = findChromium();
-const NOT_KNOWN = /^Not known\. When last heard, \d\d:\d\d:\d\d, ada led term 1$/;
+const NOT_KNOWN = /^Unknown\. At \d\d:\d\d:\d\d, ada led term 1$/;
 let pages: Pages;
 
-/** All headlines since the page was opened: also those that stood for a moment. */
+/** Every headline since the page opened, including transient ones. */
 const headlines = (page: Page) => page.evaluate('window.headlines') as Promise<string[]>;
 const noteHeadlines = (page: Page) =>
   page.evaluate(`{
@@ -36,7 +36,7 @@ describe.skipIf(chromium === undefined)('the page', () => {
 
   afterAll(() => pages?.close());
 
-  test('of a console that is stopped, goes on, and ends', async ({ cli, scene }) => {
+  test('of a console that is paused, resumed and closed', async ({ cli, scene }) => {
     const ada = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
     const server = cli.start(['console', scene.name, '--port', '0', '--json']);
     await server.says('url', 'out');
@@ -49,21 +49,21 @@ describe.skipIf(chromium === undefined)('the page', () => {
     server.kill('SIGCONT');
     await says(page, /^ada leads term 1$/);
     server.kill('SIGTERM');
-    await until('its end on the page', async () => (await page.textContent('#link')) === 'Ended, trying again');
+    await until('its end on the page', async () => (await page.textContent('#link')) === 'Stopped, retrying');
     await says(page, NOT_KNOWN);
-    for (const headline of await headlines(page)) expect(headline).toMatch(/^ada leads term 1$|^Not known/);
+    for (const headline of await headlines(page)) expect(headline).toMatch(/^ada leads term 1$|^Unknown/);
     expect((await server.ended).code).toBe(0);
     await ada.resign();
   });
 
-  test('of a table that is stopped, and goes on', async ({ cli, scene }) => {
+  test('of a table that is paused and resumed', async ({ cli, scene }) => {
     const engine = await startEngine({ engine: 'dynoxide' });
     scene.afterwards(() => engine.stop());
     const client = engineClient(engine.endpoint);
     scene.afterwards(() => client.destroy());
     const tableName = 'tenure';
     await createTable({ client, tableName, stream: false });
-    // A lease that outlives the pause: whatever the page says of its end would be made up.
+    // The lease outlasts the pause, so any reported expiry would be false.
     const patient = { leaseMs: 600_000, renewMs: 10_000, stepDownMs: 200, requestTimeoutMs: 9_000 };
     const election = new Election({ name: 'billing', tableName, client, id: 'ada', ...patient });
     scene.afterwards(() => election.close());
@@ -76,11 +76,11 @@ describe.skipIf(chromium === undefined)('the page', () => {
     await noteHeadlines(page);
     process.kill(engine.pid!, 'SIGSTOP');
     await says(page, NOT_KNOWN);
-    expect(await page.textContent('#why')).toBe('The console runs, but the table does not answer.');
+    expect(await page.textContent('#why')).toBe('The console is running, but the table does not answer.');
     expect((await log(page))[0]).toContain('the table does not answer');
     process.kill(engine.pid!, 'SIGCONT');
     await says(page, /^ada leads term 1$/);
-    for (const headline of await headlines(page)) expect(headline).toMatch(/^ada leads term 1$|^Not known/);
+    for (const headline of await headlines(page)) expect(headline).toMatch(/^ada leads term 1$|^Unknown/);
     await leadership.resign();
   });
 });

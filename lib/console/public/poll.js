@@ -1,0 +1,67 @@
+/** Polls the console while the page is visible, and marks the data as stale when that fails. */
+import { takeToken } from './actions.js';
+import { byId, setText } from './format.js';
+
+/**
+ * @param address returns the path and the query to request
+ * @param everyMs the polling interval
+ * @param render receives the last successful response, the console's time, and the reason if the data is stale
+ * @returns a function that discards the data and polls again, for when the address has changed
+ */
+export function startPolling({ address, everyMs, render }) {
+  const token = takeToken();
+  /** Older data is shown as stale. */
+  const freshMs = 3 * everyMs;
+  let last;
+  let trouble;
+  /** How far the browser's clock is ahead of the console's. */
+  let skew = 0;
+  let timer;
+  let requests = 0;
+
+  /** Sends one request. @returns `found` or `trouble` */
+  async function fetchOnce() {
+    const [path, given] = address();
+    const query = new URLSearchParams({ ...(token && { token }), ...given });
+    const answer = await fetch(`${path}?${query}`, { signal: AbortSignal.timeout(freshMs) }).catch(() => undefined);
+    if (answer === undefined) return { trouble: 'The console does not answer.' };
+    const found = await answer.json();
+    if (found.error !== undefined) return { trouble: found.error };
+    return found.trouble === undefined ? { found } : { trouble: `The console is running, but ${found.trouble}.` };
+  }
+
+  async function poll() {
+    clearTimeout(timer);
+    if (document.hidden) return;
+    requests += 1;
+    const request = requests;
+    const answer = await fetchOnce();
+    if (request !== requests) return; // A newer request has superseded this one.
+    trouble = answer.trouble;
+    if (answer.found !== undefined) {
+      last = answer.found;
+      skew = Date.now() - last.now;
+    }
+    draw();
+    timer = setTimeout(poll, everyMs);
+  }
+
+  function draw() {
+    const now = Date.now() - skew;
+    const isOld = last !== undefined && now - last.now > freshMs;
+    const why = trouble ?? (isOld ? 'The console has not answered yet.' : undefined);
+    document.body.toggleAttribute('data-outage', why !== undefined);
+    byId('link').dataset.state = why === undefined ? 'live' : 'cut';
+    setText(byId('link'), why === undefined ? 'Live' : 'No response, retrying');
+    setText(byId('title'), last?.title ?? '');
+    render(last, now, why);
+  }
+
+  document.addEventListener('visibilitychange', poll);
+  setInterval(() => last && draw(), 500);
+  poll();
+  return () => {
+    last = undefined;
+    poll();
+  };
+}
