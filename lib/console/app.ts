@@ -68,7 +68,7 @@ export function consoleApp(parts: Parts): Hono {
   app.get('/cell', async (c) => {
     checkReader(c);
     if (source.cell === undefined) throw problem(404, 'The console does not watch a cell.');
-    const found = await orTrouble('cell', source.cell.look(c.req.query('path') || '/'));
+    const found = await orTrouble('cell', source.cell.read(c.req.query('path') || '/'));
     return c.json({ title: source.title, now: realClock.now().wall, ...found });
   });
 
@@ -79,7 +79,7 @@ export function consoleApp(parts: Parts): Hono {
     if (name !== undefined && !clusters.includes(name)) {
       throw problem(404, `The console does not watch a cluster ${show(name)}.`);
     }
-    const found = await orTrouble('cluster', name === undefined ? undefined : source.clusters?.look(name));
+    const found = await orTrouble('cluster', name === undefined ? undefined : source.clusters?.read(name));
     return c.json({ title: source.title, clusters, now: realClock.now().wall, ...found });
   });
 

@@ -43,12 +43,12 @@ export interface ConsoleSource {
   readonly clusters?: {
     readonly names: () => readonly string[];
     /** Reads the current state of a cluster. @throws TenureError */
-    readonly look: (name: string) => Promise<ClusterView>;
+    readonly read: (name: string) => Promise<ClusterView>;
   };
   /** Present if the source can show a cell. */
   readonly cell?: {
     /** Reads the current state of the cell, with the subtree at `path`. @throws TenureError */
-    readonly look: (path: string) => Promise<CellView>;
+    readonly read: (path: string) => Promise<CellView>;
   };
   /** Starts emitting events. Called once. */
   start(emit: EmitEvent): void;

@@ -55,7 +55,7 @@ export class ElectionTracker {
     private readonly emit: EmitEvent,
   ) {}
 
-  get office(): { term: number; holder: string | undefined } {
+  get current(): { term: number; holder: string | undefined } {
     return { term: this.#term, holder: this.#holder };
   }
 
@@ -68,7 +68,7 @@ export class ElectionTracker {
    * Records a read that showed no change, and emits an expiry if the lease was over by then. @param at when the read
    * was sent
    */
-  looked(at: number): void {
+  checkExpiry(at: number): void {
     const endsAt = this.leaseEndsAt;
     const holder = this.#holder;
     if (holder === undefined || endsAt === undefined || at < endsAt || this.#expired === this.#term) return;

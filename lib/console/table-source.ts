@@ -46,10 +46,10 @@ export class TableSource implements ConsoleSource {
       const elections = [...this.#watches.keys()].filter((name) => name.startsWith(prefix));
       return elections.map((name) => name.slice(prefix.length));
     },
-    look: async (name: string) => {
+    read: async (name: string) => {
       const cluster = this.#clusters.get(name) ?? new WatchedCluster({ ...this.#table, name });
       this.#clusters.set(name, cluster);
-      return cluster.look();
+      return cluster.read();
     },
   };
   readonly #watches = new Map<string, WatchedElection>();

@@ -33,7 +33,7 @@ export class WatchedCell {
    * @param path the root of the subtree to show
    * @throws TenureError if the cell cannot be read
    */
-  async look(path: string): Promise<CellView> {
+  async read(path: string): Promise<CellView> {
     // Concurrent requests share one read.
     this.#looking ??= this.#read().finally(() => {
       this.#looking = undefined;

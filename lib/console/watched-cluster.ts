@@ -20,7 +20,7 @@ export class WatchedCluster {
   readonly #expiry: Expiry;
   readonly #pools = new Map<string, Workforce>();
   #brake = false;
-  #looking: Promise<ClusterView> | undefined;
+  #reading: Promise<ClusterView> | undefined;
   #last: ClusterView | undefined;
 
   /** @throws TenureError `BadOption` for an invalid cluster name */
@@ -34,13 +34,13 @@ export class WatchedCluster {
   }
 
   /** @throws TenureError if the members cannot be read */
-  look(): Promise<ClusterView> {
+  read(): Promise<ClusterView> {
     const { wall } = this.#cluster.context.clock.now();
     if (this.#last !== undefined && wall - this.#last.readAt < FRESH_MS) return Promise.resolve(this.#last);
-    this.#looking ??= this.#look().finally(() => {
-      this.#looking = undefined;
+    this.#reading ??= this.#fetch().finally(() => {
+      this.#reading = undefined;
     });
-    return this.#looking;
+    return this.#reading;
   }
 
   async close(): Promise<void> {
@@ -48,7 +48,7 @@ export class WatchedCluster {
     await this.#cluster.close();
   }
 
-  async #look(): Promise<ClusterView> {
+  async #fetch(): Promise<ClusterView> {
     const { name, context } = this.#cluster;
     const { store, clock } = context;
     const [{ entries, overrides, malformed }, registrar, pools] = await Promise.all([

@@ -53,20 +53,20 @@ export class WatchedElection {
 
   /** @param to the candidate to hand over to. Default: the first to acquire the lease */
   async challenge(to?: string): Promise<string> {
-    const { challenged, office } = await this.election.challenge({ why: 'operator at the console', to });
-    this.#see(office);
+    const { challenged, office: status } = await this.election.challenge({ why: 'operator at the console', to });
+    this.#see(status);
     if (challenged) {
-      this.tracker.challenged(office, this.#now); // Even if a newer version was read meanwhile.
+      this.tracker.challenged(status, this.#now); // Even if a newer version was read meanwhile.
       const favour = to === undefined ? '' : ` to ${to}`;
-      return `${office.holder}, leader of term ${office.term}, is asked to hand over${favour}: it learns of the request at its next heartbeat`;
+      return `${status.holder}, leader of term ${status.term}, is asked to hand over${favour}: it learns of the request at its next heartbeat`;
     }
-    if (office.holder === undefined) throw new ImpossibleAction('There is no leader to challenge.');
-    throw new ImpossibleAction(`The leader has just changed: ${office.holder} leads term ${office.term}. Try again.`);
+    if (status.holder === undefined) throw new ImpossibleAction('There is no leader to challenge.');
+    throw new ImpossibleAction(`The leader has just changed: ${status.holder} leads term ${status.term}. Try again.`);
   }
 
   async revoke({ term, holder, dead }: { term: number; holder: string; dead: boolean }): Promise<string> {
-    const { revoked, office } = await this.election.revoke({ term, holder, dead });
-    this.#see(office);
+    const { revoked, office: status } = await this.election.revoke({ term, holder, dead });
+    this.#see(status);
     if (!revoked) throw new ImpossibleAction(`${holder} no longer leads term ${term}, so nothing was revoked.`);
     return `${holder} is revoked in term ${term}${dead ? ', and confirmed dead' : ''}`;
   }
@@ -78,7 +78,7 @@ export class WatchedElection {
   }
 
   async #offices(): Promise<void> {
-    for await (const office of this.election.observe({ signal: this.#stop.signal })) this.#see(office);
+    for await (const status of this.election.observe({ signal: this.#stop.signal })) this.#see(status);
   }
 
   /** Polls when the next heartbeat is due: slightly earlier after each hit, and again soon after a miss. */
@@ -86,7 +86,7 @@ export class WatchedElection {
     let step: number | undefined;
     for (let misses = 0; !this.#stop.signal.aborted; ) {
       const before = this.#latest;
-      if (!(await this.#look())) {
+      if (!(await this.#fetch())) {
         misses = Math.min(misses + 1, 6);
         await sleep(this.#clock, Math.min(LONGEST_LOOK_MS, LOOK_AGAIN_MS * 2 ** misses), this.#stop.signal);
         continue;
@@ -107,14 +107,14 @@ export class WatchedElection {
   }
 
   /** Reads the record, and reports a slow or failed read. @returns whether it succeeded */
-  async #look(): Promise<boolean> {
+  async #fetch(): Promise<boolean> {
     const sentAt = this.#now;
     const cancel = this.#clock.after(SLOW_MS, () => this.#blind(TABLE_SILENT));
     try {
-      const office = await this.election.leader();
+      const status = await this.election.leader();
       if (this.#stop.signal.aborted) return false;
-      this.#see(office);
-      this.tracker.looked(sentAt);
+      this.#see(status);
+      this.tracker.checkExpiry(sentAt);
       this.#heardAt = this.#now;
       this.#blind(undefined);
       return true;
@@ -154,26 +154,26 @@ export class WatchedElection {
     }
   }
 
-  #see(office: LeaderStatus): void {
-    const { term, beat, holder, previous, reason, leaseMs = 0, value } = office;
+  #see(status: LeaderStatus): void {
+    const { term, beat, holder, previous, reason, leaseMs = 0, value } = status;
     const isFirst = this.#latest === undefined;
     const last = this.#latest;
     if (last !== undefined && (term < last.term || (term === last.term && beat < last.beat))) return;
-    this.#latest = { ...office, value: undefined }; // The value may be large, and is not needed again.
+    this.#latest = { ...status, value: undefined }; // The value may be large, and is not needed again.
     if (term === 0) return;
     const now = this.#now;
     const at = (written: number | undefined) => (this.options.oneClock ? (written ?? now) : now);
     if (holder === undefined) {
-      const { dead, successor, vacatedAt } = office;
+      const { dead, successor, vacatedAt } = status;
       this.tracker.vacated({ term, previous, reason, dead, successor, at: at(vacatedAt) });
       return;
     }
     // For a term that started before the console, only the leader's timestamp is available.
-    const since = isFirst ? Math.min(now, office.acquiredAt ?? now) : at(office.acquiredAt);
+    const since = isFirst ? Math.min(now, status.acquiredAt ?? now) : at(status.acquiredAt);
     this.tracker.termBegan({ term, holder, previous, reason, leaseMs, at: since });
-    if (beat > 0) this.tracker.heartbeat({ term, beat, at: at(office.renewedAt) });
+    if (beat > 0) this.tracker.heartbeat({ term, beat, at: at(status.renewedAt) });
     this.tracker.proclaimed(term, value, now);
-    this.tracker.challenged(office, now);
+    this.tracker.challenged(status, now);
   }
 
   get #now(): number {

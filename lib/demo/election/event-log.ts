@@ -58,10 +58,10 @@ export class EventLog {
     }
   }
 
-  #recordLeadership({ term, holder, vacatedAt, ...office }: Extract<CandidateReport, { is: 'leadership' }>): void {
+  #recordLeadership({ term, holder, vacatedAt, ...details }: Extract<CandidateReport, { is: 'leadership' }>): void {
     const known = this.#term(term);
     if (holder === undefined) known.vacatedAt ??= vacatedAt;
-    else Object.assign(known, office);
+    else Object.assign(known, details);
   }
 
   #term(term: number): Term {
@@ -75,14 +75,14 @@ export class EventLog {
     const { acquiredAt, previous, reason } = this.#term(term);
     const last = this.#terms.get(term - 1);
     if (acquiredAt === undefined || last === undefined) return '';
-    const { vacatedAt, heartbeatAt: heard = last.acquiredAt } = last;
+    const { vacatedAt, heartbeatAt: lastHeartbeatAt = last.acquiredAt } = last;
     // An expired lease is released by the next leader itself, so measure from the last heartbeat instead.
     if (vacatedAt !== undefined && reason !== 'expired') {
       return `, ${exactMs(acquiredAt - vacatedAt)} after the lease was released`;
     }
     const isFailover = reason === 'expired' || reason === 'crashed';
-    if (!isFailover || heard === undefined) return '';
-    return `, ${exactMs(acquiredAt - heard)} after the last heartbeat of ${previous}`;
+    if (!isFailover || lastHeartbeatAt === undefined) return '';
+    return `, ${exactMs(acquiredAt - lastHeartbeatAt)} after the last heartbeat of ${previous}`;
   }
 }
 

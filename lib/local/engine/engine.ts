@@ -51,7 +51,7 @@ const WHAT_TO_DO = `Put Java 17+ and Maven on the PATH, or set ${ENDPOINT_VARIAB
  * Starts an engine and waits until it responds. The engine is killed when this process exits, for any reason.
  *
  * @example
- * const engine = await startEngine({ say: console.error });
+ * const engine = await startEngine({ onProgress: console.error });
  * const client = engineClient(engine.endpoint);
  */
 export async function startEngine(options: EngineOptions = {}): Promise<Engine> {

@@ -18,7 +18,7 @@ let shown: Console;
 let pages: Pages;
 let asked = 0;
 /** The result of the console's next read. */
-let look: () => ClusterView = sampleCluster;
+let read: () => ClusterView = sampleCluster;
 
 const open = (settings?: PageSettings): Promise<Page> => pages.open(`${shown.viewUrl}cluster.html`, settings);
 
@@ -26,9 +26,9 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
   beforeAll(async () => {
     const clusters = {
       names: () => ['shop', 'bank'],
-      look: async (name: string) => {
+      read: async (name: string) => {
         asked += 1;
-        return { ...look(), name };
+        return { ...read(), name };
       },
     };
     const nothing = { title: 'planted', actions: [], start: () => {}, act: async () => '', close: async () => {} };
@@ -37,7 +37,7 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
   });
 
   afterEach(async () => {
-    look = sampleCluster;
+    read = sampleCluster;
     await pages.clear();
   });
 
@@ -72,7 +72,7 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
 
   test('lanes that move are marked', async () => {
     let turn = 0;
-    look = () => sampleCluster(turn);
+    read = () => sampleCluster(turn);
     const page = await open();
     const marked = () => page.locator('[data-pool="invoices"] path.new:not([d=""])').count();
     expect(await marked()).toBe(0);
@@ -103,13 +103,13 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
 
   test('marks data as stale after a failed read, and does not poll while hidden', async () => {
     const page = await open();
-    look = () => {
+    read = () => {
       throw new TenureError('RequestFailed', 'arn:aws:dynamodb:secret');
     };
     await until('the failure', async () => (await page.getAttribute('#summary', 'data-state')) === 'unknown');
     expect(await page.textContent('#headline')).toMatch(/^Unknown\. Last seen \d\d:\d\d:\d\d: 7 members$/);
     expect(await page.textContent('#why')).toBe('The console is running, but the table does not answer.');
-    look = sampleCluster;
+    read = sampleCluster;
     await until('the members again', async () => (await page.textContent('#headline')) === '7 members');
 
     // The fake clock affects all pages of the context, so no page is opened after this.

@@ -29,13 +29,13 @@ const MEASURE = `new Promise((resolve) => {
     times.push(performance.now() - begun);
   };
   const from = performance.now();
-  const look = (at) => {
-    if (at - from < 5000) return requestAnimationFrame(look);
+  const onFrame = (at) => {
+    if (at - from < 5000) return requestAnimationFrame(onFrame);
     Plot.plot = plot;
     delete host.replaceChildren;
     resolve({ times, forMs: at - from, elements: host.querySelectorAll('*').length });
   };
-  requestAnimationFrame(look);
+  requestAnimationFrame(onFrame);
 })`;
 
 const program = findChromium();

@@ -27,8 +27,8 @@ const DRAWINGS = `new Promise((resolve) => {
   const { plot } = Plot;
   Plot.plot = (...all) => { n += 1; return plot(...all); };
   const from = performance.now();
-  const look = (at) => (at - from > 1000 ? resolve(n / ((at - from) / 1000)) : requestAnimationFrame(look));
-  requestAnimationFrame(look);
+  const onFrame = (at) => (at - from > 1000 ? resolve(n / ((at - from) / 1000)) : requestAnimationFrame(onFrame));
+  requestAnimationFrame(onFrame);
 })`;
 
 describe.skipIf(chromium === undefined)('the appearance of the page', () => {

@@ -210,7 +210,9 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
     await page.check('#dead');
     await page.click('#confirm-yes');
     await leader(page, term);
-    await until('the release in the log', async () => /revoked with proof of death/.test((await log(page)).join('\n')));
+    await until('the release in the log', async () =>
+      /revoked, with the leader confirmed dead/.test((await log(page)).join('\n')),
+    );
     await stage.addOne(page);
   });
 });

@@ -20,7 +20,7 @@ export function sampleSource(): ConsoleSource {
     actions: ['challenge', 'transfer', 'revoke', 'kill', 'pause', 'resume', 'cut', 'join', 'end', 'add'],
     clusters: {
       names: () => ['shop', 'bank'],
-      look: async (name) => {
+      read: async (name) => {
         turn += 1;
         return { ...sampleCluster(turn), name };
       },

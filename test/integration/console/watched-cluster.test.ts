@@ -29,7 +29,7 @@ test('reads members, registrar and lanes, tolerates a missing task table, and de
   const source = tableSource({ tableName, client, elections: ['cluster.shop', 'billing'] });
   expect(source.clusters.names()).toEqual(['shop']);
   const seen = await until('a registrar, and an owner of each lane', async () => {
-    const view = await source.clusters.look('shop');
+    const view = await source.clusters.read('shop');
     const lanes = view.pools.find(({ name }) => name === 'sums')?.lanes ?? [];
     const isDealt = lanes.length === 4 && lanes.every(({ owner }) => owner === 'ada');
     return isDealt && view.registrar !== undefined ? view : undefined;
@@ -56,7 +56,7 @@ test('reads members, registrar and lanes, tolerates a missing task table, and de
   }
   await cluster.override('ben', 'down', { why: 'its disk is full' });
   const braked = await until('the brake', async () => {
-    const view = await source.clusters.look('shop');
+    const view = await source.clusters.read('shop');
     return view.brake ? view : undefined;
   });
   expect(braked.members.filter(({ isSilent }) => isSilent).length).toBeGreaterThan(1);

@@ -19,7 +19,7 @@ test('logs a challenge once, even if the next term is observed before the respon
   });
   const events: ConsoleEvent[] = [];
   watched.start((event) => events.push(event));
-  await until('the leader', () => watched.tracker.office.holder === 'ada');
+  await until('the leader', () => watched.tracker.current.holder === 'ada');
 
   const answered = watched.challenge();
   watched.tracker.termBegan({ term: 2, holder: 'ben', leaseMs: 600_000, at: Date.now() }); // As a local candidate would report it.

@@ -6,7 +6,7 @@ import { isDead, isGone } from '../local/helpers.js';
 import { launch, PROGRAM, start } from './npm-start.js';
 
 /** For concurrent tests. A long lease lengthens the request timeouts, and does not delay the first election. */
-const PATIENT = ['--tour', '--lease', '15000', '--engine', 'dynoxide'];
+const LONG_LEASE = ['--tour', '--lease', '15000', '--engine', 'dynoxide'];
 
 /** Runs a program as npm does, through a shell. */
 const AS_NPM = `const { spawn } = require('node:child_process');
@@ -15,7 +15,7 @@ const AS_NPM = `const { spawn } = require('node:child_process');
 /** Waits for the first election, and returns the candidates' pids and the engine's endpoint. */
 async function elected(tour: Subprocess): Promise<{ pids: number[]; endpoint: string }> {
   await tour.waitFor('is elected: term 1');
-  const pids = [...output.matchAll(/\(process (\d+)\)/g)].map((match) => Number(match[1]));
+  const pids = [...tour.output.matchAll(/\(process (\d+)\)/g)].map((match) => Number(match[1]));
   const endpoint = /on (http:\S+)/.exec(tour.output)?.[1] as string;
   return { pids, endpoint };
 }
@@ -87,7 +87,7 @@ describe.concurrent('an interrupted npm start', () => {
     ['interrupted', 'SIGINT', 130],
     ['killed', 'SIGKILL', null],
   ])('%s, it leaves no process behind', async ([, signal, code], context) => {
-    const tour = start(context, ...PATIENT);
+    const tour = start(context, ...LONG_LEASE);
     const ends = await elected(tour);
     // A stopped process handles no signals, but must be cleaned up too.
     process.kill(ends.pids[0] as number, 'SIGSTOP');
@@ -99,7 +99,7 @@ describe.concurrent('an interrupted npm start', () => {
   test.for<NodeJS.Signals>(['SIGTERM', 'SIGKILL'])(
     'leaves no process behind if npm receives %s',
     async (signal, context) => {
-      const npm = launch(context, [process.execPath, '-e', AS_NPM, ...PROGRAM, ...PATIENT], {
+      const npm = launch(context, [process.execPath, '-e', AS_NPM, ...PROGRAM, ...LONG_LEASE], {
         npm_lifecycle_event: 'start',
       });
       const ends = await elected(npm);
@@ -112,7 +112,7 @@ describe.concurrent('an interrupted npm start', () => {
   );
 
   test('fails with a clear message if a candidate exits unexpectedly', async (context) => {
-    const tour = start(context, ...PATIENT);
+    const tour = start(context, ...LONG_LEASE);
     const ends = await elected(tour);
     process.kill(ends.pids[1] as number, 'SIGKILL');
     expect(await tour.closed).toEqual({ code: 1, signal: null });

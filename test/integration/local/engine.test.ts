@@ -61,7 +61,7 @@ describe('choosing', () => {
   test.skipIf(!javaIsHere)('DynamoDB Local comes first', async () => {
     const engine = await start();
     expect(engine.name).toBe('dynamodb-local');
-    expect(engine.line).toMatch(/Java \d+ is there/);
+    expect(engine.line).toMatch(/Java \d+ is installed/);
   });
 
   test('dynoxide comes first if preferred', async () => {

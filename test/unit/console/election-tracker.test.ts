@@ -56,7 +56,7 @@ describe('the tracker of an election', () => {
     tracker.termBegan(begun(1, 'ada', 1_000));
     tracker.vacated({ term: 1, previous: 'ada', reason: 'crashed', dead: true, at: 1_900 });
     tracker.termBegan(begun(2, 'ben', 2_000, { previous: 'ada', reason: 'crashed' }));
-    expect(events[1]).toMatchObject({ is: 'vacancy', why: expect.stringMatching(/process died.*free at once/) });
+    expect(events[1]).toMatchObject({ is: 'vacancy', why: expect.stringMatching(/crashed.*acquired immediately/) });
     expect(events[2]).toMatchObject({
       why: 'ada crashed, 100 ms earlier',
       passed: { how: 'failover', leaderlessMs: 100 },
@@ -66,9 +66,9 @@ describe('the tracker of an election', () => {
   test("reports an expiry once, when a read after the lease's end shows no heartbeat", () => {
     const { events, tracker } = tracked();
     tracker.termBegan(begun(1, 'ada', 1_000));
-    for (const at of [3_999, 4_000, 4_100]) tracker.looked(at);
+    for (const at of [3_999, 4_000, 4_100]) tracker.checkExpiry(at);
     tracker.heartbeat({ term: 1, beat: 1, at: 4_200 });
-    for (const at of [7_100, 7_200]) tracker.looked(at);
+    for (const at of [7_100, 7_200]) tracker.checkExpiry(at);
     expect(events.map(({ is, at }) => [is, at])).toEqual([
       ['term', 1_000],
       ['expired', 4_000],
@@ -76,7 +76,7 @@ describe('the tracker of an election', () => {
       ['expired', 7_200],
     ]);
     tracker.vacated({ term: 1, previous: 'ada', reason: 'expired', at: 7_300 });
-    tracker.looked(9_000);
+    tracker.checkExpiry(9_000);
     expect(events).toHaveLength(5);
   });
 

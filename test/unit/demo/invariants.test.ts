@@ -53,7 +53,7 @@ describe('the invariants of the candidates', () => {
     ['two leaders at a time, reported the other way round', /^S1: ben in term 2 and ada/, [claim('ben', 2, 150)]],
     ['two holders of one term', /^S3: both ben and cleo passed assertHeld\(\) in term 2/, [claim('cleo', 2, 220)]],
     ['a term elected twice', /^S3: term 2 was reported elected by ben and again by cleo/, [elected('cleo', 2, 300)]],
-    ['a decreasing term', /^S3: cleo was elected in term 3 at a time on the wrong side/, [elected('cleo', 3, 150)]],
+    ['a decreasing term', /^S3: cleo was elected in term 3 out of order/, [elected('cleo', 3, 150)]],
     [
       'assertHeld() succeeds after the loss',
       /^S9: assertHeld\(\) of ada passed in term 1 2\.0 ms after/,

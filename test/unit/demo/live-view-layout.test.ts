@@ -10,7 +10,7 @@ const terminal: TerminalTraits = { columns: 110, rows: 30, colour: false, unicod
 const state: LiveViewState = {
   title: 'engine: dynoxide',
   timings: { leaseMs: 3_000, renewMs: 900 },
-  office: { leader: 'ada', term: 3, forMs: 12_340 },
+  leadership: { leader: 'ada', term: 3, forMs: 12_340 },
   leftMs: 1_500,
   heartbeatAges: [1_000, 100],
   candidates: [
@@ -38,10 +38,10 @@ describe('the live view', () => {
     ['paused', 'ada, leader of term 3, is paused', '; its lease ends in 1.5 s'],
     ['dead', 'ada, leader of term 3, is dead', '; its lease ends in 1.5 s'],
     ['over', 'ada, leader of term 3, has stepped down', '; its lease ends in 1.5 s'],
-  ] as const)('a leader that is %s holds its lease until it expires', (gone, fate, left) => {
-    const office = { ...state.leadership!, gone };
-    expect(layOut({ ...state, office }, terminal)).toContain(`  ${fate}${left}`);
-    expect(layOut({ ...state, office, leftMs: 0 }, terminal)).toContain(`  no leader: ${fate}`);
+  ] as const)('a leader that is %s holds its lease until it expires', (gone, text, left) => {
+    const leadership = { ...state.leadership!, gone };
+    expect(layOut({ ...state, leadership }, terminal)).toContain(`  ${text}${left}`);
+    expect(layOut({ ...state, leadership, leftMs: 0 }, terminal)).toContain(`  no leader: ${text}`);
   });
 
   test('the help explains every key', () => {
@@ -67,7 +67,7 @@ describe('the live view', () => {
   });
 
   test('shows no leader and no lease before the first election', () => {
-    const text = layOut({ ...state, office: undefined, leftMs: 0, heartbeatAges: [], events: [] }, terminal);
+    const text = layOut({ ...state, leadership: undefined, leftMs: 0, heartbeatAges: [], events: [] }, terminal);
     expect(text).toContain('  no leader yet');
     expect(text).toContain(`  lease       ${'.'.repeat(50)}  0.0 s left`);
   });
