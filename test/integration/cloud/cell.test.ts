@@ -182,6 +182,7 @@ test('the image contains a self-contained gateway that serves clients', async ()
 
 test.each<[Partial<CellProps>, string]>([
   [{ cell: 'no such name' }, 'the name of a cell must be a literal of 1 to 64 letters'],
+  [{ protocol: 'chubby' as never }, '`protocol` must be one of zookeeper, but is "chubby"'],
   [{ gateways: 0 }, '`gateways` must be a whole number from 1 to 100'],
   [{ leaseMs: 10 }, '`leaseMs` must be a whole number from 500 to 60000'],
   [{ monitoring: { alarms: { silent: false } as never } }, 'there is no alarm "silent"'],
