@@ -75,7 +75,7 @@ describe.concurrent('server commands', () => {
     const folder = mkdtempSync(join(tmpdir(), 'tenure-serve-'));
     const start = async () => {
       const serving = cli.start(['serve', '--file', join(folder, 'state.db'), '--zookeeper', '0']);
-      await serving.says('kept in', 'out');
+      await serving.says('the data is in', 'out');
       return { serving, port: Number(/:(\d+);/.exec(serving.out)![1]) };
     };
     const before = await start();
