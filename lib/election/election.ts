@@ -267,8 +267,8 @@ export class Election implements AsyncDisposable {
    * @example
    * await election.revoke({ term: 41, holder: 'worker-1' }); // never affects a later term
    */
-  async revoke(office: Revocation): Promise<{ revoked: boolean; office: LeaderStatus }> {
-    const { revoked, record } = await revoke(this.#context, office);
+  async revoke(revocation: Revocation): Promise<{ revoked: boolean; office: LeaderStatus }> {
+    const { revoked, record } = await revoke(this.#context, revocation);
     return { revoked, office: this.#office(record) };
   }
 

@@ -81,9 +81,9 @@ export class RecordWatcher {
 
   /**
    * Decides whether to acquire the version last seen, or to wait.
-   * @param position this candidate's position relative to the others
+   * @param ranking this candidate's position relative to the others
    */
-  plan(standing: Pick<Contender, 'place' | 'isWoken' | 'holdOffUntil'>): Plan | undefined {
+  plan(standing: Pick<Contender, 'position' | 'isWoken' | 'holdOffUntil'>): Plan | undefined {
     const sighting = this.#sighting;
     if (sighting === undefined) return undefined;
     const { clock, id, priority, staggerMs, timings, chance } = this.context;

@@ -17,7 +17,7 @@ export interface Contender {
   readonly priority: number;
   readonly staggerMs: number;
   /** The number of candidates ahead of this one; undefined without `succession`. */
-  readonly place: number | undefined;
+  readonly position: number | undefined;
   /** Wake-ups are already staggered, so a woken candidate needs no jitter. */
   readonly isWoken?: boolean;
   readonly drift: number;
@@ -26,7 +26,7 @@ export interface Contender {
 }
 
 /** Acquire after a stagger delay, or wait and decide again at `until` (monotonic ms). */
-export type Plan = { do: 'contend'; courtesyMs: number } | { do: 'wait'; until: number };
+export type Plan = { do: 'contend'; delayMs: number } | { do: 'wait'; until: number };
 
 /**
  * Decides what to do about a record that has been unchanged since it was first seen at `since`.
@@ -35,10 +35,10 @@ export type Plan = { do: 'contend'; courtesyMs: number } | { do: 'wait'; until: 
 export function plan(record: LeaseRecord | undefined, since: Instant, now: Instant, me: Contender, unit: number): Plan {
   const from = contendableFrom(record, since, now, me);
   if (now.mono < from) return { do: 'wait', until: from };
-  if (record?.successor === me.id) return { do: 'contend', courtesyMs: 0 };
-  const before = record === undefined ? 0 : (me.place ?? Math.max(0, record.priority - me.priority));
+  if (record?.successor === me.id) return { do: 'contend', delayMs: 0 };
+  const before = record === undefined ? 0 : (me.position ?? Math.max(0, record.priority - me.priority));
   const jitterMs = me.isWoken ? 0 : unit * JITTER_MS;
-  return { do: 'contend', courtesyMs: Math.min(MOST_STEPS, before) * me.staggerMs + jitterMs };
+  return { do: 'contend', delayMs: Math.min(MOST_STEPS, before) * me.staggerMs + jitterMs };
 }
 
 function contendableFrom(record: LeaseRecord | undefined, since: Instant, now: Instant, me: Contender): number {

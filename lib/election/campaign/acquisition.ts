@@ -133,7 +133,7 @@ export class Acquisition {
       // 5. The lease is free or has expired: try to acquire it.
       const plan = this.#plan();
       if (plan?.do === 'contend') {
-        if (plan.courtesyMs === 0) this.#courteousFor = seen.key; // we are next, and the read is fresh
+        if (plan.delayMs === 0) this.#courteousFor = seen.key; // we are next, and the read is fresh
         if (this.#courteousFor !== seen.key || stop.isSet) continue;
         this.tell('contending');
         const taken = await this.#acquire(seen, stop);
@@ -307,14 +307,14 @@ export class Acquisition {
     const key = this.#watcher.sighting?.key;
     if (plan?.do !== 'contend' || this.#courteousFor === key) return;
     this.tell('contending');
-    await sleep(this.context.clock, plan.courtesyMs, stop);
+    await sleep(this.context.clock, plan.delayMs, stop);
     this.#courteousFor = key;
   }
 
   #plan() {
     const record = this.#watcher.sighting?.record;
-    const place = this.roster?.placeAfter(record);
-    return this.#watcher.plan({ place, isWoken: this.#pause.isWoken, holdOffUntil: this.holdOff.untilFor(record) });
+    const position = this.roster?.placeAfter(record);
+    return this.#watcher.plan({ position, isWoken: this.#pause.isWoken, holdOffUntil: this.holdOff.untilFor(record) });
   }
 
   /** Reports a failed write, and resolves when it is time for the next try. */

@@ -56,19 +56,19 @@ class GuardianProcess {
   }
 
   /** Unregisters an election. The guardian exits after the last one. */
-  leave(office: number): void {
-    this.bequeath(office, undefined);
-    this.#onFailure.delete(office);
+  leave(key: number): void {
+    this.bequeath(key, undefined);
+    this.#onFailure.delete(key);
     if (this.#onFailure.size > 0) return;
     this.#child?.stdin?.end();
     this.#child = undefined;
   }
 
   /** Sets the request to send for this election if this process dies. Undefined clears it. */
-  bequeath(office: number, will: LastWill | undefined): void {
-    const line = `${JSON.stringify({ office, ...will })}\n`;
-    if (will === undefined) this.#wills.delete(office);
-    else this.#wills.set(office, line);
+  bequeath(key: number, will: LastWill | undefined): void {
+    const line = `${JSON.stringify({ key, ...will })}\n`;
+    if (will === undefined) this.#wills.delete(key);
+    else this.#wills.set(key, line);
     if (this.#child !== undefined) this.#child.stdin?.write(line);
     else if (will !== undefined) this.#start();
   }

@@ -13,7 +13,7 @@ export const SEES_NO_PARENT = 3;
 /**
  * The arguments are the parent's pid and PID namespace. Each input line is one of:
  *
- * - `{office, request, leaseMs, wake}`: replaces the request for that election. Without `request`, clears it.
+ * - `{key, request, leaseMs, wake}`: replaces the request for that election. Without `request`, clears it.
  * - `{group}`: a process group to kill before sending anything.
  *
  * **Only reparenting proves that the parent is dead.** The kernel reparents when the parent's last thread has ended,
@@ -50,10 +50,10 @@ process.stdin.on('data', (chunk) => {
   const lines = (text + chunk).split('\n');
   text = lines.pop();
   for (const line of lines) {
-    const { office, request, leaseMs, wake, group: first } = JSON.parse(line);
-    if (office === undefined) group = first;
-    else if (request) requests.set(office, { ...request, wake, usefulUntil: performance.now() + leaseMs });
-    else requests.delete(office);
+    const { key, request, leaseMs, wake, group: first } = JSON.parse(line);
+    if (key === undefined) group = first;
+    else if (request) requests.set(key, { ...request, wake, usefulUntil: performance.now() + leaseMs });
+    else requests.delete(key);
   }
 });
 process.stdin.on('error', () => {});
@@ -72,7 +72,7 @@ function checkParent(againMs) {
   }
   if (inputEnded) {
     // The parent is alive but has closed the pipe. After one lease, its requests are obsolete.
-    for (const [office, { usefulUntil }] of requests) if (performance.now() > usefulUntil) requests.delete(office);
+    for (const [key, { usefulUntil }] of requests) if (performance.now() > usefulUntil) requests.delete(key);
     if (requests.size === 0) process.exit();
   }
   timer = setTimeout(checkParent, againMs, Math.min(CHECK_EVERY_MS, 2 * againMs));
@@ -102,9 +102,9 @@ function killGroup(group) {
 async function deliver(request) {
   for (let pauseMs = 25; ; pauseMs *= 2) {
     // Use our own timer: after a connection reset, Node may report neither an error nor a timeout.
-    const answer = await Promise.race([send(request).catch(() => undefined), pause(TRY_MS)]);
-    if (answer?.status === 200) await wakeOthers(request.wake, JSON.parse(answer.responseBody).Attributes);
-    if (answer !== undefined) return; // applied, or refused because the term is already over
+    const response = await Promise.race([send(request).catch(() => undefined), pause(TRY_MS)]);
+    if (response?.status === 200) await wakeOthers(request.wake, JSON.parse(response.text).Attributes);
+    if (response !== undefined) return; // applied, or refused because the term is already over
     await pause(pauseMs);
   }
 }
@@ -117,12 +117,12 @@ async function send({ protocol, hostname, port, path, headers, body, tls, proxy 
   const connected = socket && (secure ? require('node:tls').connect({ servername: hostname, ...tls, socket }) : socket);
   return new Promise((resolve, reject) => {
     const options = { method: 'POST', protocol, hostname, port, path, headers, ...tls };
-    const sent = request({ ...options, ...(connected && { agent: false, createConnection: () => connected }) }, (answer) => {
+    const sent = request({ ...options, ...(connected && { agent: false, createConnection: () => connected }) }, (response) => {
       let responseBody = '';
-      answer.setEncoding('utf8').on('data', (chunk) => (responseBody += chunk)).on('error', reject);
-      answer.on('end', () => {
-        const isTransient = answer.statusCode >= 500 || /Throttl|Exceeded|Conflict|InProgress/.test(responseBody.slice(0, 300));
-        resolve(isTransient ? undefined : { status: answer.statusCode, responseBody });
+      response.setEncoding('utf8').on('data', (chunk) => (responseBody += chunk)).on('error', reject);
+      response.on('end', () => {
+        const isTransient = response.statusCode >= 500 || /Throttl|Exceeded|Conflict|InProgress/.test(responseBody.slice(0, 300));
+        resolve(isTransient ? undefined : { status: response.statusCode, text: responseBody });
       });
     });
     sent.on('error', reject).end(body);
@@ -147,7 +147,7 @@ function tunnel({ protocol, hostname, port, username, password }, target) {
   const headers = { host: target, ...(username && { 'proxy-authorization': 'Basic ' + login }) };
   return new Promise((resolve, reject) => {
     request({ method: 'CONNECT', protocol, hostname, port, path: target, headers })
-      .on('connect', (answer, socket) => (answer.statusCode === 200 ? resolve(socket) : reject(new Error('refused'))))
+      .on('connect', (response, socket) => (response.statusCode === 200 ? resolve(socket) : reject(new Error('refused'))))
       .on('error', reject)
       .end();
   });

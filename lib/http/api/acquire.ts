@@ -101,7 +101,7 @@ class Bid {
     const verdict = this.#plan(record, seen, now);
     if (verdict.do === 'wait') return { record, retryAfterMs: verdict.until - now.mono };
     // Wait for the stagger delay and read again, so that candidates do not all write at once.
-    await sleep(table.clock, verdict.courtesyMs);
+    await sleep(table.clock, verdict.delayMs);
     const again = await this.#read();
     if (versionKey(again) !== versionKey(record)) {
       return showsMine(again, id, attempt) ? { taken: again! } : { record: again, retryAfterMs: 0 };
@@ -117,7 +117,7 @@ class Bid {
     const { id, priority, staggerMs, chance } = this.#context;
     const unchangedMs = seen?.version === versionOf(record) ? seen.unchangedMs : 0;
     const since = { mono: now.mono - unchangedMs, wall: now.wall - unchangedMs };
-    const me = { id, priority, staggerMs, place: undefined, drift: this.table.drift, holdOffUntil: 0 };
+    const me = { id, priority, staggerMs, position: undefined, drift: this.table.drift, holdOffUntil: 0 };
     return plan(record, since, now, me, chance.unit());
   }
 

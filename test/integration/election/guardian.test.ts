@@ -209,7 +209,7 @@ async function sendsAndEnds(program: string): Promise<void> {
   const ended = new Promise((resolve) => child.once('exit', () => resolve('ended')));
   const { port } = server.address() as AddressInfo;
   const request = { protocol: 'http:', hostname: '127.0.0.1', port, path: '/', headers: {}, body: '' };
-  child.stdin.write(`${JSON.stringify({ office: 1, request, leaseMs: 60_000 })}\n`);
+  child.stdin.write(`${JSON.stringify({ key: 1, request, leaseMs: 60_000 })}\n`);
   expect(await Promise.race([asked, ended])).toBe('asked');
   await ended;
   server.close();

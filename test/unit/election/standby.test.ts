@@ -10,7 +10,7 @@ import { waitMs } from '../../../lib/lease/timing.js';
 
 const WALL = 1_800_000_000_000;
 const at = (mono: number, wall = mono): Instant => ({ mono, wall: WALL + wall });
-const me: Contender = { id: 'me', priority: 0, staggerMs: 250, place: undefined, drift: 0.01, holdOffUntil: 0 };
+const me: Contender = { id: 'me', priority: 0, staggerMs: 250, position: undefined, drift: 0.01, holdOffUntil: 0 };
 const held: LeaseRecord = {
   term: 4,
   beat: 7,
@@ -41,7 +41,7 @@ const from = (record: LeaseRecord | undefined, changes: Partial<Contender> = {})
 
 describe('when a candidate tries to acquire', () => {
   test('no record: at once', () => {
-    expect(plan(undefined, since, at(9_999), me, 0.5)).toEqual({ do: 'contend', courtesyMs: 25 });
+    expect(plan(undefined, since, at(9_999), me, 0.5)).toEqual({ do: 'contend', delayMs: 25 });
   });
 
   test.each<[string, LeaseRecord, number]>([
@@ -112,7 +112,7 @@ describe('when a candidate tries to acquire', () => {
 describe('courtesy', () => {
   const courtesy = (record: LeaseRecord | undefined, changes: Partial<Contender> = {}, unit = 0) => {
     const answer = plan(record, since, at(100_000), { ...me, ...changes }, unit);
-    return answer.do === 'contend' ? answer.courtesyMs : Number.NaN;
+    return answer.do === 'contend' ? answer.delayMs : Number.NaN;
   };
 
   test.each([

@@ -109,28 +109,33 @@ describe('the stagger delay', () => {
     ...{ term: 1, beat: 0, holder: 'x', attempt: 'x', leaseMs: 1_000, renewMs: 300, priority: 9 },
     ...{ acquiredAt: 0, renewedAt: 0 },
   };
-  const courtesy = (place: number | undefined, record: LeaseRecord | undefined = held, unit = 0, isWoken = false) => {
-    const me = { isWoken, id: 'me', priority: 8, staggerMs: 100, drift: 0.01, holdOffUntil: 0, place };
+  const courtesy = (
+    position: number | undefined,
+    record: LeaseRecord | undefined = held,
+    unit = 0,
+    isWoken = false,
+  ) => {
+    const me = { isWoken, id: 'me', priority: 8, staggerMs: 100, drift: 0.01, holdOffUntil: 0, position };
     const decided = plan(record, { mono: 0, wall: 0 }, { mono: 5_000, wall: 5_000 }, me, unit);
     if (decided.do !== 'contend') throw new Error(decided.do);
-    return decided.courtesyMs;
+    return decided.delayMs;
   };
 
   test('depends on the position, up to five, or on the priority if there is no order', () => {
-    expect([0, 1, 4, 5, 60, undefined].map((place) => courtesy(place))).toEqual([0, 100, 400, 500, 500, 100]);
+    expect([0, 1, 4, 5, 60, undefined].map((position) => courtesy(position))).toEqual([0, 100, 400, 500, 500, 100]);
     expect(courtesy(0, held, 0.999)).toBeLessThan(50);
     expect(courtesy(0, held, 0.999, true)).toBe(0); // woken by a datagram
   });
 
   test('is zero if there is no record, or if the lease is reserved for the candidate', () => {
     expect(plan(undefined, { mono: 0, wall: 0 }, { mono: 0, wall: 0 }, { ...me(4) }, 0)).toMatchObject({
-      courtesyMs: 0,
+      delayMs: 0,
     });
     const { holder, ...vacancy } = held;
     expect(courtesy(4, { ...vacancy, reason: 'resigned', successor: 'me' })).toBe(0);
   });
 
-  const me = (place: number) => ({ id: 'me', priority: 0, staggerMs: 100, drift: 0.01, holdOffUntil: 0, place });
+  const me = (position: number) => ({ id: 'me', priority: 0, staggerMs: 100, drift: 0.01, holdOffUntil: 0, position });
 });
 
 describe('the displayed roster', () => {
