@@ -61,8 +61,8 @@ test("standbys' reads proceed beside heartbeats while a permit is free", () => {
 });
 
 test('a request that fails, throws or times out releases its permit', async () => {
-  const world = { gate: new Limiter(1), clock: realClock, emitter: new Emitter(), timings: { requestTimeoutMs: 10 } };
-  const context = world as unknown as Context;
+  const timings = { requestTimeoutMs: 10 } as Context['timings'];
+  const context = { gate: new Limiter(1), clock: realClock, emitter: new Emitter(), timings } as Context;
   const lost = [
     () => Promise.reject(new Error('lost')),
     () => {
