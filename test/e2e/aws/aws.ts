@@ -9,13 +9,13 @@ import { DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
 import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
 import { DEMO_STACK, dollars, PRICES } from '../../support/costs.js';
 import { Cloud, type Context } from './cloud.js';
+import { type Deployed, World } from './environment.js';
 import type { Report } from './report.js';
 import { chain } from './scenarios/chain.js';
 import { firstByTick } from './scenarios/first-leader.js';
 import { handOver } from './scenarios/hand-over.js';
 import { APP, leaderDies } from './scenarios/shared-table.js';
 import type { SCENARIOS } from './scenarios.js';
-import { type Deployed, World } from './world.js';
 
 /** Why each other scenario is skipped. */
 const LEFT_OUT: Readonly<Record<Exclude<(typeof SCENARIOS)[number], 'first leader' | 'crash' | 'events'>, string>> = {

@@ -10,10 +10,10 @@ import { ensurePython, LeftOut } from '../../support/python.js';
 import { type AwsOptions, runOnAws } from './aws.js';
 import { Cloud } from './cloud.js';
 import { EMULATOR, startEmulator } from './emulator.js';
+import { World } from './environment.js';
 import { stopAll } from './processes.js';
 import { Report } from './report.js';
 import { runScenarios, SCENARIOS } from './scenarios.js';
-import { World } from './world.js';
 
 const USAGE = `Usage: npm run e2e -- [--only 1,3] [--keep]
        npm run e2e -- --aws --region REGION [--profile NAME] [--yes]

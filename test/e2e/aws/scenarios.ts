@@ -3,6 +3,7 @@
  * a time meanwhile, because their cold starts compete with the emulator for CPU.
  */
 import { join } from 'node:path';
+import type { Deployed, World } from './environment.js';
 import { inventory } from './inventory.js';
 import { saveLogs } from './logs.js';
 import { cell, deployCell } from './scenarios/cell.js';
@@ -19,7 +20,6 @@ import { duty } from './scenarios/scheduled.js';
 import { deploySharedTable, sharedTable } from './scenarios/shared-table.js';
 import { rollCall } from './scenarios/standby-counter.js';
 import { destroy, noChange, update } from './scenarios/update.js';
-import type { Deployed, World } from './world.js';
 
 export const SCENARIOS = [
   'first leader',

@@ -9,7 +9,7 @@ import { SimulatedStore } from '../../../lib/simulation/election/store.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import { Machine } from '../../../lib/simulation/kernel/machine.js';
 import { World } from '../../../lib/simulation/kernel/scheduler.js';
-import { CALM } from '../../support/simulation/election/directed-world.js';
+import { CALM } from '../../support/simulation/election/directed.js';
 
 function setUp() {
   const world = new World(new SeededRandom(1));

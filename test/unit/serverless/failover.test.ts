@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { invoke } from '../../../lib/simulation/election/candidates.js';
 import { queueOf } from '../../../lib/simulation/election/timer-queue.js';
-import { DirectedWorld, LEASE_MS } from '../../support/simulation/election/directed-world.js';
+import { DirectedWorld, LEASE_MS } from '../../support/simulation/election/directed.js';
 
 /** The documented bound: a failover takes at most this much longer than the lease, counted from the last heartbeat. */
 const BEYOND_LEASE_MS = 2_000;

@@ -6,9 +6,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { until } from '../../../support/until.js';
+import type { World } from '../environment.js';
 import { startGroup } from '../processes.js';
 import { REGION } from '../signed.js';
-import type { World } from '../world.js';
 import { type DeployedApp, deployApp } from './deployed-app.js';
 
 const PROGRAM = join(packageRoot(), 'bin', 'tenure.ts');

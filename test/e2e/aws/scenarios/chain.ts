@@ -5,7 +5,7 @@ import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { EVENT_SOURCE } from '../../../../lib/names/leadership-events.js';
 import type { Heard } from '../bus.js';
-import type { Deployed, World } from '../world.js';
+import type { Deployed, World } from '../environment.js';
 
 const FOLDER = join(packageRoot(), 'docs', 'events');
 const ENDED_BY: Record<string, string> = {

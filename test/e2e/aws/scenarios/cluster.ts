@@ -10,10 +10,10 @@ import type { CountedCluster } from '../../../../lib/serverless/registrar.js';
 import { Workforce } from '../../../../lib/workforce/index.js';
 import { until } from '../../../support/until.js';
 import { Hearing } from '../bus.js';
+import type { World } from '../environment.js';
 import { linesOf } from '../logs.js';
 import { startGroup } from '../processes.js';
 import { REGION } from '../signed.js';
-import type { World } from '../world.js';
 import { type DeployedApp, deployApp } from './deployed-app.js';
 
 const MEMBER = join(packageRoot(), 'examples', 'cluster', 'member.ts');

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { TestEventPatternCommand } from '@aws-sdk/client-eventbridge';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { ENVIRONMENT } from '../../../../lib/names/environment.js';
+import type { Deployed, World } from '../environment.js';
 import { startGroup } from '../processes.js';
-import type { Deployed, World } from '../world.js';
 
 /** ECS's task state change event, as AWS documents it. */
 const stopped = (taskId: string, more: object = {}) => ({

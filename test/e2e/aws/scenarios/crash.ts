@@ -4,8 +4,8 @@
  */
 import { showSeconds } from '../../../../lib/base/durations.js';
 import { until } from '../../../support/until.js';
+import type { Deployed, World } from '../environment.js';
 import type { Held, Sighting } from '../watch.js';
-import type { Deployed, World } from '../world.js';
 
 const TICK_LIMIT_MS = 120_000;
 

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import type { Context } from '../cloud.js';
+import type { World } from '../environment.js';
 import { Stack } from '../stack.js';
-import type { World } from '../world.js';
 
 /** The deployed stack, and a function that destroys it. */
 export interface DeployedApp {

@@ -4,7 +4,7 @@
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { until } from '../../../support/until.js';
-import type { Deployed, World } from '../world.js';
+import type { Deployed, World } from '../environment.js';
 
 /** The first tick comes within a minute, and the emulator adds a few seconds. */
 const TICK_LIMIT_MS = 90_000;

@@ -1,6 +1,6 @@
 /** Scenario 5: a challenged leader hands over in one write, and a resigning leader's named successor leads next. */
 import { Election, type Leadership } from '../../../../lib/index.js';
-import type { Deployed, World } from '../world.js';
+import type { Deployed, World } from '../environment.js';
 
 /**
  * The leader sees a challenge at its next heartbeat, and the challenger polls every 100 ms. The total is less than a

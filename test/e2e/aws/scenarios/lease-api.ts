@@ -6,11 +6,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { until } from '../../../support/until.js';
+import type { World } from '../environment.js';
 import { type Answer, Caller, Candidate } from '../lease-api/caller.js';
 import { startGroup } from '../processes.js';
 import { REGION } from '../signed.js';
 import type { Stack } from '../stack.js';
-import type { World } from '../world.js';
 import { deployApp } from './deployed-app.js';
 
 const STACK = 'Tenure-lease-api';

@@ -5,8 +5,8 @@
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { partitionKey } from '../../../../lib/lease/key.js';
 import { until } from '../../../support/until.js';
+import type { Deployed, World } from '../environment.js';
 import type { Buried, DeployedFunction } from '../stack.js';
-import type { Deployed, World } from '../world.js';
 import { killLeader } from './crash.js';
 
 export async function poison(world: World, deployed: Deployed): Promise<void> {

@@ -1,7 +1,7 @@
 /** Scenario 2: one candidate leads through several invocations, with a valid lease at every moment. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Deployed, World } from '../environment.js';
 import { invocationsOf } from '../logs.js';
-import type { Deployed, World } from '../world.js';
 
 const WATCHED_MS = 300_000;
 /** A relay happens on the first tick after a third of the function's timeout, which is every minute here. */

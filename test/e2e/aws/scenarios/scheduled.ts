@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Heard } from '../bus.js';
-import type { Deployed, World } from '../world.js';
+import type { Deployed, World } from '../environment.js';
 
 const DUTIES = 3;
 /** Three ticks, and more on a machine so busy that a tick's requests time out. */

@@ -11,11 +11,11 @@ import { createTable } from '../../../../lib/index.js';
 import { until } from '../../../support/until.js';
 import type { Cloud, Context } from '../cloud.js';
 import { orderDeath } from '../elections/order.js';
+import type { World } from '../environment.js';
 import { linesOf } from '../logs.js';
 import { query } from '../signed.js';
 import { type DeployedFunction, Stack } from '../stack.js';
 import { type Sighting, Watch } from '../watch.js';
-import type { World } from '../world.js';
 
 const STACK = 'Tenure-shared';
 const TABLE = 'was-there-before';

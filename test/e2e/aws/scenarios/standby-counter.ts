@@ -2,9 +2,9 @@
 import { Election } from '../../../../lib/index.js';
 import type { Present } from '../../../../lib/serverless/standby-counter.js';
 import { until } from '../../../support/until.js';
+import type { World } from '../environment.js';
 import { linesOf } from '../logs.js';
 import type { Stack } from '../stack.js';
-import type { World } from '../world.js';
 
 /** Long enough for a busy machine: no lease expires, and a roster heartbeat may be 15 s late. */
 const LINE = { leaseMs: 30_000, renewMs: 3_000, succession: 'seniority', rosterMs: 5_000 } as const;

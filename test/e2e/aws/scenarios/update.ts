@@ -1,8 +1,9 @@
 /**
  * Scenario 8: the app is redeployed with changed and with unchanged settings. Destroying it then leaves nothing behind.
  */
+
+import type { Deployed, World } from '../environment.js';
 import { inventory, LOG_GROUP } from '../inventory.js';
-import type { Deployed, World } from '../world.js';
 
 const LEASE_MS = 12_000;
 /**

@@ -3,7 +3,7 @@
  * returns the violation that it finds. Every mutant must fail one of them (`npm run mutants`).
  */
 import { firstWorlds, must, scenario } from '../cluster/scenarios.js';
-import type { Scenario } from '../election/directed-world.js';
+import type { Scenario } from '../election/directed.js';
 import { chaos, chaosWithPokes } from './chaos.js';
 import { answer, SECRET, served, session, TTL_MS, write, writeOn } from './directed.js';
 import { UPKEEP_SCENARIOS } from './scenarios-maintenance.js';

@@ -7,7 +7,7 @@ import type { Slot } from '../../../../lib/log/store.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import { type Script, Connection as Way } from '../../../../lib/simulation/kernel/network.js';
-import { NetworkWorld } from '../network-world.js';
+import { NetworkWorld } from '../network-simulation.js';
 import { Truth } from './checker.js';
 import { Client } from './client.js';
 import { Gateway } from './gateway.js';

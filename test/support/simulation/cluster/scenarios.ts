@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { MemberChange } from '../../../../lib/cluster/index.js';
 import type { Worlds } from '../../../robustness/simulation/worker.js';
-import type { Scenario } from '../election/directed-world.js';
+import type { Scenario } from '../election/directed.js';
 import { chaos } from './chaos.js';
 import { ClusterWorld, type Process } from './simulation.js';
 import { LEASE_MS } from './table.js';

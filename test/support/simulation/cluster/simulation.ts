@@ -9,7 +9,7 @@ import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import { Connection, type Link, type Script } from '../../../../lib/simulation/kernel/network.js';
-import { NetworkWorld } from '../network-world.js';
+import { NetworkWorld } from '../network-simulation.js';
 import { SimulatedSockets } from './peers/sockets.js';
 import { ClusterTable, LEASE_MS, NAME } from './table.js';
 

@@ -2,7 +2,7 @@
 import { Election } from '../../../../lib/election/election.js';
 import { makeNode, run } from '../../../../lib/simulation/election/candidates.js';
 import type { Settings } from '../../../../lib/simulation/election/settings.js';
-import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
+import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 /** Work that stops as soon as it is asked to. */
 const PROMPT: Settings = { ...CALM, paceMs: 2 * LEASE_MS };

@@ -1,5 +1,5 @@
 /** Directed scenarios of the guardian's release, including releases that arrive late. */
-import { type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
+import { type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 /** A leader whose process dies while its guardian survives. */
 async function crashed(on: DirectedWorld) {

@@ -2,15 +2,15 @@
  * Directed scenarios, for bugs that random schedules hit once in a hundred thousand seeds or never. Each injects one
  * fault at one moment, and returns the violations.
  */
-import type { Scenario } from './directed-world.js';
+import type { Scenario } from './directed.js';
+import { STANDING } from './scenarios-campaigning.js';
 import { CHALLENGES } from './scenarios-challenges.js';
 import { GUARDIAN } from './scenarios-guardian.js';
-import { HOLDING } from './scenarios-holding.js';
-import { NOTICES } from './scenarios-notices.js';
-import { STANDING } from './scenarios-standing.js';
-import { WAKING } from './scenarios-waking.js';
+import { HOLDING } from './scenarios-leading.js';
+import { NOTICES } from './scenarios-timers.js';
+import { WAKING } from './scenarios-wake.js';
 
-export { CALM } from './directed-world.js';
+export { CALM } from './directed.js';
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries([
   ...STANDING,

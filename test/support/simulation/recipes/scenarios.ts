@@ -7,7 +7,7 @@ import { Barrier, type Lease, type Lock, Mutex, ReadWriteLock, Semaphore } from 
 import { mishapsOf } from '../cluster/faults.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
-import type { Scenario } from '../election/directed-world.js';
+import type { Scenario } from '../election/directed.js';
 import { OPTIONS, type Process, RecipeWorld } from './simulation.js';
 
 /** The first seed, and the number of random runs per recipe. */

@@ -14,7 +14,7 @@ import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
 import { LEASE_MS } from '../cluster/table.js';
-import { NetworkWorld } from '../network-world.js';
+import { NetworkWorld } from '../network-simulation.js';
 import { MemoryTable, requestsOf } from '../workforce/memory-table.js';
 
 /** The options of every simulated recipe. */

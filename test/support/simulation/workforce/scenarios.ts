@@ -5,7 +5,7 @@
 
 import { firstWorlds, must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
-import type { Scenario } from '../election/directed-world.js';
+import type { Scenario } from '../election/directed.js';
 import { chaos } from './chaos.js';
 import { GROUPS } from './scenarios-groups.js';
 import { LESSONS } from './scenarios-known-bugs.js';

@@ -1,6 +1,6 @@
 /** Directed scenarios of peers. Every mutant of the peers must fail one of them (`npm run mutants`). */
 import { Mail, peerKey } from '../../../../../lib/cluster/peers/wire.js';
-import type { Scenario } from '../../election/directed-world.js';
+import type { Scenario } from '../../election/directed.js';
 import { type Hand, WorkWorld } from '../../workforce/simulation.js';
 import { chaos } from '../chaos.js';
 import { must, scenario } from '../scenarios.js';

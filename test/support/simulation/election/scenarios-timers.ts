@@ -1,7 +1,7 @@
 /** Directed scenarios of expiry timers and the watchdog. */
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import type { DueNotice } from '../../../../lib/serverless/watchdog.js';
-import { type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
+import { type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 /** All timers that were sent, and how long the queue has held each. */
 const held = ({ mailed, world }: DirectedWorld): DueNotice[] =>

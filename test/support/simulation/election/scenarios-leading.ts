@@ -4,7 +4,7 @@ import { TenureError } from '../../../../lib/base/errors.js';
 import { RECORD } from '../../../../lib/lease/attributes.js';
 import { resolveTimings } from '../../../../lib/lease/timing.js';
 import { survivableMs } from '../../../../lib/simulation/election/incidents.js';
-import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
+import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 const { renewMs: RENEW_MS, requestTimeoutMs: REQUEST_TIMEOUT_MS } = resolveTimings({ leaseMs: LEASE_MS });
 

@@ -5,7 +5,7 @@ import type { Order } from '../../../../lib/names/succession.js';
 import { makeNode, run } from '../../../../lib/simulation/election/candidates.js';
 import type { Node } from '../../../../lib/simulation/election/node.js';
 import { DRIFT, type Settings } from '../../../../lib/simulation/election/settings.js';
-import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
+import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 const { renewMs: RENEW_MS } = resolveTimings({ leaseMs: LEASE_MS });
 

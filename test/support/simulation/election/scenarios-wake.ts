@@ -4,7 +4,7 @@ import type { AcquireWrite, RenewWrite } from '../../../../lib/lease/store.js';
 import { SimulatedDatagrams } from '../../../../lib/simulation/election/datagrams.js';
 import type { Node } from '../../../../lib/simulation/election/node.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
-import { type DirectedWorld, LEASE_MS, scenario } from './directed-world.js';
+import { type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 /** A leader and a standby on each other's roster, and a way to send any datagram to both. */
 async function pair(on: DirectedWorld) {
