@@ -12,7 +12,7 @@ export const file = (name: string) => fileURLToPath(new URL(`../../../examples/h
 /** Each heartbeat of the shell client spawns processes, which is slow on a busy machine. */
 const LEASE_MS = '8000';
 
-/** A running client. `ended` resolves with its exit code. */
+/** A running client. `ended` resolves with its exit code, once its output is complete. */
 type Process = Subprocess & { readonly ended: Promise<number | null> };
 
 /** Starts a program, and kills it when the test ends. */
@@ -24,7 +24,7 @@ export function run(scene: Scene, command: string, args: string[], env: Record<s
     group: true,
   });
   scene.afterwards(() => client.kill('SIGKILL'));
-  return Object.assign(client, { ended: client.exited.then(({ code }) => code) });
+  return Object.assign(client, { ended: client.closed.then(({ code }) => code) });
 }
 
 /** A temporary folder that is removed when the test ends. */
