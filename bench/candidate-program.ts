@@ -33,8 +33,8 @@ const candidate = ALL[settings.system](settings, {
   stopping: () => channel.report({ is: 'stopping', at: hostMs() }),
   lost: (why) => channel.report({ is: 'lost', at: hostMs(), why }),
 });
-channel.onOrder(() => void candidate.resign());
-channel.onEnd(async () => {
+channel.onCommand(() => void candidate.resign());
+channel.onTerminate(async () => {
   await candidate.close();
   process.exit();
 });

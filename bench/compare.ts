@@ -15,12 +15,12 @@ const TABLE = 'bench';
 export async function compare(
   options: Options,
   args: readonly string[],
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<Results> {
   const { amount, only } = options;
-  const peers = await installPeers(say);
+  const peers = await installPeers(log);
   const program = await bundle('candidate-program');
-  const engine = await startEngine({ engine: 'dynamodb-local', say });
+  const engine = await startEngine({ engine: 'dynamodb-local', onProgress: log });
   const results: Results = { leaseMs: LEASE_MS, heartbeatMs: HEARTBEAT_MS };
   const teams = SYSTEMS.map(
     (system) => new Team(system, { engine: engine.endpoint, tableName: TABLE, program, peers }),
@@ -28,8 +28,8 @@ export async function compare(
   try {
     await createTable({ client: engineClient(engine.endpoint), tableName: TABLE, stream: false });
     const setting = await describeSetting(args, engine.line);
-    say(engine.line);
-    say(`${teams.length} systems at once, each with one leader and two standbys in processes of their own`);
+    log(engine.line);
+    log(`${teams.length} systems at once, each with one leader and two standbys in processes of their own`);
 
     /** Repeats one measurement on every team and collects the results. */
     const each = async <T>(title: string, times: number, measure: (team: Team) => Promise<T>) => {
@@ -41,7 +41,7 @@ export async function compare(
           return [team.system, found];
         }),
       );
-      say(`${title}: ${times} of each system, in ${Math.round((Date.now() - began) / 1000)} s`);
+      log(`${title}: ${times} of each system, in ${Math.round((Date.now() - began) / 1000)} s`);
       return Object.fromEntries(entries) as Record<SystemName, T[]>;
     };
 

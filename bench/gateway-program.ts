@@ -34,7 +34,7 @@ const gateway = await startGateway(zookeeperProtocol, {
   zookeeper: { port: 0 },
 });
 channel.report({ port: gateway.port, pokePort: udp?.address().port });
-channel.onEnd(async () => {
+channel.onTerminate(async () => {
   await gateway.close();
   channel.close();
 });

@@ -27,8 +27,8 @@ election.on('elected', ({ term }) => channel.report({ is: 'elected', at: hostMs(
 election.on('lost', ({ term }) => channel.report({ is: 'lost', at: hostMs(), term }));
 election.on('roster', ({ line }) => channel.report({ is: 'roster', line }));
 let stop = () => {};
-channel.onOrder((order) => (order === 'resign' ? stop() : void election.challenge()));
-channel.onEnd(() => process.exit());
+channel.onCommand((order) => (order === 'resign' ? stop() : void election.challenge()));
+channel.onTerminate(() => process.exit());
 await election.run(
   ({ signal }) =>
     new Promise<void>((resolve) => {

@@ -105,13 +105,13 @@ class Trio {
   }
 
   /** Waits for a leader of this term or a later one. */
-  #elected(least: number): Promise<{ id: string; term: number; at: number }> {
-    return until(`a leader of term ${least} or later`, () => {
+  #elected(minTerm: number): Promise<{ id: string; term: number; at: number }> {
+    return until(`a leader of term ${minTerm} or later`, () => {
       const all = this.#members.flatMap(({ id, reports }) =>
         reports.flatMap((report) => (report.is === 'elected' ? [{ id, term: report.term, at: report.at }] : [])),
       );
       const latest = all.sort((a, b) => b.term - a.term)[0];
-      return latest !== undefined && latest.term >= least ? latest : undefined;
+      return latest !== undefined && latest.term >= minTerm ? latest : undefined;
     });
   }
 }
@@ -119,11 +119,11 @@ class Trio {
 export async function guardian(
   { amount }: Options,
   args: readonly string[],
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<Guarded> {
   const program = await bundle('guarded-candidate');
   // The fastest engine leaves the CPU to the processes being measured.
-  const engine = await startEngine({ engine: 'dynoxide', say });
+  const engine = await startEngine({ engine: 'dynoxide', onProgress: log });
   try {
     await createTable({ client: engineClient(engine.endpoint), tableName: TABLE, stream: false });
     const setting = await describeSetting(args, engine.line);
@@ -140,7 +140,7 @@ export async function guardian(
       await trio.end();
       runs.push({ leaseMs, crashes, resigns, handOvers });
       const counts = `${crashes.length} crashes, ${resigns.length} resignations, ${handOvers.length} hand-overs`;
-      say(`a lease of ${leaseMs / 1000} s: ${counts}`);
+      log(`a lease of ${leaseMs / 1000} s: ${counts}`);
     }
     setting.load.after = load();
     return { setting, process, runs };

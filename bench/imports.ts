@@ -15,7 +15,7 @@ type Imports = NonNullable<Results['imports']>;
 export async function imports(
   { amount }: Options,
   args: readonly string[],
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<Imports> {
   execFileSync('npm', ['run', 'build'], { cwd: ROOT, stdio: ['ignore', 'ignore', 'inherit'] });
   const setting = await describeSetting(args, 'the built package');
@@ -24,7 +24,7 @@ export async function imports(
     for (const { module, cpuMs } of found) cpuMs.push(cpuMsOf(module));
   }
   setting.load.after = load();
-  say(`${amount.starts} starts with each of ${MODULES.join(', ')}`);
+  log(`${amount.starts} starts with each of ${MODULES.join(', ')}`);
   return { setting, found };
 }
 

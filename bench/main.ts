@@ -17,22 +17,22 @@ import { HEARTBEAT_MS, LEASE_MS } from './team.js';
 import { workforce } from './workforce.js';
 import { zookeeper } from './zookeeper.js';
 
-const say = (line: string) => console.log(line);
+const log = (line: string) => console.log(line);
 
 async function main(args: readonly string[]): Promise<void> {
   const options = readOptions(args);
   let found: Results = { leaseMs: LEASE_MS, heartbeatMs: HEARTBEAT_MS };
   if (options.only.some((part) => COMPARING.includes(part))) {
-    found = { ...found, ...(await compare(options, args, say)) };
+    found = { ...found, ...(await compare(options, args, log)) };
   }
-  if (options.only.includes('scale')) found.scale = await scale(options, args, say);
-  if (options.only.includes('guardian')) found.guardian = await guardian(options, args, say);
-  if (options.only.includes('import')) found.imports = await imports(options, args, say);
-  if (options.only.includes('workforce')) found.workforce = await workforce(options, args, say);
-  if (options.only.includes('registry')) found.registry = await registry(options, args, say);
-  if (options.only.includes('queues')) found.queues = await queues(options, args, say);
-  if (options.only.includes('zookeeper')) found.zookeeper = await zookeeper(options, args, say);
-  say(`\n${tables(found)}\n`);
+  if (options.only.includes('scale')) found.scale = await scale(options, args, log);
+  if (options.only.includes('guardian')) found.guardian = await guardian(options, args, log);
+  if (options.only.includes('import')) found.imports = await imports(options, args, log);
+  if (options.only.includes('workforce')) found.workforce = await workforce(options, args, log);
+  if (options.only.includes('registry')) found.registry = await registry(options, args, log);
+  if (options.only.includes('queues')) found.queues = await queues(options, args, log);
+  if (options.only.includes('zookeeper')) found.zookeeper = await zookeeper(options, args, log);
+  log(`\n${tables(found)}\n`);
   // The published figures always come from one full run.
   if (args.length > 0) return;
   await saveResults(join(ROOT, 'bench', 'results.json'), found);

@@ -4,7 +4,7 @@
  */
 import type { CallOptions } from '../lib/base/call-options.js';
 import type { FenceRecord, LeaseRecord } from '../lib/lease/record.js';
-import type { LeaseStore, Marks, Reply, Tenancy } from '../lib/lease/store.js';
+import type { LeaseStore, Reply, TermOwnership, WriteNonces } from '../lib/lease/store.js';
 
 type Write<T extends keyof LeaseStore> = Parameters<LeaseStore[T]>[0];
 
@@ -87,7 +87,7 @@ function unused(): Promise<Reply> {
   throw new Error("The benchmark's in-memory store does not support this write.");
 }
 
-function isMine(record: LeaseRecord | undefined, office: Tenancy, marks: Marks): record is LeaseRecord {
+function isMine(record: LeaseRecord | undefined, office: TermOwnership, marks: WriteNonces): record is LeaseRecord {
   const isTheirs = record?.term === office.term && record.attempt === office.attempt && record.holder === office.holder;
   return isTheirs && marks.known.includes(record.mark);
 }

@@ -18,7 +18,7 @@ export const PARTS = [
 export type Part = (typeof PARTS)[number];
 
 /** The sample sizes for each system. */
-export interface Amount {
+export interface SampleSizes {
   readonly crashes: number;
   readonly closes: number;
   readonly resigns: number;
@@ -32,7 +32,7 @@ export interface Amount {
   readonly starts: number;
 }
 
-const FULL: Amount = {
+const FULL: SampleSizes = {
   crashes: 24,
   closes: 16,
   resigns: 12,
@@ -42,7 +42,7 @@ const FULL: Amount = {
   scaleMs: 20_000,
   starts: 61,
 };
-const QUICK: Amount = {
+const QUICK: SampleSizes = {
   crashes: 3,
   closes: 3,
   resigns: 3,
@@ -56,7 +56,7 @@ const QUICK: Amount = {
 export interface Options {
   readonly quick: boolean;
   readonly only: readonly Part[];
-  readonly amount: Amount;
+  readonly amount: SampleSizes;
   /** Overrides the engine of the parts that use the fastest one by default. */
   readonly engine: EngineName | undefined;
 }

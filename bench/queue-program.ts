@@ -24,7 +24,7 @@ export type QueueSaid = 'working' | 'submitted' | QueueRates;
 const MAKERS: Record<QueueName, (place: QueuePlace) => Queue> = { tenure, bullmq, sqs };
 const { system, does, ...place } = givenTask<QueueTask>();
 const channel = new SupervisorChannel<QueueSaid, 'go'>();
-channel.onEnd(() => process.exit());
+channel.onTerminate(() => process.exit());
 
 /** The rate per second at which `act` handles `count` items. */
 async function rate(tasks: number, act: () => Promise<void>): Promise<number> {
@@ -46,7 +46,7 @@ if (does === 'work') {
   const many = await rate(does.many, () => idle.submitAll(does.many));
   const queue = MAKERS[system](place);
   await queue.submit();
-  const isWorking = channel.nextOrder();
+  const isWorking = channel.nextCommand();
   channel.report('submitted');
   await isWorking;
   const done = await rate(does.many, async () => {

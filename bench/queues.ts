@@ -12,13 +12,13 @@ import { Subprocess } from '../lib/local/process/subprocess.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import { createWorkTable } from '../lib/workforce/index.js';
 import { EMULATOR, startEmulator } from '../test/e2e/aws/emulator.js';
-import { ensurePython, LeftOut } from '../test/support/python.js';
+import { ensurePython, UnavailableError } from '../test/support/python.js';
 import type { Options } from './options.js';
 import type { QueueRates, QueueSaid, QueueTask } from './queue-program.js';
 import type { QueueName } from './queues/queue.js';
 import { TABLES } from './queues/tenure.js';
 import type { Results } from './results.js';
-import { bundle, describeSetting, installPeers, load, QUICKEST } from './setup.js';
+import { bundle, describeSetting, FASTEST_ENGINE, installPeers, load } from './setup.js';
 
 type Found = NonNullable<Results['queues']>;
 
@@ -31,9 +31,9 @@ interface Server {
   readonly stop: () => Promise<unknown>;
 }
 
-const SERVERS: Record<QueueName, (say: (line: string) => void, engine: Options['engine']) => Promise<Server>> = {
-  tenure: async (say, engine) => {
-    const { endpoint, line, stop } = await startEngine({ engine, prefer: QUICKEST, say });
+const SERVERS: Record<QueueName, (log: (line: string) => void, engine: Options['engine']) => Promise<Server>> = {
+  tenure: async (log, engine) => {
+    const { endpoint, line, stop } = await startEngine({ engine, prefer: FASTEST_ENGINE, onProgress: log });
     const client = engineClient(endpoint);
     await createTable({ client, tableName: TABLES.leases, stream: false });
     await createWorkTable({ client, tableName: TABLES.tasks });
@@ -45,14 +45,14 @@ const SERVERS: Record<QueueName, (say: (line: string) => void, engine: Options['
     const redisPort = 20_000 + Math.floor(Math.random() * 10_000);
     const args = ['--port', `${redisPort}`, '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'];
     const redis = new Subprocess('redis-server', args, { output: 'ignore' });
-    if (redis.pid === 0) throw new LeftOut('there is no redis-server on the PATH');
+    if (redis.pid === 0) throw new UnavailableError('there is no redis-server on the PATH');
     const stop = () => redis.end('SIGTERM');
     return { label: 'Redis, without persistence', redisPort, stop };
   },
 
-  sqs: async (say) => {
+  sqs: async (log) => {
     const folder = await mkdtemp(join(tmpdir(), 'tenure-bench-'));
-    const { endpoint, ca, stop } = await startEmulator(await ensurePython(EMULATOR, say), folder);
+    const { endpoint, ca, stop } = await startEmulator(await ensurePython(EMULATOR, log), folder);
     const root = { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' };
     const env = { ...root, AWS_ENDPOINT_URL_SQS: endpoint, NODE_EXTRA_CA_CERTS: ca };
     return {
@@ -66,9 +66,9 @@ const SERVERS: Record<QueueName, (say: (line: string) => void, engine: Options['
 export async function queues(
   { quick, engine }: Options,
   args: readonly string[],
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<Found> {
-  const peers = await installPeers(say);
+  const peers = await installPeers(log);
   const program = await bundle('queue-program');
   const setting = await describeSetting(args, 'engine: what each row names on ');
   const amount = quick ? { one: 20, many: 200 } : { one: 400, many: 4_000 };
@@ -76,14 +76,14 @@ export async function queues(
   const missing: string[] = [];
   for (const system of ['tenure', 'bullmq', 'sqs'] as const) {
     try {
-      const server = await SERVERS[system](say, engine);
+      const server = await SERVERS[system](log, engine);
       const rates = await measure(system, server, { program, peers, amount }).finally(server.stop);
       rows.push({ system, on: server.label, ...rates });
-      say(`${system}: ${[rates.one, rates.many, rates.done].map(Math.round).join(', ')} tasks a second`);
+      log(`${system}: ${[rates.one, rates.many, rates.done].map(Math.round).join(', ')} tasks a second`);
     } catch (error) {
-      if (!(error instanceof LeftOut)) throw error;
+      if (!(error instanceof UnavailableError)) throw error;
       missing.push(`${system} is left out: ${error.message}.`);
-      say(missing.at(-1)!);
+      log(missing.at(-1)!);
     }
   }
   setting.load.after = load();

@@ -5,7 +5,7 @@ import { createTable } from '../lib/dynamo/table.js';
 import { engineClient, startEngine } from '../lib/local/engine/engine.js';
 import type { Options } from './options.js';
 import type { Results } from './results.js';
-import { describeSetting, load, QUICKEST } from './setup.js';
+import { describeSetting, FASTEST_ENGINE, load } from './setup.js';
 import { between, spread } from './statistics.js';
 
 const TABLE = 'bench-registry';
@@ -15,9 +15,9 @@ type Found = NonNullable<Results['registry']>;
 export async function registry(
   { quick, engine: asked }: Options,
   args: readonly string[],
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<Found> {
-  const engine = await startEngine({ engine: asked, prefer: QUICKEST, say });
+  const engine = await startEngine({ engine: asked, prefer: FASTEST_ENGINE, onProgress: log });
   const setting = await describeSetting(args, engine.line);
   const client = engineClient(engine.endpoint);
   await createTable({ client, tableName: TABLE, stream: false });
@@ -44,11 +44,11 @@ export async function registry(
       await member.leave();
       leftMs.push(await left);
     }
-    say(`a watcher saw each join within ${Math.max(...joinedMs).toFixed(0)} ms`);
+    log(`a watcher saw each join within ${Math.max(...joinedMs).toFixed(0)} ms`);
     await watcher.close();
     await watching;
     const silenced = await (quick ? silence(engine.endpoint, 30, 3_000) : silence(engine.endpoint, 1_000, 30_000));
-    say(
+    log(
       `a third of ${silenced.members} members were cut off: the last was reported after ${silenced.heardMs.max.toFixed(0)} ms`,
     );
     setting.load.after = load();

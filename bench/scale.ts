@@ -28,7 +28,7 @@ const QUICK_LIMIT = 1_000;
 export async function scale(
   { quick, amount }: Options,
   args: readonly string[],
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<NonNullable<Results['scale']>> {
   const program = await bundle('scale-process');
   const setting = await describeSetting(args, 'engine: dynoxide, and a store in memory on ');
@@ -39,12 +39,12 @@ export async function scale(
     });
     endWithParent(running.child);
     runs.push(JSON.parse((await running).stdout) as Scale);
-    say(`${settings.elections} elections on ${settings.store}: measured`);
+    log(`${settings.elections} elections on ${settings.store}: measured`);
   };
   const chosen = (sizes: readonly Size[]) => sizes.filter(({ elections }) => !quick || elections <= QUICK_LIMIT);
 
   for (const size of chosen(ON_ENGINE)) {
-    const engine = await startEngine({ prefer: 'dynoxide', say });
+    const engine = await startEngine({ prefer: 'dynoxide', onProgress: log });
     try {
       // A stream slows a local engine down with every change that it retains, unlike DynamoDB.
       await createTable({ client: engineClient(engine.endpoint), tableName: 'scale', stream: false });

@@ -17,7 +17,7 @@ const ENGINES = join(ROOT, '.engines');
  * The engine for throughput measurements. DynamoDB Local needs about 5 ms of CPU for each write, and would be the
  * bottleneck.
  */
-export const QUICKEST = 'dynoxide';
+export const FASTEST_ENGINE = 'dynoxide';
 
 /** Exact versions, for repeatable results. `dynamodb-lock-client` needs `aws-sdk`, and `bullmq` needs `ioredis`. */
 const PEERS = {
@@ -29,14 +29,14 @@ const PEERS = {
 } as const;
 
 /** Installs the compared packages under `.engines`, once. They are not dependencies of the repository. */
-export async function installPeers(say: (line: string) => void): Promise<string> {
+export async function installPeers(log: (line: string) => void): Promise<string> {
   const folder = join(ENGINES, 'peers');
   const wanted = JSON.stringify({ name: 'peers', private: true, dependencies: PEERS }, undefined, 2);
   const manifest = join(folder, 'package.json');
   const done = join(folder, '.installed');
   if (existsSync(done) && (await readFile(done, 'utf8')) === wanted) return folder;
   const names = Object.entries(PEERS).map(([name, version]) => `${name}@${version}`);
-  say(`installing ${names.join(', ')} into ${folder} (npm, once)`);
+  log(`installing ${names.join(', ')} into ${folder} (npm, once)`);
   await mkdir(folder, { recursive: true });
   await writeFile(manifest, wanted);
   const quiet = ['--no-audit', '--no-fund', '--ignore-scripts', '--no-package-lock', '--workspaces=false'];

@@ -44,7 +44,7 @@ const worker = pool.work(
 );
 while (worker.lanes.length === 0) await new Promise((resolve) => setTimeout(resolve, 50));
 channel.report({ is: 'ready' });
-channel.onEnd(async () => {
+channel.onTerminate(async () => {
   await cluster.close();
   channel.close();
 });

@@ -8,10 +8,10 @@ import { engineClient, startEngine } from '../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import { createWorkTable, Workforce } from '../lib/workforce/index.js';
 import { batchesOf } from '../lib/workforce/tasks/batches.js';
-import { MOST_SUBMITTED } from '../lib/workforce/tasks/store.js';
+import { MAX_SUBMIT_BATCH } from '../lib/workforce/tasks/store.js';
 import type { Options } from './options.js';
 import type { Results } from './results.js';
-import { bundle, describeSetting, load, QUICKEST } from './setup.js';
+import { bundle, describeSetting, FASTEST_ENGINE, load } from './setup.js';
 import { spread } from './statistics.js';
 import type { Duty, Said, WorkerTask } from './workforce-program.js';
 
@@ -32,10 +32,10 @@ type Found = NonNullable<Results['workforce']>;
 export async function workforce(
   { quick, engine: asked }: Options,
   args: readonly string[],
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<Found> {
   const program = await bundle('workforce-program');
-  const engine = await startEngine({ engine: asked, prefer: QUICKEST, say });
+  const engine = await startEngine({ engine: asked, prefer: FASTEST_ENGINE, onProgress: log });
   const setting = await describeSetting(args, engine.line);
   const bench = new Bench(program, engine.endpoint);
   try {
@@ -50,7 +50,7 @@ export async function workforce(
         }
         const [one, many] = [spread(ones)!.p50, spread(manys)!.p50];
         submitted.push({ callers, delayMs, one, many });
-        say(`${callers} callers submit ${one.toFixed(0)} a second one at a time, ${many.toFixed(0)} by scatter()`);
+        log(`${callers} callers submit ${one.toFixed(0)} a second one at a time, ${many.toFixed(0)} by scatter()`);
       }
     }
     const enginePerSecond = await bench.bare(quick ? 200 : 8_000);
@@ -58,11 +58,11 @@ export async function workforce(
     for (const workers of quick ? [1] : [1, 2, 4]) {
       const perSecond = await bench.done(workers, quick ? 200 : 2_000);
       done.push({ workers, perSecond });
-      say(`${workers} workers: ${perSecond.toFixed(0)} tasks a second`);
+      log(`${workers} workers: ${perSecond.toFixed(0)} tasks a second`);
     }
     const begunMs = await bench.begun(quick ? 20 : 60);
     const diedMs = await bench.died(quick ? 1 : 12);
-    say(`tasks started within ${Math.max(...begunMs)} ms, and those of a dead worker within ${Math.max(...diedMs)} ms`);
+    log(`tasks started within ${Math.max(...begunMs)} ms, and those of a dead worker within ${Math.max(...diedMs)} ms`);
     setting.load.after = load();
     return {
       setting,
@@ -121,7 +121,7 @@ class Bench {
     const copy = (n: number) => ({ PutRequest: { Item: { ...task, pk: { S: `${task!.pk!.S}${n}` } } } });
     const batches = batchesOf(
       Array.from({ length: tasks }, (_, n) => copy(n)),
-      MOST_SUBMITTED,
+      MAX_SUBMIT_BATCH,
     );
     const write = async () => {
       for (const batch of batches)

@@ -70,7 +70,7 @@ export async function eventsAfter(writes: number, watches: number, root: string,
   await answered(watcher.request(OPERATION.addWatch, (body) => body.text(root).int(0)));
   const found = await times(count, async () => {
     const event = new Promise((heard) => {
-      watcher.heard = heard;
+      watcher.onEvent = heard;
     });
     await Promise.all([event, answered(set(writer, root))]);
   });
@@ -94,7 +94,7 @@ export async function deathOfClient(port: number, root: string, timeoutMs: numbe
   await answered(create(dying, root, 1));
   await answered(watcher.request(OPERATION.exists, (body) => body.text(root).boolean(true)));
   const event = new Promise((heard) => {
-    watcher.heard = heard;
+    watcher.onEvent = heard;
   });
   const beganAt = performance.now();
   await dying.hangUp();

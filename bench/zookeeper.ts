@@ -12,7 +12,7 @@ import { missingHere, startZooKeeper } from '../test/robustness/zookeeper/real/s
 import type { GatewayReady, GatewayTask } from './gateway-program.js';
 import type { Options } from './options.js';
 import type { Results } from './results.js';
-import { bundle, describeSetting, load, megabytesOf, QUICKEST } from './setup.js';
+import { bundle, describeSetting, FASTEST_ENGINE, load, megabytesOf } from './setup.js';
 import { spread } from './statistics.js';
 import * as client from './zookeeper-client.js';
 
@@ -37,16 +37,16 @@ const TIMEOUT_MS = 4_000;
 export async function zookeeper(
   { quick, engine: asked }: Options,
   args: readonly string[],
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<Found> {
   const program = await bundle('gateway-program');
   await bundle('../lib/zookeeper/snapshot-program'); // a gateway looks for it beside its own program
-  const engine = await startEngine({ engine: asked, prefer: QUICKEST, say });
+  const engine = await startEngine({ engine: asked, prefer: FASTEST_ENGINE, onProgress: log });
   const setting = await describeSetting(args, engine.line);
   const amounts = quick ? QUICK : FULL;
   const servers: Server[] = [];
   const measured = async (title: string, one: Ports, putMs?: readonly number[]) => {
-    say(`${title} ...`);
+    log(`${title} ...`);
     servers.push({ ...(await measure(title, one, amounts)), putMs });
   };
   try {
@@ -56,7 +56,7 @@ export async function zookeeper(
       const real = await startZooKeeper({ java: [], properties: { forceSync: 'yes' } });
       await measured('ZooKeeper 3.9, one server', { pid: real.pid, port: real.port });
       await real.stop();
-    } else say(`there is no ZooKeeper to compare with: ${missing}`);
+    } else log(`there is no ZooKeeper to compare with: ${missing}`);
 
     const alone = await Gateway.start(program, engine.endpoint, {});
     await measured('`tenure serve`, in memory', alone);
@@ -80,7 +80,7 @@ export async function zookeeper(
     const dynamo = engineClient(engine.endpoint);
     const costs = await costsOfWrites(dynamo, first, amounts);
     const second = await start();
-    say('two gateways on a table ...');
+    log('two gateways on a table ...');
     const pair = await measurePair(first, second, start, amounts);
     dynamo.destroy();
     setting.load.after = load();

@@ -1,12 +1,12 @@
 /** Revokes the leader when its ECS task is reported as stopped. */
 import { Election } from '../lib/election/election.js';
-import { buryLeader, parseTaskState } from '../lib/serverless/task-stopped.js';
+import { parseTaskState, revokeStoppedLeader } from '../lib/serverless/task-stopped.js';
 import { deadLettersOf } from './shared/dead-letters.js';
 import { loggerOf } from './shared/telemetry.js';
 
 // Logs and dead letters keep this function's original name, which queries may filter on.
 const logger = loggerOf('undertaker');
-const bury = deadLettersOf('undertaker', logger);
+const deadLetter = deadLettersOf('undertaker', logger);
 const election = Election.fromEnvironment({ id: 'undertaker', noticeQueueUrl: undefined });
 election.on('error', (error) => logger.error(error.message, { code: error.code }));
 
@@ -14,10 +14,10 @@ election.on('error', (error) => logger.error(error.message, { code: error.code }
 export const handler = async (event: unknown): Promise<{ revoked: boolean; why: string }> => {
   const task = parseTaskState(event);
   if ('malformed' in task) {
-    await bury(event, task.malformed);
+    await deadLetter(event, task.malformed);
     return { revoked: false, why: task.malformed };
   }
-  const burial = await buryLeader(election, task);
-  logger.info(burial.why, { election: election.name, taskId: task.taskId, revoked: burial.revoked });
-  return burial;
+  const outcome = await revokeStoppedLeader(election, task);
+  logger.info(outcome.why, { election: election.name, taskId: task.taskId, revoked: outcome.revoked });
+  return outcome;
 };

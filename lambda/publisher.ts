@@ -2,7 +2,7 @@
 
 import type { DynamoDBBatchResponse, DynamoDBStreamEvent } from 'aws-lambda';
 import { ENVIRONMENT } from '../lib/names/environment.js';
-import type { Change } from '../lib/serverless/leadership-event.js';
+import type { LeadershipChange } from '../lib/serverless/leadership-event.js';
 import { publishBatch } from '../lib/serverless/publishing.js';
 import { busOf } from './shared/bus.js';
 import { deadLettersOf } from './shared/dead-letters.js';
@@ -20,7 +20,7 @@ export const handler = async ({ Records }: DynamoDBStreamEvent): Promise<DynamoD
   return { batchItemFailures: [{ itemIdentifier: Records[from]?.dynamodb?.SequenceNumber ?? '' }] };
 };
 
-function count({ election, metrics }: Change): void {
+function count({ election, metrics }: LeadershipChange): void {
   const sink = sinkOf(election);
   for (const [name, value] of metrics) sink.add(name, value);
   sink.flush();

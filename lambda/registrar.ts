@@ -6,8 +6,8 @@ import { Cluster } from '../lib/cluster/cluster.js';
 import { CLUSTER_EVENTS } from '../lib/names/cluster-events.js';
 import { CLUSTER_METRICS, POOL_METRICS } from '../lib/names/cluster-metrics.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
-import { beforeTheEnd, type LambdaContext } from '../lib/serverless/lambda.js';
-import { type CountedCluster, countCluster, expireMembersOf, keepRegistry } from '../lib/serverless/registrar.js';
+import { type LambdaContext, shutdownSignal } from '../lib/serverless/lambda.js';
+import { actAsRegistrar, type ClusterCounts, countCluster, expireMembersOf } from '../lib/serverless/registrar.js';
 import { parseTaskState } from '../lib/serverless/task-stopped.js';
 import { busOf } from './shared/bus.js';
 import { loggerOf, writeMetrics } from './shared/telemetry.js';
@@ -22,7 +22,7 @@ const put = bus ? busOf(bus, logger) : undefined;
 export const handler = async (
   event: unknown,
   context: LambdaContext,
-): Promise<CountedCluster | { readonly expired: readonly string[] }> => {
+): Promise<ClusterCounts | { readonly expired: readonly string[] }> => {
   const task = parseTaskState(event);
   if (!('malformed' in task)) {
     // Outside Fargate, a process may outlive its task.
@@ -34,14 +34,14 @@ export const handler = async (
   await report(counted);
   const isTick = Object.keys(event ?? {}).length > 0;
   if (isTick) {
-    const { signal, cancel } = beforeTheEnd(context);
-    if (await keepRegistry(cluster, signal).finally(cancel))
+    const { signal, cancel } = shutdownSignal(context);
+    if (await actAsRegistrar(cluster, signal).finally(cancel))
       logger.info('Acted as the registrar, because no member did');
   }
   return counted;
 };
 
-async function report({ members, suspects, silent, isBraked, pools }: CountedCluster): Promise<void> {
+async function report({ members, suspects, silent, isBraked, pools }: ClusterCounts): Promise<void> {
   const { name } = cluster;
   const [Members, Suspects, BrakeOn] = [members, suspects, Number(isBraked)];
   writeMetrics({ Cluster: name }, CLUSTER_METRICS, { Members, Suspects, BrakeOn });

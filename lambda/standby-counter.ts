@@ -1,7 +1,7 @@
 /** Counts the standbys on an election's roster. It ignores its event, so ticks and manual invocations behave alike. */
 import { Election } from '../lib/election/election.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
-import { callRoll, type Present } from '../lib/serverless/standby-counter.js';
+import { countStandbys, type StandbyCount } from '../lib/serverless/standby-counter.js';
 import { required } from './shared/environment.js';
 import { loggerOf, sinkOf } from './shared/telemetry.js';
 
@@ -12,8 +12,8 @@ election.on('error', (error) => logger.error(error.message, { code: error.code, 
 const sink = sinkOf(required(ENVIRONMENT.election));
 
 /** Returns the holder and the standbys, for manual invocations. */
-export const handler = async (): Promise<Present> => {
-  const present = await callRoll(election, sink);
-  if (present.standbys.length === 0) logger.warn('There is no standby', { ...present });
-  return present;
+export const handler = async (): Promise<StandbyCount> => {
+  const count = await countStandbys(election, sink);
+  if (count.standbys.length === 0) logger.warn('There is no standby', { ...count });
+  return count;
 };

@@ -8,12 +8,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startEngine } from '../lib/local/engine/engine.js';
-import { FOR_CI, FOR_NIGHT, VARIANTS } from './mutants.js';
+import { FOR_CI, FOR_NIGHT, MUTANTS } from './mutants.js';
 import { CORES, coreSeconds, sideBySide } from './programs.js';
 import { randomTraces, typeCheck, variants } from './quint.js';
 import { replay } from './replay.js';
 import { grouped, type Result, tableOf } from './result.js';
-import { exhaust, killVariants, missingPrograms } from './spin.js';
+import { catchMutants, exhaust, missingPrograms } from './spin.js';
 import { makeTraces } from './traces.js';
 
 const PARTS = ['quint', 'replay', 'spin'] as const;
@@ -57,16 +57,16 @@ function partsOf(names: readonly string[]): readonly Part[] {
 function chosen(only: readonly string[]) {
   const all = [...FOR_CI, ...FOR_NIGHT];
   const unknown = only.find(
-    (what) => !VARIANTS.some(({ number }) => String(number) === what) && !all.some(({ name }) => name === what),
+    (what) => !MUTANTS.some(({ number }) => String(number) === what) && !all.some(({ name }) => name === what),
   );
   if (unknown !== undefined) {
     throw new Error(
-      `There is no mutant or configuration ${JSON.stringify(unknown)}. Mutants: ${VARIANTS.map(({ number }) => number).join(', ')}. ` +
+      `There is no mutant or configuration ${JSON.stringify(unknown)}. Mutants: ${MUTANTS.map(({ number }) => number).join(', ')}. ` +
         `Configurations: ${all.map(({ name }) => JSON.stringify(name)).join(', ')}.`,
     );
   }
   return {
-    numbers: VARIANTS.map(({ number }) => number).filter((number) => only.includes(String(number))),
+    numbers: MUTANTS.map(({ number }) => number).filter((number) => only.includes(String(number))),
     configurations: all.filter(({ name }) => only.includes(name)),
   };
 }
@@ -87,7 +87,7 @@ async function replayAll(traces: number, seed: number): Promise<Result> {
     const writes = done.reduce((sum, { steps }) => sum + steps, 0);
     return {
       part: 'replay on the code',
-      looked: `${grouped(traces)} traces, ${grouped(writes)} writes`,
+      checked: `${grouped(traces)} traces, ${grouped(writes)} writes`,
       seconds: (performance.now() - began) / 1000,
       fine: differences.length === 0,
       detail:
@@ -118,7 +118,7 @@ async function replayVariants(): Promise<Result> {
     });
     return {
       part: 'replay of mutants',
-      looked: `${TOLD_APART.length} mutants`,
+      checked: `${TOLD_APART.length} mutants`,
       seconds: (performance.now() - began) / 1000,
       fine: alive.flat().length === 0,
       detail:
@@ -145,7 +145,7 @@ async function main(): Promise<boolean> {
   const results: Result[] = [];
   const report = (...found: readonly Result[]) => {
     results.push(...found);
-    for (const { part, looked, seconds, fine } of found)
+    for (const { part, checked: looked, seconds, fine } of found)
       console.log(`${fine ? 'holds ' : 'FAILED'} ${part}: ${looked}, ${seconds.toFixed(1)} s`);
     const busy = coreSeconds();
     if (busy !== undefined) console.log(`       ${busy.toFixed(0)} s of CPU so far`);
@@ -164,7 +164,7 @@ async function main(): Promise<boolean> {
     if (parts.includes('spin')) {
       const ours = everything ? [...FOR_CI, ...(nightly ? FOR_NIGHT : [])] : configurations;
       report(...(await exhaust(ours, folder)));
-      if (everything || numbers.length > 0) report(await killVariants(folder, numbers));
+      if (everything || numbers.length > 0) report(await catchMutants(folder, numbers));
     }
   } finally {
     if (values.keep) console.log(`kept: ${folder}`);

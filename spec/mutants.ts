@@ -19,16 +19,16 @@ const CHALLENGED: Bounds = { ...PLAIN, CHALLENGES: 1 };
 const CLONED: Bounds = { ...PLAIN, CLONES: 1 };
 const LANES: Bounds = { LEASE: 2, REVISIONS: 4 };
 /** The bounds of the lane model. */
-const lanes = (number: number, name: string, more: Bounds = {}): Variant => {
+const lanes = (number: number, name: string, more: Bounds = {}): ModelMutant => {
   return { number, name, spin: { ...LANES, ...more }, model: 'lanes.pml', quint: 'not modelled' };
 };
 
 const CELL: Bounds = { SLOTS: 3, MOVES: 1 };
-const cell = (number: number, name: string): Variant => {
+const cell = (number: number, name: string): ModelMutant => {
   return { number, name, spin: CELL, model: 'cell.pml', quint: 'not modelled' };
 };
 
-export interface Variant {
+export interface ModelMutant {
   readonly number: number;
   readonly name: string;
   /** The bounds within which Spin catches it, if its model can express it. */
@@ -39,7 +39,7 @@ export interface Variant {
   readonly quint: 'default' | 'nightly' | 'missed' | 'not modelled';
 }
 
-export const VARIANTS: readonly Variant[] = [
+export const MUTANTS: readonly ModelMutant[] = [
   { number: 1, name: 'renew without condition', spin: PLAIN, quint: 'default' },
   { number: 2, name: 'renew that may lower or repeat a version', spin: PLAIN, quint: 'default' },
   { number: 3, name: 'no drift margin', spin: PLAIN, quint: 'missed' },

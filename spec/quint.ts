@@ -6,7 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { VARIANTS } from './mutants.js';
+import { MUTANTS } from './mutants.js';
 import { type Ran, run, sideBySide } from './programs.js';
 import { grouped, type Result } from './result.js';
 
@@ -51,7 +51,7 @@ export async function typeCheck(): Promise<Result> {
   const { code, output, seconds } = await quint('typecheck', MODEL);
   return {
     part: 'quint: type check',
-    looked: 'tenure.qnt',
+    checked: 'tenure.qnt',
     seconds,
     fine: code === 0,
     detail: code === 0 ? '' : output,
@@ -83,14 +83,14 @@ export async function randomTraces(traces: number, seed: number): Promise<Result
   return [
     {
       part: 'quint: random traces',
-      looked: `${grouped(traces)} traces, seeds ${seeds}`,
+      checked: `${grouped(traces)} traces, seeds ${seeds}`,
       seconds,
       fine: broken.length === 0,
       detail: detail.join('\n'),
     },
     {
       part: 'quint: witnesses',
-      looked: `${witnesses.length} states`,
+      checked: `${witnesses.length} states`,
       seconds: 0,
       fine: missing.length === 0,
       detail:
@@ -146,7 +146,7 @@ export async function variants(
 ): Promise<Result> {
   const began = performance.now();
   const { nightly, only, seed } = options;
-  const ours = VARIANTS.filter(({ number, quint: reach }) =>
+  const ours = MUTANTS.filter(({ number, quint: reach }) =>
     only.length > 0
       ? only.includes(number) && reach !== 'not modelled'
       : reach === 'default' || (nightly && reach === 'nightly'),
@@ -174,7 +174,7 @@ export async function variants(
   const again = `${nightly ? ' --nightly' : ''} --seed ${seed}`;
   return {
     part: 'quint: variants',
-    looked: `${ours.length} mutants`,
+    checked: `${ours.length} mutants`,
     seconds: (performance.now() - began) / 1000,
     fine: alive.length === 0,
     detail:

@@ -12,10 +12,10 @@ import { show } from '../lib/base/errors.js';
 import { createTable } from '../lib/dynamo/table.js';
 import { Fence } from '../lib/election/fence.js';
 import { DynamoLeaseStore } from '../lib/lease/dynamodb.js';
-import { electionPlace } from '../lib/lease/key.js';
-import { type Fate, fateOfRelease, fateOfRenewal, showsMine } from '../lib/lease/outcome.js';
+import { electionKeys } from '../lib/lease/key.js';
+import { type HolderOutcome, outcomeOfRelease, outcomeOfRenewal, showsOwnAcquisition } from '../lib/lease/outcome.js';
 import type { Challenger, FenceRecord, LeaseRecord } from '../lib/lease/record.js';
-import type { LeaseStore, Marks, Reply, Tenancy } from '../lib/lease/store.js';
+import type { LeaseStore, Reply, TermOwnership, WriteNonces } from '../lib/lease/store.js';
 import { engineClient } from '../lib/local/engine/client.js';
 import { sideBySide } from './programs.js';
 import type { ModelFence, ModelMessage, ModelRecord, ModelStep, Trace } from './traces.js';
@@ -51,7 +51,7 @@ export async function replay(traces: readonly Trace[], endpoint: string): Promis
 
 async function replayOne(trace: Trace, client: DynamoDBClient, tableName: string): Promise<string | undefined> {
   const election = `trace-${randomBytes(6).toString('hex')}`;
-  const store = new DynamoLeaseStore(client, tableName, electionPlace(election));
+  const store = new DynamoLeaseStore(client, tableName, electionKeys(election));
   const work = new Work(client, tableName, election);
   for (const step of trace.steps) {
     const model = expectation(step);
@@ -139,15 +139,15 @@ function fateOf(message: ModelMessage, reply: Reply): string | undefined {
   switch (message.kind) {
     case 'create':
     case 'acquire':
-      if (!reply.applied && !showsMine(reply.record, office.holder, office.attempt)) return 'over';
+      if (!reply.applied && !showsOwnAcquisition(reply.record, office.holder, office.attempt)) return 'over';
       return reply.applied || reply.record?.beat === 0 ? 'landed' : 'cloned';
     case 'renew':
-      return named(fateOfRenewal(office, marksOf(message), reply, isMine));
+      return named(outcomeOfRenewal(office, marksOf(message), reply, isMine));
     case 'resign':
     case 'handOver':
-      return named(fateOfRelease(office, reply, isMine));
+      return named(outcomeOfRelease(office, reply, isMine));
     case 'withdraw':
-      return showsMine(reply.record, message.to.id, challengerOf(message).attempt) ? 'won' : 'landed';
+      return showsOwnAcquisition(reply.record, message.to.id, challengerOf(message).attempt) ? 'won' : 'landed';
     case 'challenge': {
       const mine = reply.record?.challenger?.attempt === challengerOf(message).attempt;
       return message.from === 'operator' ? undefined : reply.applied || mine ? 'landed' : 'over';
@@ -158,7 +158,7 @@ function fateOf(message: ModelMessage, reply: Reply): string | undefined {
 }
 
 /** Maps the code's verdict to the model's name for a clone's write. */
-const named = (fate: Fate): string => (fate.is === 'over' && fate.reason === 'cloned' ? 'cloned' : fate.is);
+const named = (fate: HolderOutcome): string => (fate.is === 'over' && fate.reason === 'cloned' ? 'cloned' : fate.is);
 
 /** The user's writes: one item under `check()`, and one that is stamped. */
 class Work {
@@ -212,7 +212,7 @@ async function passes(sent: Promise<unknown>): Promise<boolean> {
 const drawn = (n: number): string => `drawn-${n}`;
 const numberOf = (text: string | undefined): number => (text === undefined ? 0 : Number(text.slice('drawn-'.length)));
 
-const marksOf = ({ known, mark }: ModelMessage): Marks => ({ known: known.map(drawn), next: drawn(mark) });
+const marksOf = ({ known, mark }: ModelMessage): WriteNonces => ({ known: known.map(drawn), next: drawn(mark) });
 
 /** The nonces that a writer knows: those in its message, and the one that it writes. */
 function isMineBy(message: ModelMessage): (mark: string | undefined) => boolean {
@@ -220,7 +220,7 @@ function isMineBy(message: ModelMessage): (mark: string | undefined) => boolean 
   return (mark) => mark === next || known.includes(mark);
 }
 
-const officeOf = ({ office }: ModelMessage): Tenancy => ({
+const officeOf = ({ office }: ModelMessage): TermOwnership => ({
   term: office.term,
   attempt: drawn(office.attempt),
   holder: office.holder,

@@ -3,7 +3,7 @@
 export interface Result {
   readonly part: string;
   /** How many states, traces or mutants were checked. */
-  readonly looked: string;
+  readonly checked: string;
   readonly seconds: number;
   readonly fine: boolean;
   /** The finding, or a remark. */
@@ -15,9 +15,9 @@ export const grouped = (n: number): string => Math.round(n).toLocaleString('en')
 export function tableOf(results: readonly Result[]): string {
   const rows = [
     ['part', 'checked', 'seconds', 'result'],
-    ...results.map(({ part, looked, seconds, fine, detail }) => [
+    ...results.map(({ part, checked, seconds, fine, detail }) => [
       part,
-      looked,
+      checked,
       seconds.toFixed(1),
       `${fine ? 'holds' : 'FAILED'}${detail === '' ? '' : `: ${detail}`}`,
     ]),

@@ -5,7 +5,7 @@
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Bounds, type Configuration, type Model, VARIANTS } from './mutants.js';
+import { type Bounds, type Configuration, type Model, MUTANTS } from './mutants.js';
 import { run, sideBySide } from './programs.js';
 import { grouped, type Result } from './result.js';
 
@@ -83,7 +83,7 @@ export async function exhaust(configurations: readonly Configuration[], folder: 
     const why = found.violated ?? (found.built ? 'the search was not completed' : found.output.slice(-1_000));
     return {
       part: `spin: ${name}`,
-      looked: `${grouped(found.states)} states`,
+      checked: `${grouped(found.states)} states`,
       seconds: found.seconds,
       fine: found.complete,
       detail: found.complete
@@ -94,9 +94,9 @@ export async function exhaust(configurations: readonly Configuration[], folder: 
 }
 
 /** Every mutant must quickly violate an assertion. */
-export async function killVariants(folder: string, only: readonly number[]): Promise<Result> {
+export async function catchMutants(folder: string, only: readonly number[]): Promise<Result> {
   const began = performance.now();
-  const ours = VARIANTS.flatMap(({ number, name, spin, model }) =>
+  const ours = MUTANTS.flatMap(({ number, name, spin, model }) =>
     spin === 'not modelled' || (only.length > 0 && !only.includes(number))
       ? []
       : [{ number, name, model, bounds: spin }],
@@ -119,7 +119,7 @@ export async function killVariants(folder: string, only: readonly number[]): Pro
   const slowest = results.reduce((a, b) => (b.seconds > a.seconds ? b : a));
   return {
     part: 'spin: variants',
-    looked: `${ours.length} mutants`,
+    checked: `${ours.length} mutants`,
     seconds: (performance.now() - began) / 1000,
     fine: alive.length === 0,
     detail:

@@ -22,13 +22,13 @@ const bill: Bill = {
   fenced: process.env.WITHOUT_FENCE === undefined,
   beforeWrite: async (subscriber) => {
     if (subscriber !== fatalSubscriber) return;
-    await tell('about to charge', { subscriber });
+    await report('about to charge', { subscriber });
     process.kill(process.pid, fatalSignal as NodeJS.Signals);
   },
 };
 
 /** Reports to the parent process if there is one, else to standard output. */
-async function tell(what: string, more: object): Promise<void> {
+async function report(what: string, more: object): Promise<void> {
   if (process.send === undefined) return console.log(JSON.stringify({ what, ...more }));
   if (process.connected) await new Promise((resolve) => process.send?.({ what, ...more }, resolve));
 }
@@ -37,14 +37,14 @@ const stopping = new AbortController();
 process.once('SIGTERM', () => stopping.abort());
 
 await using election = new Election({ name: `billing-${ledger}`, tableName, leaseMs, ...(id && { id }) });
-election.on('elected', ({ term }) => tell('elected', { term }));
-election.on('lost', ({ term, reason }) => tell('lost', { term, reason }));
+election.on('elected', ({ term }) => report('elected', { term }));
+election.on('lost', ({ term, reason }) => report('lost', { term, reason }));
 election.on('error', (error) => console.error(error.message));
 
 await election.run(
   async (leadership) => {
     const { signal } = leadership;
-    await chargeAll(leadership, bill, (what, subscriber) => void tell(what, { subscriber }));
+    await chargeAll(leadership, bill, (what, subscriber) => void report(what, { subscriber }));
     if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
   },
   { signal: stopping.signal },

@@ -27,7 +27,7 @@ interface Run {
   readonly tableName: string;
   readonly ledger: string;
   readonly fenced: boolean;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 interface Message {
@@ -93,26 +93,26 @@ class Charger {
 
 /** @returns the ledger when all chargers have ended */
 export async function bill(run: Run): Promise<Payment[]> {
-  const { say } = run;
+  const { log } = run;
   const ada = new Charger('ada', run, `SIGKILL ${KILLED_AT}`);
-  say(`ada leads term ${(await ada.heard('elected')).term}`);
+  log(`ada leads term ${(await ada.heard('elected')).term}`);
   const ben = new Charger('ben', run, `SIGSTOP ${PAUSED_AT}`);
   await ada.ended();
-  say(`ada charged ${ada.charged()}, and was killed (SIGKILL) just before the payment of ${KILLED_AT}`);
+  log(`ada charged ${ada.charged()}, and was killed (SIGKILL) just before the payment of ${KILLED_AT}`);
 
-  say(`ben leads term ${(await ben.heard('elected')).term}: it sees which are charged, and goes on with ${KILLED_AT}`);
+  log(`ben leads term ${(await ben.heard('elected')).term}: it sees which are charged, and goes on with ${KILLED_AT}`);
   const cleo = new Charger('cleo', run);
   await ben.heard('about to charge', PAUSED_AT);
-  say(`ben charged ${ben.charged()}; it saw that ${PAUSED_AT} is not charged and that it holds its lease,`);
-  say('  and was stopped (SIGSTOP) right there, before the write');
+  log(`ben charged ${ben.charged()}; it saw that ${PAUSED_AT} is not charged and that it holds its lease,`);
+  log('  and was stopped (SIGSTOP) right there, before the write');
 
-  say(`cleo leads term ${(await cleo.heard('elected')).term}: the lease of ben has run out`);
+  log(`cleo leads term ${(await cleo.heard('elected')).term}: the lease of ben has run out`);
   await cleo.heard('charged', SUBSCRIBERS.at(-1));
-  say(`cleo charged ${cleo.charged()}`);
+  log(`cleo charged ${cleo.charged()}`);
 
   ben.send('SIGCONT');
   await ben.heard(run.fenced ? 'refused' : 'charged', PAUSED_AT);
-  say(
+  log(
     `ben is continued (SIGCONT), and sends what it had ready: the payment of ${PAUSED_AT} is ${run.fenced ? 'REFUSED' : 'ACCEPTED'}`,
   );
 

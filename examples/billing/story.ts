@@ -7,34 +7,34 @@ import { engineClient, startEngine } from '../../lib/local/engine/engine.js';
 import { bill, type Payment } from './run.js';
 
 const tableName = process.env.TENURE_TABLE ?? 'tenure-billing';
-const say = (line = '') => console.log(line);
+const log = (line = '') => console.log(line);
 
 function showLedger(ledger: string, payments: readonly Payment[]): void {
-  say(`  the ledger ${ledger}:`);
+  log(`  the ledger ${ledger}:`);
   for (const { subscriber, amount, term, by } of payments) {
     const others = payments.filter((other) => other.subscriber === subscriber).length - 1;
-    say(`    ${subscriber}  ${amount}  in term ${term} by ${by}${others > 0 ? '   <- charged twice' : ''}`);
+    log(`    ${subscriber}  ${amount}  in term ${term} by ${by}${others > 0 ? '   <- charged twice' : ''}`);
   }
   const names = new Set(payments.map(({ subscriber }) => subscriber));
   const sum = payments.reduce((total, { amount }) => total + amount, 0);
-  say(`  ${names.size} subscribers, ${payments.length} payments, ${sum} charged`);
+  log(`  ${names.size} subscribers, ${payments.length} payments, ${sum} charged`);
 }
 
-const engine = await startEngine({ prefer: 'dynoxide', say });
-say(engine.line);
+const engine = await startEngine({ prefer: 'dynoxide', onProgress: log });
+log(engine.line);
 const client = engineClient(engine.endpoint);
 await createTable({ client, tableName, stream: false });
 client.destroy();
 const run = Date.now().toString(36); // a new ledger for each run, in case the engine is reused
 for (const fenced of [false, true]) {
-  say(fenced ? '\nWith the fence' : '\nWithout the fence');
+  log(fenced ? '\nWith the fence' : '\nWithout the fence');
   const ledger = `${run}-${fenced ? 'fenced' : 'unfenced'}`;
   const payments = await bill({
     endpoint: engine.endpoint,
     tableName,
     ledger,
     fenced,
-    say: (line) => say(`  ${line}`),
+    log: (line) => log(`  ${line}`),
   });
   showLedger(ledger, payments);
 }

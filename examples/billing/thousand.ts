@@ -16,7 +16,7 @@ const LEASE_MS = 3_000;
 const PROGRAM = programBeside(import.meta.url, 'worker');
 const subscribers = Array.from({ length: Number(process.env.SUBSCRIBERS ?? 1_000) }, (_, n) => `subscriber-${n + 1}`);
 
-const engine = await startEngine({ prefer: 'dynoxide', say: console.log });
+const engine = await startEngine({ prefer: 'dynoxide', onProgress: console.log });
 const client = engineClient(engine.endpoint);
 const run = Date.now().toString(36); // new tables and ledgers, in case the engine is reused
 const [tableName, workTable] = [`billing-${run}`, `billing-${run}-work`];

@@ -39,11 +39,11 @@ interface CallOptions {
 }
 
 /** Credentials are refreshed this long before they expire. */
-const RENEWED_MS = 300_000;
+const REFRESH_MARGIN_MS = 300_000;
 /** The clock skew at which AWS is assumed to reject a signature. */
 const SKEW_MS = 240_000;
 /** The delay before the first retry. It doubles with each retry. */
-const PAUSE_MS = 100;
+const BACKOFF_MS = 100;
 
 class Client {
   readonly #protocol: Protocol;
@@ -51,7 +51,7 @@ class Client {
   readonly #handler: NodeHttpHandler;
   readonly #credentials = memoize(
     defaultProvider(),
-    ({ expiration }) => expiration!.getTime() - Date.now() < RENEWED_MS,
+    ({ expiration }) => expiration!.getTime() - Date.now() < REFRESH_MARGIN_MS,
     ({ expiration }) => expiration !== undefined,
   );
   /** How far AWS's clock is ahead of ours, according to the last response. */
@@ -68,8 +68,8 @@ class Client {
       try {
         return await this.#request(command, abortSignal);
       } catch (error) {
-        if (attempt >= this.#attempts || abortSignal?.aborted || !mayPass(error as ServiceError)) throw error;
-        await wait(PAUSE_MS * 2 ** (attempt - 1), undefined, { signal: abortSignal });
+        if (attempt >= this.#attempts || abortSignal?.aborted || !isRetryable(error as ServiceError)) throw error;
+        await wait(BACKOFF_MS * 2 ** (attempt - 1), undefined, { signal: abortSignal });
       }
     }
   }
@@ -100,7 +100,7 @@ class Client {
           'user-agent': 'tenure',
           ...(trace && { 'x-amzn-trace-id': trace }),
         },
-        body: JSON.stringify(input, written),
+        body: JSON.stringify(input, encodeValue),
       },
       { signingDate: new Date(sentAt + offsetMs) },
     );
@@ -109,10 +109,10 @@ class Client {
     const aheadMs = Date.parse(headers.date ?? '') - Date.now();
     // If the function was frozen in between, the response's date is stale.
     if (Math.abs(Date.now() - sentAt) < SKEW_MS && !Number.isNaN(aheadMs)) this.#offsetMs = aheadMs;
-    const said = await text(body);
-    if (statusCode < 300) return JSON.parse(said, read);
+    const responseText = await text(body);
+    if (statusCode < 300) return JSON.parse(responseText, decodeValue);
     const wasLate = Math.abs(this.#offsetMs - offsetMs) >= SKEW_MS;
-    throw errorOf(said, response, wasLate);
+    throw errorOf(responseText, response, wasLate);
   }
 }
 
@@ -122,13 +122,13 @@ type ServiceError = Error & {
 
 /** Builds an error like the SDK's: named after the error code, with all fields of the response. */
 function errorOf(
-  said: string,
+  responseText: string,
   response: { statusCode: number; headers: Record<string, string> },
   clockSkewCorrected: boolean,
 ) {
   let answer: { message?: string; Message?: string } = {};
   try {
-    answer = JSON.parse(said, read);
+    answer = JSON.parse(responseText, decodeValue);
   } catch {} // for example a proxy's HTML page
   const { statusCode, headers } = response;
   const message = answer.message ?? answer.Message ?? `The response has status ${statusCode}`;
@@ -140,7 +140,7 @@ function errorOf(
 /**
  * Whether a retry may succeed: there was no response, the service failed or throttled, or the clock skew was corrected.
  */
-function mayPass({ name, $metadata }: ServiceError): boolean {
+function isRetryable({ name, $metadata }: ServiceError): boolean {
   if ($metadata === undefined) return name !== 'AbortError';
   const { httpStatusCode, clockSkewCorrected } = $metadata;
   return (
@@ -149,7 +149,7 @@ function mayPass({ name, $metadata }: ServiceError): boolean {
 }
 
 /** A JSON replacer that encodes bytes as base64 and dates as epoch seconds. */
-function written(this: Record<string, unknown>, key: string, value: unknown): unknown {
+function encodeValue(this: Record<string, unknown>, key: string, value: unknown): unknown {
   const raw = this[key]; // `value` has already been through toJSON
   if (raw instanceof Uint8Array) return Buffer.from(raw).toString('base64');
   return raw instanceof Date ? raw.getTime() / 1000 : value;
@@ -159,9 +159,9 @@ function written(this: Record<string, unknown>, key: string, value: unknown): un
  * A JSON reviver for binary values. A string under `B` or a list under `BS` is always binary, because an attribute with
  * that name would hold an object.
  */
-function read(key: string, value: unknown): unknown {
+function decodeValue(key: string, value: unknown): unknown {
   if (key === 'B' && typeof value === 'string') return Uint8Array.from(Buffer.from(value, 'base64'));
-  return key === 'BS' && Array.isArray(value) ? value.map((one) => read('B', one)) : value;
+  return key === 'BS' && Array.isArray(value) ? value.map((one) => decodeValue('B', one)) : value;
 }
 
 /** The hash interface that the signer needs. */

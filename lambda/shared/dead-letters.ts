@@ -1,7 +1,7 @@
 /** The dead-letter queue of a function. */
 import { SendMessageCommand, SQSClient } from '#sqs';
 import { ENVIRONMENT } from '../../lib/names/environment.js';
-import { buryMalformed } from '../../lib/serverless/dead-letters.js';
+import { sendMalformed } from '../../lib/serverless/dead-letters.js';
 import { required } from './environment.js';
 import { type Logger, ownSink } from './telemetry.js';
 
@@ -9,10 +9,10 @@ import { type Logger, ownSink } from './telemetry.js';
 let sqs: SQSClient | undefined;
 
 /** Returns a function that logs and counts malformed input, and sends it to the dead-letter queue with the reason. */
-export function deadLettersOf(source: string, logger: Logger): (what: unknown, reason: string) => Promise<void> {
-  return async (what, reason) => {
+export function deadLettersOf(source: string, logger: Logger): (input: unknown, reason: string) => Promise<void> {
+  return async (input, reason) => {
     logger.warn('Sending malformed input to the dead-letter queue', { reason: reason.slice(0, 1_000) });
-    await buryMalformed(
+    await sendMalformed(
       async (body, attributes) => {
         const texts = Object.entries(attributes).map(([name, value]) => [
           name,
@@ -27,7 +27,7 @@ export function deadLettersOf(source: string, logger: Logger): (what: unknown, r
           }),
         );
       },
-      what,
+      input,
       source,
       reason,
     );

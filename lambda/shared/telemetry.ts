@@ -2,7 +2,7 @@
  * JSON logs and Embedded Metric Format (EMF) metrics for the functions. Written by hand, because a library would add a
  * tenth to a candidate's cold start, which is part of its failover time.
  */
-import { visible } from '../../lib/base/plain-text.js';
+import { escapeInvisible } from '../../lib/base/plain-text.js';
 import { ENVIRONMENT } from '../../lib/names/environment.js';
 import { METRIC_DIMENSION, METRICS, type MetricName } from '../../lib/names/metrics.js';
 import type { MetricSink } from '../../lib/serverless/meter.js';
@@ -12,28 +12,28 @@ import { metricLine } from '../../lib/serverless/metric-line.js';
 const MAX_VALUES = 100;
 
 /** Writes one log line with a message and additional fields. */
-type Say = (message: string, more?: object) => void;
+type LogMethod = (message: string, more?: object) => void;
 
 export interface Logger {
-  readonly info: Say;
-  readonly warn: Say;
-  readonly error: Say;
+  readonly info: LogMethod;
+  readonly warn: LogMethod;
+  readonly error: LogMethod;
 }
 
 /** Bypasses `console`, to which Lambda adds a timestamp and a request id. EMF requires the whole line to be JSON. */
 const write = (line: object): void => void process.stdout.write(`${JSON.stringify(line, readable)}\n`);
 
 /** The maximum length of a logged string. Some strings come from candidates. */
-const MOST_CHARS = 4_000;
+const MAX_CHARS = 4_000;
 
 /** Keeps line feeds for stack traces; JSON escapes them. */
-const logged = (text: string): string => text.slice(0, MOST_CHARS).split('\n').map(visible).join('\n');
+const sanitize = (text: string): string => text.slice(0, MAX_CHARS).split('\n').map(escapeInvisible).join('\n');
 
 /**
  * A JSON replacer that makes untrusted strings safe to display, and serialises errors, whose fields are not enumerable.
  */
 function readable(_key: string, value: unknown): unknown {
-  if (typeof value === 'string') return logged(value);
+  if (typeof value === 'string') return sanitize(value);
   if (typeof value === 'bigint') return String(value);
   if (!(value instanceof Error)) return value;
   const { name, message, stack, cause } = value;
@@ -43,7 +43,7 @@ function readable(_key: string, value: unknown): unknown {
 /** @param service the function's name in its log lines */
 export function loggerOf(service: string): Logger {
   const at =
-    (level: string): Say =>
+    (level: string): LogMethod =>
     (message, more) =>
       write({ ...more, level, message, timestamp: new Date().toISOString(), service });
   return { info: at('INFO'), warn: at('WARN'), error: at('ERROR') };

@@ -3,7 +3,7 @@
  * expected, what was found and what to do.
  */
 import { plainText } from './plain-text.js';
-import { hideSecret, withoutSecrets } from './redaction.js';
+import { redactSecret, withoutSecrets } from './redaction.js';
 
 /**
  * The kind of error. [Errors and limits](../../docs/reference/errors-and-limits.md) explains how to handle each code.
@@ -150,7 +150,7 @@ export function show(value: unknown): string {
       typeof value === 'string'
         ? JSON.stringify(value)
         : typeof value === 'object' && value !== null && !(value instanceof Error) // an Error would serialise as `{}`
-          ? JSON.stringify(value, (name, part) => (typeof part === 'bigint' ? `${part}n` : hideSecret(name, part)))
+          ? JSON.stringify(value, (name, part) => (typeof part === 'bigint' ? `${part}n` : redactSecret(name, part)))
           : String(value);
   } catch {
     text = undefined; // a circular value, or a toJSON that throws

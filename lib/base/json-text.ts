@@ -7,14 +7,14 @@ import { show, TenureError } from './errors.js';
  * @returns undefined if the value is undefined
  * @throws TenureError `BadOption` if it is not serialisable, `RecordTooLarge` if it exceeds `maxBytes`
  */
-export function jsonText(what: string, value: unknown, mostBytes: number): string | undefined {
+export function encodeJson(what: string, value: unknown, maxBytes: number): string | undefined {
   const text = stringified(what, value);
   const bytes = text === undefined ? 0 : Buffer.byteLength(text);
-  if (bytes <= mostBytes) return text;
+  if (bytes <= maxBytes) return text;
   throw new TenureError(
     'RecordTooLarge',
-    `${what} takes ${bytes} bytes as JSON, but the limit is ${mostBytes}. Store it elsewhere, such as in S3, and pass its key.`,
-    { details: { bytes, most: mostBytes } },
+    `${what} takes ${bytes} bytes as JSON, but the limit is ${maxBytes}. Store it elsewhere, such as in S3, and pass its key.`,
+    { details: { bytes, most: maxBytes } },
   );
 }
 
@@ -27,7 +27,7 @@ function stringified(what: string, value: unknown): string | undefined {
 }
 
 /** Parses JSON that may have been edited by hand. Returns undefined if it is invalid. */
-export function fromJsonText(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

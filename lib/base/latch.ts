@@ -5,18 +5,18 @@
  */
 
 /** The read-only side of a {@link Latch}. */
-export interface Once {
+export interface ReadonlyLatch {
   readonly isSet: boolean;
   /** Calls `run` when the latch is set, or immediately if it already is. Returns a function that unsubscribes. */
   onceSet(run: () => void): () => void;
 }
 
-const NOTHING = () => {};
+const NOOP = () => {};
 
-export class Latch implements Once {
+export class Latch implements ReadonlyLatch {
   #isSet = false;
   /** An array, because there are rarely more than two listeners. */
-  #waiting: (() => void)[] = [];
+  #listeners: (() => void)[] = [];
 
   get isSet(): boolean {
     return this.#isSet;
@@ -26,31 +26,33 @@ export class Latch implements Once {
   set(): void {
     if (this.#isSet) return;
     this.#isSet = true;
-    for (let run = this.#waiting.shift(); run !== undefined; run = this.#waiting.shift()) run();
+    for (let run = this.#listeners.shift(); run !== undefined; run = this.#listeners.shift()) run();
   }
 
   onceSet(run: () => void): () => void {
     if (this.#isSet) {
       run();
-      return NOTHING;
+      return NOOP;
     }
-    this.#waiting.push(run);
+    this.#listeners.push(run);
     return () => {
-      const place = this.#waiting.lastIndexOf(run);
+      const index = this.#listeners.lastIndexOf(run);
       // The newest listener usually leaves first, and `pop` keeps the array's capacity.
-      if (place >= 0 && place === this.#waiting.length - 1) this.#waiting.pop();
-      else if (place >= 0) this.#waiting.splice(place, 1);
+      if (index >= 0 && index === this.#listeners.length - 1) this.#listeners.pop();
+      else if (index >= 0) this.#listeners.splice(index, 1);
     };
   }
 }
 
 /** A latch that is set with the first of `all`. Call `release` to unsubscribe from long-lived inputs. */
-export function firstOf(...all: readonly (Once | AbortSignal | undefined)[]): Once & { release(): void } {
+export function firstOf(
+  ...all: readonly (ReadonlyLatch | AbortSignal | undefined)[]
+): ReadonlyLatch & { release(): void } {
   const first = new Latch();
-  const release = all.map((one) => one && onceSet(one, () => first.set()));
+  const release = all.map((source) => source && onceSet(source, () => first.set()));
   return Object.assign(first, {
     release() {
-      for (const letGo of release) letGo?.();
+      for (const unsubscribe of release) unsubscribe?.();
     },
   });
 }
@@ -59,47 +61,49 @@ export function firstOf(...all: readonly (Once | AbortSignal | undefined)[]): On
  * Like {@link firstOf}, for APIs that require an `AbortSignal`. On Node 20, `AbortSignal.any` can be garbage-collected
  * with its timeouts while still awaited, and leaks on long-lived inputs.
  */
-export function anySignal(...all: readonly (Once | AbortSignal | undefined)[]): {
+export function anySignal(...all: readonly (ReadonlyLatch | AbortSignal | undefined)[]): {
   signal: AbortSignal;
   release(): void;
 } {
   const controller = new AbortController();
   const release = all.map(
-    (one) => one && onceSet(one, () => controller.abort(one instanceof AbortSignal ? one.reason : undefined)),
+    (source) =>
+      source && onceSet(source, () => controller.abort(source instanceof AbortSignal ? source.reason : undefined)),
   );
   return {
     signal: controller.signal,
     release() {
-      for (const letGo of release) letGo?.();
+      for (const unsubscribe of release) unsubscribe?.();
     },
   };
 }
 
 /** Resolves when any input is set or aborted, and unsubscribes from all of them. */
-export function anySet(...all: readonly (Once | AbortSignal)[]): Promise<void> {
+export function anySet(...all: readonly (ReadonlyLatch | AbortSignal)[]): Promise<void> {
   return new Promise((resolve) => {
-    const letGo: (() => void)[] = [];
+    const unsubscribe: (() => void)[] = [];
     const done = () => {
-      for (const one of letGo) one();
+      for (const source of unsubscribe) source();
       resolve();
     };
-    for (const one of all) {
-      if (isSet(one)) return done();
-      letGo.push(onceSet(one, done));
+    for (const source of all) {
+      if (isSet(source)) return done();
+      unsubscribe.push(onceSet(source, done));
     }
   });
 }
 
 /** Whether a latch is set, or a signal aborted. */
-export const isSet = (one: Once | AbortSignal): boolean => (one as Once).isSet ?? (one as AbortSignal).aborted;
+export const isSet = (source: ReadonlyLatch | AbortSignal): boolean =>
+  (source as ReadonlyLatch).isSet ?? (source as AbortSignal).aborted;
 
 /** {@link ReadonlyLatch.onceSet} for a latch or a signal. */
-export function onceSet(one: Once | AbortSignal, run: () => void): () => void {
-  if (!(one instanceof AbortSignal)) return one.onceSet(run);
-  if (one.aborted) {
+export function onceSet(source: ReadonlyLatch | AbortSignal, run: () => void): () => void {
+  if (!(source instanceof AbortSignal)) return source.onceSet(run);
+  if (source.aborted) {
     run();
-    return NOTHING;
+    return NOOP;
   }
-  one.addEventListener('abort', run, { once: true });
-  return () => one.removeEventListener('abort', run);
+  source.addEventListener('abort', run, { once: true });
+  return () => source.removeEventListener('abort', run);
 }

@@ -1,5 +1,5 @@
 /** The queue that an operation waits in. Operations of a `leader` are admitted before all `other` ones. */
-export type Priority = 'leader' | 'other';
+export type RequestPriority = 'leader' | 'other';
 
 interface Waiter {
   readonly permits: number;
@@ -11,8 +11,8 @@ interface Waiter {
  * its priority do not overtake it.
  */
 export class Limiter {
-  readonly #inUse: Record<Priority, number> = { leader: 0, other: 0 };
-  readonly #queues: Record<Priority, Waiter[]> = { leader: [], other: [] };
+  readonly #inUse: Record<RequestPriority, number> = { leader: 0, other: 0 };
+  readonly #queues: Record<RequestPriority, Waiter[]> = { leader: [], other: [] };
   readonly #maxOthers: number;
 
   /**
@@ -31,19 +31,19 @@ export class Limiter {
   }
 
   /** Takes permits and calls `start`, synchronously if they are free. The caller returns them with {@link leave}. */
-  enter(priority: Priority, start: () => void, permits = 1): void {
+  enter(priority: RequestPriority, start: () => void, permits = 1): void {
     this.#queues[priority].push({ permits, start });
     this.#admit(priority);
   }
 
   /** Takes one permit if it is free and no operation of this priority is queued. Never queues. */
-  tryEnter(priority: Priority): boolean {
+  tryEnter(priority: RequestPriority): boolean {
     const isFree = this.#queues[priority].length === 0 && this.#hasRoom(priority, 1);
     if (isFree) this.#inUse[priority] += 1;
     return isFree;
   }
 
-  leave(priority: Priority, permits = 1): void {
+  leave(priority: RequestPriority, permits = 1): void {
     this.#inUse[priority] -= permits;
     this.#admit('leader');
     this.#admit('other');
@@ -61,7 +61,7 @@ export class Limiter {
     return operation().finally(release);
   }
 
-  #admit(priority: Priority): void {
+  #admit(priority: RequestPriority): void {
     const queue = this.#queues[priority];
     for (let next = queue[0]; next !== undefined && this.#hasRoom(priority, next.permits); next = queue[0]) {
       queue.shift();
@@ -70,7 +70,7 @@ export class Limiter {
     }
   }
 
-  #hasRoom(priority: Priority, permits: number): boolean {
+  #hasRoom(priority: RequestPriority, permits: number): boolean {
     const { leader, other } = this.#inUse;
     return leader + other + permits <= this.max && (priority === 'leader' || other + permits <= this.#maxOthers);
   }

@@ -24,7 +24,7 @@ export function warnOfUnknownKeys(what: string, given: unknown, known: readonly 
 }
 
 function unknownKeys(what: string, given: unknown, known: readonly string[]): string[] {
-  if (typeof given !== 'object' || given === null) throw bad(`The options of ${what}`, 'an object', given);
+  if (typeof given !== 'object' || given === null) throw badOption(`The options of ${what}`, 'an object', given);
   return Object.keys(given).filter((key) => !known.includes(key));
 }
 
@@ -32,19 +32,19 @@ const unknownMessage = (what: string, unknown: readonly string[], known: readonl
   `Unknown option ${unknown.map((key) => `\`${plainText(key)}\``).join(', ')}. ${what} accepts: ${known.join(', ')}.`;
 
 /** Drops undefined values from the overrides of `fromEnvironment()`, so that they override nothing. */
-export function givenOf(overrides: object): object {
-  if (typeof overrides !== 'object' || overrides === null) throw bad('`overrides`', 'an object', overrides);
+export function definedOverrides(overrides: object): object {
+  if (typeof overrides !== 'object' || overrides === null) throw badOption('`overrides`', 'an object', overrides);
   return Object.fromEntries(Object.entries(overrides).filter(([, value]) => value !== undefined));
 }
 
 /** Checks a boolean option, which defaults to false. */
 export function checkFlag(option: string, flag: unknown): boolean {
   if (flag === undefined || typeof flag === 'boolean') return flag ?? false;
-  throw bad(`\`${option}\``, 'true or false', flag);
+  throw badOption(`\`${option}\``, 'true or false', flag);
 }
 
 /** The error for an invalid option. */
-export function bad(what: string, expected: string, found: unknown): TenureError {
+export function badOption(what: string, expected: string, found: unknown): TenureError {
   return new TenureError('BadOption', `${what} must be ${expected}, but is ${show(found)}.`, {
     details: { expected, found },
   });
@@ -56,7 +56,7 @@ export const isElectionName = (name: unknown): name is string =>
 /** Checks an election's name. */
 export function checkName(name: unknown): string {
   if (isElectionName(name)) return name;
-  throw bad('`name`', '1 to 64 letters, digits, `.`, `_` or `-`', name);
+  throw badOption('`name`', '1 to 64 letters, digits, `.`, `_` or `-`', name);
 }
 
 /** Whether `value` is an integer from `min` to `max`, inclusive. */
@@ -69,7 +69,7 @@ export function isInRange(value: unknown, min: number, max = Number.MAX_SAFE_INT
  * @param unit named in the error message
  * @throws TenureError `BadOption` with the option, the range and the value
  */
-export function wholeNumber(name: string, value: unknown, min: number, max: number, unit = ''): number {
+export function checkInteger(name: string, value: unknown, min: number, max: number, unit = ''): number {
   if (isInRange(value, min, max)) return value;
   const of = unit === '' ? '' : ` of ${unit}`;
   throw new TenureError(
@@ -79,7 +79,7 @@ export function wholeNumber(name: string, value: unknown, min: number, max: numb
   );
 }
 
-/** {@link wholeNumber} for a duration in milliseconds. */
-export function wholeMs(name: string, value: unknown, min: number, max: number): number {
-  return wholeNumber(name, value, min, max, 'milliseconds');
+/** {@link checkInteger} for a duration in milliseconds. */
+export function checkMs(name: string, value: unknown, min: number, max: number): number {
+  return checkInteger(name, value, min, max, 'milliseconds');
 }

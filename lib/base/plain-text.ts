@@ -8,21 +8,22 @@
  * Invisible characters: controls (C0, DEL, C1), bidirectional and other format characters, line separators, lone
  * surrogates, and unassigned or default-ignorable code points.
  */
-const UNSEEN = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
-const EACH_UNSEEN = new RegExp(UNSEEN, 'gu');
+const INVISIBLE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
+const ALL_INVISIBLE = new RegExp(INVISIBLE, 'gu');
 
 /** Enough for any name, id or reason. A proclaimed value may be longer. */
-const MOST_CHARS = 300;
+const MAX_CHARS = 300;
 
 /** The rule of {@link isPlain}, for error messages. */
-export const PLAINLY = 'without control characters, and without invisible or bidirectional formatting characters';
+export const PLAIN_TEXT_RULE =
+  'without control characters, and without invisible or bidirectional formatting characters';
 
 /** Whether the text has no invisible characters, as required of names, ids and reasons. */
-export const isPlain = (text: string): boolean => !UNSEEN.test(text);
+export const isPlain = (text: string): boolean => !INVISIBLE.test(text);
 
 /** Escapes invisible characters as JSON does (`\u001b`), so JSON input remains equivalent JSON. */
-export function visible(text: string): string {
-  return text.replace(EACH_UNSEEN, (character) =>
+export function escapeInvisible(text: string): string {
+  return text.replace(ALL_INVISIBLE, (character) =>
     Array.from(
       { length: character.length },
       (_, at) => `\\u${character.charCodeAt(at).toString(16).padStart(4, '0')}`,
@@ -31,13 +32,13 @@ export function visible(text: string): string {
 }
 
 /** Truncates text without splitting a surrogate pair. */
-export const beginning = (text: string, most: number): string => text.slice(0, most).replace(/[\ud800-\udbff]$/, '');
+export const truncateText = (text: string, max: number): string => text.slice(0, max).replace(/[\ud800-\udbff]$/, '');
 
 /**
  * Escapes text with {@link escapeInvisible} and truncates it to one short line.
  * @param max the maximum length, including the ellipsis
  */
-export function plainText(text: string, most = MOST_CHARS): string {
-  const shown = visible(text.slice(0, most + 1)); // no need to escape the part that is cut off
-  return shown.length > most ? `${beginning(shown, most - 3)}...` : shown;
+export function plainText(text: string, max = MAX_CHARS): string {
+  const shown = escapeInvisible(text.slice(0, max + 1)); // no need to escape the part that is cut off
+  return shown.length > max ? `${truncateText(shown, max - 3)}...` : shown;
 }

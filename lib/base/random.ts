@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
 
 /** A source of jitter and unique tokens. */
-export interface Chance {
+export interface Random {
   /** A number in [0, 1), for jitter. */
   unit(): number;
   /** A new 96-bit token that identifies an acquisition, a challenge or a write. */
@@ -32,7 +32,7 @@ export function kernelBytes(count: number): Buffer {
 }
 
 /** The system's randomness. */
-export const realChance: Chance = {
+export const systemRandom: Random = {
   unit: () => kernelBytes(4).readUInt32BE() / 2 ** 32,
   attempt: () => kernelBytes(12).toString('base64url'),
 };

@@ -1,7 +1,7 @@
 /** Retries with exponential backoff and jitter. */
 import { type Clock, sleep } from './clock.js';
-import type { Once } from './latch.js';
-import type { Chance } from './random.js';
+import type { ReadonlyLatch } from './latch.js';
+import type { Random } from './random.js';
 
 /**
  * The delay after `failures` consecutive failures. It doubles from 100 ms up to `maxMs`, and jitter takes off up to half, so that
@@ -17,14 +17,14 @@ export interface RetryPolicy {
   /** Called after each failure. Returns true to retry, or false to give up without a result; throws to fail the call. */
   shouldRetry(error: unknown, failures: number): boolean;
   /** Ends the delay early, and prevents further attempts. */
-  readonly stop?: Once;
+  readonly stop?: ReadonlyLatch;
   /** Ends the delay early, but the next attempt is still made. */
-  readonly wake?: Once;
+  readonly wake?: ReadonlyLatch;
 }
 
 /** Calls `operation` until it succeeds. Resolves with undefined if the policy stops it or gives up first. */
 export async function retry<T>(
-  { clock, chance }: { readonly clock: Clock; readonly chance: Chance },
+  { clock, chance }: { readonly clock: Clock; readonly chance: Random },
   operation: () => Promise<T>,
   { maxDelayMs, shouldRetry, stop, wake }: RetryPolicy,
 ): Promise<T | undefined> {

@@ -15,13 +15,13 @@ export class SeededRandom {
    * Derives a second generator without advancing this one, so that a new feature does not change what existing seeds
    * draw.
    */
-  aside(): SeededRandom {
+  fork(): SeededRandom {
     return new SeededRandom(this.#state ^ 0x5bd1e995);
   }
-  between(least: number, most: number): number {
-    return least + this.unit() * (most - least);
+  between(min: number, max: number): number {
+    return min + this.unit() * (max - min);
   }
-  chance(probability: number): boolean {
+  withProbability(probability: number): boolean {
     return this.unit() < probability;
   }
   pick<T>(from: readonly T[]): T {

@@ -5,36 +5,36 @@
  */
 
 import { type Instant, sleep } from '../base/clock.js';
-import { Latch, type Once } from '../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
-import { leftOfLease } from '../lease/timing.js';
-import { bytesOf, type Entry, Packing, type Parcel } from './batch.js';
+import { remainingLeaseMs } from '../lease/timing.js';
+import { type Batch, BatchBuilder, bytesOf, type Entry } from './batch.js';
 import type { CellContext } from './context.js';
-import { OutOfStep, type Replica, reportPassing } from './replica.js';
-import type { Gateway, Ran } from './replicated-state.js';
+import { OutOfSync, type Replica, reportRecoverable } from './replica.js';
+import type { AppliedEntry, Member } from './replicated-state.js';
 import type { Snapshotter } from './snapshot/snapshotter.js';
-import type { Then } from './types.js';
+import type { OutcomeCallback } from './types.js';
 
-type Answer = Then<never>;
+type EntryCallback = OutcomeCallback<never>;
 
 export class Appender<State, Command, Result, Event> {
   /** This gateway's id, or 0 until it has joined. */
   gateway = 0;
   #nonce: string;
-  #waiting: { readonly entry: Entry<Command>; readonly bytes: number; readonly then: Answer }[] = [];
+  #queue: { readonly entry: Entry<Command>; readonly bytes: number; readonly callback: EntryCallback }[] = [];
   /** The batches in flight or next to be sent. The log accepts the first one next. */
-  #frozen: Parcel<Command>[] = [];
+  #sealed: Batch<Command>[] = [];
   /** The callbacks for the entries of the most recently sealed batch. */
-  #answers: { readonly seq: number; readonly thens: readonly Answer[] } = { seq: 0, thens: [] };
+  #pending: { readonly seq: number; readonly callbacks: readonly EntryCallback[] } = { seq: 0, callbacks: [] };
   #work = new Latch();
   /** When the pending batch was first sent, and when the last accepted batch was. The lease counts from the latter. */
   #sentAt: Instant | undefined;
-  #provenAt: Instant | undefined;
+  #renewedAt: Instant | undefined;
   #writeMs = 0;
   /** The slot of the latest write. The response contains that slot, whichever gateway wins it. */
   writing = 0;
   /** Consecutive lost writes. Each one returns a single slot. */
-  #refused = 0;
+  #lostWrites = 0;
   /** When the latest write succeeded; undefined if it lost. */
   #wonAt: number | undefined;
   /** When this gateway last paused long enough for any other gateway to write. */
@@ -51,47 +51,49 @@ export class Appender<State, Command, Result, Event> {
   /**
    * Whether this gateway's lease is valid. If so, it cannot have been evicted, and its state is at most one lease old.
    */
-  get isTrusted(): boolean {
+  get hasLease(): boolean {
     const { clock, timings } = this.context;
-    return this.gateway !== 0 && this.#provenAt !== undefined && leftOfLease(this.#provenAt, clock.now(), timings) > 0;
+    return (
+      this.gateway !== 0 && this.#renewedAt !== undefined && remainingLeaseMs(this.#renewedAt, clock.now(), timings) > 0
+    );
   }
 
   /** @throws TenureError `BadOption` for an entry that readers would reject */
-  submit<T>(entry: Entry<Command>, then: Then<T>): void {
-    this.#waiting.push({ entry, bytes: bytesOf(entry), then });
+  submit<T>(entry: Entry<Command>, callback: OutcomeCallback<T>): void {
+    this.#queue.push({ entry, bytes: bytesOf(entry), callback });
     this.#work.set();
   }
 
   /** Drops all queued entries and callbacks. Batches that were already sent may still take effect. */
-  forget(): void {
-    this.#waiting = [];
-    this.#answers = { seq: 0, thens: [] };
+  dropPending(): void {
+    this.#queue = [];
+    this.#pending = { seq: 0, callbacks: [] };
   }
 
   /** Called after an eviction. The gateway rejoins under a new id. */
-  closed(): void {
-    this.forget();
+  onEvicted(): void {
+    this.dropPending();
     this.gateway = 0;
     this.#nonce = this.context.chance.attempt();
-    this.#frozen = [];
+    this.#sealed = [];
     this.#sentAt = undefined;
   }
 
   /** Called for every applied entry. Completes those that this gateway submitted. */
-  ran({ gateway, seq, place, entry, outcome }: Ran<Command, Event>): void {
+  onApplied({ gateway, seq, position, entry, outcome }: AppliedEntry<Command, Event>): void {
     if (entry.do === 'join' && entry.nonce === this.#nonce && outcome.ok && this.gateway === 0) {
       this.gateway = outcome.value as number;
-      this.#proven();
-    } else if (gateway === this.gateway && seq === this.#answers.seq) {
-      this.#advance(); // the log accepted the batch, which renews the lease
-      this.#answers.thens[place]?.(outcome as never);
+      this.#renewLease();
+    } else if (gateway === this.gateway && seq === this.#pending.seq) {
+      this.#dropAccepted(); // the log accepted the batch, which renews the lease
+      this.#pending.callbacks[position]?.(outcome as never);
     }
   }
 
-  async run(stop: Once): Promise<void> {
+  async run(stop: ReadonlyLatch): Promise<void> {
     const { clock, chance, timings } = this.context;
     for (let failures = 0; !stop.isSet; ) {
-      this.#advance();
+      this.#dropAccepted();
       const idleMs = this.#idleMs();
       if (idleMs > 0) {
         this.#work = new Latch();
@@ -99,17 +101,17 @@ export class Appender<State, Command, Result, Event> {
         continue;
       }
       try {
-        await this.#giveWay(stop);
-        await this.#gather(stop);
+        await this.#yieldToOthers(stop);
+        await this.#linger(stop);
         // Too far behind to catch up by one slot per lost write.
-        if (this.#refused > this.replica.fold.gateways.size) await this.replica.catchUp();
-        const slot = this.replica.fold.slot + 1;
+        if (this.#lostWrites > this.replica.replicated.gateways.size) await this.replica.catchUp();
+        const slot = this.replica.replicated.slot + 1;
         // Checked just before the write, because the log may advance while a snapshot is taken.
         if (!this.snapshotter.hasRoom(slot)) await this.snapshotter.makeRoom(slot, stop);
-        else if (!stop.isSet) await this.#put(slot, this.#next());
+        else if (!stop.isSet) await this.#put(slot, this.#nextBatch());
         failures = 0;
       } catch (error) {
-        reportPassing(this.context, error);
+        reportRecoverable(this.context, error);
         failures += 1;
         await sleep(clock, backoffMs(failures, timings.leaseMs / 3, chance.unit()), stop);
       }
@@ -120,84 +122,84 @@ export class Appender<State, Command, Result, Event> {
    * Waits briefly to fill the batch: clients that were answered together send their next requests at almost the same
    * time.
    */
-  async #gather(stop: Once): Promise<void> {
-    const before = this.#answers.thens.length;
-    if (this.#frozen.length > 0 || before < 2 || this.#waiting.length >= before) return;
+  async #linger(stop: ReadonlyLatch): Promise<void> {
+    const before = this.#pending.callbacks.length;
+    if (this.#sealed.length > 0 || before < 2 || this.#queue.length >= before) return;
     await sleep(this.context.clock, this.#writeMs / 8, stop);
   }
 
   /** The time until the next write is due. An idle gateway writes a heartbeat three times per lease. */
   #idleMs(): number {
-    if (this.gateway === 0 || this.#frozen.length > 0 || this.#waiting.length > 0) return 0;
+    if (this.gateway === 0 || this.#sealed.length > 0 || this.#queue.length > 0) return 0;
     const { clock, timings } = this.context;
-    return Math.ceil(this.#provenAt!.mono + timings.leaseMs / 3 - clock.now().mono);
+    return Math.ceil(this.#renewedAt!.mono + timings.leaseMs / 3 - clock.now().mono);
   }
 
-  #next(): Parcel<Command> {
+  #nextBatch(): Batch<Command> {
     const at = Math.floor(this.context.clock.now().wall);
     if (this.gateway === 0) {
       const { leaseMs } = this.context.timings;
       const { version } = this.context.machine;
-      const entry = { do: 'join', nonce: this.#nonce, leaseMs, pokedAt: this.context.pokes?.address } as const;
+      const entry = { do: 'join', nonce: this.#nonce, leaseMs, pokedAt: this.context.notifier?.address } as const;
       const entries: Entry<Command>[] = [{ ...entry, knows: version }];
       // A new cell has no older gateways, so it starts at the latest version.
-      if (this.replica.fold.slot === 0 && version > 1) entries.push({ do: 'upgrade', version });
+      if (this.replica.replicated.slot === 0 && version > 1) entries.push({ do: 'upgrade', version });
       return { gateway: 0, seq: 0, at, tookMs: 0, bytes: 0, entries };
     }
-    if (this.#frozen.length === 0) this.#frozen = this.#freeze(at);
-    return this.#frozen[0]!;
+    if (this.#sealed.length === 0) this.#sealed = this.#seal(at);
+    return this.#sealed[0]!;
   }
 
-  #freeze(at: number): Parcel<Command>[] {
-    const packing = new Packing<Command>(this.context.log.slotBytes);
+  #seal(at: number): Batch<Command>[] {
+    const builder = new BatchBuilder<Command>(this.context.log.slotBytes);
     let count = 0;
-    for (const { entry, bytes } of this.#waiting) {
-      if (!packing.add(entry, bytes)) break;
+    for (const { entry, bytes } of this.#queue) {
+      if (!builder.add(entry, bytes)) break;
       count += 1;
     }
-    const taken = this.#waiting.splice(0, count);
-    const { accepted } = this.replica.fold.gateways.get(this.gateway)!;
+    const taken = this.#queue.splice(0, count);
+    const { accepted } = this.replica.replicated.gateways.get(this.gateway)!;
     const tookMs = Math.ceil(this.#writeMs);
-    const parcels = packing.close({ gateway: this.gateway, seq: accepted + 1, at, tookMs });
-    this.#answers = { seq: parcels.at(-1)!.seq, thens: taken.map(({ then }) => then) };
-    return parcels;
+    const batches = builder.close({ gateway: this.gateway, seq: accepted + 1, at, tookMs });
+    this.#pending = { seq: batches.at(-1)!.seq, callbacks: taken.map(({ callback }) => callback) };
+    return batches;
   }
 
-  async #put(slot: number, parcel: Parcel<Command>): Promise<void> {
+  async #put(slot: number, batch: Batch<Command>): Promise<void> {
     const { clock, log } = this.context;
-    const { fold } = this.replica;
+    const { replicated } = this.replica;
     const sentAt = clock.now();
     this.#sentAt ??= sentAt;
-    const by = `${parcel.gateway}.${parcel.seq}`;
+    const by = `${batch.gateway}.${batch.seq}`;
     this.writing = slot;
-    const { applied, found } = await log.put({ slot, by, body: { ...parcel, digest: fold.digest } });
-    if (found?.slot !== slot) throw new OutOfStep();
+    const { applied, found } = await log.put({ slot, by, body: { ...batch, digest: replicated.digest } });
+    if (found?.slot !== slot) throw new OutOfSync();
     const now = clock.now().mono;
     this.#writeMs = now - sentAt.mono;
-    this.#refused = applied ? 0 : this.#refused + 1;
-    if (applied && this.#answers.thens.length > 0) this.#pokeOthers(slot);
-    this.replica.take(found);
+    this.#lostWrites = applied ? 0 : this.#lostWrites + 1;
+    if (applied && this.#pending.callbacks.length > 0) this.#notifyOthers(slot);
+    this.replica.applyIfNext(found);
     this.#wonAt = applied ? clock.now().mono : undefined;
   }
 
-  #pokeOthers(slot: number): void {
-    const { pokes } = this.context;
-    const { gateways } = this.replica.fold;
+  #notifyOthers(slot: number): void {
+    const { notifier } = this.context;
+    const { gateways } = this.replica.replicated;
     const others = [...gateways].flatMap(([id, { pokedAt }]) => (id === this.gateway || !pokedAt ? [] : [pokedAt]));
-    if (others.length > 0) pokes?.send(slot, others);
+    if (others.length > 0) notifier?.send(slot, others);
   }
 
   /** Drops the batches that the log has accepted, whether a write or a read revealed that. */
-  #advance(): void {
-    const accepted = this.replica.fold.gateways.get(this.gateway)?.accepted ?? 0;
-    while (this.#frozen.length > 0 && this.#frozen[0]!.seq <= accepted) {
-      this.#frozen.shift();
-      this.#proven();
+  #dropAccepted(): void {
+    const accepted = this.replica.replicated.gateways.get(this.gateway)?.accepted ?? 0;
+    while (this.#sealed.length > 0 && this.#sealed[0]!.seq <= accepted) {
+      this.#sealed.shift();
+      this.#renewLease();
     }
   }
 
-  #proven(): void {
-    this.#provenAt = this.#sentAt;
+  #renewLease(): void {
+    this.#renewedAt = this.#sentAt;
     this.#sentAt = undefined;
   }
 
@@ -205,24 +207,24 @@ export class Appender<State, Command, Result, Event> {
    * Waits after a successful write. Otherwise a busy gateway with lower latency would win every slot, and the others
    * would be evicted.
    */
-  async #giveWay(stop: Once): Promise<void> {
+  async #yieldToOthers(stop: ReadonlyLatch): Promise<void> {
     if (this.#wonAt === undefined) return;
     const { clock, timings } = this.context;
-    const { slot, gateways } = this.replica.fold;
+    const { slot, gateways } = this.replica.replicated;
     const others = [...gateways].flatMap(([id, other]) => (id === this.gateway ? [] : [other]));
     const now = clock.now().mono;
     const isGap = now - this.#gapAt >= timings.leaseMs / 3;
     if (isGap) this.#gapAt = now;
-    const waitMs = restMs(others, { last: slot, ownMs: this.#writeMs, leaseMs: timings.leaseMs, isGap });
+    const waitMs = yieldMs(others, { last: slot, ownMs: this.#writeMs, leaseMs: timings.leaseMs, isGap });
     const leftMs = waitMs - (now - this.#wonAt);
     if (leftMs > 0) await sleep(clock, leftMs, stop);
   }
 }
 
-type Other = Pick<Gateway, 'accepted' | 'slot' | 'tookMs'>;
+type Other = Pick<Member, 'accepted' | 'slot' | 'tookMs'>;
 
 /** A gateway that has skipped this many rounds counts as idle. */
-const TURNS = 4;
+const IDLE_ROUNDS = 4;
 /**
  * The bounds of a gap, as divisors of the lease. The upper bound limits every other wait too, so that heartbeats stay
  * on time.
@@ -234,7 +236,7 @@ const [SHORTEST_GAP, LONGEST_GAP] = [100, 30];
  * @param isGap whether a gap is due: a pause in which any gateway can catch up and write, even one that has never won a
  * slot
  */
-function restMs(
+function yieldMs(
   others: readonly Other[],
   { last, ownMs, leaseMs, isGap }: { last: number; ownMs: number; leaseMs: number; isGap: boolean },
 ): number {
@@ -250,7 +252,7 @@ function restMs(
  * @param ownMs the latency of this gateway's last write
  */
 function turnMs(others: readonly Other[], last: number, ownMs: number): number {
-  const rivals = others.filter(({ slot }) => last - slot < TURNS * others.length);
+  const rivals = others.filter(({ slot }) => last - slot < IDLE_ROUNDS * others.length);
   const missed = (slot: number) => (last - slot) / rivals.length - 1;
   return longest(rivals.map(({ slot, tookMs }) => 2 * (tookMs - Math.ceil(ownMs)) + (missed(slot) + 1 / 8) * tookMs));
 }

@@ -34,7 +34,7 @@ export type Entry<Command = unknown> =
   | { readonly do: 'run'; readonly session: number; readonly command: Command };
 
 /** The entries that a gateway appends in one write. A batch is immutable once sent, so retrying is safe. */
-export interface Parcel<Command = unknown> {
+export interface Batch<Command = unknown> {
   /** The writer's id. With 0, the batch may only join, and set the version of a new cell. */
   readonly gateway: number;
   /** Counts the writer's batches from 1. The log accepts each once, and in order. */
@@ -54,7 +54,7 @@ export interface Parcel<Command = unknown> {
 }
 
 /** A batch with the digest of the writer's state before it. */
-export interface Body<Command = unknown> extends Parcel<Command> {
+export interface SlotBody<Command = unknown> extends Batch<Command> {
   readonly digest: string;
 }
 
@@ -91,8 +91,8 @@ const BODY = z.object({
 });
 
 /** @throws TenureError `MalformedRecord` for unknown content. Skipping it would make replicas diverge */
-export function bodyOf<Command>(title: string, { slot, body }: Slot): Body<Command> {
-  return checked(title, slot, BODY.safeParse(body)) as Body<Command>;
+export function bodyOf<Command>(title: string, { slot, body }: Slot): SlotBody<Command> {
+  return checked(title, slot, BODY.safeParse(body)) as SlotBody<Command>;
 }
 
 /**
@@ -110,7 +110,7 @@ export function bytesOf(entry: Entry): number {
 }
 
 /** Reassembles the entries from their fragments. */
-export function joined<Command>(title: string, slot: number, pieces: readonly string[]): readonly Entry<Command>[] {
+export function reassemble<Command>(title: string, slot: number, pieces: readonly string[]): readonly Entry<Command>[] {
   const text = Buffer.concat(pieces.map((piece) => Buffer.from(piece, 'base64'))).toString();
   return checked(title, slot, ENTRIES.safeParse(JSON.parse(text))) as readonly Entry<Command>[];
 }
@@ -127,10 +127,10 @@ function checked<T>(title: string, slot: number, { data, error }: z.core.util.Sa
 }
 
 /** The size of a fragment relative to a slot. Base64 adds a third. */
-const PIECE = 0.72;
+const FRAGMENT_RATIO = 0.72;
 
 /** Packs as many entries as fit into one slot, or splits one oversized entry into fragments. */
-export class Packing<Command> {
+export class BatchBuilder<Command> {
   readonly #entries: Entry<Command>[] = [];
   #bytes = 0;
 
@@ -149,15 +149,15 @@ export class Packing<Command> {
   }
 
   /** Returns the batches in sending order. The entries are applied with the last one. */
-  close(first: Omit<Parcel, 'entries' | 'bytes'>): Parcel<Command>[] {
+  close(first: Omit<Batch, 'entries' | 'bytes'>): Batch<Command>[] {
     if (this.#bytes <= this.slotBytes) return [{ ...first, bytes: this.#bytes, entries: this.#entries }];
     const text = Buffer.from(JSON.stringify(this.#entries));
-    const parcels: Parcel<Command>[] = [];
-    const pieceBytes = Math.floor(this.slotBytes * PIECE);
+    const batches: Batch<Command>[] = [];
+    const pieceBytes = Math.floor(this.slotBytes * FRAGMENT_RATIO);
     for (let from = 0; from < text.length; from += pieceBytes) {
       const piece = text.subarray(from, from + pieceBytes).toString('base64');
-      parcels.push({ ...first, seq: first.seq + parcels.length, bytes: piece.length, entries: [], piece });
+      batches.push({ ...first, seq: first.seq + batches.length, bytes: piece.length, entries: [], piece });
     }
-    return [...parcels, { ...first, seq: first.seq + parcels.length, bytes: 0, entries: [] }];
+    return [...batches, { ...first, seq: first.seq + batches.length, bytes: 0, entries: [] }];
   }
 }

@@ -11,36 +11,36 @@ import { backoffMs } from '../base/retry.js';
 import { Appender } from './appender.js';
 import type { Entry } from './batch.js';
 import type { CellContext } from './context.js';
-import { Silence } from './liveness.js';
-import { OutOfStep, Replica } from './replica.js';
-import type { Fold, Ran } from './replicated-state.js';
-import { lastSnapshot, Snapshotter } from './snapshot/snapshotter.js';
-import type { CellListener, CellView, SessionHandle, Then } from './types.js';
+import { FailureDetector } from './liveness.js';
+import { OutOfSync, Replica } from './replica.js';
+import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
+import { loadSnapshot, Snapshotter } from './snapshot/snapshotter.js';
+import type { CellListener, CellView, OutcomeCallback, SessionHandle } from './types.js';
 
 /** How often per lease a gateway checks sessions, other gateways and its own lease. */
-const LOOKS_PER_LEASE = 30;
+const CHECKS_PER_LEASE = 30;
 
 /** The components that belong to one loaded state. A new generation starts only when the state must be reloaded. */
-interface Life<State, Command, Result, Event> {
+interface Generation<State, Command, Result, Event> {
   readonly replica: Replica<State, Command, Result, Event>;
   readonly snapshotter: Snapshotter<State, Command, Result, Event>;
   readonly appender: Appender<State, Command, Result, Event>;
-  readonly silence: Silence;
+  readonly detector: FailureDetector;
   readonly end: Latch;
 }
 
 export class Cell<State, Command, Result, Event> implements CellView<State, Command, Result> {
   /** Undefined until the first state is loaded, which is before `open` resolves. */
-  #life!: Life<State, Command, Result, Event>;
+  #generation!: Generation<State, Command, Result, Event>;
   /** The sessions that are attached to this gateway, whether or not their clients are still connected. */
   readonly #served = new Set<number>();
   private readonly context: CellContext<State, Command, Result, Event>;
   /** Set once clients can be served, or once `#openError` shows that they never will be. */
   readonly #isOpen = new Latch();
-  #refusal: TenureError | undefined;
+  #openError: TenureError | undefined;
   readonly #closing = new Latch();
   /** Incremented whenever all clients are disconnected, so that their earlier requests get no response. */
-  #era = 0;
+  #disconnects = 0;
   #running = Promise.resolve();
 
   /**
@@ -56,9 +56,9 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     const cell = new Cell(context, listener);
     cell.#running = cell.#run();
     await anySet(cell.#isOpen);
-    if (cell.#refusal === undefined) return cell;
+    if (cell.#openError === undefined) return cell;
     await cell.close();
-    throw cell.#refusal;
+    throw cell.#openError;
   }
 
   private constructor(
@@ -69,60 +69,60 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   }
 
   get state(): State {
-    return this.#life.replica.fold.state;
+    return this.#generation.replica.replicated.state;
   }
 
   get index(): number {
-    return this.#life.replica.fold.index;
+    return this.#generation.replica.replicated.index;
   }
 
   /** The whole replicated state. Callers must not modify it. */
-  get fold(): Fold<State, Command, Result, Event> {
-    return this.#life.replica.fold;
+  get replicated(): ReplicatedState<State, Command, Result, Event> {
+    return this.#generation.replica.replicated;
   }
 
   get isServing(): boolean {
-    return this.#life.appender.isTrusted;
+    return this.#generation.appender.hasLease;
   }
 
-  openSession(ttlMs: number, secret: Uint8Array, then: Then<SessionHandle>): void {
-    this.#submit({ do: 'open', ttlMs, hash: hashOf(secret) }, then);
+  openSession(ttlMs: number, secret: Uint8Array, callback: OutcomeCallback<SessionHandle>): void {
+    this.#submit({ do: 'open', ttlMs, hash: hashOf(secret) }, callback);
   }
 
-  attachSession(session: number, ttlMs: number, secret: Uint8Array, then: Then<SessionHandle>): void {
+  attachSession(session: number, ttlMs: number, secret: Uint8Array, callback: OutcomeCallback<SessionHandle>): void {
     const hash = hashOf(secret);
     // Unread requests on the session's old connection must not take effect after the attach is acknowledged.
-    const isTheirs = this.#life.replica.fold.sessions.get(session)?.hash === hash;
-    if (isTheirs && this.#served.delete(session)) this.#outside(() => this.listener.sessionLost(session, 'moved'));
-    this.#submit({ do: 'attach', session, ttlMs, hash }, then);
+    const isTheirs = this.#generation.replica.replicated.sessions.get(session)?.hash === hash;
+    if (isTheirs && this.#served.delete(session)) this.#callServer(() => this.listener.sessionLost(session, 'moved'));
+    this.#submit({ do: 'attach', session, ttlMs, hash }, callback);
   }
 
-  endSession(session: number, then: Then<void>): void {
-    this.#submit({ do: 'end', session }, then);
+  endSession(session: number, callback: OutcomeCallback<void>): void {
+    this.#submit({ do: 'end', session }, callback);
   }
 
-  heard(session: number): boolean {
-    return !this.#closing.isSet && this.#served.has(session) && this.#life.silence.hear(session);
+  keepAlive(session: number): boolean {
+    return !this.#closing.isSet && this.#served.has(session) && this.#generation.detector.recordActivity(session);
   }
 
-  write(session: number, command: Command, then: Then<Result>): void {
-    this.#submit({ do: 'run', session, command }, then);
+  write(session: number, command: Command, callback: OutcomeCallback<Result>): void {
+    this.#submit({ do: 'run', session, command }, callback);
   }
 
   /** Submits an operator's entry, such as `upgrade`. */
-  order<T>(entry: Entry<Command>, then: Then<T>): void {
-    this.#submit(entry, then);
+  submit<T>(entry: Entry<Command>, callback: OutcomeCallback<T>): void {
+    this.#submit(entry, callback);
   }
 
-  sync(then: () => void): void {
-    const era = this.#era;
-    const { replica, end } = this.#life;
+  sync(callback: () => void): void {
+    const disconnects = this.#disconnects;
+    const { replica, end } = this.#generation;
     const { clock, timings, chance } = this.context;
     const readOn = async () => {
-      for (let failures = 1; era === this.#era && !end.isSet; failures += 1) {
+      for (let failures = 1; disconnects === this.#disconnects && !end.isSet; failures += 1) {
         try {
           await replica.catchUp();
-          if (era === this.#era) this.#outside(then);
+          if (disconnects === this.#disconnects) this.#callServer(callback);
           return;
         } catch {
           // Not reported here: the polling and writing loops report the same failure.
@@ -137,18 +137,18 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
    * Handles a notification that a slot was written. Reads the log at once, unless the slot is known or the write in
    * flight will return it.
    */
-  poke(slot = Number.POSITIVE_INFINITY): void {
-    if (this.#life === undefined) return;
-    const { replica, appender } = this.#life;
-    if (slot > replica.fold.slot && slot !== appender.writing) replica.poke();
+  notify(slot = Number.POSITIVE_INFINITY): void {
+    if (this.#generation === undefined) return;
+    const { replica, appender } = this.#generation;
+    if (slot > replica.replicated.slot && slot !== appender.writing) replica.notify();
   }
 
   /** Leaves the cell. Sessions resume with their full timeout at whichever gateway their clients connect to. */
   async close(): Promise<void> {
-    if (!this.#closing.isSet && this.#life !== undefined) {
-      const { appender, end } = this.#life;
+    if (!this.#closing.isSet && this.#generation !== undefined) {
+      const { appender, end } = this.#generation;
       this.#closing.set();
-      if (appender.isTrusted) appender.submit({ do: 'leave', gateway: appender.gateway, accepted: 0 }, () => end.set());
+      if (appender.hasLease) appender.submit({ do: 'leave', gateway: appender.gateway, accepted: 0 }, () => end.set());
       else end.set();
       await sleep(this.context.clock, this.context.timings.leaseMs, end);
       end.set();
@@ -158,10 +158,10 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     await this.#running;
   }
 
-  #submit<T>(entry: Entry<Command>, then: Then<T>): void {
-    this.#life.appender.submit<T>(entry, (outcome) => {
+  #submit<T>(entry: Entry<Command>, callback: OutcomeCallback<T>): void {
+    this.#generation.appender.submit<T>(entry, (outcome) => {
       // After a pause, this gateway may have been evicted, and its sessions may have ended, without it knowing yet.
-      if (this.isServing) this.#outside(() => then(outcome));
+      if (this.isServing) this.#callServer(() => callback(outcome));
       else this.#hangUp();
     });
   }
@@ -169,7 +169,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   /**
    * Calls the protocol server. An exception must not propagate into `apply`, which would leave the state half updated.
    */
-  #outside(call: () => void): void {
+  #callServer(call: () => void): void {
     try {
       call();
     } catch (cause) {
@@ -182,48 +182,61 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   async #run(): Promise<void> {
     const { clock, timings, chance } = this.context;
     for (let failures = 1; !this.#closing.isSet; failures += 1) {
-      const beganAt = clock.now().mono;
+      const startedAt = clock.now().mono;
       try {
-        const life = await this.#load();
+        const generation = await this.#load();
         if (this.#closing.isSet) return; // `close` has already ended the previous generation
-        this.#life = life;
-        await this.#live(life);
+        this.#generation = generation;
+        await this.#serve(generation);
       } catch (error) {
-        if (!(error instanceof OutOfStep)) this.context.report(asFailure(this.context.title, error));
-        if (clock.now().mono - beganAt > 10 * timings.leaseMs) failures = 1; // it was healthy for a long time
+        if (!(error instanceof OutOfSync)) this.context.report(asFailure(this.context.title, error));
+        if (clock.now().mono - startedAt > 10 * timings.leaseMs) failures = 1; // it was healthy for a long time
         await sleep(clock, backoffMs(failures, timings.leaseMs, chance.unit()), this.#closing);
       }
     }
   }
 
   /** @throws any error after which the state must be reloaded */
-  async #live(life: Life<State, Command, Result, Event>): Promise<void> {
-    const { appender, replica, snapshotter, end } = life;
-    const isFirst = () => appender.isTrusted && appender.gateway === Math.min(...replica.fold.gateways.keys());
+  async #serve(generation: Generation<State, Command, Result, Event>): Promise<void> {
+    const { appender, replica, snapshotter, end } = generation;
+    const isFirst = () => appender.hasLease && appender.gateway === Math.min(...replica.replicated.gateways.keys());
     // Clients that connected during the reload have used the previous state.
     if (this.#isOpen.isSet) this.#hangUp();
-    const loops = [appender.run(end), replica.follow(end), snapshotter.run(end, isFirst), this.#look(life)];
+    const loops = [
+      appender.run(end),
+      replica.follow(end),
+      snapshotter.run(end, isFirst),
+      this.#checkLiveness(generation),
+    ];
     try {
       await Promise.all(loops);
     } finally {
       end.set();
-      appender.closed();
+      appender.onEvicted();
       this.#hangUp();
       await Promise.allSettled(loops);
     }
   }
 
-  async #load(): Promise<Life<State, Command, Result, Event>> {
+  async #load(): Promise<Generation<State, Command, Result, Event>> {
     const { context } = this;
-    const fold = await lastSnapshot(context);
-    const replica = new Replica(context, fold, (ran: Ran<Command, Event>) => this.#ran(life, ran));
+    const replicated = await loadSnapshot(context);
+    const replica = new Replica(context, replicated, (applied: AppliedEntry<Command, Event>) =>
+      this.#onApplied(generation, applied),
+    );
     const snapshotter = new Snapshotter(context, replica);
     const appender = new Appender(context, replica, snapshotter);
-    const silence = new Silence(context.clock, context.timings, this.#lookMs);
-    const life: Life<State, Command, Result, Event> = { replica, snapshotter, appender, silence, end: new Latch() };
+    const detector = new FailureDetector(context.clock, context.timings, this.#checkIntervalMs);
+    const generation: Generation<State, Command, Result, Event> = {
+      replica,
+      snapshotter,
+      appender,
+      detector,
+      end: new Latch(),
+    };
     await replica.catchUp();
-    fold.isCompared = true;
-    return life;
+    replicated.verifyDigests = true;
+    return generation;
   }
 
   /**
@@ -231,66 +244,69 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
    * cause.
    */
   #report(error: TenureError): void {
-    const isFinal = error.permanent || isUnreadable(error);
-    if (this.#isOpen.isSet || !isFinal) this.given.report(error);
+    const isPermanent = error.permanent || isUnreadable(error);
+    if (this.#isOpen.isSet || !isPermanent) this.given.report(error);
     else {
-      this.#refusal = error;
+      this.#openError = error;
       this.#isOpen.set();
     }
   }
 
-  get #lookMs(): number {
-    return Math.max(1, Math.floor(this.context.timings.leaseMs / LOOKS_PER_LEASE));
+  get #checkIntervalMs(): number {
+    return Math.max(1, Math.floor(this.context.timings.leaseMs / CHECKS_PER_LEASE));
   }
 
-  async #look({ appender, replica, silence, end }: Life<State, Command, Result, Event>): Promise<void> {
-    for (let wasTrusted = false; !end.isSet; ) {
-      await sleep(this.context.clock, this.#lookMs, end);
+  async #checkLiveness({ appender, replica, detector, end }: Generation<State, Command, Result, Event>): Promise<void> {
+    for (let hadLease = false; !end.isSet; ) {
+      await sleep(this.context.clock, this.#checkIntervalMs, end);
       await sleep(this.context.clock, 0, end); // first read the pings that arrived during a pause
-      const { isTrusted } = appender;
-      if (isTrusted) this.#isOpen.set();
-      if (wasTrusted && !isTrusted) this.#hangUp();
-      const verdicts = silence.look(replica.fold, appender.gateway, wasTrusted && isTrusted);
-      for (const verdict of verdicts) appender.submit(verdict, () => {});
-      wasTrusted = isTrusted;
+      const { hasLease } = appender;
+      if (hasLease) this.#isOpen.set();
+      if (hadLease && !hasLease) this.#hangUp();
+      const proposals = detector.check(replica.replicated, appender.gateway, hadLease && hasLease);
+      for (const proposal of proposals) appender.submit(proposal, () => {});
+      hadLease = hasLease;
     }
   }
 
   /** Publishes an applied entry in this order: its events, changes of sessions, its response. */
-  #ran(life: Life<State, Command, Result, Event>, ran: Ran<Command, Event>): void {
-    if (life !== this.#life) return; // still loading, so no client has seen this state
-    const { entry, outcome, events, index } = ran;
-    if (events.length > 0) this.#outside(() => this.listener.events(events, index));
-    if (outcome.ok) this.#followSessions(life, ran);
-    const me = life.appender.gateway;
-    life.appender.ran(ran);
-    if (life.appender.isTrusted) this.#isOpen.set();
+  #onApplied(generation: Generation<State, Command, Result, Event>, applied: AppliedEntry<Command, Event>): void {
+    if (generation !== this.#generation) return; // still loading, so no client has seen this state
+    const { entry, outcome, events, index } = applied;
+    if (events.length > 0) this.#callServer(() => this.listener.events(events, index));
+    if (outcome.ok) this.#followSessions(generation, applied);
+    const me = generation.appender.gateway;
+    generation.appender.onApplied(applied);
+    if (generation.appender.hasLease) this.#isOpen.set();
     if (entry.do === 'restore' && outcome.ok && outcome.value) this.#hangUp();
-    if (entry.do === 'leave' && entry.gateway === me && !life.replica.fold.gateways.has(me)) {
-      life.appender.closed();
+    if (entry.do === 'leave' && entry.gateway === me && !generation.replica.replicated.gateways.has(me)) {
+      generation.appender.onEvicted();
       this.#hangUp();
     }
   }
 
-  #followSessions({ appender, replica, silence }: Life<State, Command, Result, Event>, ran: Ran<Command, Event>): void {
-    const { entry, outcome, gateway } = ran;
+  #followSessions(
+    { appender, replica, detector }: Generation<State, Command, Result, Event>,
+    applied: AppliedEntry<Command, Event>,
+  ): void {
+    const { entry, outcome, gateway } = applied;
     if (entry.do === 'open' || entry.do === 'attach') {
       const { id } = (outcome as { value: SessionHandle }).value;
       if (gateway === appender.gateway) {
         this.#served.add(id);
-        silence.begin(id, replica.fold.sessions.get(id)!.epoch, entry.do === 'attach');
-      } else if (this.#served.delete(id)) this.#outside(() => this.listener.sessionLost(id, 'moved'));
+        detector.startTimeout(id, replica.replicated.sessions.get(id)!.epoch, entry.do === 'attach');
+      } else if (this.#served.delete(id)) this.#callServer(() => this.listener.sessionLost(id, 'moved'));
     } else if (entry.do === 'end') this.#served.delete(entry.session);
     else if (entry.do === 'expire' && this.#served.delete(entry.session)) {
-      this.#outside(() => this.listener.sessionLost(entry.session, 'expired'));
+      this.#callServer(() => this.listener.sessionLost(entry.session, 'expired'));
     }
   }
 
   #hangUp(): void {
-    this.#era += 1;
+    this.#disconnects += 1;
     this.#served.clear();
-    this.#life.appender.forget();
-    this.#outside(() => this.listener.hangUp());
+    this.#generation.appender.dropPending();
+    this.#callServer(() => this.listener.hangUp());
   }
 }
 

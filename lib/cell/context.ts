@@ -2,11 +2,11 @@
 
 import type { Clock } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
-import type { Once } from '../base/latch.js';
-import type { Chance } from '../base/random.js';
+import type { ReadonlyLatch } from '../base/latch.js';
+import type { Random } from '../base/random.js';
 import type { LogStore } from '../log/store.js';
 import type { Machine } from './machine.js';
-import type { Pointer, SnapshotStore } from './snapshot/store.js';
+import type { SnapshotPointer, SnapshotStore } from './snapshot/store.js';
 
 export interface CellTimings {
   /** How long a gateway may be unresponsive before it is evicted. No session timeout is shorter. */
@@ -22,13 +22,13 @@ export interface CellEffects {
   readonly log: LogStore;
   readonly snapshots: SnapshotStore;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
 }
 
 /**
  * Notifies other gateways that a slot was written. Notifications may be lost, late or forged: they only trigger a read.
  */
-export interface Pokes {
+export interface Notifier {
   /** The address at which this gateway receives notifications. */
   readonly address: string;
   /** Never blocks or throws. */
@@ -41,16 +41,16 @@ export interface Pokes {
  */
 export type SnapshotThread = (
   end: number,
-  stop: Once,
-  here: () => Promise<Pointer | undefined>,
-) => Promise<Pointer | undefined>;
+  stop: ReadonlyLatch,
+  inProcess: () => Promise<SnapshotPointer | undefined>,
+) => Promise<SnapshotPointer | undefined>;
 
 export interface CellContext<State, Command, Result, Event> extends CellEffects {
   /** The cell's name in messages: `cell "shop"`. */
   readonly title: string;
   readonly machine: Machine<State, Command, Result, Event>;
   readonly timings: CellTimings;
-  readonly pokes?: Pokes | undefined;
+  readonly notifier?: Notifier | undefined;
   readonly snapshotThread?: SnapshotThread | undefined;
   /** Receives errors. The cell keeps running. */
   readonly report: (error: TenureError) => void;

@@ -6,17 +6,17 @@ import { DeleteItemCommand, GetItemCommand, PutItemCommand } from '#dynamodb';
 import { realClock } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
 import { splitLines } from '../base/lines.js';
-import { realChance } from '../base/random.js';
+import { systemRandom } from '../base/random.js';
 import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, below, either } from '../dynamo/expression.js';
-import { explained } from '../dynamo/failure.js';
+import { withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../dynamo/item.js';
 import { itemsWithPrefix } from '../dynamo/paging.js';
-import { type Attributes, must, parse, text, whole } from '../dynamo/schema.js';
+import { type Attributes, integer, parse, required, text } from '../dynamo/schema.js';
 import { DynamoLogStore } from '../log/dynamodb.js';
 import type { CellEffects } from './context.js';
-import type { Pointer, SnapshotStore } from './snapshot/store.js';
+import type { SnapshotPointer, SnapshotStore } from './snapshot/store.js';
 
 /** The item format that this version reads and writes. */
 const FORMAT = 1;
@@ -24,20 +24,20 @@ const FORMAT = 1;
 const CHUNK_BYTES = 350_000;
 
 const HEAD: Attributes = {
-  format: must(whole(1, FORMAT)),
-  machine: must(text(1, 64)),
-  incarnation: must(text(1, 64)),
-  ring: must(whole(16, 99_999)),
+  format: required(integer(1, FORMAT)),
+  machine: required(text(1, 64)),
+  incarnation: required(text(1, 64)),
+  ring: required(integer(16, 99_999)),
 };
 const POINTER: Attributes = {
-  format: must(whole(1, FORMAT)),
-  slot: must(whole(1)),
-  id: must(text(1, 64)),
-  chunks: must(whole(1)),
-  logBytes: must(whole(0)),
-  bytes: must(whole(0)),
+  format: required(integer(1, FORMAT)),
+  slot: required(integer(1)),
+  id: required(text(1, 64)),
+  chunks: required(integer(1)),
+  logBytes: required(integer(0)),
+  bytes: required(integer(0)),
 };
-const ATTEMPT: Attributes = { slot: must(whole(1)), id: must(text(1, 64)) };
+const ATTEMPT: Attributes = { slot: required(integer(1)), id: required(text(1, 64)) };
 
 /** The location of a cell. */
 export interface CellPlace {
@@ -94,9 +94,9 @@ export function effectsOf(place: CellPlace, head: Head, machine: { readonly name
   const log = { title: titleOf(name), pk: `log#${name}#${head.incarnation}` };
   return {
     log: new DynamoLogStore(client, tableName, log, head.ring),
-    snapshots: new DynamoSnapshots(place, head.ring, () => realChance.attempt()),
+    snapshots: new DynamoSnapshots(place, head.ring, () => systemRandom.attempt()),
     clock: realClock,
-    chance: realChance,
+    chance: systemRandom,
   };
 }
 
@@ -105,16 +105,16 @@ export class DynamoSnapshots implements SnapshotStore {
   constructor(
     private readonly place: CellPlace,
     private readonly ring: number,
-    private readonly fresh: () => string,
+    private readonly newId: () => string,
   ) {}
 
-  async pointer(): Promise<(Pointer & { readonly chunks: number }) | undefined> {
+  async pointer(): Promise<(SnapshotPointer & { readonly chunks: number }) | undefined> {
     const item = await this.#read(this.#key('snapshot'));
     return item && (parse(`snapshot of ${titleOf(this.place.name)}`, POINTER, item) as never);
   }
 
-  async *load(pointer: Pointer): AsyncGenerator<unknown> {
-    const { chunks } = pointer as Pointer & { readonly chunks: number };
+  async *load(pointer: SnapshotPointer): AsyncGenerator<unknown> {
+    const { chunks } = pointer as SnapshotPointer & { readonly chunks: number };
     const read = async function* (this: DynamoSnapshots) {
       for (let i = 0; i < chunks; i += 1)
         yield (await this.#read(this.#chunkKey(pointer.id, i)))?.body?.B ?? gone(this.place.name);
@@ -123,9 +123,9 @@ export class DynamoSnapshots implements SnapshotStore {
     for await (const line of splitLines(unpacked as Readable)) yield JSON.parse(line);
   }
 
-  async save(at: Pick<Pointer, 'slot' | 'logBytes'>, parts: AsyncIterable<unknown>): Promise<void> {
+  async save(at: Pick<SnapshotPointer, 'slot' | 'logBytes'>, parts: AsyncIterable<unknown>): Promise<void> {
     const { client, tableName } = this.place;
-    const id = this.fresh();
+    const id = this.newId();
     // Written first, so that the chunks of an unfinished snapshot can be found and deleted.
     await this.#put(this.#key(`attempt#${id}`), { slot: at.slot, id });
     let bytes = 0;
@@ -165,14 +165,14 @@ export class DynamoSnapshots implements SnapshotStore {
   /** Deletes snapshots that are older than the oldest slot of the log, and so cannot be used. */
   async #sweep(): Promise<void> {
     const { client, tableName, name } = this.place;
-    const present = await this.pointer();
+    const current = await this.pointer();
     const prefix = { pk: partition(name), prefix: 'attempt#' };
     for (const item of await this.#sent(() => itemsWithPrefix(client, tableName, prefix))) {
       const { slot, id } = parse(`attempt at a snapshot of ${titleOf(name)}`, ATTEMPT, item) as {
         slot: number;
         id: string;
       };
-      if (slot < present!.slot - this.ring) await this.#remove(id);
+      if (slot < current!.slot - this.ring) await this.#remove(id);
     }
   }
 
@@ -214,7 +214,7 @@ export class DynamoSnapshots implements SnapshotStore {
 }
 
 function sent<T>({ tableName, name }: Pick<CellPlace, 'tableName' | 'name'>, send: () => Promise<T>): Promise<T> {
-  return explained(() => `The request to table ${show(tableName)} for ${titleOf(name)}`, send);
+  return withClassifiedErrors(() => `The request to table ${show(tableName)} for ${titleOf(name)}`, send);
 }
 
 function gone(name: string): never {

@@ -3,45 +3,45 @@
  * in which this gateway was running and held its lease, so a table outage or a local pause expires nobody.
  */
 import type { Clock, Instant } from '../base/clock.js';
-import { Waits } from '../lease/observed-age.js';
+import { AgeTracker } from '../lease/observed-age.js';
 import { waitMs } from '../lease/timing.js';
 import type { Entry } from './batch.js';
-import type { Fold } from './replicated-state.js';
+import type { ReplicatedState } from './replicated-state.js';
 
-interface Heard {
+interface Activity {
   readonly epoch: number;
   at: number;
   /** Its expiry has been proposed. The client gets no response until the log has decided. */
-  isEnding: boolean;
+  isExpiring: boolean;
 }
 
-type AnyFold = Pick<Fold<unknown, unknown, unknown, unknown>, 'sessions' | 'gateways'>;
+type Membership = Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'sessions' | 'gateways'>;
 
 /** A conditional entry: the log ignores it if the session has moved or the gateway has written since. */
-type Verdict = Extract<Entry, { do: 'expire' | 'leave' }>;
+type Proposal = Extract<Entry, { do: 'expire' | 'leave' }>;
 
-export class Silence {
+export class FailureDetector {
   /** The time counted up to the last check. */
   #counted = 0;
-  #lookedAt: Instant;
-  readonly #heard = new Map<number, Heard>();
-  #gateways: Waits;
+  #checkedAt: Instant;
+  readonly #activity = new Map<number, Activity>();
+  #gateways: AgeTracker;
 
   constructor(
     private readonly clock: Clock,
     private readonly timings: { readonly leaseMs: number; readonly drift: number },
     /** How often {@link check} is called. */
-    private readonly everyMs: number,
+    private readonly intervalMs: number,
   ) {
-    this.#lookedAt = clock.now();
-    this.#gateways = new Waits(timings.drift);
+    this.#checkedAt = clock.now();
+    this.#gateways = new AgeTracker(timings.drift);
   }
 
   /** Records activity of a session. Returns false if the session is expiring and must not be answered. */
-  hear(id: number): boolean {
-    const heard = this.#heard.get(id);
-    if (heard === undefined || heard.isEnding) return false;
-    heard.at = Math.max(heard.at, this.#now());
+  recordActivity(id: number): boolean {
+    const activity = this.#activity.get(id);
+    if (activity === undefined || activity.isExpiring) return false;
+    activity.at = Math.max(activity.at, this.#now());
     return true;
   }
 
@@ -50,10 +50,10 @@ export class Silence {
    * @param hasMoved whether it came from another gateway. That one may answer the client for one more lease, so the
    * timeout starts after that
    */
-  begin(id: number, epoch: number, hasMoved = false): void {
+  startTimeout(id: number, epoch: number, hasMoved = false): void {
     const { leaseMs, drift } = this.timings;
     const at = this.#now() + (hasMoved ? waitMs(leaseMs, drift) : 0);
-    this.#heard.set(id, { epoch, at, isEnding: false });
+    this.#activity.set(id, { epoch, at, isExpiring: false });
   }
 
   /**
@@ -61,44 +61,44 @@ export class Silence {
    * @param me this gateway's id
    * @param hasLease whether its lease has been valid since the last check
    */
-  look({ sessions, gateways }: AnyFold, me: number, isTrusted: boolean): Verdict[] {
+  check({ sessions, gateways }: Membership, me: number, hasLease: boolean): Proposal[] {
     const now = this.clock.now();
-    if (isTrusted) this.#counted = this.#now();
-    this.#lookedAt = now;
-    if (!isTrusted) {
-      this.#gateways = new Waits(this.timings.drift);
+    if (hasLease) this.#counted = this.#now();
+    this.#checkedAt = now;
+    if (!hasLease) {
+      this.#gateways = new AgeTracker(this.timings.drift);
       return [];
     }
-    return [...this.#silentGateways(gateways, me, now), ...this.#silentClients(sessions, gateways, me)];
+    return [...this.#evictions(gateways, me, now), ...this.#expiries(sessions, gateways, me)];
   }
 
-  *#silentGateways(gateways: AnyFold['gateways'], me: number, now: Instant): Generator<Verdict> {
-    const isSilent = this.#gateways.look(now);
+  *#evictions(gateways: Membership['gateways'], me: number, now: Instant): Generator<Proposal> {
+    const isUnresponsive = this.#gateways.beginRead(now);
     for (const [gateway, { accepted, leaseMs }] of gateways) {
-      if (gateway !== me && isSilent(`${gateway}.${accepted}`, leaseMs)) yield { do: 'leave', gateway, accepted };
+      if (gateway !== me && isUnresponsive(`${gateway}.${accepted}`, leaseMs)) yield { do: 'leave', gateway, accepted };
     }
   }
 
-  *#silentClients(sessions: AnyFold['sessions'], gateways: AnyFold['gateways'], me: number): Generator<Verdict> {
+  *#expiries(sessions: Membership['sessions'], gateways: Membership['gateways'], me: number): Generator<Proposal> {
     const { leaseMs, drift } = this.timings;
     // Every gateway sees an orphaned session. The one with the lowest id expires it; the others wait one more lease.
-    const patienceMs = me === Math.min(...gateways.keys()) ? 0 : leaseMs;
+    const staggerMs = me === Math.min(...gateways.keys()) ? 0 : leaseMs;
     for (const [session, { gateway, epoch, ttlMs }] of sessions) {
       if (gateway !== me && gateway !== 0) continue;
-      const heard = this.#heard.get(session);
-      if (heard?.epoch !== epoch) {
-        this.begin(session, epoch);
-      } else if (this.#counted - heard.at >= ttlMs * (1 + drift) + (gateway === 0 ? patienceMs : 0)) {
-        heard.isEnding = true;
-        heard.at = this.#counted; // proposed again after another timeout if this entry is lost
+      const activity = this.#activity.get(session);
+      if (activity?.epoch !== epoch) {
+        this.startTimeout(session, epoch);
+      } else if (this.#counted - activity.at >= ttlMs * (1 + drift) + (gateway === 0 ? staggerMs : 0)) {
+        activity.isExpiring = true;
+        activity.at = this.#counted; // proposed again after another timeout if this entry is lost
         yield { do: 'expire', session, epoch };
       }
     }
-    for (const session of this.#heard.keys()) if (!sessions.has(session)) this.#heard.delete(session);
+    for (const session of this.#activity.keys()) if (!sessions.has(session)) this.#activity.delete(session);
   }
 
   /** The counted time. A pause adds at most two check intervals. */
   #now(): number {
-    return this.#counted + Math.min(this.clock.now().mono - this.#lookedAt.mono, 2 * this.everyMs);
+    return this.#counted + Math.min(this.clock.now().mono - this.#checkedAt.mono, 2 * this.intervalMs);
   }
 }

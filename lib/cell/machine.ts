@@ -5,7 +5,7 @@
  */
 
 /** The log's metadata for a command. It is identical at every gateway. */
-export interface Moment {
+export interface CommandMeta {
   /** The index of the command. It increases for the lifetime of the cell. */
   readonly index: number;
   /**
@@ -36,9 +36,9 @@ export interface Machine<State, Command, Result, Event> {
   readonly version: number;
   create(): State;
   /** Applies one command, and never throws. A rejected command changes nothing and returns an error result. */
-  apply(state: State, command: Command, moment: Moment): Applied<Result, Event>;
+  apply(state: State, command: Command, meta: CommandMeta): Applied<Result, Event>;
   /** Removes everything that belongs to `meta.session`, which has ended. */
-  endSession(state: State, moment: Moment): readonly Event[];
+  endSession(state: State, meta: CommandMeta): readonly Event[];
   /**
    * Advances the machine's own counters after a restore from a backup. Returns false, and changes nothing, if one would
    * overflow.

@@ -1,9 +1,9 @@
 /** A read-only replica of a cell, for the console. It does not join the cell. */
 import { isTenureError } from '../base/errors.js';
 import type { CellContext } from './context.js';
-import { OutOfStep, Replica } from './replica.js';
-import type { Fold, Ran } from './replicated-state.js';
-import { lastSnapshot } from './snapshot/snapshotter.js';
+import { OutOfSync, Replica } from './replica.js';
+import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
+import { loadSnapshot } from './snapshot/snapshotter.js';
 
 export class CellObserver<State, Command, Result, Event> {
   #replica: Replica<State, Command, Result, Event> | undefined;
@@ -11,7 +11,7 @@ export class CellObserver<State, Command, Result, Event> {
   /** @param onApplied called for each entry that is read from the log, but not for those in the initial snapshot */
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
-    private readonly ran: (ran: Ran<Command, Event>) => void = () => {},
+    private readonly onApplied: (onApplied: AppliedEntry<Command, Event>) => void = () => {},
   ) {}
 
   /**
@@ -19,16 +19,16 @@ export class CellObserver<State, Command, Result, Event> {
    * this concurrently.
    * @throws TenureError if the table cannot be read or the log cannot be parsed
    */
-  async look(): Promise<Fold<State, Command, Result, Event>> {
+  async read(): Promise<ReplicatedState<State, Command, Result, Event>> {
     for (;;) {
-      this.#replica ??= new Replica(this.context, await lastSnapshot(this.context), this.ran);
+      this.#replica ??= new Replica(this.context, await loadSnapshot(this.context), this.onApplied);
       try {
         await this.#replica.catchUp();
-        return this.#replica.fold;
+        return this.#replica.replicated;
       } catch (error) {
         if (isTenureError(error, 'RequestFailed')) throw error; // transient: keep the replica for the next call
         this.#replica = undefined;
-        if (!(error instanceof OutOfStep)) throw error;
+        if (!(error instanceof OutOfSync)) throw error;
       }
     }
   }

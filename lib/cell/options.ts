@@ -2,18 +2,18 @@
 
 import { type Clock, realClock } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
-import { wholeMs } from '../base/option-checks.js';
-import { type Chance, realChance } from '../base/random.js';
+import { checkMs } from '../base/option-checks.js';
+import { type Random, systemRandom } from '../base/random.js';
 import { retry } from '../base/retry.js';
-import { type AnyDynamoDBClient, lendClient } from '../dynamo/client.js';
+import { type AnyDynamoDBClient, acquireClient } from '../dynamo/client.js';
 import { isTableName } from '../dynamo/table-name.js';
 import { MemoryLogStore } from '../log/memory.js';
 import { Cell } from './cell.js';
-import type { CellContext, CellEffects, CellTimings, Pokes } from './context.js';
+import type { CellContext, CellEffects, CellTimings, Notifier } from './context.js';
 import { effectsOf, findHead, headOf, titleOf } from './dynamodb.js';
 import type { Machine } from './machine.js';
 import { CellObserver } from './observer.js';
-import type { Ran } from './replicated-state.js';
+import type { AppliedEntry } from './replicated-state.js';
 import { MemorySnapshots } from './snapshot/store.js';
 import { inThread } from './snapshot/thread.js';
 import type { CellListener } from './types.js';
@@ -43,13 +43,13 @@ export interface CellTable {
 }
 
 /** The state machine and the callbacks with which a cell is opened. */
-export interface CellUse<State, Command, Result, Event> {
+export interface CellBindings<State, Command, Result, Event> {
   readonly machine: Machine<State, Command, Result, Event>;
   readonly listener: CellListener<Event>;
   /** Receives errors. The cell keeps running. */
   readonly report: (error: TenureError) => void;
   /** Default: none, so other gateways see this one's writes at their next poll. */
-  readonly pokes?: Pokes | undefined;
+  readonly notifier?: Notifier | undefined;
   /**
    * The program of the snapshot thread, for a cell on a table. Default: the serving thread takes snapshots
    * incrementally.
@@ -69,19 +69,19 @@ export interface OpenCell<State, Command, Result, Event> {
  */
 export async function openCell<S, C, R, E>(
   options: CellOptions & CellTable,
-  use: CellUse<S, C, R, E>,
+  bindings: CellBindings<S, C, R, E>,
 ): Promise<OpenCell<S, C, R, E>> {
   const { name, timings } = checked(options);
   const lent = lentFor(options, timings);
   try {
     const place = { client: lent.client, tableName: options.tableName, name };
-    const first = { machine: use.machine.name, incarnation: realChance.attempt(), ring: RING };
-    const head = await onceReached(() => headOf(place, first), timings.leaseMs, use.report);
-    const effects = effectsOf(place, head, use.machine);
-    const { snapshotProgram } = use;
+    const first = { machine: bindings.machine.name, incarnation: systemRandom.attempt(), ring: RING };
+    const head = await retryTransient(() => headOf(place, first), timings.leaseMs, bindings.report);
+    const effects = effectsOf(place, head, bindings.machine);
+    const { snapshotProgram } = bindings;
     const snapshotThread =
-      snapshotProgram === undefined ? undefined : inThread(snapshotProgram, place, head, use.report);
-    const cell = await Cell.open({ ...contextOf(name, timings, effects, use), snapshotThread }, use.listener);
+      snapshotProgram === undefined ? undefined : inThread(snapshotProgram, place, head, bindings.report);
+    const cell = await Cell.open({ ...contextOf(name, timings, effects, bindings), snapshotThread }, bindings.listener);
     const close = async () => {
       await cell.close();
       lent.release();
@@ -94,12 +94,12 @@ export async function openCell<S, C, R, E>(
 }
 
 /** Retries transient failures, so that a brief outage does not stop a gateway from starting. */
-async function onceReached<T>(
+async function retryTransient<T>(
   request: () => Promise<T>,
   leaseMs: number,
   report: (error: TenureError) => void,
 ): Promise<T> {
-  const result = await retry({ clock: realClock, chance: realChance }, request, {
+  const result = await retry({ clock: realClock, chance: systemRandom }, request, {
     maxDelayMs: leaseMs / 3,
     shouldRetry(error) {
       if (!isTenureError(error, 'RequestFailed')) throw error;
@@ -124,7 +124,7 @@ export interface ObservedCell<State, Command, Result, Event> {
 export async function observeCell<S, C, R, E>(
   options: CellOptions & CellTable,
   machine: Machine<S, C, R, E>,
-  ran?: (ran: Ran<C, E>) => void,
+  onApplied?: (onApplied: AppliedEntry<C, E>) => void,
 ): Promise<ObservedCell<S, C, R, E> | undefined> {
   const { name, timings } = checked(options);
   const lent = lentFor(options, timings);
@@ -134,7 +134,7 @@ export async function observeCell<S, C, R, E>(
     const head = await findHead(place);
     if (head !== undefined) {
       const context = contextOf(name, timings, effectsOf(place, head, machine), { machine, report: () => {} });
-      return { observer: new CellObserver(context, ran), close };
+      return { observer: new CellObserver(context, onApplied), close };
     }
   } catch (error) {
     close();
@@ -146,7 +146,7 @@ export async function observeCell<S, C, R, E>(
 
 /** Creates the stores of an in-memory cell. Gateways that are given the same stores share the cell. */
 export function cellInMemory(
-  { clock, chance }: { clock: Clock; chance: Chance } = { clock: realClock, chance: realChance },
+  { clock, chance }: { clock: Clock; chance: Random } = { clock: realClock, chance: systemRandom },
 ): CellEffects {
   // The ring never wraps: slots are dropped once a snapshot covers them.
   const log = new MemoryLogStore(Number.MAX_SAFE_INTEGER);
@@ -156,10 +156,10 @@ export function cellInMemory(
 export async function openCellInMemory<S, C, R, E>(
   options: CellOptions,
   effects: CellEffects,
-  use: CellUse<S, C, R, E>,
+  bindings: CellBindings<S, C, R, E>,
 ): Promise<OpenCell<S, C, R, E>> {
   const { name, timings } = checked(options);
-  const cell = await Cell.open(contextOf(name, timings, effects, use), use.listener);
+  const cell = await Cell.open(contextOf(name, timings, effects, bindings), bindings.listener);
   return { cell, close: () => cell.close() };
 }
 
@@ -168,24 +168,24 @@ function lentFor({ tableName, client }: CellTable, { leaseMs }: CellTimings) {
     throw bad('tableName', 'the name of a DynamoDB table', tableName);
   }
   // Half a lease, so that the lease survives one request that times out.
-  return lendClient({ tableName, requestTimeoutMs: Math.floor(leaseMs / 2), client });
+  return acquireClient({ tableName, requestTimeoutMs: Math.floor(leaseMs / 2), client });
 }
 
 function contextOf<S, C, R, E>(
   name: string,
   timings: CellContext<S, C, R, E>['timings'],
   effects: CellEffects,
-  { machine, report, pokes }: Omit<CellUse<S, C, R, E>, 'listener'>,
+  { machine, report, notifier }: Omit<CellBindings<S, C, R, E>, 'listener'>,
 ): CellContext<S, C, R, E> {
-  return { ...effects, title: titleOf(name), machine, timings, report, pokes };
+  return { ...effects, title: titleOf(name), machine, timings, report, notifier };
 }
 
 function checked({ name, leaseMs = DEFAULT_LEASE_MS, pollMs = 250 }: CellOptions) {
   if (typeof name !== 'string' || !/^[A-Za-z0-9._-]{1,64}$/.test(name)) {
     throw bad('name', '1 to 64 letters, digits, `.`, `_` or `-`', name);
   }
-  wholeMs('leaseMs', leaseMs, 500, 60_000);
-  wholeMs('pollMs', pollMs, 5, 60_000);
+  checkMs('leaseMs', leaseMs, 500, 60_000);
+  checkMs('pollMs', pollMs, 5, 60_000);
   return { name, timings: { leaseMs, drift: 0.01, pollMs } };
 }
 

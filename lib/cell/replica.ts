@@ -1,18 +1,18 @@
 /** The read path of a gateway: it keeps the local copy of the replicated state up to date with the log. */
 import { sleep } from '../base/clock.js';
 import { isTenureError } from '../base/errors.js';
-import { Latch, type Once } from '../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import type { Slot } from '../log/store.js';
 import type { CellContext } from './context.js';
-import type { Fold, Ran } from './replicated-state.js';
+import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
 
-const MOST_SLOTS = 64;
+const MAX_SLOTS_PER_READ = 64;
 
 export class Replica<State, Command, Result, Event> {
   /** The read in flight, and the one that is queued behind it. */
   #reading: Promise<void> = Promise.resolve();
   #next: Promise<void> | undefined;
-  #poked = new Latch();
+  #notified = new Latch();
   /**
    * The size of the first read: one more than the previous read found. Reading ahead is not free, because an unwritten
    * position still holds a slot of the previous lap, which is billed by its size.
@@ -22,15 +22,15 @@ export class Replica<State, Command, Result, Event> {
   /** @param onApplied called for each entry right after it is applied */
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
-    readonly fold: Fold<State, Command, Result, Event>,
-    private readonly ran: (ran: Ran<Command, Event>) => void,
+    readonly replicated: ReplicatedState<State, Command, Result, Event>,
+    private readonly onApplied: (onApplied: AppliedEntry<Command, Event>) => void,
   ) {}
 
   /**
    * Applies a slot if it is the next one. Duplicates are normal: slots arrive both from reads and from rejected writes.
    */
-  take(slot: Slot): void {
-    if (slot.slot === this.fold.slot + 1) this.fold.apply(slot, this.ran);
+  applyIfNext(slot: Slot): void {
+    if (slot.slot === this.replicated.slot + 1) this.replicated.apply(slot, this.onApplied);
   }
 
   /**
@@ -49,24 +49,24 @@ export class Replica<State, Command, Result, Event> {
   }
 
   /** Triggers an immediate read. The notification itself is not trusted. */
-  poke(): void {
-    this.#poked.set();
+  notify(): void {
+    this.#notified.set();
   }
 
   /** Polls the log until `stop` is set. */
-  async follow(stop: Once): Promise<void> {
+  async follow(stop: ReadonlyLatch): Promise<void> {
     const { clock, timings } = this.context;
     for (let failures = 0; !stop.isSet; ) {
-      await sleep(clock, timings.pollMs * 2 ** Math.min(failures, 5), stop, this.#poked);
-      const isPoked = this.#poked.isSet;
-      if (isPoked) this.#poked = new Latch();
+      await sleep(clock, timings.pollMs * 2 ** Math.min(failures, 5), stop, this.#notified);
+      const isNotified = this.#notified.isSet;
+      if (isNotified) this.#notified = new Latch();
       if (stop.isSet) return;
       try {
         // After a notification the read is strongly consistent: an eventually consistent one could miss the new slot.
-        await this.#readOn(!isPoked);
+        await this.#readOn(!isNotified);
         failures = 0;
       } catch (error) {
-        reportPassing(this.context, error);
+        reportRecoverable(this.context, error);
         failures += 1;
       }
     }
@@ -74,17 +74,17 @@ export class Replica<State, Command, Result, Event> {
 
   async #readOn(eventual: boolean): Promise<void> {
     let found = 0;
-    for (let most = this.#expected; ; most = Math.min(MOST_SLOTS, most * 4)) {
-      const next = this.fold.slot + 1;
-      const { slots, lapped, isEnd } = await this.context.log.readOn(next, most, { eventual });
-      for (const slot of slots) this.take(slot);
+    for (let max = this.#expected; ; max = Math.min(MAX_SLOTS_PER_READ, max * 4)) {
+      const next = this.replicated.slot + 1;
+      const { slots, lapped, isEnd } = await this.context.log.readOn(next, max, { eventual });
+      for (const slot of slots) this.applyIfNext(slot);
       found += slots.length;
-      if (lapped && this.fold.slot < next) throw new OutOfStep();
+      if (lapped && this.replicated.slot < next) throw new OutOfSync();
       // If the slot was overwritten but a concurrent read has applied it, keep reading. Stop at the first gap, or a
       // busy log would never end.
       if (isEnd || (slots.length === 0 && !lapped)) break;
     }
-    this.#expected = Math.min(MOST_SLOTS, found + 1);
+    this.#expected = Math.min(MAX_SLOTS_PER_READ, found + 1);
   }
 }
 
@@ -92,17 +92,17 @@ export class Replica<State, Command, Result, Event> {
  * The log no longer continues from this replica's state, usually because the ring has wrapped. The state must be
  * reloaded.
  */
-export class OutOfStep extends Error {
+export class OutOfSync extends Error {
   override readonly name = 'OutOfStep';
 }
 
-const PASSING: readonly string[] = ['RequestFailed', 'SnapshotGone'];
+const TRANSIENT: readonly string[] = ['RequestFailed', 'SnapshotGone'];
 
 /** Reports an error that is transient, or that an operator can fix while the cell waits. Rethrows any other error. */
-export function reportPassing(
+export function reportRecoverable(
   { report }: Pick<CellContext<never, never, never, never>, 'report'>,
   error: unknown,
 ): void {
-  if (!isTenureError(error) || !(error.permanent || PASSING.includes(error.code))) throw error;
+  if (!isTenureError(error) || !(error.permanent || TRANSIENT.includes(error.code))) throw error;
   report(error);
 }

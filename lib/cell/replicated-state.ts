@@ -6,12 +6,12 @@
 import { hash } from 'node:crypto';
 import { TenureError } from '../base/errors.js';
 import type { Slot } from '../log/store.js';
-import { type Body, bodyOf, type Entry, joined } from './batch.js';
-import type { Machine, Moment } from './machine.js';
+import { bodyOf, type Entry, reassemble, type SlotBody } from './batch.js';
+import type { CommandMeta, Machine } from './machine.js';
 import type { Outcome } from './types.js';
 
 /** A member of the cell. The field names are stored in snapshots. */
-export interface Gateway {
+export interface Member {
   readonly nonce: string;
   /** The others evict it after this long without a batch from it. */
   readonly leaseMs: number;
@@ -38,11 +38,11 @@ export interface Session {
   epoch: number;
 }
 
-export interface Ran<Command, Event> {
+export interface AppliedEntry<Command, Event> {
   readonly gateway: number;
   readonly seq: number;
   /** The entry's position in its batch, from 0. */
-  readonly place: number;
+  readonly position: number;
   readonly index: number;
   readonly entry: Entry<Command>;
   readonly outcome: Outcome<unknown>;
@@ -53,7 +53,7 @@ const EXPIRED = { ok: false, why: 'expired' } as const;
 const MOVED = { ok: false, why: 'moved' } as const;
 const NO_EVENTS: readonly never[] = [];
 
-export class Fold<State, Command, Result, Event> {
+export class ReplicatedState<State, Command, Result, Event> {
   /** The last applied slot, or 0. */
   slot = 0;
   /** The index of the last applied entry. */
@@ -68,8 +68,8 @@ export class Fold<State, Command, Result, Event> {
    * Fail if a slot's digest differs from ours. Off during replay, or one bad digest in the log would stop every gateway
    * from starting.
    */
-  isCompared = false;
-  readonly gateways = new Map<number, Gateway>();
+  verifyDigests = false;
+  readonly gateways = new Map<number, Member>();
   readonly sessions = new Map<number, Session>();
   readonly state: State;
 
@@ -87,43 +87,46 @@ export class Fold<State, Command, Result, Event> {
    * @throws TenureError `MalformedRecord` for unknown content; `StateDiverged` if {@link verifyDigests} is on and the
    * writer's state differed; `NewerFormat` after an upgrade to a version that the machine does not support
    */
-  apply(slot: Slot, ran: (ran: Ran<Command, Event>) => void): void {
-    this.#mustKnow();
+  apply(slot: Slot, onApplied: (onApplied: AppliedEntry<Command, Event>) => void): void {
+    this.#checkVersion();
     const body = bodyOf<Command>(this.title, slot);
-    if (this.isCompared && body.digest !== this.digest) throw diverged(this.title, slot.slot);
-    const entries = this.#accepted(slot.slot, body);
+    if (this.verifyDigests && body.digest !== this.digest) throw diverged(this.title, slot.slot);
+    const entries = this.#acceptBatch(slot.slot, body);
     this.slot = slot.slot;
     this.bytes += body.bytes;
     if (entries.length === 0) return;
-    let said = this.digest;
+    let digestInput = this.digest;
     const { gateway, seq, at } = body;
-    for (const [place, entry] of entries.entries()) {
+    for (const [position, entry] of entries.entries()) {
       if (gateway !== 0 && !this.gateways.has(gateway)) break; // the writer has left, so no gateway would own its sessions
       this.index += 1;
-      const { outcome, events } = this.#run(entry, gateway, at);
+      const { outcome, events } = this.#applyEntry(entry, gateway, at);
       // Leave the slot unfinished, so that this gateway can never write the next one.
       if (this.version > this.machine.version) this.slot -= 1;
-      this.#mustKnow();
-      said += JSON.stringify([outcome, events]);
-      ran({ gateway, seq, place, index: this.index, entry, outcome, events });
+      this.#checkVersion();
+      digestInput += JSON.stringify([outcome, events]);
+      onApplied({ gateway, seq, position, index: this.index, entry, outcome, events });
     }
-    this.digest = hash('sha256', said, 'base64url').slice(0, 11);
+    this.digest = hash('sha256', digestInput, 'base64url').slice(0, 11);
   }
 
   /** Returns the gateways that do not support this version. */
-  behind(version: number): Gateway[] {
+  gatewaysBelow(version: number): Member[] {
     return [...this.gateways.values()].filter(({ knows = 1 }) => knows < version);
   }
 
-  #mustKnow(): void {
-    if (this.version > this.machine.version) throw tooOld(this.title, this.version, this.machine.version);
+  #checkVersion(): void {
+    if (this.version > this.machine.version) throw unsupportedVersion(this.title, this.version, this.machine.version);
   }
 
   /**
    * Returns the entries to apply. Each batch is accepted once, in its writer's order, and only while the writer is a
    * member.
    */
-  #accepted(slot: number, { gateway: id, seq, tookMs, entries, piece }: Body<Command>): readonly Entry<Command>[] {
+  #acceptBatch(
+    slot: number,
+    { gateway: id, seq, tookMs, entries, piece }: SlotBody<Command>,
+  ): readonly Entry<Command>[] {
     if (id === 0) return entries.filter((entry) => entry.do === 'join' || (entry.do === 'upgrade' && slot === 1));
     const gateway = this.gateways.get(id);
     if (gateway === undefined || seq !== gateway.accepted + 1) return [];
@@ -135,10 +138,14 @@ export class Fold<State, Command, Result, Event> {
     if (gateway.pieces.length === 0) return entries;
     const pieces = gateway.pieces;
     gateway.pieces = [];
-    return joined(this.title, slot, pieces);
+    return reassemble(this.title, slot, pieces);
   }
 
-  #run(entry: Entry<Command>, gateway: number, at: number): { outcome: Outcome<unknown>; events: readonly Event[] } {
+  #applyEntry(
+    entry: Entry<Command>,
+    gateway: number,
+    at: number,
+  ): { outcome: Outcome<unknown>; events: readonly Event[] } {
     const { index } = this;
     const done = (value: unknown = null, events: readonly Event[] = NO_EVENTS) => ({
       outcome: { ok: true, value, index: this.index } as const,
@@ -151,7 +158,7 @@ export class Fold<State, Command, Result, Event> {
       case 'leave':
         return done(this.#leave(entry, gateway));
       case 'upgrade':
-        if (this.behind(entry.version).length === 0) this.version = Math.max(this.version, entry.version);
+        if (this.gatewaysBelow(entry.version).length === 0) this.version = Math.max(this.version, entry.version);
         return done(this.version);
       case 'restore':
         if (this.machine.skip?.(this.state, entry.skip) === false) return done(false);
@@ -178,20 +185,20 @@ export class Fold<State, Command, Result, Event> {
         return done(null, this.#end(entry.session, at));
       }
       case 'end': {
-        const refusal = this.#refusal(entry.session, gateway);
+        const refusal = this.#checkOwner(entry.session, gateway);
         return refusal ? refused(refusal) : done(null, this.#end(entry.session, at));
       }
       case 'run': {
-        const refusal = entry.session === 0 ? undefined : this.#refusal(entry.session, gateway);
+        const refusal = entry.session === 0 ? undefined : this.#checkOwner(entry.session, gateway);
         if (refusal !== undefined) return refused(refusal);
-        const { result, events } = this.machine.apply(this.state, entry.command, this.#moment(entry.session, at));
+        const { result, events } = this.machine.apply(this.state, entry.command, this.#meta(entry.session, at));
         return done(result, events);
       }
     }
   }
 
   /** Only the gateway that serves a session may write for it. */
-  #refusal(id: number, gateway: number): typeof EXPIRED | typeof MOVED | undefined {
+  #checkOwner(id: number, gateway: number): typeof EXPIRED | typeof MOVED | undefined {
     const session = this.sessions.get(id);
     if (session === undefined) return EXPIRED;
     return session.gateway === gateway ? undefined : MOVED;
@@ -218,14 +225,14 @@ export class Fold<State, Command, Result, Event> {
 
   #end(session: number, at: number): readonly Event[] {
     this.sessions.delete(session);
-    return this.machine.endSession(this.state, this.#moment(session, at));
+    return this.machine.endSession(this.state, this.#meta(session, at));
   }
 
   #endAll(at: number): readonly Event[] {
     return [...this.sessions.keys()].flatMap((session) => this.#end(session, at));
   }
 
-  #moment(session: number, at: number): Moment {
+  #meta(session: number, at: number): CommandMeta {
     return { index: this.index, at, session, version: this.version };
   }
 
@@ -246,12 +253,12 @@ export class Fold<State, Command, Result, Event> {
    * @throws TenureError `NewerFormat`, as {@link apply} does
    */
   restore(part: unknown): void {
-    const saved = part as Saved;
+    const saved = part as SnapshotPart;
     if ('machine' in saved) this.machine.restore(this.state, saved.machine);
     else if ('sessions' in saved) for (const [id, session] of saved.sessions) this.sessions.set(id, session);
     else if ('version' in saved) {
       this.version = saved.version;
-      this.#mustKnow();
+      this.#checkVersion();
     } else {
       const { gateways, ...numbers } = saved;
       Object.assign(this, numbers);
@@ -260,9 +267,9 @@ export class Fold<State, Command, Result, Event> {
   }
 }
 
-type Saved =
-  | (Pick<Fold<unknown, unknown, unknown, unknown>, 'slot' | 'index' | 'bytes' | 'digest'> & {
-      readonly gateways: [number, Gateway][];
+type SnapshotPart =
+  | (Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'slot' | 'index' | 'bytes' | 'digest'> & {
+      readonly gateways: [number, Member][];
     })
   | { readonly sessions: [number, Session][] }
   | { readonly version: number }
@@ -277,7 +284,7 @@ const diverged = (title: string, slot: number) =>
     { details: { slot } },
   );
 
-const tooOld = (title: string, version: number, knows: number) =>
+const unsupportedVersion = (title: string, version: number, knows: number) =>
   new TenureError(
     'NewerFormat',
     `The state machine of ${title} is at version ${version}, but this tenure supports only up to version ${knows}. Run a newer one.`,

@@ -12,7 +12,7 @@ export type Outcome<T> =
    */
   | { readonly ok: false; readonly why: 'expired' | 'moved' };
 
-export type Then<T> = (outcome: Outcome<T>) => void;
+export type OutcomeCallback<T> = (outcome: Outcome<T>) => void;
 
 /** A session that is attached to this gateway. */
 export interface SessionHandle {
@@ -46,19 +46,19 @@ export interface CellView<State, Command, Result> {
   readonly isServing: boolean;
 
   /** @param secret the credential for `attachSession`; the log stores only its hash */
-  openSession(ttlMs: number, secret: Uint8Array, then: Then<SessionHandle>): void;
+  openSession(ttlMs: number, secret: Uint8Array, callback: OutcomeCallback<SessionHandle>): void;
   /**
    * Moves a session to this gateway and sets its timeout. Afterwards this gateway has applied everything that the
    * client has seen. An older local connection of the session is dropped first, so that none of its requests takes
    * effect after the response.
    */
-  attachSession(id: number, ttlMs: number, secret: Uint8Array, then: Then<SessionHandle>): void;
+  attachSession(id: number, ttlMs: number, secret: Uint8Array, callback: OutcomeCallback<SessionHandle>): void;
   /** Ends a session at its client's request. */
-  endSession(id: number, then: Then<void>): void;
+  endSession(id: number, callback: OutcomeCallback<void>): void;
   /** Records activity of the client. Returns false if the session is expiring or gone, and must not be answered. */
-  heard(id: number): boolean;
+  keepAlive(id: number): boolean;
   /** Submits a command. The commands of one session are applied in call order. Session 0 is the gateway itself. */
-  write(session: number, command: Command, then: Then<Result>): void;
+  write(session: number, command: Command, callback: OutcomeCallback<Result>): void;
   /** Calls back once this gateway has applied every write that any gateway acknowledged before this call. */
-  sync(then: () => void): void;
+  sync(callback: () => void): void;
 }

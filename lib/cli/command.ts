@@ -7,7 +7,7 @@ import type { Terminal } from './output/terminal.js';
 /** One invocation of a command. */
 export interface CommandCall<O> extends Terminal {
   /** The positional arguments. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly options: O & SharedOptions;
   readonly connection: Connection;
   readonly style: Style;

@@ -3,9 +3,9 @@ import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynam
 import { show } from '../base/errors.js';
 import type { Cluster, ClusterOptions } from '../cluster/index.js';
 import { Election } from '../election/election.js';
-import { type ElectionOptions, OUTSIDE } from '../election/options.js';
+import { type ElectionOptions, OBSERVER_TIMINGS } from '../election/options.js';
 import { usage } from './failure.js';
-import type { Where } from './output/explain-error.js';
+import type { TableLocation } from './output/explain-error.js';
 import { type Environment, type TableFlags, type TableKind, tableKindOf, tableNameOf } from './tables.js';
 
 /** The options of every command. */
@@ -18,7 +18,7 @@ export interface SharedOptions {
   readonly color: boolean;
 }
 
-export class Connection implements Where {
+export class Connection implements TableLocation {
   readonly tableName: string;
   readonly tableKind: TableKind;
   readonly #config: DynamoDBClientConfig;
@@ -37,7 +37,7 @@ export class Connection implements Where {
     this.#config = {
       ...(endpoint !== undefined && { endpoint }),
       ...(region !== undefined && { region }),
-      ...(this.#endpoint !== undefined && isHere(this.#endpoint) && localDefaults(env, region)),
+      ...(this.#endpoint !== undefined && isLocal(this.#endpoint) && localDefaults(env, region)),
     };
   }
 
@@ -54,8 +54,8 @@ export class Connection implements Where {
 
   /** Configuration for the Streams client. A local engine serves streams on the same endpoint. */
   get streamsConfig(): Pick<DynamoDBClientConfig, 'region' | 'endpoint' | 'credentials'> {
-    const here = this.#endpoint !== undefined && isHere(this.#endpoint);
-    return here ? { ...this.#config, endpoint: this.#endpoint } : this.#config;
+    const local = this.#endpoint !== undefined && isLocal(this.#endpoint);
+    return local ? { ...this.#config, endpoint: this.#endpoint } : this.#config;
   }
 
   /** A client for one-shot requests; closed with the connection. */
@@ -73,14 +73,14 @@ export class Connection implements Where {
   }
 
   /** Destroys `opened` when the connection closes. */
-  closes<T extends { destroy(): void }>(opened: T): T {
+  track<T extends { destroy(): void }>(opened: T): T {
     this.#opened.push(opened);
     return opened;
   }
 
   /** An election for observing and operating, not for campaigning. */
   election(name: string, options: Partial<ElectionOptions> = {}): Election {
-    return new Election({ name, tableName: this.tableName, client: this.client, ...OUTSIDE, ...options });
+    return new Election({ name, tableName: this.tableName, client: this.client, ...OBSERVER_TIMINGS, ...options });
   }
 
   /** A cluster handle that has not joined. The module is loaded lazily, because few commands need it. */
@@ -94,8 +94,8 @@ export class Connection implements Where {
   }
 }
 
-const HERE = /^(localhost|127(\.\d+){3}|\[::1\]|host\.docker\.internal)$/;
-const isHere = (endpoint: string): boolean => URL.canParse(endpoint) && HERE.test(new URL(endpoint).hostname);
+const LOCAL_HOST = /^(localhost|127(\.\d+){3}|\[::1\]|host\.docker\.internal)$/;
+const isLocal = (endpoint: string): boolean => URL.canParse(endpoint) && LOCAL_HOST.test(new URL(endpoint).hostname);
 
 /** A local engine accepts any credentials and Region, so neither has to be configured. */
 function localDefaults(env: Environment, region: string | undefined): DynamoDBClientConfig {

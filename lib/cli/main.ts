@@ -3,28 +3,28 @@ import { CommanderError } from 'commander';
 import { quietSdk } from '../local/engine/quiet-sdk.js';
 import { EXIT } from './failure.js';
 import { explainError } from './output/explain-error.js';
-import { terminal, watchTheOutput } from './output/terminal.js';
-import { OWN_FLAGS } from './process/find-command.js';
-import { type Ending, makeProgram } from './program.js';
+import { handleOutputErrors, terminal } from './output/terminal.js';
+import { DOUBLE_DASH_HINT } from './process/find-command.js';
+import { type Invocation, makeProgram } from './program.js';
 import { DEFAULT_TABLE } from './tables.js';
 
 /** @returns the exit code; docs/reference/cli.md lists them */
 export async function main(argv: readonly string[]): Promise<number> {
   quietSdk();
-  watchTheOutput();
-  const ending: Ending = { exitCode: EXIT.done };
+  handleOutputErrors();
+  const invocation: Invocation = { exitCode: EXIT.done };
   try {
-    await makeProgram(ending).parseAsync([...argv], { from: 'user' });
-    return ending.exitCode;
+    await makeProgram(invocation).parseAsync([...argv], { from: 'user' });
+    return invocation.exitCode;
   } catch (error) {
     // Commander has already printed the message. It also throws after --help and --version.
     if (error instanceof CommanderError) {
       const runsCommand = (argv.includes('run') || argv.includes('work')) && !argv.includes('--');
-      const isOfTheCommand = error.code === 'commander.unknownOption' && runsCommand;
-      if (isOfTheCommand) terminal.note(OWN_FLAGS);
+      const isUserFlag = error.code === 'commander.unknownOption' && runsCommand;
+      if (isUserFlag) terminal.note(DOUBLE_DASH_HINT);
       return error.exitCode === 0 ? EXIT.done : EXIT.usage;
     }
-    const where = ending.connection ?? { tableName: DEFAULT_TABLE, place: 'at AWS' };
+    const where = invocation.connection ?? { tableName: DEFAULT_TABLE, place: 'at AWS' };
     const { message, exitCode } = explainError(error, where);
     terminal.note(`tenure: ${message}`);
     return exitCode;

@@ -9,11 +9,11 @@ import { isBareNumber } from './option-values.js';
 import type { Environment } from './tables.js';
 
 /** A parsed command line. */
-interface Given {
+interface ParsedCommand {
   /** Whether a flag or a `TENURE_` variable is set. A flag's own variable counts as the flag. */
   has(name: string): boolean;
   /** The positional arguments. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly options: Readonly<Record<string, unknown>>;
 }
 
@@ -21,7 +21,7 @@ interface Rule {
   /** Flags or variables. */
   readonly ignored: readonly string[];
   /** Default: always. */
-  readonly when?: (given: Given) => boolean;
+  readonly when?: (parsed: ParsedCommand) => boolean;
   /** Completes "--flag has no effect ...". */
   readonly reason: string;
   readonly refuse?: true;
@@ -57,7 +57,7 @@ const CANDIDATE_SETTINGS = libraryOnly(noticeQueue, multiRegion, drift, requestT
 
 /** The rules of each command. */
 const RULES: Readonly<Record<string, readonly Rule[]>> = {
-  status: [{ ignored: ['--all'], when: ({ words }) => words.length === 0, reason: 'without the name of an election' }],
+  status: [{ ignored: ['--all'], when: ({ args }) => args.length === 0, reason: 'without the name of an election' }],
   challenge: [needs('--wait', '--timeout')],
   submit: [needs('--wait', '--timeout')],
   run: [
@@ -95,7 +95,7 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     },
     {
       ignored: [ENVIRONMENT.elections],
-      when: ({ words }) => words.length === 0,
+      when: ({ args }) => args.length === 0,
       reason: 'on this command: the agent would serve every election. Name the elections as arguments, or unset it',
       refuse: true,
     },
@@ -141,10 +141,10 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
  */
 export function checkOptions(command: Command, env: Environment = process.env): string[] {
   const chain = commandChain(command);
-  const options: Given['options'] = command.optsWithGlobals();
+  const options: ParsedCommand['options'] = command.optsWithGlobals();
   const set = chain.flatMap((one) => one.options.filter((option) => sourceOf(one, option, env) !== undefined));
   const has = (name: string) => (name.startsWith('--') ? set.some(({ long }) => long === name) : Boolean(env[name]));
-  const given: Given = { has, options, words: command.args };
+  const parsed: ParsedCommand = { has, options, args: command.args };
   const path = chain.slice(1).map((one) => one.name());
   const warnings: string[] = [];
   for (const { ignored, when = () => true, reason, refuse } of RULES[path.join(' ')] ?? []) {
@@ -152,7 +152,7 @@ export function checkOptions(command: Command, env: Environment = process.env): 
       const option = set.find(({ long }) => long === name);
       return (option && sourceOf(command, option, env)) ?? name;
     });
-    if (names.length === 0 || !when(given)) continue;
+    if (names.length === 0 || !when(parsed)) continue;
     const message = `${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no effect ${reason}.`;
     if (refuse) throw usage(message);
     warnings.push(message);

@@ -55,13 +55,13 @@ const COMMANDS: Readonly<Record<string, readonly RegisterCommand[]>> = {
 };
 
 /** The connection and exit code of one invocation. */
-export interface Ending {
+export interface Invocation {
   exitCode: number;
   connection?: Connection;
 }
 
-/** @param ending receives the exit code of the command that runs */
-export function makeProgram(ending: Ending): Command {
+/** @param invocation receives the exit code of the command that runs */
+export function makeProgram(invocation: Invocation): Command {
   const program = new Command('tenure')
     .description('Coordination on DynamoDB: leader election, cluster membership, task queues and a ZooKeeper gateway.')
     .version(version(), '-V, --version', 'print the version')
@@ -95,13 +95,13 @@ Credentials and Region come from the standard AWS configuration. Exit codes: doc
       const command = given.at(-1) as Command;
       const options = command.optsWithGlobals();
       const connection = new Connection(options as SharedOptions);
-      ending.connection = connection;
+      invocation.connection = connection;
       const style = styleOf(process.env, Boolean(process.stdout.isTTY), options.color);
       try {
-        ending.exitCode = await run({
+        invocation.exitCode = await run({
           ...terminal,
           warn: (message) => warn(command, message),
-          words: command.args,
+          args: command.args,
           options: options as never,
           connection,
           style,

@@ -43,8 +43,8 @@ function tooShort(
   { renewMs, requestTimeoutMs, stepDownMs }: Timings,
 ): string {
   const end = flags.stepDownMs === undefined ? 'stepping down' : `stopping the command (${flags.stepDownMs})`;
-  let enough = Math.ceil(needed / STEP_MS) * STEP_MS;
-  while (enough <= MAX_LEASE_MS && !isPossible(timingsFor(enough))) enough += STEP_MS;
+  let suggestedMs = Math.ceil(needed / STEP_MS) * STEP_MS;
+  while (suggestedMs <= MAX_LEASE_MS && !isValid(timingsFor(suggestedMs))) suggestedMs += STEP_MS;
   const others = [flags.renewMs, flags.stepDownMs].filter((flag) => flag !== undefined).join(' or ');
   return (
     `A leader with ${flags.leaseMs} ${asFlag(leaseMs)} could not survive one lost heartbeat. Two heartbeats ` +
@@ -52,11 +52,11 @@ function tooShort(
     `${asFlag(renewMs)}) take ${asFlag(2 * renewMs)}, a request ${asFlag(requestTimeoutMs)}, and ${end} ` +
     `${asFlag(stepDownMs)}: ` +
     `${asFlag(needed)} in total, but only ${asFlag(Math.floor(held))} of the lease can be used. Use ` +
-    `${enough <= MAX_LEASE_MS ? `${flags.leaseMs} ${asFlag(enough)}, or ` : ''}a shorter ${others}.`
+    `${suggestedMs <= MAX_LEASE_MS ? `${flags.leaseMs} ${asFlag(suggestedMs)}, or ` : ''}a shorter ${others}.`
   );
 }
 
-function isPossible(timings: Partial<Timings>): boolean {
+function isValid(timings: Partial<Timings>): boolean {
   try {
     return resolveTimings(timings) !== undefined;
   } catch {

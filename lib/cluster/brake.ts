@@ -4,19 +4,19 @@
  */
 
 /** The share of the members that may be expired per lease. One member may always be expired. */
-const SHARE = 0.2;
+const MAX_EXPIRED_SHARE = 0.2;
 /** For how many leases all expiries are held once more than that share is missing. */
-const PATIENCE_LEASES = 2;
+const HOLD_LEASES = 2;
 
 /**
  * Whether a member counts towards the brake. Members that fail together sent their last heartbeats at different times,
  * so their leases end one by one. When the first ends, the others have been silent for half a lease, which no healthy
  * member is.
  */
-export const isMissing = (stillMs: number, leaseMs: number): boolean => stillMs >= leaseMs / 2;
+export const isMissing = (unchangedMs: number, leaseMs: number): boolean => unchangedMs >= leaseMs / 2;
 
 /** The registrar's view of the members. Times are milliseconds on its monotonic clock. */
-export interface Silence {
+export interface BrakeInput {
   /** Members without a heartbeat for a whole lease. */
   readonly silent: number;
   /** Members for which {@link isMissing} holds, including the silent ones. */
@@ -30,7 +30,7 @@ export interface Silence {
   readonly waitMs: number;
 }
 
-export interface Braked {
+export interface BrakeDecision {
   /** How many of the silent members may be expired now. */
   readonly allowed: number;
   /** When the brake engaged; undefined while it is off. The caller passes it to the next call. */
@@ -38,9 +38,12 @@ export interface Braked {
 }
 
 /** @param since the `since` of the previous decision */
-export function brake({ silent, missing, held, spent, now, waitMs }: Silence, since: number | undefined): Braked {
-  const share = Math.max(1, Math.floor((held + spent) * SHARE));
+export function brake(
+  { silent, missing, held, spent, now, waitMs }: BrakeInput,
+  since: number | undefined,
+): BrakeDecision {
+  const share = Math.max(1, Math.floor((held + spent) * MAX_EXPIRED_SHARE));
   const began = silent > 0 && missing > share ? (since ?? now) : undefined;
-  const isPatient = began !== undefined && now - began < PATIENCE_LEASES * waitMs;
-  return { allowed: isPatient ? 0 : Math.min(silent, Math.max(0, share - spent)), since: began };
+  const isHolding = began !== undefined && now - began < HOLD_LEASES * waitMs;
+  return { allowed: isHolding ? 0 : Math.min(silent, Math.max(0, share - spent)), since: began };
 }

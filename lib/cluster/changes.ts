@@ -7,7 +7,7 @@
  */
 import { show, TenureError } from '../base/errors.js';
 import type { Slot } from '../log/store.js';
-import { type Entry, isLive, isSame, isStatus, isTexts, type Member } from './member.js';
+import { isLive, isSame, isStatus, isStringMap, type Member, type MemberEntry } from './member.js';
 
 /**
  * The reason a member left: voluntarily (`left`), because its lease ran out (`expired`), or because a newer
@@ -29,28 +29,28 @@ export interface Change {
 /** The maximum number of changes in one slot. */
 const CHANGES_PER_SLOT = 50;
 /** A cursor is `slot * CURSOR_STRIDE` plus the number of that slot's changes already handled. */
-export const PLACES = 64;
+export const CURSOR_STRIDE = 64;
 
 /** The cursor after the change at this zero-based index of a slot. */
-export const cursorAfter = (slot: number, place: number): number => slot * PLACES + place + 1;
+export const cursorAfter = (slot: number, index: number): number => slot * CURSOR_STRIDE + index + 1;
 
 type Field = readonly [expected: string, fits: (value: unknown) => boolean];
 
-const TEXT: Field = ['a string', (value) => typeof value === 'string'];
-const oneOf = (...words: unknown[]): Field => [`one of ${words.join(', ')}`, (value) => words.includes(value)];
-const optional = ([expected, fits]: Field): Field => [expected, (value) => value === undefined || fits(value)];
+const STRING: Field = ['a string', (value) => typeof value === 'string'];
+const oneOf = (...allowed: unknown[]): Field => [`one of ${allowed.join(', ')}`, (value) => allowed.includes(value)];
+const optional = ([expected, isValid]: Field): Field => [expected, (value) => value === undefined || isValid(value)];
 
 // Validated by hand: a schema library would add a tenth to the bundle of every Lambda function that is a member.
 const CHANGE = { what: oneOf('joined', 'changed', 'left'), why: optional(oneOf('left', 'expired', 'superseded')) };
 const MEMBER: Record<keyof Member, Field> = {
-  id: TEXT,
-  incarnation: TEXT,
+  id: STRING,
+  incarnation: STRING,
   joinedAt: ['a number', Number.isFinite],
   status: ['a status', isStatus],
-  address: optional(TEXT),
-  zone: optional(TEXT),
-  metadata: ['a map of strings', isTexts],
-  peersAt: optional(TEXT),
+  address: optional(STRING),
+  zone: optional(STRING),
+  metadata: ['a map of strings', isStringMap],
+  peersAt: optional(STRING),
 };
 
 /**
@@ -59,9 +59,9 @@ const MEMBER: Record<keyof Member, Field> = {
  */
 export function changesIn(cluster: string, { slot, body }: Slot): readonly Change[] {
   function read<T>(from: unknown, fields: Record<keyof T, Field>, path = ''): T {
-    const found = Object.entries<Field>(fields).flatMap(([name, [expected, fits]]) => {
+    const found = Object.entries<Field>(fields).flatMap(([name, [expected, isValid]]) => {
       const value: unknown = Object(from)[name];
-      if (fits(value)) return value === undefined ? [] : [[name, value]];
+      if (isValid(value)) return value === undefined ? [] : [[name, value]];
       throw new TenureError(
         'MalformedRecord',
         `Slot ${slot} of the log of cluster ${show(cluster)} is malformed: ${path}${name} must be ${expected}, but is ${show(value)}. ` +
@@ -82,7 +82,7 @@ export function changesIn(cluster: string, { slot, body }: Slot): readonly Chang
  * The changes that are not in the log yet, leaves first, up to one slot's worth.
  * @param orphans members that are in the log but have no item, because the slot with their join landed late
  */
-export function difference(entries: readonly Entry[], orphans: Iterable<Member> = []): Change[] {
+export function unloggedChanges(entries: readonly MemberEntry[], orphans: Iterable<Member> = []): Change[] {
   const changes = [
     ...[...orphans].map((member): Change => ({ what: 'left', member, why: 'expired' })),
     ...entries.flatMap((entry) => changeOf(entry) ?? []),
@@ -91,7 +91,7 @@ export function difference(entries: readonly Entry[], orphans: Iterable<Member> 
   return changes.sort((a, b) => order(a) - order(b)).slice(0, CHANGES_PER_SLOT);
 }
 
-function changeOf(entry: Entry): Change | undefined {
+function changeOf(entry: MemberEntry): Change | undefined {
   const { record, logged } = entry;
   if (logged?.left) return undefined;
   if (isLive(entry)) {
@@ -99,10 +99,10 @@ function changeOf(entry: Entry): Change | undefined {
     return isSame(logged.member, entry.member) ? undefined : { what: 'changed', member: entry.member };
   }
   // A member that was never logged joined and left between two polls, so there is nothing to report.
-  return logged && { what: 'left', member: logged.member, why: whyOf(record.reason) };
+  return logged && { what: 'left', member: logged.member, why: leaveReasonOf(record.reason) };
 }
 
-function whyOf(reason: string | undefined): LeaveReason {
+function leaveReasonOf(reason: string | undefined): LeaveReason {
   if (reason === 'resigned') return 'left';
   return reason === 'revoked' ? 'superseded' : 'expired';
 }
@@ -111,9 +111,9 @@ function whyOf(reason: string | undefined): LeaveReason {
  * All but the newest of the live members that share an id, after a restart or a misconfiguration. A logged member
  * counts as older than one that is not logged yet.
  */
-export function superseded(entries: readonly Entry[]): Entry[] {
-  const newest = new Map<string, Entry>();
-  const older: Entry[] = [];
+export function superseded(entries: readonly MemberEntry[]): MemberEntry[] {
+  const newest = new Map<string, MemberEntry>();
+  const older: MemberEntry[] = [];
   for (const entry of entries.filter(isLive)) {
     const other = newest.get(entry.id);
     const isNewer = other === undefined || joinedAt(entry) > joinedAt(other);
@@ -123,4 +123,4 @@ export function superseded(entries: readonly Entry[]): Entry[] {
   return older;
 }
 
-const joinedAt = ({ logged, record }: Entry): number => (logged === undefined ? record.acquiredAt : -1);
+const joinedAt = ({ logged, record }: MemberEntry): number => (logged === undefined ? record.acquiredAt : -1);

@@ -2,7 +2,7 @@
 
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { anySet, firstOf, Latch } from '../base/latch.js';
-import { bad, checkKeys, givenOf, wholeNumber } from '../base/option-checks.js';
+import { badOption, checkInteger, checkKeys, definedOverrides } from '../base/option-checks.js';
 import { checkId } from '../election/candidate-id.js';
 import type { Election } from '../election/election.js';
 import { checkSignal } from '../election/election-calls.js';
@@ -18,7 +18,13 @@ import { Directory, type DiscoverOptions, type Target } from './directory.js';
 import type { ClusterEventName, ClusterEvents } from './events.js';
 import { expireSilent } from './expiry.js';
 import { isLive, isStatus, type Member, type MemberStatus } from './member.js';
-import { checkDetails, type Joining, type JoinOptions, Membership, resolveJoining } from './membership.js';
+import {
+  checkDetails,
+  type JoinOptions,
+  Membership,
+  type ResolvedJoinOptions,
+  resolveJoinOptions,
+} from './membership.js';
 import { type Override, type OverrideOptions, resolveOverride } from './override.js';
 import { Peers } from './peers/peers.js';
 import { Registrar, registrarElection } from './registrar.js';
@@ -69,7 +75,7 @@ export class Cluster implements AsyncDisposable {
    * @example await using cluster = Cluster.fromEnvironment();
    */
   static fromEnvironment(overrides: Partial<ClusterOptions> = {}, env = process.env): Cluster {
-    return new Cluster({ ...clusterFromEnvironment(env), ...givenOf(overrides) });
+    return new Cluster({ ...clusterFromEnvironment(env), ...definedOverrides(overrides) });
   }
 
   /**
@@ -101,7 +107,7 @@ export class Cluster implements AsyncDisposable {
    * await using me = await cluster.join({ id: 'web-1', address: '10.0.0.7:8080', zone: 'eu-west-1a' });
    */
   async join(options: JoinOptions = {}): Promise<Membership> {
-    const joining = resolveJoining(options);
+    const joining = resolveJoinOptions(options);
     const peers = joining.peers && (await this.#openPeers(joining.peers));
     const joined = this.#join(joining, peers, options.signal);
     this.#joins.add(joined);
@@ -126,7 +132,8 @@ export class Cluster implements AsyncDisposable {
   async members(filter: { status?: MemberStatus | undefined; zone?: string | undefined } = {}): Promise<Member[]> {
     checkKeys('members()', filter, ['status', 'zone']);
     const { status, zone } = filter;
-    if (status !== undefined && !isStatus(status)) throw bad('`status`', 'starting, up, draining or down', status);
+    if (status !== undefined && !isStatus(status))
+      throw badOption('`status`', 'starting, up, draining or down', status);
     const { entries, malformed } = await this.#context.store.list();
     for (const error of malformed) this.#context.emitter.emit('error', error);
     return entries
@@ -147,8 +154,8 @@ export class Cluster implements AsyncDisposable {
   watch(options: WatchOptions = {}): AsyncGenerator<MemberChange, void, undefined> {
     checkKeys('watch()', options, ['from', 'signal']);
     const { from, signal } = options;
-    if (from !== undefined) wholeNumber('from', from, 0, Number.MAX_SAFE_INTEGER);
-    if (signal !== undefined && !(signal instanceof AbortSignal)) throw bad('`signal`', 'an AbortSignal', signal);
+    if (from !== undefined) checkInteger('from', from, 0, Number.MAX_SAFE_INTEGER);
+    if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('`signal`', 'an AbortSignal', signal);
     return this.#watch(from, signal);
   }
 
@@ -240,15 +247,19 @@ export class Cluster implements AsyncDisposable {
     return undefined;
   }
 
-  async #join(joining: Joining, peers: Peers | undefined, signal: AbortSignal | undefined): Promise<Membership> {
+  async #join(
+    joining: ResolvedJoinOptions,
+    peers: Peers | undefined,
+    signal: AbortSignal | undefined,
+  ): Promise<Membership> {
     const details = checkDetails({ ...joining.details, peersAt: peers?.address });
     const registration = new Registration(this.#context, joining.id, details);
     const stop = firstOf(signal, this.#closed);
-    const registered = await Promise.race([this.#checkRoom(), anySet(stop)])
+    const registered = await Promise.race([this.#checkCapacity(), anySet(stop)])
       .then(() => registration.register(stop))
       .finally(() => stop.release());
     if (registered === undefined) throw signal?.aborted ? signal.reason : this.#closedError();
-    const registrar = joining.registrar ? this.#standAsRegistrar(joining) : undefined;
+    const registrar = joining.registrar ? this.#campaignForRegistrar(joining) : undefined;
     const membership: Membership = new Membership(this.#context, registration, registered, peers, async () => {
       await registrar?.close();
       void membership.leave().then(() => this.#memberships.delete(membership)); // until then, close() waits for it
@@ -270,14 +281,14 @@ export class Cluster implements AsyncDisposable {
     }
   }
 
-  #standAsRegistrar({ id }: Joining): Election {
+  #campaignForRegistrar({ id }: ResolvedJoinOptions): Election {
     const election = registrarElection(this.#context, id);
     void election.run((leadership) => new Registrar(this.#context, leadership).run());
     return election;
   }
 
   /** A cluster is one partition, limited to 1,000 writes a second, and heartbeats must not be throttled. */
-  async #checkRoom(): Promise<void> {
+  async #checkCapacity(): Promise<void> {
     const count = await this.#context.store.count().catch((error) => {
       if (!isTenureError(error, 'RequestFailed')) throw error;
       return 0; // registration retries until the table is reachable

@@ -2,14 +2,14 @@
 
 import { type Clock, realClock } from '../base/clock.js';
 import { show } from '../base/errors.js';
-import { bad, checkKeys, wholeMs } from '../base/option-checks.js';
-import { type Chance, realChance } from '../base/random.js';
+import { badOption, checkKeys, checkMs } from '../base/option-checks.js';
+import { type Random, systemRandom } from '../base/random.js';
 import type { OpenSocket } from '../base/udp.js';
-import { type AnyDynamoDBClient, type Lent, lendClient } from '../dynamo/client.js';
+import { type AnyDynamoDBClient, acquireClient, type ClientHandle } from '../dynamo/client.js';
 import type { GivenEffects } from '../election/context.js';
 import { variablesOf } from '../election/environment.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
-import { clusterKey, electionPlace, type Place } from '../lease/key.js';
+import { clusterKey, electionKeys, type LeaseKeys } from '../lease/key.js';
 import type { LeaseStore } from '../lease/store.js';
 import { resolveTimings, type Timings } from '../lease/timing.js';
 import { DynamoLogStore } from '../log/dynamodb.js';
@@ -19,10 +19,10 @@ import { ClusterEmitter } from './events.js';
 import type { ClusterStore } from './store.js';
 
 /** The number of slots in the membership log. It must never change, because the slots' keys are derived from it. */
-const RING = 4096;
+const LOG_SLOTS = 4096;
 
 /** The minimum timeout of a registrar's or watcher's request, including its retry. */
-const PATIENCE_MS = 3_000;
+const MIN_REQUEST_TIMEOUT_MS = 3_000;
 
 /** Options of a {@link Cluster}. Only `name` and `tableName` are required. */
 export interface ClusterOptions {
@@ -57,11 +57,11 @@ export interface ClusterOptions {
 /** The I/O, time and randomness that simulations and tests replace. */
 export interface ClusterEffects {
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly store: ClusterStore;
   readonly log: Pick<LogStore, 'ring' | 'put' | 'read'>;
   /** The store of a member's or the registrar's lease. */
-  readonly leaseAt: (place: Place) => LeaseStore;
+  readonly leaseAt: (place: LeaseKeys) => LeaseStore;
   /** Opens the socket for peers. Default: UDP. */
   readonly openSocket?: OpenSocket | undefined;
 }
@@ -78,13 +78,15 @@ export interface ClusterContext extends ClusterEffects {
    */
   readonly suspicionChecks: Set<(incarnation: string) => boolean>;
   /** Released when the cluster is closed; undefined in a simulation. */
-  readonly lent: Lent | undefined;
+  readonly lent: ClientHandle | undefined;
   /** The effects of the registrar's election. Empty outside simulations, where it has its own client. */
   readonly ofElection: GivenEffects;
 }
 
-export const isDoubted = ({ suspicionChecks }: Pick<ClusterContext, 'suspicionChecks'>, incarnation: string): boolean =>
-  [...suspicionChecks].some((suspects) => suspects(incarnation));
+export const isSuspectedByPeers = (
+  { suspicionChecks }: Pick<ClusterContext, 'suspicionChecks'>,
+  incarnation: string,
+): boolean => [...suspicionChecks].some((suspects) => suspects(incarnation));
 
 /** The name of the election whose leader is the registrar. */
 export const registrarOf = (cluster: string): string => `cluster.${cluster}`;
@@ -94,17 +96,17 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
   checkKeys('A Cluster', options, ['name', 'tableName', 'client', 'leaseMs', 'renewMs', 'drift', 'pollMs']);
   const { name, tableName, client, leaseMs = 30_000, renewMs, drift } = options;
   if (typeof name !== 'string' || !/^[A-Za-z0-9._-]{1,56}$/.test(name)) {
-    throw bad('`name`', '1 to 56 letters, digits, `.`, `_` or `-`', name);
+    throw badOption('`name`', '1 to 56 letters, digits, `.`, `_` or `-`', name);
   }
   if (typeof tableName !== 'string' || tableName === '') {
-    throw bad('`tableName`', 'the name or ARN of a DynamoDB table', tableName);
+    throw badOption('`tableName`', 'the name or ARN of a DynamoDB table', tableName);
   }
   if (client !== undefined && typeof (client as { send?: unknown } | null)?.send !== 'function') {
-    throw bad('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
+    throw badOption('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
   }
   const timings = resolveTimings({ leaseMs, renewMs, drift });
   const { pollMs = Math.max(10, Math.min(1000, Math.floor(leaseMs / 10))) } = options;
-  wholeMs('pollMs', pollMs, 10, Math.min(60_000, Math.floor(leaseMs / 5)));
+  checkMs('pollMs', pollMs, 10, Math.min(60_000, Math.floor(leaseMs / 5)));
   const common = {
     name,
     tableName,
@@ -116,19 +118,19 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
   };
   if (effects !== undefined) {
     const { clock, chance, leaseAt } = effects;
-    const ofElection = { clock, chance, store: leaseAt(electionPlace(registrarOf(name))) };
+    const ofElection = { clock, chance, store: leaseAt(electionKeys(registrarOf(name))) };
     return { ...common, ...effects, lent: undefined, ofElection };
   }
   // Heartbeats have their own timeout. Other requests may take longer, because no lease depends on them.
-  const requestTimeoutMs = Math.max(PATIENCE_MS, timings.requestTimeoutMs);
-  const lent = lendClient({ tableName, requestTimeoutMs, client });
-  const ofLog = { title: `cluster ${show(name)}`, pk: clusterKey(name) };
+  const requestTimeoutMs = Math.max(MIN_REQUEST_TIMEOUT_MS, timings.requestTimeoutMs);
+  const lent = acquireClient({ tableName, requestTimeoutMs, client });
+  const logPlace = { title: `cluster ${show(name)}`, pk: clusterKey(name) };
   return {
     ...common,
     clock: realClock,
-    chance: realChance,
+    chance: systemRandom,
     store: new DynamoClusterStore(lent.client, tableName, name),
-    log: new DynamoLogStore(lent.client, tableName, ofLog, RING),
+    log: new DynamoLogStore(lent.client, tableName, logPlace, LOG_SLOTS),
     leaseAt: (place) => new DynamoLeaseStore(lent.client, tableName, place),
     lent,
     ofElection: {},

@@ -2,18 +2,18 @@
 
 import { sleep } from '../base/clock.js';
 import { Latch } from '../base/latch.js';
-import { bad, checkKeys } from '../base/option-checks.js';
+import { badOption, checkKeys } from '../base/option-checks.js';
 import { asTenureError } from '../election/request.js';
-import { type ClusterContext, isDoubted } from './context.js';
-import { Sightings } from './heartbeat-tracker.js';
+import { type ClusterContext, isSuspectedByPeers } from './context.js';
+import { HeartbeatTracker } from './heartbeat-tracker.js';
 import { isLive, type Member } from './member.js';
 
 /** For how long a member is skipped after a failed request. */
-const FAILED_MS = 10_000;
+const FAILURE_COOLDOWN_MS = 10_000;
 /** After how many missed heartbeats a member is skipped. It may merely be slow. */
 const SILENT_PERIODS = 2;
 /** For how long a request waits for a refresh before it uses the cached list, which may be very old. */
-const PATIENCE_MS = 250;
+const REFRESH_WAIT_MS = 250;
 
 /** A member to send a request to. */
 export interface Target extends Disposable {
@@ -37,49 +37,49 @@ export interface DiscoverOptions {
   readonly by?: 'round-robin' | 'two-choices' | undefined;
 }
 
-interface Seen {
+interface CachedMember {
   readonly member: Member;
   readonly isSilent: boolean;
 }
 
 export class Directory {
-  #members: readonly Seen[] = [];
-  #lookedAt = Number.NEGATIVE_INFINITY;
-  #looking: Promise<void> | undefined;
+  #members: readonly CachedMember[] = [];
+  #loadedAt = Number.NEGATIVE_INFINITY;
+  #refreshing: Promise<void> | undefined;
   /** Round-robin positions, by zone. */
-  readonly #turns = new Map<string | undefined, number>();
+  readonly #positions = new Map<string | undefined, number>();
   /** The monotonic time of each incarnation's last failed request. */
   readonly #failed = new Map<string, number>();
   /** The number of `two-choices` requests in flight, by incarnation. */
-  readonly #open = new Map<string, number>();
-  readonly #sightings: Sightings;
+  readonly #inFlight = new Map<string, number>();
+  readonly #heartbeats: HeartbeatTracker;
 
   constructor(private readonly context: ClusterContext) {
-    this.#sightings = new Sightings(context.timings.drift);
+    this.#heartbeats = new HeartbeatTracker(context.timings.drift);
   }
 
   /** Picks a member; undefined if the cluster has none. */
   async next(options: DiscoverOptions): Promise<Target | undefined> {
     checkKeys('discover()', options, ['zone', 'by']);
     const { zone, by = 'round-robin' } = options;
-    if (zone !== undefined && typeof zone !== 'string') throw bad('`zone`', 'a string', zone);
-    if (by !== 'round-robin' && by !== 'two-choices') throw bad('`by`', 'round-robin or two-choices', by);
+    if (zone !== undefined && typeof zone !== 'string') throw badOption('`zone`', 'a string', zone);
+    if (by !== 'round-robin' && by !== 'two-choices') throw badOption('`by`', 'round-robin or two-choices', by);
     const { clock, timings } = this.context;
-    if (clock.now().mono - this.#lookedAt >= timings.renewMs) {
-      this.#looking ??= this.#refresh();
-      await this.#looking;
+    if (clock.now().mono - this.#loadedAt >= timings.renewMs) {
+      this.#refreshing ??= this.#refresh();
+      await this.#refreshing;
     }
     const now = clock.now().mono;
     const all = this.#members.map(({ member }) => member);
-    const fit = this.#members.filter((seen) => this.#isFit(seen, now)).map(({ member }) => member);
-    const near = fit.filter((member) => zone !== undefined && member.zone === zone);
-    const choice = [near, fit, all].find(({ length }) => length > 0);
+    const available = this.#members.filter((seen) => this.#isAvailable(seen, now)).map(({ member }) => member);
+    const near = available.filter((member) => zone !== undefined && member.zone === zone);
+    const choice = [near, available, all].find(({ length }) => length > 0);
     if (choice === undefined) return undefined;
     if (by === 'two-choices') return this.#target(this.#lessBusy(choice), 1);
     const among = choice === near ? zone : undefined;
-    const turn = this.#turns.get(among) ?? 0;
-    this.#turns.set(among, turn + 1);
-    return this.#target(choice[turn % choice.length]!, 0);
+    const position = this.#positions.get(among) ?? 0;
+    this.#positions.set(among, position + 1);
+    return this.#target(choice[position % choice.length]!, 0);
   }
 
   /** The less busy of two random members, which are distinct if possible. */
@@ -87,20 +87,20 @@ export class Directory {
     const draw = (count: number) => Math.floor(this.context.chance.unit() * count);
     const first = draw(choice.length);
     const [a, b] = [choice[first]!, choice[(first + 1 + draw(choice.length - 1)) % choice.length]!];
-    return this.#openAt(b) < this.#openAt(a) ? b : a;
+    return this.#inFlightAt(b) < this.#inFlightAt(a) ? b : a;
   }
 
-  #openAt({ incarnation }: Member): number {
-    return this.#open.get(incarnation) ?? 0;
+  #inFlightAt({ incarnation }: Member): number {
+    return this.#inFlight.get(incarnation) ?? 0;
   }
 
   /** @param counts the request's weight until it is done: 0 for round-robin, whose callers need not call `done()` */
   #target(member: Member, counts: 0 | 1): Target {
     const { incarnation } = member;
-    this.#open.set(incarnation, this.#openAt(member) + counts);
+    this.#inFlight.set(incarnation, this.#inFlightAt(member) + counts);
     let left: number = counts;
     const done = () => {
-      if (this.#open.has(incarnation)) this.#open.set(incarnation, this.#openAt(member) - left);
+      if (this.#inFlight.has(incarnation)) this.#inFlight.set(incarnation, this.#inFlightAt(member) - left);
       left = 0;
     };
     const failed = () => {
@@ -113,38 +113,38 @@ export class Directory {
   /** Resolves when the list has been reloaded, or after a timeout if a cached list exists. */
   #refresh(): Promise<void> {
     const ended = new Latch();
-    const look = this.#look().finally(() => {
-      this.#looking = undefined;
+    const loading = this.#load().finally(() => {
+      this.#refreshing = undefined;
       ended.set();
     });
-    return this.#members.length === 0 ? look : sleep(this.context.clock, PATIENCE_MS, ended);
+    return this.#members.length === 0 ? loading : sleep(this.context.clock, REFRESH_WAIT_MS, ended);
   }
 
-  #isFit({ member, isSilent }: Seen, now: number): boolean {
+  #isAvailable({ member, isSilent }: CachedMember, now: number): boolean {
     const failedAt = this.#failed.get(member.incarnation) ?? Number.NEGATIVE_INFINITY;
-    const isWell = !isSilent && !isDoubted(this.context, member.incarnation);
-    return member.status === 'up' && isWell && now - failedAt >= FAILED_MS;
+    const isResponsive = !isSilent && !isSuspectedByPeers(this.context, member.incarnation);
+    return member.status === 'up' && isResponsive && now - failedAt >= FAILURE_COOLDOWN_MS;
   }
 
   /** Keeps the cached list if the read fails: stale addresses are better than none. */
-  async #look(): Promise<void> {
+  async #load(): Promise<void> {
     const { store, clock, emitter } = this.context;
     try {
       const entries = (await store.list()).entries.filter(isLive);
       const now = clock.now();
-      this.#sightings.look(entries, now);
-      this.#lookedAt = now.mono;
+      this.#heartbeats.observe(entries, now);
+      this.#loadedAt = now.mono;
       this.#members = entries.map((entry) => ({
         member: entry.member,
-        isSilent: this.#sightings.stillMs(entry, now) >= SILENT_PERIODS * entry.record.renewMs,
+        isSilent: this.#heartbeats.unchangedMs(entry, now) >= SILENT_PERIODS * entry.record.renewMs,
       }));
-      const there = new Set(entries.map(({ incarnation }) => incarnation));
-      for (const known of [this.#failed, this.#open])
-        for (const incarnation of known.keys()) if (!there.has(incarnation)) known.delete(incarnation);
+      const current = new Set(entries.map(({ incarnation }) => incarnation));
+      for (const known of [this.#failed, this.#inFlight])
+        for (const incarnation of known.keys()) if (!current.has(incarnation)) known.delete(incarnation);
     } catch (cause) {
       const error = asTenureError(cause, 'Listing the members');
-      if (this.#lookedAt === Number.NEGATIVE_INFINITY) throw error;
-      this.#lookedAt = clock.now().mono; // do not retry on every request
+      if (this.#loadedAt === Number.NEGATIVE_INFINITY) throw error;
+      this.#loadedAt = clock.now().mono; // do not retry on every request
       emitter.emit('error', error);
     }
   }

@@ -4,32 +4,36 @@ import type { QueryCommandInput, QueryCommandOutput } from '@aws-sdk/client-dyna
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
 import { isTenureError, show, type TenureError } from '../base/errors.js';
 import type { Sender } from '../dynamo/client.js';
-import { isRefusal, sendUpdate } from '../dynamo/conditional-update.js';
-import { absent, below, either, is, rendered, shapeOf } from '../dynamo/expression.js';
-import { explained } from '../dynamo/failure.js';
+import { isConditionFailure, sendUpdate } from '../dynamo/conditional-update.js';
+import { absent, below, either, is, renderUpdate, shapeOf } from '../dynamo/expression.js';
+import { withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../dynamo/item.js';
 import { pages } from '../dynamo/paging.js';
-import { type Attributes, malformed, may, must, parse, text, time } from '../dynamo/schema.js';
+import { type Attributes, malformed, optional, parse, required, text, time } from '../dynamo/schema.js';
 import { RECORD } from '../lease/attributes.js';
-import { clusterKey, MEMBER_PREFIX, memberPlace } from '../lease/key.js';
+import { clusterKey, MEMBER_PREFIX, memberKeys } from '../lease/key.js';
 import type { Change } from './changes.js';
-import { type Entry, isStatus, NOTED, noteOf, parseEntry } from './member.js';
+import { isStatus, LOGGED_ATTRIBUTES, loggedStateOf, type MemberEntry, parseEntry } from './member.js';
 import { MAX_REASON_BYTES, type Override } from './override.js';
-import type { ClusterStore, Listed } from './store.js';
+import type { ClusterListing, ClusterStore } from './store.js';
 
 const OVERRIDE_PREFIX = 'override#';
 /** The first key after all overrides. Members and overrides are adjacent, so one query reads both. */
 const AFTER_OVERRIDES = 'override$';
 const AFTER_MEMBERS = 'member$';
 
-const OVERRIDE: Attributes = { status: must(text(1, 16)), why: may(text(1, MAX_REASON_BYTES)), setAt: may(time) };
+const OVERRIDE: Attributes = {
+  status: required(text(1, 16)),
+  why: optional(text(1, MAX_REASON_BYTES)),
+  setAt: optional(time),
+};
 
 /** The sort key of the peers' secret. */
 const PEERS_SK = 'peers';
-const SECRET: Attributes = { secret: must(text(16, 128)) };
+const SECRET: Attributes = { secret: required(text(16, 128)) };
 
 /** Conditions that keep a malformed item from being overwritten or deleted. */
-const READABLE = [...shapeOf(RECORD), ...shapeOf(NOTED)];
+const READABLE = [...shapeOf(RECORD), ...shapeOf(LOGGED_ATTRIBUTES)];
 
 export class DynamoClusterStore implements ClusterStore {
   constructor(
@@ -38,7 +42,7 @@ export class DynamoClusterStore implements ClusterStore {
     private readonly cluster: string,
   ) {}
 
-  async list(id?: string): Promise<Listed> {
+  async list(id?: string): Promise<ClusterListing> {
     const malformed: TenureError[] = [];
     const ofId = `${MEMBER_PREFIX}${id}`;
     const items = id === undefined ? await this.#items() : await this.#items(`${ofId}#`, `${ofId}$`);
@@ -65,21 +69,21 @@ export class DynamoClusterStore implements ClusterStore {
     return count;
   }
 
-  async note(slot: number, { what, member }: Change): Promise<boolean> {
-    const place = memberPlace(this.cluster, member.id, member.incarnation);
+  async recordLogged(slot: number, { what, member }: Change): Promise<boolean> {
+    const place = memberKeys(this.cluster, member.id, member.incarnation);
     const key = keyOf(place, place.sk);
     // No owner token is compared: an incarnation is never reused, so neither is its item.
     const when = [either(absent('logged'), below('logged.slot', slot)), ...READABLE];
-    const update = { when, set: { logged: noteOf(slot, member, what === 'left') }, remove: [] };
-    const { applied, item } = await this.#twice(() => sendUpdate(this.client, this.tableName, key, update));
+    const update = { when, set: { logged: loggedStateOf(slot, member, what === 'left') }, remove: [] };
+    const { applied, item } = await this.#sendWithRetry(() => sendUpdate(this.client, this.tableName, key, update));
     return applied || item !== undefined;
   }
 
-  async remove({ place, record, logged }: Entry): Promise<void> {
+  async remove({ place, record, logged }: MemberEntry): Promise<void> {
     const isSettled = logged === undefined ? absent('logged') : is('logged.left', true);
     const theVersion = [is('term', record.term), is('beat', record.beat), is('attempt', record.attempt)];
     const when = [...theVersion, absent('holder'), isSettled, ...READABLE];
-    const { condition, names, values } = rendered({ when, set: {}, remove: [] });
+    const { condition, names, values } = renderUpdate({ when, set: {}, remove: [] });
     const command = new DeleteItemCommand({
       TableName: this.tableName,
       Key: keyOf(place, place.sk),
@@ -87,32 +91,32 @@ export class DynamoClusterStore implements ClusterStore {
       ExpressionAttributeNames: names,
       ExpressionAttributeValues: toItem(values),
     });
-    await this.#sent(() => this.client.send(command)).catch((error) => {
-      if (!isRefusal((error as TenureError).cause)) throw error;
+    await this.#send(() => this.client.send(command)).catch((error) => {
+      if (!isConditionFailure((error as TenureError).cause)) throw error;
     });
   }
 
-  async secret(drawn: string): Promise<string> {
-    const update = { when: [absent('secret')], set: { secret: drawn }, remove: [] };
+  async secret(candidate: string): Promise<string> {
+    const update = { when: [absent('secret')], set: { secret: candidate }, remove: [] };
     const key = keyOf({ pk: clusterKey(this.cluster) }, PEERS_SK);
-    const { item } = await this.#twice(() => sendUpdate(this.client, this.tableName, key, update));
+    const { item } = await this.#sendWithRetry(() => sendUpdate(this.client, this.tableName, key, update));
     return parse(`secret of the peers of cluster ${show(this.cluster)}`, SECRET, item ?? {}).secret as string;
   }
 
   async override(id: string, set: Omit<Override, 'id'> | undefined): Promise<void> {
     const target = { TableName: this.tableName, Key: keyOf({ pk: clusterKey(this.cluster) }, OVERRIDE_PREFIX + id) };
     if (set === undefined) {
-      await this.#twice(() => this.client.send(new DeleteItemCommand(target)));
+      await this.#sendWithRetry(() => this.client.send(new DeleteItemCommand(target)));
       return;
     }
     const remove = set.why === undefined ? ['why'] : []; // the previous override's reason
-    const { update, names, values } = rendered({ when: [], set, remove });
+    const { update, names, values } = renderUpdate({ when: [], set, remove });
     const how = {
       UpdateExpression: update,
       ExpressionAttributeNames: names,
       ExpressionAttributeValues: toItem(values),
     };
-    await this.#twice(() => this.client.send(new UpdateItemCommand({ ...target, ...how })));
+    await this.#sendWithRetry(() => this.client.send(new UpdateItemCommand({ ...target, ...how })));
   }
 
   async #items(first = MEMBER_PREFIX, last = AFTER_OVERRIDES): Promise<Item[]> {
@@ -139,7 +143,7 @@ export class DynamoClusterStore implements ClusterStore {
         ...how,
         ExclusiveStartKey: from,
       });
-      return this.#twice(() => this.client.send(command));
+      return this.#sendWithRetry(() => this.client.send(command));
     });
   }
 
@@ -151,14 +155,17 @@ export class DynamoClusterStore implements ClusterStore {
   }
 
   /** Retries an idempotent request once, to hide a single lost request from the caller. */
-  #twice<T>(send: () => Promise<T>): Promise<T> {
-    return this.#sent(send).catch((error) => {
+  #sendWithRetry<T>(send: () => Promise<T>): Promise<T> {
+    return this.#send(send).catch((error) => {
       if (!isTenureError(error, 'RequestFailed')) throw error;
-      return this.#sent(send);
+      return this.#send(send);
     });
   }
 
-  #sent<T>(send: () => Promise<T>): Promise<T> {
-    return explained(() => `The request to table ${show(this.tableName)} for cluster ${show(this.cluster)}`, send);
+  #send<T>(send: () => Promise<T>): Promise<T> {
+    return withClassifiedErrors(
+      () => `The request to table ${show(this.tableName)} for cluster ${show(this.cluster)}`,
+      send,
+    );
   }
 }

@@ -4,22 +4,22 @@
  */
 import type { Instant } from '../base/clock.js';
 import { versionKey } from '../lease/record.js';
-import { judgeWatch, waitMs } from '../lease/timing.js';
-import type { Entry } from './member.js';
+import { checkExpiry, waitMs } from '../lease/timing.js';
+import type { MemberEntry } from './member.js';
 
-interface Sighting {
+interface Observation {
   readonly version: string;
   readonly since: Instant;
-  readonly entry: Entry;
+  readonly entry: MemberEntry;
 }
 
-export class Sightings {
-  #seen = new Map<string, Sighting>();
+export class HeartbeatTracker {
+  #seen = new Map<string, Observation>();
 
   constructor(private readonly drift: number) {}
 
   /** @param at a time after the read returned */
-  look(entries: readonly Entry[], at: Instant): void {
+  observe(entries: readonly MemberEntry[], at: Instant): void {
     this.#seen = new Map(
       entries.map((entry) => {
         const version = versionKey(entry.record);
@@ -31,22 +31,22 @@ export class Sightings {
   }
 
   /** Whether the item has been observed unchanged for the member's whole lease. */
-  isStill({ incarnation }: Entry, now: Instant): boolean {
-    const sighting = this.#seen.get(incarnation);
-    return sighting !== undefined && this.#judge(sighting, now) === 'expired';
+  isUnchangedForLease({ incarnation }: MemberEntry, now: Instant): boolean {
+    const observation = this.#seen.get(incarnation);
+    return observation !== undefined && this.#judge(observation, now) === 'expired';
   }
 
   /** For how many ms the item has been observed unchanged. */
-  stillMs({ incarnation }: Entry, now: Instant): number {
-    const sighting = this.#seen.get(incarnation);
-    return sighting === undefined ? 0 : now.mono - sighting.since.mono;
+  unchangedMs({ incarnation }: MemberEntry, now: Instant): number {
+    const observation = this.#seen.get(incarnation);
+    return observation === undefined ? 0 : now.mono - observation.since.mono;
   }
 
   /** Whether the member's lease is held, and expires within `beforeMs` or did so within the last `afterMs`. */
   isExpiring(incarnation: string, now: Instant, beforeMs: number, afterMs = beforeMs): boolean {
-    const sighting = this.#seen.get(incarnation);
-    if (sighting?.entry.record.holder === undefined) return false;
-    const leftMs = waitMs(sighting.entry.record.leaseMs, this.drift) - (now.mono - sighting.since.mono);
+    const observation = this.#seen.get(incarnation);
+    if (observation?.entry.record.holder === undefined) return false;
+    const leftMs = waitMs(observation.entry.record.leaseMs, this.drift) - (now.mono - observation.since.mono);
     return leftMs < beforeMs && leftMs > -afterMs;
   }
 
@@ -54,13 +54,13 @@ export class Sightings {
    * The delay until the next poll. Around a member's expiry it drops to a tenth of `pollMs`, because tasks wait for the
    * expiry. Polling a large cluster costs more, so the delay grows with its size, up to `pollMs` at 1,000 members.
    */
-  pauseMs(now: Instant, pollMs: number): number {
+  pollDelayMs(now: Instant, pollMs: number): number {
     const isUrgent = [...this.#seen.keys()].some((member) => this.isExpiring(member, now, pollMs, 2 * pollMs));
     const share = Math.min(1, Math.max(1 / 10, this.#seen.size / 1_000));
     return isUrgent ? share * pollMs : pollMs;
   }
 
-  #judge({ since, entry }: Sighting, now: Instant) {
-    return judgeWatch(since, now, entry.record.leaseMs, this.drift);
+  #judge({ since, entry }: Observation, now: Instant) {
+    return checkExpiry(since, now, entry.record.leaseMs, this.drift);
   }
 }

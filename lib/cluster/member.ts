@@ -2,9 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Item } from '../dynamo/item.js';
-import { type Attributes, malformed, may, must, parse, text, whole } from '../dynamo/schema.js';
+import { type Attributes, integer, malformed, optional, parse, required, text } from '../dynamo/schema.js';
 import { any, parseRecord } from '../lease/attributes.js';
-import { MEMBER_PREFIX, memberPlace, type Place } from '../lease/key.js';
+import { type LeaseKeys, MEMBER_PREFIX, memberKeys } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
 
 /** Whether a member accepts requests. Only an operator can set `down`, with `Cluster.override`. */
@@ -42,7 +42,7 @@ export interface Member extends Omit<MemberDetails, 'status'> {
 }
 
 /** A member's last logged state, which the registrar records on its item. */
-export interface Logged {
+export interface LoggedState {
   /** The last slot that mentions the member. */
   readonly slot: number;
   readonly member: Member;
@@ -51,14 +51,14 @@ export interface Logged {
 }
 
 /** A member's item: its lease and its last logged state. */
-export interface Entry {
+export interface MemberEntry {
   readonly id: string;
   readonly incarnation: string;
-  readonly place: Place;
+  readonly place: LeaseKeys;
   readonly record: LeaseRecord;
   /** The current state; undefined once the lease has ended. */
   readonly member: Member | undefined;
-  readonly logged: Logged | undefined;
+  readonly logged: LoggedState | undefined;
 }
 
 /** Status overrides, by member id. */
@@ -71,25 +71,28 @@ export const isStatus = (value: unknown): value is MemberStatus => STATUSES.incl
 const DETAILS = {
   type: 'M',
   of: {
-    status: must(text(1, 16)),
-    address: may(text(1, 400)),
-    zone: may(text(1, 400)),
-    metadata: must(any),
-    peersAt: may(text(1, 400)),
+    status: required(text(1, 16)),
+    address: optional(text(1, 400)),
+    zone: optional(text(1, 400)),
+    metadata: required(any),
+    peersAt: optional(text(1, 400)),
   },
 } as const;
 
-const VALUE: Attributes = { value: must(DETAILS) };
+const VALUE: Attributes = { value: required(DETAILS) };
 
 /** The attributes that the registrar adds to a member's lease item. */
-export const NOTED: Attributes = {
-  logged: may({ type: 'M', of: { slot: must(whole(1)), left: must({ type: 'BOOL' }), details: must(DETAILS) } }),
+export const LOGGED_ATTRIBUTES: Attributes = {
+  logged: optional({
+    type: 'M',
+    of: { slot: required(integer(1)), left: required({ type: 'BOOL' }), details: required(DETAILS) },
+  }),
 };
 
 type Details = Omit<Member, 'id' | 'incarnation' | 'joinedAt'>;
 
 /** The value of the `logged` attribute once this slot mentions the member. */
-export function noteOf(slot: number, { id, incarnation, joinedAt, ...details }: Member, left: boolean) {
+export function loggedStateOf(slot: number, { id, incarnation, joinedAt, ...details }: Member, left: boolean) {
   return { slot, left, details };
 }
 
@@ -103,18 +106,19 @@ export function registrationAt(sk: string): Pick<Member, 'id' | 'incarnation'> {
  * Parses a member's item.
  * @throws TenureError `MalformedRecord` or `NewerFormat`, with the item in `details.item`
  */
-export function parseEntry(cluster: string, item: Item, overrides: Overrides): Entry {
+export function parseEntry(cluster: string, item: Item, overrides: Overrides): MemberEntry {
   const { id, incarnation } = registrationAt(item.sk?.S ?? '');
-  const place = memberPlace(cluster, id, incarnation);
+  const place = memberKeys(cluster, id, incarnation);
   const what = `record of ${place.title}`;
   const record = parseRecord(place, item);
   const memberOf = (attributes: Attributes, name: string, details: Details): Member => {
     if (!isStatus(details.status)) throw malformed(what, attributes, item, name, `a status of ${STATUSES.join(', ')}`);
-    if (!isTexts(details.metadata)) throw malformed(what, attributes, item, name, 'metadata that is a map of strings');
+    if (!isStringMap(details.metadata))
+      throw malformed(what, attributes, item, name, 'metadata that is a map of strings');
     return { id, incarnation, joinedAt: record.acquiredAt, ...details };
   };
   const read = (attributes: Attributes) => parse(what, attributes, item);
-  const { logged } = read(NOTED) as { logged?: { slot: number; left: boolean; details: Details } };
+  const { logged } = read(LOGGED_ATTRIBUTES) as { logged?: { slot: number; left: boolean; details: Details } };
   const { value } = (record.holder === undefined ? {} : read(VALUE)) as { value?: Details };
   return {
     id,
@@ -125,7 +129,7 @@ export function parseEntry(cluster: string, item: Item, overrides: Overrides): E
     logged: logged && {
       slot: logged.slot,
       left: logged.left,
-      member: memberOf(NOTED, 'logged', logged.details),
+      member: memberOf(LOGGED_ATTRIBUTES, 'logged', logged.details),
     },
   };
 }
@@ -137,7 +141,7 @@ export const overridden = (member: Member, overrides: Overrides): Member => ({
 });
 
 /** Whether the value is a plain object of strings. */
-export const isTexts = (value: unknown): value is Readonly<Record<string, string>> =>
+export const isStringMap = (value: unknown): value is Readonly<Record<string, string>> =>
   typeof value === 'object' &&
   value !== null &&
   !Array.isArray(value) &&
@@ -146,5 +150,5 @@ export const isTexts = (value: unknown): value is Readonly<Record<string, string
 export const isSame = (a: Member, b: Member): boolean => isDeepStrictEqual(a, b);
 
 /** Whether the member holds its lease and has renewed it. An abandoned registration that landed late never has. */
-export const isLive = (entry: Entry): entry is Entry & { readonly member: Member } =>
+export const isLive = (entry: MemberEntry): entry is MemberEntry & { readonly member: Member } =>
   entry.member !== undefined && entry.record.beat > 0;

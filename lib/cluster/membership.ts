@@ -3,16 +3,16 @@
 import { sleep } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { anySet, Latch } from '../base/latch.js';
-import { bad, checkFlag, checkKeys } from '../base/option-checks.js';
+import { badOption, checkFlag, checkKeys } from '../base/option-checks.js';
 import { retry } from '../base/retry.js';
 import { itemBytes, toItem } from '../dynamo/item.js';
-import { checkId, ownId } from '../election/candidate-id.js';
+import { checkId, defaultId } from '../election/candidate-id.js';
 import { fargateId } from '../election/environment.js';
 import type { WakeOptions } from '../election/options.js';
 import { resolveWake } from '../election/options.js';
 import { copyValue, hasReservedKey } from '../lease/value.js';
 import type { ClusterContext } from './context.js';
-import { isTexts, type MemberDetails, type MemberDetailsInput } from './member.js';
+import { isStringMap, type MemberDetails, type MemberDetailsInput } from './member.js';
 import type { Peers, PeersReport } from './peers/peers.js';
 import type { Registered, Registration } from './registration.js';
 
@@ -45,7 +45,7 @@ const MAX_ID_BYTES = 64;
 const MAX_DETAILS_BYTES = 256;
 
 /** Validated join options, with defaults applied. */
-export interface Joining {
+export interface ResolvedJoinOptions {
   readonly id: string;
   readonly details: MemberDetails;
   readonly registrar: boolean;
@@ -53,12 +53,12 @@ export interface Joining {
 }
 
 /** @throws TenureError `BadOption` or `RecordTooLarge` */
-export function resolveJoining(options: JoinOptions): Joining {
+export function resolveJoinOptions(options: JoinOptions): ResolvedJoinOptions {
   checkKeys('join()', options, ['id', 'status', 'address', 'zone', 'metadata', 'registrar', 'peers', 'signal']);
   const { id, registrar = true, peers, signal, ...details } = options;
-  if (signal !== undefined && !(signal instanceof AbortSignal)) throw bad('`signal`', 'an AbortSignal', signal);
-  const name = id === undefined ? (fargateId(process.env) ?? ownId().slice(-MAX_ID_BYTES)) : checkId('id', id);
-  if (Buffer.byteLength(name) > MAX_ID_BYTES) throw bad('`id`', `a string of at most ${MAX_ID_BYTES} bytes`, id);
+  if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('`signal`', 'an AbortSignal', signal);
+  const name = id === undefined ? (fargateId(process.env) ?? defaultId().slice(-MAX_ID_BYTES)) : checkId('id', id);
+  if (Buffer.byteLength(name) > MAX_ID_BYTES) throw badOption('`id`', `a string of at most ${MAX_ID_BYTES} bytes`, id);
   return {
     id: name,
     details: checkDetails(details),
@@ -70,12 +70,14 @@ export function resolveJoining(options: JoinOptions): Joining {
 /** @throws TenureError `BadOption` or `RecordTooLarge` */
 export function checkDetails(given: MemberDetailsInput & Pick<MemberDetails, 'peersAt'>): MemberDetails {
   const { status = 'up', address, zone, metadata = {}, peersAt } = given;
-  if (!['starting', 'up', 'draining'].includes(status)) throw bad('`status`', 'starting, up or draining', status);
+  if (!['starting', 'up', 'draining'].includes(status)) throw badOption('`status`', 'starting, up or draining', status);
   for (const [name, text] of Object.entries({ address, zone })) {
-    if (text !== undefined && (typeof text !== 'string' || text === '')) throw bad(`\`${name}\``, 'a string', text);
+    if (text !== undefined && (typeof text !== 'string' || text === ''))
+      throw badOption(`\`${name}\``, 'a string', text);
   }
-  if (!isTexts(metadata)) throw bad('`metadata`', 'an object of strings', metadata);
-  if (hasReservedKey(metadata)) throw bad('`metadata`', 'without the keys `__proto__` and `constructor`', metadata);
+  if (!isStringMap(metadata)) throw badOption('`metadata`', 'an object of strings', metadata);
+  if (hasReservedKey(metadata))
+    throw badOption('`metadata`', 'without the keys `__proto__` and `constructor`', metadata);
   const details = { status, ...(address && { address }), ...(zone && { zone }), metadata, ...(peersAt && { peersAt }) };
   const bytes = itemBytes(toItem(details));
   if (bytes <= MAX_DETAILS_BYTES) return copyValue(details) as MemberDetails;
@@ -103,7 +105,7 @@ export class Membership implements AsyncDisposable {
   readonly #stop = new Latch();
   #isTaken = false;
   #registered: Registered;
-  readonly #keeping: Promise<void>;
+  readonly #rejoining: Promise<void>;
   #leaving: Promise<void> | undefined;
 
   /** @internal Created by `Cluster.join`. */
@@ -111,14 +113,14 @@ export class Membership implements AsyncDisposable {
     private readonly context: ClusterContext,
     private readonly registration: Registration,
     registered: Registered,
-    private readonly among: Peers | undefined,
-    private readonly left: () => Promise<void>,
+    private readonly peerNetwork: Peers | undefined,
+    private readonly onLeave: () => Promise<void>,
   ) {
     this.id = registration.id;
     this.signal = this.#over.signal;
     this.#registered = registered;
-    among?.join(registered.incarnation);
-    this.#keeping = this.#keep();
+    peerNetwork?.join(registered.incarnation);
+    this.#rejoining = this.#rejoinOnExpiry();
   }
 
   /** @internal */
@@ -133,7 +135,7 @@ export class Membership implements AsyncDisposable {
 
   /** The state of this member's failure detector; undefined if it did not join with `peers`. */
   get peers(): PeersReport | undefined {
-    return this.among?.report();
+    return this.peerNetwork?.report();
   }
 
   /** For how many ms the membership is guaranteed without another heartbeat; 0 while rejoining. */
@@ -195,13 +197,13 @@ export class Membership implements AsyncDisposable {
   async #leave(how?: string): Promise<void> {
     this.#stop.set();
     this.#over.abort(this.#lostError(how));
-    this.among?.close();
-    await Promise.all([this.#registered.leadership.resign(), this.left()]);
-    await this.#keeping; // releases a registration that was in flight
+    this.peerNetwork?.close();
+    await Promise.all([this.#registered.leadership.resign(), this.onLeave()]);
+    await this.#rejoining; // releases a registration that was in flight
   }
 
   /** Rejoins whenever a registration ends, until the member leaves or another process takes its id. */
-  async #keep(): Promise<void> {
+  async #rejoinOnExpiry(): Promise<void> {
     while (!this.#stop.isSet) {
       const { leadership, over } = this.#registered;
       await anySet(leadership.signal, this.#stop);
@@ -210,10 +212,10 @@ export class Membership implements AsyncDisposable {
       if (!this.#isTaken) {
         this.context.emitter.emit('error', this.#lostError('is rejoining because its lease expired'));
         await leadership.resign();
-        const next = await this.#again();
+        const next = await this.#reregister();
         this.#registered = next ?? this.#registered;
         if (this.#stop.isSet) await next?.leadership.resign();
-        else if (next !== undefined) this.among?.join(next.incarnation);
+        else if (next !== undefined) this.peerNetwork?.join(next.incarnation);
       }
       if (this.#isTaken) this.#leaving ??= this.#leave();
     }
@@ -223,7 +225,7 @@ export class Membership implements AsyncDisposable {
    * Registers again. Undefined if the member leaves meanwhile or its id is taken, usually by a replacement started
    * while it was paused.
    */
-  #again(): Promise<Registered | undefined> {
+  #reregister(): Promise<Registered | undefined> {
     const { timings, emitter } = this.context;
     const register = async () => {
       this.#isTaken = await this.registration.isTaken(this.#stop);

@@ -1,6 +1,6 @@
 /** Operators' overrides of the status that a member publishes. */
-import { bad, checkKeys } from '../base/option-checks.js';
-import { isPlain, PLAINLY } from '../base/plain-text.js';
+import { badOption, checkKeys } from '../base/option-checks.js';
+import { isPlain, PLAIN_TEXT_RULE } from '../base/plain-text.js';
 import type { MemberStatus } from './member.js';
 
 export const MAX_REASON_BYTES = 200;
@@ -35,8 +35,9 @@ export function resolveOverride(
   checkKeys('override()', options, ['why']);
   const { why } = options;
   const isReason = typeof why === 'string' && why !== '' && Buffer.byteLength(why) <= MAX_REASON_BYTES && isPlain(why);
-  if (why !== undefined && !isReason) throw bad('`why`', `a string of 1 to ${MAX_REASON_BYTES} bytes ${PLAINLY}`, why);
+  if (why !== undefined && !isReason)
+    throw badOption('`why`', `a string of 1 to ${MAX_REASON_BYTES} bytes ${PLAIN_TEXT_RULE}`, why);
   if (status === 'down' || status === 'draining') return { status, why, setAt: Math.round(now) };
-  if (status !== undefined) throw bad('`status`', 'down, draining or undefined', status);
+  if (status !== undefined) throw badOption('`status`', 'down, draining or undefined', status);
   return undefined;
 }

@@ -12,7 +12,7 @@ import { asTenureError } from '../election/request.js';
 import type { Leadership } from '../election/term/leadership.js';
 import { findNewest } from '../log/ring.js';
 import type { Slot } from '../log/store.js';
-import { type Change, changesIn, difference, superseded } from './changes.js';
+import { type Change, changesIn, superseded, unloggedChanges } from './changes.js';
 import { type ClusterContext, registrarOf } from './context.js';
 import { Expiry } from './expiry.js';
 import type { Member } from './member.js';
@@ -33,7 +33,7 @@ export function registrarElection(context: ClusterContext, id: string): Election
 /** One term of the registrar. */
 export class Registrar {
   /** The last slot, once all its changes are recorded on the members' items; undefined while that is unknown. */
-  #noted: number | undefined;
+  #recordedSlot: number | undefined;
   /** Members that are in the log but no longer have an item, by incarnation. */
   readonly #orphans = new Map<string, Member>();
   readonly #expiry: Expiry;
@@ -54,11 +54,11 @@ export class Registrar {
   async run(): Promise<void> {
     const { clock, timings, emitter, name } = this.context;
     const stuck = new Latch();
-    const alarm = () => clock.after(timings.leaseMs, () => stuck.set());
-    let cancel = alarm();
+    const armTimeout = () => clock.after(timings.leaseMs, () => stuck.set());
+    let cancel = armTimeout();
     const finished = () => {
       cancel();
-      cancel = alarm();
+      cancel = armTimeout();
     };
     await Promise.race([this.#rounds(stuck, finished), anySet(stuck, this.leadership.signal)]);
     cancel();
@@ -80,7 +80,7 @@ export class Registrar {
         if (signal.aborted || isTenureError(cause, 'LeadershipLost')) return;
         emitter.emit('error', asTenureError(cause, 'A round of the registrar'));
       }
-      if (isDone) await sleep(clock, this.#expiry.pauseMs(), signal, stuck);
+      if (isDone) await sleep(clock, this.#expiry.pollDelayMs(), signal, stuck);
     }
   }
 
@@ -92,7 +92,7 @@ export class Registrar {
     const isReadable = await this.#onLog(() => this.#catchUp());
     const { entries, malformed } = await store.list();
     const now = clock.now();
-    this.#expiry.look(entries, now);
+    this.#expiry.observe(entries, now);
     this.#report('members', malformed);
     this.leadership.assertHeld();
     const at = Math.round(now.wall);
@@ -104,10 +104,12 @@ export class Registrar {
     // A refused write means that the member is alive after all. The next round reads it again.
     if (replies.length > 0) return !replies.every(({ applied }) => applied);
     if (!isReadable) return true;
-    const changes = difference(entries, this.#orphans.values());
+    const changes = unloggedChanges(entries, this.#orphans.values());
     if (changes.length > 0) return !(await this.#onLog(() => this.#append(changes)));
     // The log is up to date. Keep an item for a lease after it ends, so that its delayed writes have landed.
-    const gone = entries.filter((entry) => entry.record.holder === undefined && this.#expiry.isStill(entry, now));
+    const gone = entries.filter(
+      (entry) => entry.record.holder === undefined && this.#expiry.isUnchangedForLease(entry, now),
+    );
     await Promise.all(gone.map((entry) => store.remove(entry)));
     return true;
   }
@@ -127,38 +129,38 @@ export class Registrar {
   /** Records new slots on the members' items. A previous registrar's slot may land arbitrarily late. */
   async #catchUp(): Promise<void> {
     const { log } = this.context;
-    if (this.#noted !== undefined) {
-      const next = await log.read(this.#noted + 1, { eventual: true });
-      if (next?.slot === this.#noted + 1) await this.#note(next);
+    if (this.#recordedSlot !== undefined) {
+      const next = await log.read(this.#recordedSlot + 1, { eventual: true });
+      if (next?.slot === this.#recordedSlot + 1) await this.#record(next);
       return;
     }
     // The last slot's writer may have crashed before recording its changes.
     const newest = await findNewest(log.ring, async (place) => (await log.read(place + 1))?.slot);
     const slot = newest === 0 ? undefined : await log.read(newest);
-    if (slot === undefined) this.#noted = 0;
-    else await this.#note(slot);
+    if (slot === undefined) this.#recordedSlot = 0;
+    else await this.#record(slot);
   }
 
   /** Tries to write the next slot, then records whichever content won it, before anything else is appended. */
   async #append(changes: readonly Change[]): Promise<void> {
     const { log, chance } = this.context;
-    const slot = this.#noted! + 1;
-    this.#noted = undefined; // if the response is lost, search for the end of the log again
+    const slot = this.#recordedSlot! + 1;
+    this.#recordedSlot = undefined; // if the response is lost, search for the end of the log again
     const { found } = await log.put({ slot, by: chance.attempt(), body: { changes } });
-    if (found?.slot === slot) await this.#note(found);
+    if (found?.slot === slot) await this.#record(found);
   }
 
-  async #note(slot: Slot): Promise<void> {
+  async #record(slot: Slot): Promise<void> {
     const { store, name } = this.context;
     await Promise.all(
       changesIn(name, slot).map(async (change) => {
         const { what, member } = change;
-        const isThere = await store.note(slot.slot, change);
+        const hasItem = await store.recordLogged(slot.slot, change);
         if (what === 'left') this.#orphans.delete(member.incarnation);
-        else if (!isThere) this.#orphans.set(member.incarnation, member);
+        else if (!hasItem) this.#orphans.set(member.incarnation, member);
       }),
     );
-    this.#noted = slot.slot;
+    this.#recordedSlot = slot.slot;
   }
 
   /** Reports malformed items at most once per lease, since they persist until someone repairs them. */

@@ -5,15 +5,15 @@
 
 import { sleep } from '../base/clock.js';
 import { isTenureError } from '../base/errors.js';
-import { Latch, type Once } from '../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import { Candidate } from '../election/campaign/candidate.js';
 import { contextOf } from '../election/context.js';
 import type { Leadership } from '../election/term/leadership.js';
-import { memberPlace } from '../lease/key.js';
+import { memberKeys } from '../lease/key.js';
 import { sameVersion } from '../lease/record.js';
 import { type ClusterContext, registrarOf } from './context.js';
-import { Sightings } from './heartbeat-tracker.js';
-import { type Entry, isLive, type MemberDetails } from './member.js';
+import { HeartbeatTracker } from './heartbeat-tracker.js';
+import { isLive, type MemberDetails, type MemberEntry } from './member.js';
 
 /** A registration whose lease has been created and renewed once. */
 export interface Registered {
@@ -42,7 +42,7 @@ export class Registration {
    * @returns undefined if `stop` was set first
    * @throws TenureError a permanent failure
    */
-  async register(stop: Once): Promise<Registered | undefined> {
+  async register(stop: ReadonlyLatch): Promise<Registered | undefined> {
     while (!stop.isSet) {
       const registered = await this.#tryOnce(stop);
       if (registered !== undefined) return registered;
@@ -54,40 +54,40 @@ export class Registration {
    * Whether another live process uses this id. An item alone may belong to a dead predecessor, so it is observed until
    * it shows a heartbeat or its lease ends. False if `stop` was set first.
    */
-  async isTaken(stop: Once): Promise<boolean> {
+  async isTaken(stop: ReadonlyLatch): Promise<boolean> {
     const { store, clock, timings, pollMs } = this.context;
-    const sightings = new Sightings(timings.drift);
-    for (let before: readonly Entry[] = []; !stop.isSet; await sleep(clock, pollMs, stop)) {
+    const heartbeats = new HeartbeatTracker(timings.drift);
+    for (let before: readonly MemberEntry[] = []; !stop.isSet; await sleep(clock, pollMs, stop)) {
       const { entries } = await store.list(this.id);
       const now = clock.now();
       const others = entries.filter((entry) => isLive(entry) && !this.#own.has(entry.incarnation));
-      const hasBeaten = ({ incarnation, record }: Entry) =>
+      const hasRenewed = ({ incarnation, record }: MemberEntry) =>
         before.some((seen) => seen.incarnation === incarnation && !sameVersion(seen.record, record));
-      if (others.some(hasBeaten)) return true;
-      sightings.look(others, now);
-      if (others.every((entry) => sightings.isStill(entry, now))) break;
+      if (others.some(hasRenewed)) return true;
+      heartbeats.observe(others, now);
+      if (others.every((entry) => heartbeats.isUnchangedForLease(entry, now))) break;
       before = others;
     }
     return false;
   }
 
-  async #tryOnce(stop: Once): Promise<Registered | undefined> {
+  async #tryOnce(stop: ReadonlyLatch): Promise<Registered | undefined> {
     const { name, tableName, timings, clock, chance, leaseAt, lent, emitter } = this.context;
     const value = this.details;
     const incarnation = chance.attempt();
     this.#own.add(incarnation);
-    const place = memberPlace(name, this.id, incarnation);
+    const place = memberKeys(name, this.id, incarnation);
     const options = { name: registrarOf(name), tableName, id: this.id, ...timings, value };
     const base = contextOf(options, { store: leaseAt(place), clock, chance });
-    const candidate = new Candidate({ ...base, place, gate: lent?.gate ?? base.gate }, undefined);
+    const candidate = new Candidate({ ...base, place, limiter: lent?.limiter ?? base.limiter }, undefined);
     base.emitter.on('error', (error) => emitter.emit('error', error));
-    const enough = new Latch();
-    const cancel = clock.after(timings.leaseMs, () => enough.set());
+    const giveUp = new Latch();
+    const cancel = clock.after(timings.leaseMs, () => giveUp.set());
     // Never acquire an incarnation twice: once its lease has ended, move on to another.
-    base.emitter.on('office', ({ term, holder }) => term > 0 && holder === undefined && enough.set());
-    const led = await candidate.elect({ stop, keepTrying: false }, enough).finally(cancel);
-    if (led === undefined) return undefined;
-    const { leadership, term } = led;
+    base.emitter.on('office', ({ term, holder }) => term > 0 && holder === undefined && giveUp.set());
+    const won = await candidate.elect({ stop, keepTrying: false }, giveUp).finally(cancel);
+    if (won === undefined) return undefined;
+    const { leadership, term } = won;
     try {
       await leadership.proclaim(value); // the first heartbeat, which makes it a member
       return { leadership, incarnation, over: () => term.over };

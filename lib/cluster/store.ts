@@ -1,13 +1,13 @@
 /** The storage interface of a cluster, implemented by `dynamodb.ts` and by the simulation. */
 import type { TenureError } from '../base/errors.js';
 import type { Change } from './changes.js';
-import type { Entry } from './member.js';
+import type { MemberEntry } from './member.js';
 import type { Override } from './override.js';
 
 /** The result of a strongly consistent listing. */
-export interface Listed {
+export interface ClusterListing {
   /** The members, with overrides applied. */
-  readonly entries: readonly Entry[];
+  readonly entries: readonly MemberEntry[];
   /** By member id. */
   readonly overrides: ReadonlyMap<string, Override>;
   /** One error per malformed item. */
@@ -17,21 +17,21 @@ export interface Listed {
 /** Failed requests reject with a `TenureError`, as in `LeaseStore`, through which the leases themselves are written. */
 export interface ClusterStore {
   /** @param id lists only the registrations under this id, and no overrides. Default: everything */
-  list(id?: string): Promise<Listed>;
+  list(id?: string): Promise<ClusterListing>;
   /** The number of registrations, including recently ended ones. Eventually consistent. */
   count(): Promise<number>;
   /**
    * Records on a member's item that this slot mentions it. An older slot never replaces a newer one.
    * @returns false if the item no longer exists
    */
-  note(slot: number, change: Change): Promise<boolean>;
+  recordLogged(slot: number, change: Change): Promise<boolean>;
   /** Deletes the item of a member that has left, if its lease and logged state are unchanged. */
-  remove(entry: Entry): Promise<void>;
+  remove(entry: MemberEntry): Promise<void>;
   /**
    * The secret that authenticates the peers' datagrams.
    * @param candidate becomes the secret if there is none yet
    */
-  secret(drawn: string): Promise<string>;
+  secret(candidate: string): Promise<string>;
   /** Sets or clears the override for this id. The last write wins. */
   override(id: string, set: Omit<Override, 'id'> | undefined): Promise<void>;
 }

@@ -3,13 +3,13 @@
  */
 
 import { sleep } from '../base/clock.js';
-import type { Once } from '../base/latch.js';
+import type { ReadonlyLatch } from '../base/latch.js';
 import { retry } from '../base/retry.js';
 import { asTenureError } from '../election/request.js';
-import { findNewest, judgeFound } from '../log/ring.js';
-import { type Change, changesIn, cursorAfter, PLACES } from './changes.js';
+import { findNewest, slotState } from '../log/ring.js';
+import { type Change, CURSOR_STRIDE, changesIn, cursorAfter } from './changes.js';
 import type { ClusterContext } from './context.js';
-import { isSame, type Logged } from './member.js';
+import { isSame, type LoggedState } from './member.js';
 
 /** A change yielded by `Cluster.watch`. */
 export interface MemberChange extends Change {
@@ -29,46 +29,46 @@ export interface MemberChange extends Change {
 /** The members as of one slot, by incarnation, each with the last slot that mentions it. */
 interface Snapshot {
   readonly slot: number;
-  readonly members: ReadonlyMap<string, Seen>;
+  readonly members: ReadonlyMap<string, KnownMember>;
 }
 
-type Seen = Omit<Logged, 'left'>;
+type KnownMember = Omit<LoggedState, 'left'>;
 
 /** The cursor after the last change of this slot. */
-const after = (slot: number): number => (slot + 1) * PLACES;
+const after = (slot: number): number => (slot + 1) * CURSOR_STRIDE;
 
 /** The members at the end of the log: their recorded states, plus the last slots, which may not be recorded yet. */
 export async function snapshotOf({ log, store, name }: ClusterContext): Promise<Snapshot> {
-  let slot = await findNewest(log.ring, async (place) => (await log.read(place + 1))?.slot);
+  let slot = await findNewest(log.ring, async (index) => (await log.read(index + 1))?.slot);
   let last = slot === 0 ? undefined : await log.read(slot);
   const { entries } = await store.list();
-  const noted = new Map(entries.flatMap(({ incarnation, logged }) => (logged ? [[incarnation, logged]] : [])));
+  const recorded = new Map(entries.flatMap(({ incarnation, logged }) => (logged ? [[incarnation, logged]] : [])));
   // The log may have grown meanwhile. A cursor behind the items would yield their changes twice.
-  const end = Math.max(...[...noted.values()].map((logged) => logged.slot));
+  const end = Math.max(...[...recorded.values()].map((logged) => logged.slot));
   for (; ; slot += 1) {
     if (last?.slot === slot) {
       for (const { what, member } of changesIn(name, last)) {
-        const isNoted = (noted.get(member.incarnation)?.slot ?? 0) >= slot;
-        if (!isNoted) noted.set(member.incarnation, { slot, member, left: what === 'left' });
+        const isRecorded = (recorded.get(member.incarnation)?.slot ?? 0) >= slot;
+        if (!isRecorded) recorded.set(member.incarnation, { slot, member, left: what === 'left' });
       }
     }
     last = slot < end ? await log.read(slot + 1) : undefined;
-    if (last?.slot !== slot + 1) return { slot, members: new Map([...noted].filter(([, { left }]) => !left)) };
+    if (last?.slot !== slot + 1) return { slot, members: new Map([...recorded].filter(([, { left }]) => !left)) };
   }
 }
 
 export class Watcher {
   /** The members yielded so far that have not left, by incarnation. */
-  readonly #known = new Map<string, Seen>();
+  readonly #known = new Map<string, KnownMember>();
   /** Whether `#known` has every member, so that no other can change or leave. */
   #isComplete = false;
   #hasRead = false;
   /** Whether a resumed watch has a gap that no change has reported yet, because the cluster was empty. */
-  #owesGap = false;
+  #hasUnreportedGap = false;
 
   constructor(
     private readonly context: ClusterContext,
-    private readonly stop: Once,
+    private readonly stop: ReadonlyLatch,
     private readonly snapshot = () => snapshotOf(context),
   ) {}
 
@@ -76,23 +76,23 @@ export class Watcher {
   async *watch(from: number | undefined): AsyncGenerator<MemberChange, void, undefined> {
     const { clock, pollMs } = this.context;
     let cursor = from;
-    if (from !== undefined && !(await this.#insist(() => this.#isOfThisLog(from)))) cursor = undefined;
+    if (from !== undefined && !(await this.#readWithRetry(() => this.#isOfThisLog(from)))) cursor = undefined;
     while (!this.stop.isSet) {
       if (cursor === undefined) {
-        const snapshot = await this.#insist(this.snapshot);
+        const snapshot = await this.#readWithRetry(this.snapshot);
         if (snapshot === undefined) return;
-        this.#owesGap ||= from !== undefined && !this.#isComplete;
-        yield* this.#compared(snapshot, from !== undefined || this.#isComplete);
+        this.#hasUnreportedGap ||= from !== undefined && !this.#isComplete;
+        yield* this.#diffSnapshot(snapshot, from !== undefined || this.#isComplete);
         this.#isComplete = true;
         cursor = after(snapshot.slot);
         continue;
       }
-      const slot = Math.max(1, Math.floor(cursor / PLACES));
-      const changes = await this.#insist(() => this.#read(slot));
+      const slot = Math.max(1, Math.floor(cursor / CURSOR_STRIDE));
+      const changes = await this.#readWithRetry(() => this.#read(slot));
       if (changes === 'lapped') cursor = undefined;
       else if (changes === 'not yet' || changes === undefined) await sleep(clock, pollMs, this.stop);
       else {
-        yield* this.#newIn(slot, changes, cursor % PLACES);
+        yield* this.#unseenChanges(slot, changes, cursor % CURSOR_STRIDE);
         cursor = after(slot);
       }
     }
@@ -101,28 +101,28 @@ export class Watcher {
   async #read(slot: number): Promise<readonly Change[] | 'not yet' | 'lapped'> {
     const { log, name } = this.context;
     const found = await log.read(slot, { eventual: true });
-    const is = judgeFound(slot, found?.slot);
+    const is = slotState(slot, found?.slot);
     return is === 'there' ? changesIn(name, found!) : is;
   }
 
   /** False for a cursor ahead of the log, after the table was restored or recreated. Such a watch would never yield. */
   async #isOfThisLog(from: number): Promise<boolean> {
-    const before = Math.floor(from / PLACES) - 1;
-    return before < 1 || judgeFound(before, (await this.context.log.read(before))?.slot) !== 'not yet';
+    const before = Math.floor(from / CURSOR_STRIDE) - 1;
+    return before < 1 || slotState(before, (await this.context.log.read(before))?.slot) !== 'not yet';
   }
 
   /** Yields the slot's changes from this index on, skipping those already known. */
-  *#newIn(slot: number, changes: readonly Change[], from: number): Generator<MemberChange> {
-    for (const [place, change] of changes.entries()) {
+  *#unseenChanges(slot: number, changes: readonly Change[], from: number): Generator<MemberChange> {
+    for (const [index, change] of changes.entries()) {
       const { what, member } = change;
       const known = this.#known.get(member.incarnation);
       const isNew = known === undefined ? what === 'joined' || !this.#isComplete : slot > known.slot;
-      if (place >= from && isNew) yield this.#noted(slot, change, cursorAfter(slot, place), this.#owesGap);
+      if (index >= from && isNew) yield this.#track(slot, change, cursorAfter(slot, index), this.#hasUnreportedGap);
     }
   }
 
   /** Yields the difference between the known members and the snapshot. */
-  *#compared({ slot, members }: Snapshot, gap: boolean): Generator<MemberChange> {
+  *#diffSnapshot({ slot, members }: Snapshot, gap: boolean): Generator<MemberChange> {
     const gone = [...this.#known.values()].filter(({ member }) => !members.has(member.incarnation));
     const changes = gone.map(({ member }): Change => ({ what: 'left', member }));
     for (const { member } of members.values()) {
@@ -130,17 +130,17 @@ export class Watcher {
       if (known === undefined) changes.push({ what: 'joined', member });
       else if (!isSame(known, member)) changes.push({ what: 'changed', member });
     }
-    for (const [place, change] of changes.entries()) {
+    for (const [index, change] of changes.entries()) {
       const seenAt = members.get(change.member.incarnation)?.slot ?? slot;
-      yield this.#noted(seenAt, change, place === changes.length - 1 ? after(slot) : undefined, gap);
+      yield this.#track(seenAt, change, index === changes.length - 1 ? after(slot) : undefined, gap);
     }
   }
 
-  #noted(slot: number, change: Change, cursor: number | undefined, gap: boolean): MemberChange {
+  #track(slot: number, change: Change, cursor: number | undefined, gap: boolean): MemberChange {
     const { what, member } = change;
     if (what === 'left') this.#known.delete(member.incarnation);
     else this.#known.set(member.incarnation, { slot, member });
-    this.#owesGap = false;
+    this.#hasUnreportedGap = false;
     return { ...change, cursor, gap };
   }
 
@@ -148,7 +148,7 @@ export class Watcher {
    * Retries a read until it succeeds, emitting each failure as an `error` event. Undefined if stopped first.
    * @throws TenureError a permanent failure before the first successful read
    */
-  #insist<T>(read: () => Promise<T>): Promise<T | undefined> {
+  #readWithRetry<T>(read: () => Promise<T>): Promise<T | undefined> {
     const { emitter, timings } = this.context;
     const readOnce = async () => {
       const result = await read();

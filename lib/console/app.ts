@@ -6,18 +6,18 @@ import { HTTPException } from 'hono/http-exception';
 import { z } from 'zod';
 import { realClock } from '../base/clock.js';
 import { isTenureError, show } from '../base/errors.js';
-import type { Once } from '../base/latch.js';
+import type { ReadonlyLatch } from '../base/latch.js';
 import { packageRoot } from '../base/package-root.js';
-import { failureInWords } from '../http/api/table-errors.js';
+import { describeTableError } from '../http/api/table-errors.js';
 import { REFUSAL_STATUS, type Refuse, type RequestGuard } from '../http/server/guard.js';
 import { limitBody, limitRequests } from '../http/server/limits.js';
 import { type Action, actionSchema, type ConsoleSource, ImpossibleAction } from './console-source.js';
 import type { EventHistory } from './event-history.js';
 import { streamEvents } from './event-stream.js';
 import { vendorFiles } from './vendor.js';
-import { inWords } from './watched-election.js';
+import { describeFailure } from './watched-election.js';
 
-const KINDS: Readonly<Record<string, string>> = {
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
@@ -32,17 +32,17 @@ const HEADERS = {
   'cache-control': 'no-cache',
 };
 
-export interface Parts {
+export interface ConsoleAppOptions {
   readonly source: ConsoleSource;
   readonly history: EventHistory;
   readonly guard: RequestGuard;
   /** Whether reading requires the token too, because other machines can reach the console. */
   readonly readersNeedToken: boolean;
   /** Closes all streams when set. */
-  readonly closed: Once;
+  readonly closed: ReadonlyLatch;
 }
 
-export function consoleApp(parts: Parts): Hono {
+export function consoleApp(parts: ConsoleAppOptions): Hono {
   const { guard, source, history, readersNeedToken, closed } = parts;
   const app = new Hono();
   const files = pageFiles();
@@ -105,7 +105,7 @@ export function consoleApp(parts: Parts): Hono {
     if (error instanceof ImpossibleAction) return c.json({ error: error.message }, 409);
     if (!isTenureError(error))
       return c.json({ error: "Internal error in the console. Please report it with the console's log." }, 500);
-    const words = failureInWords(error);
+    const words = describeTableError(error);
     const said = words === undefined ? error.message : `The outcome is unknown: ${words}.`;
     return c.json({ error: said }, error.code === 'BadOption' ? 400 : 502);
   });
@@ -117,7 +117,7 @@ async function orTrouble(what: string, reading: Promise<unknown> | undefined): P
   try {
     return { [what]: await reading };
   } catch (error) {
-    return { trouble: inWords(error) };
+    return { trouble: describeFailure(error) };
   }
 }
 
@@ -138,7 +138,7 @@ function pageFiles(): ReadonlyMap<string, { body: string; kind: string }> {
   return new Map(
     [...own, ...foreign].map(([name, path]) => [
       name,
-      { body: readFileSync(path, 'utf8'), kind: KINDS[extname(name)] ?? 'text/plain; charset=utf-8' },
+      { body: readFileSync(path, 'utf8'), kind: CONTENT_TYPES[extname(name)] ?? 'text/plain; charset=utf-8' },
     ]),
   );
 }

@@ -23,7 +23,7 @@ export interface SessionView {
   readonly nodes: number;
 }
 
-export interface CellView {
+export interface CellPageView {
   readonly name: string;
   /** The time of the read, by the console's clock. */
   readonly readAt: number;

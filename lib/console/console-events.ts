@@ -6,7 +6,7 @@
 import type { LostReason } from '../lease/outcome.js';
 
 /** The kind of a leader change. */
-export type Passing = 'failover' | 'hand-over';
+export type LeaderChangeKind = 'failover' | 'hand-over';
 
 /** One candidate on the roster. */
 export interface RosterEntry {
@@ -37,7 +37,7 @@ export type ConsoleEvent = EventHead &
         reason?: string;
         leaseMs: number;
         /** The time without a leader, from the expiry or release of the previous lease. */
-        passed?: { how: Passing; leaderlessMs: number };
+        passed?: { how: LeaderChangeKind; leaderlessMs: number };
       }
     | { is: 'heartbeat'; term: number; holder: string; beat: number; leaseMs: number }
     /** The lease has expired: a read after its end showed no new heartbeat. */

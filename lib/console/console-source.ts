@@ -1,6 +1,6 @@
 /** The interface between the console and its data: events to show, and actions to perform. */
 import { z } from 'zod';
-import type { CellView } from './cell-view.js';
+import type { CellPageView } from './cell-view.js';
 import type { ClusterView } from './cluster-view.js';
 import type { EmitEvent } from './console-events.js';
 
@@ -48,7 +48,7 @@ export interface ConsoleSource {
   /** Present if the source can show a cell. */
   readonly cell?: {
     /** Reads the current state of the cell, with the subtree at `path`. @throws TenureError */
-    readonly read: (path: string) => Promise<CellView>;
+    readonly read: (path: string) => Promise<CellPageView>;
   };
   /** Starts emitting events. Called once. */
   start(emit: EmitEvent): void;

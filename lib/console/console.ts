@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import { TenureError } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
-import { bad, wholeNumber } from '../base/option-checks.js';
-import { LEAST_TOKEN_LENGTH, RequestGuard } from '../http/server/guard.js';
+import { badOption, checkInteger } from '../base/option-checks.js';
+import { MIN_TOKEN_LENGTH, RequestGuard } from '../http/server/guard.js';
 import { checkAddress, drain, LOOPBACK, listen } from '../http/server/listen.js';
 import { consoleApp, refusal } from './app.js';
 import type { ConsoleSource } from './console-source.js';
@@ -50,9 +50,10 @@ export interface Console {
  */
 export async function startConsole(options: ConsoleOptions): Promise<Console> {
   const { source, host = '127.0.0.1', beyondThisMachine = false, allowedHosts = [] } = options;
-  if (typeof source?.start !== 'function') throw bad('`source`', 'a tableSource(...) or a localSource(...)', source);
+  if (typeof source?.start !== 'function')
+    throw badOption('`source`', 'a tableSource(...) or a localSource(...)', source);
   checkAddress(host, beyondThisMachine, 'it shows the leader, and can change it');
-  const port = wholeNumber('port', options.port ?? 7655, 0, 65_535);
+  const port = checkInteger('port', options.port ?? 7655, 0, 65_535);
   const token = tokenOf(options);
   const names = ['localhost', ...(isIP(host) > 0 ? [] : [host]), ...allowedHosts];
   const guard = new RequestGuard({ names, anyAddress: true, page: '/', token, refuse: refusal });
@@ -82,9 +83,9 @@ export async function startConsole(options: ConsoleOptions): Promise<Console> {
 /** Validates the token, or generates one. The error does not quote the value, which may be a mistyped secret. */
 function tokenOf({ token }: ConsoleOptions): string {
   if (token === undefined) return randomBytes(24).toString('base64url');
-  if (typeof token === 'string' && /^[\w.~-]+$/.test(token) && token.length >= LEAST_TOKEN_LENGTH) return token;
+  if (typeof token === 'string' && /^[\w.~-]+$/.test(token) && token.length >= MIN_TOKEN_LENGTH) return token;
   throw new TenureError(
     'BadOption',
-    `The token must have ${LEAST_TOKEN_LENGTH} or more letters, digits, \`.\`, \`_\`, \`~\` or \`-\`. Omit it to have one generated.`,
+    `The token must have ${MIN_TOKEN_LENGTH} or more letters, digits, \`.\`, \`_\`, \`~\` or \`-\`. Omit it to have one generated.`,
   );
 }

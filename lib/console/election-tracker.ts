@@ -8,10 +8,10 @@ import { show } from '../base/errors.js';
 import { plainText } from '../base/plain-text.js';
 import type { LeaderStatus } from '../election/leader-status.js';
 import { endingOf } from '../names/reasons.js';
-import type { EmitEvent, Passing } from './console-events.js';
-import { whyTermBegan, whyVacant } from './event-text.js';
+import type { EmitEvent, LeaderChangeKind } from './console-events.js';
+import { whyLeaderless, whyTermStarted } from './event-text.js';
 
-export interface TermBegan {
+export interface TermStarted {
   readonly term: number;
   readonly holder: string;
   readonly previous?: string;
@@ -78,10 +78,10 @@ export class ElectionTracker {
     this.emit({ is: 'expired', election: this.election, at: endsAt, term: this.#term, holder, text, why });
   }
 
-  termBegan({ term, holder, previous, reason, leaseMs, at }: TermBegan): void {
+  termStarted({ term, holder, previous, reason, leaseMs, at }: TermStarted): void {
     if (term <= this.#term) return;
     const missed = this.#term === 0 ? 0 : term - this.#term - 1;
-    const passed = missed === 0 ? this.#passing(reason, at) : undefined;
+    const passed = missed === 0 ? this.#measureGap(reason, at) : undefined;
     this.#term = term;
     this.#holder = holder;
     this.#leaseMs = leaseMs;
@@ -90,7 +90,7 @@ export class ElectionTracker {
     this.#vacatedAt = undefined;
     this.#dead = false;
     this.#value = undefined;
-    const why = whyTermBegan({ previous, reason, leaderlessMs: passed?.leaderlessMs });
+    const why = whyTermStarted({ previous, reason, leaderlessMs: passed?.leaderlessMs });
     const gap = missed === 0 ? '' : `; ${missed} ${missed === 1 ? 'term' : 'terms'} before it went unobserved`;
     this.emit({
       is: 'term',
@@ -125,8 +125,8 @@ export class ElectionTracker {
 
   vacated({ term, previous, reason, dead = false, successor, at }: Vacancy): void {
     const proved = term === this.#term && this.#holder === undefined && dead && !this.#dead;
-    const isNews = term > this.#term || (term === this.#term && this.#holder !== undefined);
-    if (!isNews && !proved) return;
+    const isNew = term > this.#term || (term === this.#term && this.#holder !== undefined);
+    if (!isNew && !proved) return;
     this.#term = term;
     this.#holder = undefined;
     this.#dead = dead;
@@ -140,8 +140,8 @@ export class ElectionTracker {
       reason,
       dead,
       successor,
-      text: proved && !isNews ? `${previous ?? 'the old leader'} is confirmed dead` : `no leader after term ${term}`,
-      why: whyVacant(reason, dead, successor),
+      text: proved && !isNew ? `${previous ?? 'the old leader'} is confirmed dead` : `no leader after term ${term}`,
+      why: whyLeaderless(reason, dead, successor),
     });
   }
 
@@ -168,7 +168,7 @@ export class ElectionTracker {
   }
 
   /** Measures the time without a leader. Undefined if the end of the previous term was not observed. */
-  #passing(reason: string | undefined, at: number): { how: Passing; leaderlessMs: number } | undefined {
+  #measureGap(reason: string | undefined, at: number): { how: LeaderChangeKind; leaderlessMs: number } | undefined {
     const ranOut = reason === 'expired';
     const since = ranOut ? this.leaseEndsAt : this.#vacatedAt;
     if (this.#term === 0 || since === undefined) return undefined;

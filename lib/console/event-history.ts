@@ -1,6 +1,6 @@
 /** A bounded, numbered history of events, from which pages can resume. */
 import { randomBytes } from 'node:crypto';
-import { anySet, Latch, type Once } from '../base/latch.js';
+import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';
 import { type ConsoleEvent, replacementKey } from './console-events.js';
 
 /** Half an hour at three heartbeats per second. */
@@ -9,7 +9,7 @@ const MAX_EVENTS = 6_000;
 const MAX_CHARACTERS = 16_000_000;
 const MAX_KEPT = { events: 4_000, characters: 4_000 };
 
-export interface Numbered {
+export interface NumberedEvent {
   readonly n: number;
   readonly event: ConsoleEvent;
   /** Serialised once for all streams. */
@@ -19,46 +19,46 @@ export interface Numbered {
 export class EventHistory {
   /** Identifies this run of the console, because numbering restarts at 1 in each run. */
   readonly run = randomBytes(6).toString('hex');
-  readonly #events: Numbered[] = [];
+  readonly #events: NumberedEvent[] = [];
   /** The latest dropped event for each key. Without these, a page that opens late might not learn the leader. */
-  readonly #kept = new Map<string, Numbered>();
+  readonly #kept = new Map<string, NumberedEvent>();
   #last = 0;
   #characters = 0;
   /** Set when the next event is added. */
   #added = new Latch();
 
-  constructor(private readonly most = MAX_EVENTS) {}
+  constructor(private readonly maxEvents = MAX_EVENTS) {}
 
   add(event: ConsoleEvent): void {
     this.#last += 1;
     const json = JSON.stringify(event);
     this.#events.push({ n: this.#last, event, json });
     this.#characters += json.length;
-    while (this.#events.length > this.most || this.#characters > MAX_CHARACTERS) this.#drop(this.#events.shift()!);
+    while (this.#events.length > this.maxEvents || this.#characters > MAX_CHARACTERS) this.#drop(this.#events.shift()!);
     const added = this.#added;
     this.#added = new Latch();
     added.set();
   }
 
   /** The events after number `n`, or undefined if some of them were dropped. */
-  after(n: number): readonly Numbered[] | undefined {
+  after(n: number): readonly NumberedEvent[] | undefined {
     const first = this.#events[0]?.n ?? this.#last + 1;
     if (n < first - 1 || n > this.#last) return undefined;
     return this.#events.slice(n - first + 1);
   }
 
   /** All retained events, for a new page. */
-  all(): readonly Numbered[] {
+  all(): readonly NumberedEvent[] {
     const kept = [...this.#kept.values()].sort((a, b) => a.n - b.n);
     return [...kept, ...this.#events];
   }
 
   /** Resolves when there is an event after `n`, or when `stop` is set. */
-  async more(n: number, enough: Once | AbortSignal): Promise<void> {
-    if (this.#last <= n) await anySet(this.#added, enough);
+  async waitForMore(n: number, stop: ReadonlyLatch | AbortSignal): Promise<void> {
+    if (this.#last <= n) await anySet(this.#added, stop);
   }
 
-  #drop(old: Numbered): void {
+  #drop(old: NumberedEvent): void {
     this.#characters -= old.json.length;
     const key = replacementKey(old.event);
     if (key === undefined || old.json.length > MAX_KEPT.characters) return;

@@ -2,7 +2,7 @@
 import type { Context } from 'hono';
 import { streamSSE } from 'hono/streaming';
 import { realClock, sleep } from '../base/clock.js';
-import { firstOf, Latch, type Once } from '../base/latch.js';
+import { firstOf, Latch, type ReadonlyLatch } from '../base/latch.js';
 import type { ConsoleSource } from './console-source.js';
 import type { EventHistory } from './event-history.js';
 
@@ -10,16 +10,16 @@ import type { EventHistory } from './event-history.js';
 const TICK_MS = 1_000;
 const RETRY_MS = 500;
 
-export interface StreamParts {
+export interface StreamOptions {
   readonly source: ConsoleSource;
   readonly history: EventHistory;
   /** Whether the page has the token for actions. */
   readonly mayAct: boolean;
   /** Closes all streams when set. */
-  readonly closed: Once;
+  readonly closed: ReadonlyLatch;
 }
 
-export function streamEvents(c: Context, { source, history, mayAct, closed }: StreamParts): Response {
+export function streamEvents(c: Context, { source, history, mayAct, closed }: StreamOptions): Response {
   return streamSSE(c, async (stream) => {
     const gone = new Latch();
     stream.onAbort(() => gone.set());
@@ -27,22 +27,22 @@ export function streamEvents(c: Context, { source, history, mayAct, closed }: St
     const write = (event: string, data: object) =>
       stream.writeSSE({ event, data: JSON.stringify(data), retry: event === 'hello' ? RETRY_MS : undefined });
     try {
-      const after = placeIn(c.req.header('last-event-id') ?? c.req.query('after'), history.run);
+      const after = parseEventId(c.req.header('last-event-id') ?? c.req.query('after'), history.run);
       const missed = after === undefined ? undefined : history.after(after);
       const { title, actions, toBegin } = source;
       const resumed = missed !== undefined;
       const now = realClock.now().wall;
       await write('hello', { run: history.run, resumed, now, tickMs: TICK_MS, title, actions, mayAct, toBegin });
       let last = after ?? 0;
-      for (let news = missed ?? history.all(); !over.isSet; news = history.after(last) ?? history.all()) {
-        for (const { n, json } of news) {
+      for (let events = missed ?? history.all(); !over.isSet; events = history.after(last) ?? history.all()) {
+        for (const { n, json } of events) {
           if (over.isSet) break;
           await stream.writeSSE({ event: 'fact', data: json, id: `${history.run}.${n}` });
           last = n;
         }
         // A tick also tells the page that it has caught up.
         await write('tick', { now: realClock.now().wall });
-        await nextNews(history, last, over);
+        await nextEventOrTick(history, last, over);
       }
       if (closed.isSet) await write('end', {});
     } finally {
@@ -52,16 +52,16 @@ export function streamEvents(c: Context, { source, history, mayAct, closed }: St
 }
 
 /** Resolves on the next event, or when a tick is due. */
-async function nextNews(history: EventHistory, last: number, over: Once): Promise<void> {
+async function nextEventOrTick(history: EventHistory, last: number, over: ReadonlyLatch): Promise<void> {
   const due = new Latch();
   const tick = sleep(realClock, TICK_MS, over, due).then(() => due.set());
-  await history.more(last, due);
+  await history.waitForMore(last, due);
   due.set();
   await tick;
 }
 
 /** Parses the id of the last event that a page received. Undefined if the id is from another run. */
-function placeIn(id: string | undefined, run: string): number | undefined {
+function parseEventId(id: string | undefined, run: string): number | undefined {
   const [, theirs, n] = /^([0-9a-f]+)\.(\d{1,15})$/.exec(id ?? '') ?? [];
   return theirs === run ? Number(n) : undefined;
 }

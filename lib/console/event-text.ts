@@ -1,5 +1,5 @@
 /** The explanations in the console's event log. */
-import { exactMs } from '../base/durations.js';
+import { formatExactMs } from '../base/durations.js';
 
 export interface TermStart {
   readonly previous?: string;
@@ -7,9 +7,9 @@ export interface TermStart {
   readonly leaderlessMs?: number;
 }
 
-export function whyTermBegan({ previous, reason, leaderlessMs }: TermStart): string {
+export function whyTermStarted({ previous, reason, leaderlessMs }: TermStart): string {
   if (previous === undefined) return 'the first leader of this election';
-  const later = leaderlessMs === undefined ? '' : `, ${exactMs(leaderlessMs)} earlier`;
+  const later = leaderlessMs === undefined ? '' : `, ${formatExactMs(leaderlessMs)} earlier`;
   switch (reason) {
     case 'expired':
       return `the lease of ${previous} expired${later}`;
@@ -27,7 +27,7 @@ export function whyTermBegan({ previous, reason, leaderlessMs }: TermStart): str
 }
 
 /** Explains why there is no leader, and when the lease can be acquired. */
-export function whyVacant(reason: string | undefined, dead: boolean, successor: string | undefined): string {
+export function whyLeaderless(reason: string | undefined, dead: boolean, successor: string | undefined): string {
   const kept = successor === undefined ? 'it can be acquired immediately' : `it is reserved briefly for ${successor}`;
   if (reason === 'resigned') return `released; ${kept}`;
   if (reason === 'expired') return `the lease expired; ${kept}`;

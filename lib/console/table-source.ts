@@ -5,12 +5,12 @@ import { show, TenureError } from '../base/errors.js';
 import { registrarOf } from '../cluster/context.js';
 import type { AnyDynamoDBClient } from '../dynamo/client.js';
 import { Election } from '../election/election.js';
-import { OUTSIDE } from '../election/options.js';
+import { OBSERVER_TIMINGS } from '../election/options.js';
 import type { EmitEvent } from './console-events.js';
 import { type Action, type ActionName, type ConsoleSource, ImpossibleAction } from './console-source.js';
 import type { ElectionTracker } from './election-tracker.js';
 import { WatchedCluster } from './watched-cluster.js';
-import { inWords, WatchedElection } from './watched-election.js';
+import { describeFailure, WatchedElection } from './watched-election.js';
 
 const DISCOVER_MS = 30_000;
 const MAX_ELECTIONS = 200;
@@ -108,7 +108,7 @@ export class TableSource implements ConsoleSource {
   }
 
   #election(name: string): Election {
-    return new Election({ name, ...this.#table, id: `console-${process.pid}`, ...OUTSIDE });
+    return new Election({ name, ...this.#table, id: `console-${process.pid}`, ...OBSERVER_TIMINGS });
   }
 
   async #discover(find: () => Promise<readonly string[]>): Promise<void> {
@@ -126,7 +126,7 @@ export class TableSource implements ConsoleSource {
         if (isFailing) report();
         isFailing = false;
       } catch (error) {
-        report(inWords(error));
+        report(describeFailure(error));
         isFailing = true;
       }
       await sleep(this.#clock, DISCOVER_MS, this.#stop.signal);

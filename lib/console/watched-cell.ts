@@ -5,23 +5,23 @@
 import { realClock } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
 import { type CellTable, type ObservedCell, observeCell } from '../cell/options.js';
-import type { Fold } from '../cell/replicated-state.js';
+import type { ReplicatedState } from '../cell/replicated-state.js';
 import type { AnyProtocol, InspectedNode, Inspector } from '../gateway/protocol.js';
-import type { CellView, NodeView, SessionView } from './cell-view.js';
+import type { CellPageView, NodeView, SessionView } from './cell-view.js';
 
 /** A tree can have millions of nodes, so the view is truncated. */
-const MOST_NODES = 400;
-const MOST_CHILDREN = 60;
-const MOST_SESSIONS = 200;
+const MAX_NODES = 400;
+const MAX_CHILDREN = 60;
+const MAX_SESSIONS = 200;
 
-type State = Fold<unknown, unknown, unknown, unknown>;
+type State = ReplicatedState<unknown, unknown, unknown, unknown>;
 
 /** Returns a gateway's watch count, or undefined if it is unavailable. */
 export type WatchesAt = (gateway: number) => Promise<number | undefined>;
 
 export class WatchedCell {
   #cell: ObservedCell<unknown, unknown, unknown, unknown> | undefined;
-  #looking: Promise<State> | undefined;
+  #reading: Promise<State> | undefined;
 
   constructor(
     private readonly protocol: AnyProtocol,
@@ -33,12 +33,12 @@ export class WatchedCell {
    * @param path the root of the subtree to show
    * @throws TenureError if the cell cannot be read
    */
-  async read(path: string): Promise<CellView> {
+  async read(path: string): Promise<CellPageView> {
     // Concurrent requests share one read.
-    this.#looking ??= this.#read().finally(() => {
-      this.#looking = undefined;
+    this.#reading ??= this.#read().finally(() => {
+      this.#reading = undefined;
     });
-    const view = viewOf(this.protocol.inspector, this.place.name, await this.#looking, path);
+    const view = viewOf(this.protocol.inspector, this.place.name, await this.#reading, path);
     const asked = view.gateways.map(async (one) => ({ ...one, watches: await this.watchesAt?.(one.id) }));
     return { ...view, gateways: await Promise.all(asked) };
   }
@@ -49,7 +49,7 @@ export class WatchedCell {
 
   async #read(): Promise<State> {
     this.#cell ??= await observeCell(this.place, this.protocol.machine);
-    if (this.#cell !== undefined) return this.#cell.observer.look();
+    if (this.#cell !== undefined) return this.#cell.observer.read();
     const { name, tableName } = this.place;
     throw new TenureError('BadOption', `there is no cell ${show(name)} in table ${show(tableName)} yet`);
   }
@@ -60,7 +60,7 @@ function viewOf(
   name: string,
   { slot, index, state, sessions, gateways }: State,
   path: string,
-): CellView {
+): CellPageView {
   const served = new Map<number, number>();
   for (const { gateway } of sessions.values()) served.set(gateway, (served.get(gateway) ?? 0) + 1);
   const { nodes, bytes } = inspector.size(state);
@@ -80,7 +80,7 @@ function sessionsOf(
 ): SessionView[] {
   const shown: SessionView[] = [];
   for (const [id, { ttlMs, gateway }] of sessions) {
-    if (shown.length === MOST_SESSIONS) break;
+    if (shown.length === MAX_SESSIONS) break;
     shown.push({ id, ttlMs, gateway, nodes: inspector.ownedBy(state, id) });
   }
   return shown;
@@ -92,11 +92,11 @@ function treeFrom(nodeAt: (path: string) => InspectedNode | undefined, path: str
   if (root === undefined) return undefined;
   const top = nodeView(path.slice(path.lastIndexOf('/') + 1) || '/', root);
   const level: [string, InspectedNode, NodeView][] = [[path === '/' ? '' : path, root, top]];
-  let left = MOST_NODES;
+  let left = MAX_NODES;
   for (const [at, node, view] of level) {
     const names: string[] = [];
     for (const name of node.children ?? []) {
-      if (left === 0 || names.length === MOST_CHILDREN) break;
+      if (left === 0 || names.length === MAX_CHILDREN) break;
       names.push(name);
       left -= 1;
     }

@@ -4,11 +4,11 @@ import { registrarOf } from '../cluster/context.js';
 import { Expiry } from '../cluster/expiry.js';
 import { isLive } from '../cluster/member.js';
 import type { AnyDynamoDBClient } from '../dynamo/client.js';
-import { electionPlace } from '../lease/key.js';
+import { electionKeys } from '../lease/key.js';
 import { listPools, Workforce } from '../workforce/index.js';
-import { dealerOf } from '../workforce/worker.js';
+import { assignerElectionOf } from '../workforce/worker.js';
 import type { ClusterView, LeaderView, PoolView } from './cluster-view.js';
-import { inWords } from './watched-election.js';
+import { describeFailure } from './watched-election.js';
 
 /** Requests within this time share one result. */
 const FRESH_MS = 1_000;
@@ -57,11 +57,11 @@ export class WatchedCluster {
       this.#listPools(),
     ]);
     const now = clock.now();
-    this.#expiry.look(entries, now);
+    this.#expiry.observe(entries, now);
     this.#expiry.due(entries, now);
     const members = entries.filter(isLive).map((entry) => ({
       ...entry.member,
-      isSilent: this.#expiry.isStill(entry, now),
+      isSilent: this.#expiry.isUnchangedForLease(entry, now),
       why: overrides.get(entry.id)?.why,
     }));
     const unreadable = malformed.length;
@@ -70,7 +70,7 @@ export class WatchedCluster {
   }
 
   async #leader(election: string): Promise<LeaderView | undefined> {
-    const { holder, acquiredAt = 0 } = (await this.#cluster.context.leaseAt(electionPlace(election)).read()) ?? {};
+    const { holder, acquiredAt = 0 } = (await this.#cluster.context.leaseAt(electionKeys(election)).read()) ?? {};
     return holder === undefined ? undefined : { id: holder, since: acquiredAt };
   }
 
@@ -84,10 +84,10 @@ export class WatchedCluster {
     try {
       const pool = this.#pools.get(name) ?? new Workforce({ cluster: this.#cluster, name, tableName });
       this.#pools.set(name, pool);
-      const leader = await this.#leader(dealerOf(this.#cluster.name, name));
+      const leader = await this.#leader(assignerElectionOf(this.#cluster.name, name));
       return { name, leader, lanes: await pool.lanes({ max: MAX_COUNTED }) };
     } catch (error) {
-      return { name, lanes: [], trouble: inWords(error) };
+      return { name, lanes: [], trouble: describeFailure(error) };
     }
   }
 }

@@ -6,20 +6,20 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Clock, realClock, sleep } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
 import { isTenureError } from '../base/errors.js';
-import { failureOf } from '../dynamo/failure.js';
+import { classifyError } from '../dynamo/failure.js';
 import type { Election } from '../election/election.js';
 import type { LeaderStatus } from '../election/leader-status.js';
-import { failureInWords, TABLE_SILENT } from '../http/api/table-errors.js';
+import { describeTableError, TABLE_UNRESPONSIVE } from '../http/api/table-errors.js';
 import type { EmitEvent, RosterEntry } from './console-events.js';
 import { ImpossibleAction } from './console-source.js';
 import { ElectionTracker } from './election-tracker.js';
 
-const VACANT_LOOK_MS = 500;
-const LOOK_AGAIN_MS = 100;
-const LONGEST_LOOK_MS = 2_000;
+const LEADERLESS_POLL_MS = 500;
+const RETRY_MS = 100;
+const MAX_RETRY_MS = 2_000;
 /** A longer roster is truncated. */
-const MAX_IN_LINE = 100;
-const ROSTER_MS = { least: 2_000, most: 15_000 };
+const MAX_ROSTER_SIZE = 100;
+const ROSTER_MS = { min: 2_000, max: 15_000 };
 /** A slower read is reported before it times out, because the leader's state is unknown meanwhile. */
 const SLOW_MS = 1_000;
 
@@ -29,9 +29,9 @@ export class WatchedElection {
   readonly #clock: Clock = realClock;
   #emit: EmitEvent = () => {};
   #latest: LeaderStatus | undefined;
-  #line: readonly RosterEntry[] = [];
+  #rosterEntries: readonly RosterEntry[] = [];
   /** The time of the last successful read. */
-  #heardAt: number | undefined;
+  #lastReadAt: number | undefined;
   /** The error, while the record cannot be read. */
   #trouble: string | undefined;
   #lastNote = '';
@@ -46,7 +46,7 @@ export class WatchedElection {
     this.tracker = new ElectionTracker(this.election.name, emit);
     emit({ is: 'election', election: this.election.name, at: this.#now });
     this.election.on('error', (error) => this.#report(error));
-    void this.#offices();
+    void this.#observe();
     void this.#heartbeats();
     void this.#roster();
   }
@@ -54,7 +54,7 @@ export class WatchedElection {
   /** @param to the candidate to hand over to. Default: the first to acquire the lease */
   async challenge(to?: string): Promise<string> {
     const { challenged, office: status } = await this.election.challenge({ why: 'operator at the console', to });
-    this.#see(status);
+    this.#track(status);
     if (challenged) {
       this.tracker.challenged(status, this.#now); // Even if a newer version was read meanwhile.
       const favour = to === undefined ? '' : ` to ${to}`;
@@ -66,7 +66,7 @@ export class WatchedElection {
 
   async revoke({ term, holder, dead }: { term: number; holder: string; dead: boolean }): Promise<string> {
     const { revoked, office: status } = await this.election.revoke({ term, holder, dead });
-    this.#see(status);
+    this.#track(status);
     if (!revoked) throw new ImpossibleAction(`${holder} no longer leads term ${term}, so nothing was revoked.`);
     return `${holder} is revoked in term ${term}${dead ? ', and confirmed dead' : ''}`;
   }
@@ -77,8 +77,8 @@ export class WatchedElection {
     await this.election.close();
   }
 
-  async #offices(): Promise<void> {
-    for await (const status of this.election.observe({ signal: this.#stop.signal })) this.#see(status);
+  async #observe(): Promise<void> {
+    for await (const status of this.election.observe({ signal: this.#stop.signal })) this.#track(status);
   }
 
   /** Polls when the next heartbeat is due: slightly earlier after each hit, and again soon after a miss. */
@@ -88,38 +88,38 @@ export class WatchedElection {
       const before = this.#latest;
       if (!(await this.#fetch())) {
         misses = Math.min(misses + 1, 6);
-        await sleep(this.#clock, Math.min(LONGEST_LOOK_MS, LOOK_AGAIN_MS * 2 ** misses), this.#stop.signal);
+        await sleep(this.#clock, Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** misses), this.#stop.signal);
         continue;
       }
-      const { holder, renewMs = VACANT_LOOK_MS } = this.#latest!;
-      const isNews = before?.term !== this.#latest?.term || before?.beat !== this.#latest?.beat;
-      let pauseMs = VACANT_LOOK_MS;
-      if (holder !== undefined && isNews) {
+      const { holder, renewMs = LEADERLESS_POLL_MS } = this.#latest!;
+      const isNew = before?.term !== this.#latest?.term || before?.beat !== this.#latest?.beat;
+      let pauseMs = LEADERLESS_POLL_MS;
+      if (holder !== undefined && isNew) {
         step = Math.max(5, (step ?? renewMs / 4) / 2);
-        pauseMs = misses === 0 ? renewMs - step : renewMs - LOOK_AGAIN_MS / 4;
+        pauseMs = misses === 0 ? renewMs - step : renewMs - RETRY_MS / 4;
         misses = 0;
       } else if (holder !== undefined) {
-        pauseMs = Math.min(renewMs / 2, LOOK_AGAIN_MS * 2 ** misses, this.#untilExpiryMs());
+        pauseMs = Math.min(renewMs / 2, RETRY_MS * 2 ** misses, this.#untilExpiryMs());
         misses = Math.min(misses + 1, 6);
       }
-      await sleep(this.#clock, Math.max(LOOK_AGAIN_MS / 2, pauseMs), this.#stop.signal);
+      await sleep(this.#clock, Math.max(RETRY_MS / 2, pauseMs), this.#stop.signal);
     }
   }
 
   /** Reads the record, and reports a slow or failed read. @returns whether it succeeded */
   async #fetch(): Promise<boolean> {
     const sentAt = this.#now;
-    const cancel = this.#clock.after(SLOW_MS, () => this.#blind(TABLE_SILENT));
+    const cancel = this.#clock.after(SLOW_MS, () => this.#setOutage(TABLE_UNRESPONSIVE));
     try {
       const status = await this.election.leader();
       if (this.#stop.signal.aborted) return false;
-      this.#see(status);
+      this.#track(status);
       this.tracker.checkExpiry(sentAt);
-      this.#heardAt = this.#now;
-      this.#blind(undefined);
+      this.#lastReadAt = this.#now;
+      this.#setOutage(undefined);
       return true;
     } catch (error) {
-      this.#blind(inWords(error));
+      this.#setOutage(describeFailure(error));
       return false;
     } finally {
       cancel();
@@ -135,26 +135,28 @@ export class WatchedElection {
   async #roster(): Promise<void> {
     while (!this.#stop.signal.aborted) {
       try {
-        const line = (await this.election.roster()).slice(0, MAX_IN_LINE).map(({ id, leads, present, priority }) => ({
-          id,
-          leads,
-          present,
-          priority,
-        }));
-        if (!isDeepStrictEqual(line, this.#line)) {
+        const line = (await this.election.roster())
+          .slice(0, MAX_ROSTER_SIZE)
+          .map(({ id, leads, present, priority }) => ({
+            id,
+            leads,
+            present,
+            priority,
+          }));
+        if (!isDeepStrictEqual(line, this.#rosterEntries)) {
           this.#emit({ is: 'roster', election: this.election.name, at: this.#now, line });
         }
-        this.#line = line;
+        this.#rosterEntries = line;
       } catch (error) {
         // The reads of the record already report an unresponsive table.
-        if (!isTenureError(error, 'RequestFailed')) this.#note('the roster cannot be read', inWords(error));
+        if (!isTenureError(error, 'RequestFailed')) this.#note('the roster cannot be read', describeFailure(error));
       }
-      const pauseMs = Math.min(ROSTER_MS.most, Math.max(ROSTER_MS.least, 2 * (this.#latest?.renewMs ?? 0)));
+      const pauseMs = Math.min(ROSTER_MS.max, Math.max(ROSTER_MS.min, 2 * (this.#latest?.renewMs ?? 0)));
       await sleep(this.#clock, pauseMs, this.#stop.signal);
     }
   }
 
-  #see(status: LeaderStatus): void {
+  #track(status: LeaderStatus): void {
     const { term, beat, holder, previous, reason, leaseMs = 0, value } = status;
     const isFirst = this.#latest === undefined;
     const last = this.#latest;
@@ -170,7 +172,7 @@ export class WatchedElection {
     }
     // For a term that started before the console, only the leader's timestamp is available.
     const since = isFirst ? Math.min(now, status.acquiredAt ?? now) : at(status.acquiredAt);
-    this.tracker.termBegan({ term, holder, previous, reason, leaseMs, at: since });
+    this.tracker.termStarted({ term, holder, previous, reason, leaseMs, at: since });
     if (beat > 0) this.tracker.heartbeat({ term, beat, at: at(status.renewedAt) });
     this.tracker.proclaimed(term, value, now);
     this.tracker.challenged(status, now);
@@ -183,17 +185,17 @@ export class WatchedElection {
   /**
    * Reports each change in the table's availability once. @param why the error, or undefined after a successful read
    */
-  #blind(why: string | undefined): void {
+  #setOutage(why: string | undefined): void {
     if (why === this.#trouble || this.#stop.signal.aborted) return;
     this.#trouble = why;
-    const head = { is: 'trouble', election: this.election.name, at: this.#now, heardAt: this.#heardAt } as const;
+    const head = { is: 'trouble', election: this.election.name, at: this.#now, heardAt: this.#lastReadAt } as const;
     if (why === undefined) this.#emit({ ...head, text: 'the table answers again' });
     else this.#emit({ ...head, message: why, text: why, why: 'the data shown may be stale' });
   }
 
   /** Logs an error of the election. Failed requests are skipped, because the reads report them. */
   #report(error: TenureError): void {
-    if (failureInWords(error) === undefined) this.#note(error.code, error.message);
+    if (describeTableError(error) === undefined) this.#note(error.code, error.message);
   }
 
   /** Skips a repeat of the previous note. */
@@ -205,7 +207,7 @@ export class WatchedElection {
 }
 
 /** Describes an error without quoting AWS, whose messages name roles and accounts. */
-export function inWords(error: unknown): string {
-  if (isTenureError(error)) return failureInWords(error) ?? error.message;
-  return failureInWords(failureOf('The request', error)) ?? 'the table cannot be read';
+export function describeFailure(error: unknown): string {
+  if (isTenureError(error)) return describeTableError(error) ?? error.message;
+  return describeTableError(classifyError('The request', error)) ?? 'the table cannot be read';
 }

@@ -2,7 +2,7 @@
 import { isTenureError } from '../base/errors.js';
 import { resolveTimings, type Timings } from '../lease/timing.js';
 import type { EngineName } from '../local/engine/engine.js';
-import { BadArguments, oneOf, parseArguments, unusable, wholeNumber } from '../local/process/arguments.js';
+import { BadArguments, invalidArgument, oneOf, parseArguments, parseInteger } from '../local/process/arguments.js';
 
 /** Shorter than the library's default, so that a failover takes only a few seconds. */
 const DEFAULT_LEASE_MS = 3_000;
@@ -36,7 +36,7 @@ export interface StartOptions {
   readonly engine: EngineName | undefined;
   readonly candidates: number;
   /** The command that reproduces this run. */
-  readonly again: string;
+  readonly reproduceCommand: string;
 }
 
 export const HELP = `Runs a local demo of Tenure, with real processes and a local DynamoDB.
@@ -68,23 +68,23 @@ export function parseOptions(argv: readonly string[]): StartOptions {
     const other = cluster ? '--cluster' : '--cell';
     throw new BadArguments(`--candidates cannot be combined with ${other}.`);
   }
-  const candidates = wholeNumber('--candidates', given.candidates ?? '3', 2, MAX_CANDIDATES);
+  const candidates = parseInteger('--candidates', given.candidates ?? '3', 2, MAX_CANDIDATES);
   return {
     tour: given.tour ?? false,
     help: given.help ?? false,
     cluster,
     cell,
-    tasks: wholeNumber('--tasks', given.tasks ?? '1000', 10, MAX_TASKS),
+    tasks: parseInteger('--tasks', given.tasks ?? '1000', 10, MAX_TASKS),
     timings: timings(leaseMs ?? DEFAULT_LEASE_MS, renewMs),
     engine: oneOf('--engine', given.engine, ENGINES),
     candidates,
-    again: ['npm start --', ...(given.tour ? [] : ['--tour']), ...argv].join(' '),
+    reproduceCommand: ['npm start --', ...(given.tour ? [] : ['--tour']), ...argv].join(' '),
   };
 }
 
 function milliseconds(option: string, text: string | undefined, example: string): number | undefined {
   if (text === undefined) return undefined;
-  if (!/^\d+$/.test(text)) throw unusable(option, text, `a whole number of milliseconds, such as ${example}`);
+  if (!/^\d+$/.test(text)) throw invalidArgument(option, text, `a whole number of milliseconds, such as ${example}`);
   return Number(text);
 }
 

@@ -1,6 +1,6 @@
 /** `npm start`: starts a local DynamoDB, runs one of the demos on it, and cleans up. */
 import { constants } from 'node:os';
-import { exactMs } from '../base/durations.js';
+import { formatExactMs } from '../base/durations.js';
 import { createTable } from '../dynamo/table.js';
 import { ENDPOINT_VARIABLE } from '../local/engine/client.js';
 import { type Engine, engineClient, startEngine } from '../local/engine/engine.js';
@@ -53,7 +53,7 @@ async function start(options: StartOptions, signal: AbortSignal): Promise<number
   const isLive = !options.tour && isTerminal();
   let engine: Engine | undefined;
   try {
-    engine = await startEngine({ engine: options.engine, prefer: 'dynoxide', say: log });
+    engine = await startEngine({ engine: options.engine, prefer: 'dynoxide', onProgress: log });
     log(engine.line);
     log(timingsLine(options));
     const { endpoint } = engine;
@@ -70,7 +70,7 @@ async function start(options: StartOptions, signal: AbortSignal): Promise<number
   } catch (error) {
     if (signal.aborted) return 128 + (constants.signals[signal.reason as NodeJS.Signals] ?? 0);
     console.error(`\n${error instanceof Error ? error.message : error}`);
-    console.error(`To reproduce: ${options.again}`);
+    console.error(`To reproduce: ${options.reproduceCommand}`);
     return 1;
   } finally {
     await engine?.stop();
@@ -79,7 +79,7 @@ async function start(options: StartOptions, signal: AbortSignal): Promise<number
 
 function timingsLine({ timings: { leaseMs, renewMs } }: StartOptions): string {
   const shorter = leaseMs < 10_000 ? " (the library's default is 10,000 ms; change it with --lease)" : '';
-  return `lease ${exactMs(leaseMs)}, heartbeat every ${exactMs(renewMs)}${shorter}`;
+  return `lease ${formatExactMs(leaseMs)}, heartbeat every ${formatExactMs(renewMs)}${shorter}`;
 }
 
 function isTerminal(): boolean {

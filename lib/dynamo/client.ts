@@ -11,7 +11,7 @@ import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { DynamoDBClient as Client } from '#dynamodb';
 import { TenureError } from '../base/errors.js';
 import { Limiter } from '../base/limiter.js';
-import { wholeMs } from '../base/option-checks.js';
+import { checkMs } from '../base/option-checks.js';
 
 /** As long as the longest lease. */
 const MAX_REQUEST_TIMEOUT_MS = 900_000;
@@ -28,12 +28,12 @@ export type Sender = Pick<DynamoDBClient, 'send'>;
  * wait in the limiter before their timeout starts. Each table has its own limiter, so that an unresponsive table blocks
  * no other.
  */
-const AT_A_TIME = { most: 128, others: 32 };
+const IN_FLIGHT = { max: 128, others: 32 };
 /** The maximum number of idle connections. */
-const KEPT_IDLE = 16;
+const MAX_IDLE_SOCKETS = 16;
 
 /** The timeout of one attempt: half of the call's timeout, which leaves time for a retry. */
-export const tryLimitMs = (requestTimeoutMs: number): number => Math.max(1, Math.floor(requestTimeoutMs / 2));
+export const attemptTimeoutMs = (requestTimeoutMs: number): number => Math.max(1, Math.floor(requestTimeoutMs / 2));
 
 /**
  * Client settings suited to a lease: one attempt, because the election does its own retries, and timeouts that abort
@@ -44,30 +44,34 @@ export const tryLimitMs = (requestTimeoutMs: number): number => Math.max(1, Math
  * @example new DynamoDBClient({ ...leaseClientConfig(1500), region: 'eu-west-1' })
  */
 export function leaseClientConfig(requestTimeoutMs: number): DynamoDBClientConfig {
-  const tryMs = tryLimitMs(wholeMs('requestTimeoutMs', requestTimeoutMs, 1, MAX_REQUEST_TIMEOUT_MS));
+  const attemptMs = attemptTimeoutMs(checkMs('requestTimeoutMs', requestTimeoutMs, 1, MAX_REQUEST_TIMEOUT_MS));
   return {
     maxAttempts: 1,
     // `AWS_RETRY_MODE=adaptive` would add a rate limiter that blocks all requests after some throttling.
     retryMode: 'standard',
-    requestHandler: { connectionTimeout: Math.min(500, tryMs), requestTimeout: tryMs, throwOnRequestTimeout: true },
+    requestHandler: {
+      connectionTimeout: Math.min(500, attemptMs),
+      requestTimeout: attemptMs,
+      throwOnRequestTimeout: true,
+    },
   };
 }
 
 /** A reference to a shared client. Call `release` when done. */
-export interface Lent {
+export interface ClientHandle {
   readonly client: Sender;
   /** The underlying SDK client; undefined if the application passed a substitute. */
   readonly sdk: DynamoDBClient | undefined;
   /** Shared by all elections that use this client and table. */
-  readonly gate: Limiter;
+  readonly limiter: Limiter;
   /** An error if a client that is used unchanged has settings that endanger leases. */
-  readonly unfit: Promise<TenureError | undefined>;
+  readonly configError: Promise<TenureError | undefined>;
   /** Closes idle connections, so that the next request opens a new one. */
   dropIdle(): void;
   release(): void;
 }
 
-export interface Wanted {
+export interface ClientRequest {
   readonly tableName: string;
   readonly requestTimeoutMs: number;
   /** The application's client. Default: a new client with the SDK's default configuration. */
@@ -77,39 +81,39 @@ export interface Wanted {
 }
 
 /** A reference-counted client. */
-interface Shared {
+interface SharedClient {
   readonly client: Sender;
   readonly sdk: DynamoDBClient | undefined;
   readonly connections: Connections | undefined;
-  readonly gates: Map<string, Limiter>;
+  readonly limiters: Map<string, Limiter>;
   readonly close: () => void;
   users: number;
 }
 
-const OURS = {};
+const DEFAULT_CLIENT = {};
 /** Keyed by the application's client (or {@link DEFAULT_CLIENT}), then by settings. */
-const shared = new WeakMap<object, Map<string, Shared>>();
+const shared = new WeakMap<object, Map<string, SharedClient>>();
 
 /** Returns a client for leases. Callers with the same settings share one, which is closed when the last releases it. */
-export function lendClient({ tableName, requestTimeoutMs, client, asGiven = false }: Wanted): Lent {
-  const byKind = shared.get(client ?? OURS) ?? new Map<string, Shared>();
-  shared.set(client ?? OURS, byKind);
+export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = false }: ClientRequest): ClientHandle {
+  const byKind = shared.get(client ?? DEFAULT_CLIENT) ?? new Map<string, SharedClient>();
+  shared.set(client ?? DEFAULT_CLIENT, byKind);
   const kind = `${asGiven} ${requestTimeoutMs}`;
-  const entry = byKind.get(kind) ?? make(client, requestTimeoutMs, asGiven);
+  const entry = byKind.get(kind) ?? createShared(client, requestTimeoutMs, asGiven);
   byKind.set(kind, entry);
   entry.users += 1;
-  const gate = entry.gates.get(tableName) ?? new Limiter(AT_A_TIME.most, AT_A_TIME.others);
-  entry.gates.set(tableName, gate);
-  let lent = true;
+  const limiter = entry.limiters.get(tableName) ?? new Limiter(IN_FLIGHT.max, IN_FLIGHT.others);
+  entry.limiters.set(tableName, limiter);
+  let isHeld = true;
   return {
     client: entry.client,
     sdk: entry.sdk,
-    gate,
-    unfit: entry.connections === undefined ? whyUnfit(entry.client) : Promise.resolve(undefined),
+    limiter,
+    configError: entry.connections === undefined ? findConfigError(entry.client) : Promise.resolve(undefined),
     dropIdle: () => entry.connections?.dropIdle(),
     release() {
-      if (!lent) return;
-      lent = false;
+      if (!isHeld) return;
+      isHeld = false;
       entry.users -= 1;
       if (entry.users > 0) return;
       byKind.delete(kind);
@@ -118,12 +122,12 @@ export function lendClient({ tableName, requestTimeoutMs, client, asGiven = fals
   };
 }
 
-function make(client: AnyDynamoDBClient | undefined, requestTimeoutMs: number, asGiven: boolean): Shared {
-  const gates = new Map<string, Limiter>();
+function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: number, asGiven: boolean): SharedClient {
+  const limiters = new Map<string, Limiter>();
   if (client !== undefined && (asGiven || !canDerive(client))) {
     const given = client as DynamoDBClient;
     const sdk = canDerive(client) ? given : undefined;
-    return { client: given, sdk, connections: undefined, gates, close: () => {}, users: 0 };
+    return { client: given, sdk, connections: undefined, limiters, close: () => {}, users: 0 };
   }
   const connections = new Connections();
   const config = leaseClientConfig(requestTimeoutMs);
@@ -131,14 +135,14 @@ function make(client: AnyDynamoDBClient | undefined, requestTimeoutMs: number, a
   if (client === undefined) {
     const ours = new Client({ ...config, requestHandler: handler });
     const close = () => ours.destroy();
-    return { client: watched(ours, connections), sdk: ours, connections, gates, close, users: 0 };
+    return { client: dropIdleOnTimeout(ours, connections), sdk: ours, connections, limiters, close, users: 0 };
   }
-  const sdk = derived(client as DynamoDBClient, handler, connections);
+  const sdk = deriveClient(client as DynamoDBClient, handler, connections);
   return {
-    client: watched(sdk, connections),
+    client: dropIdleOnTimeout(sdk, connections),
     sdk,
     connections,
-    gates,
+    limiters,
     close: () => connections.close(),
     users: 0,
   };
@@ -158,22 +162,22 @@ function canDerive(client: AnyDynamoDBClient): boolean {
  * Derives a client with dedicated connections and no SDK retries. It keeps the application's endpoint, Region,
  * credentials, TLS options and middleware.
  */
-function derived(client: DynamoDBClient, options: object, connections: Connections): DynamoDBClient {
-  const { requestHandler: theirs } = client.config;
-  const own = async () => {
+function deriveClient(client: DynamoDBClient, options: object, connections: Connections): DynamoDBClient {
+  const { requestHandler: appHandler } = client.config;
+  const handlerOptions = async () => {
     // Adopt the application's TLS options and proxy, but not its timeouts or its pool.
-    const { httpAgent, httpsAgent } = await agentsOf(theirs);
+    const { httpAgent, httpsAgent } = await agentsOf(appHandler);
     connections.adopt(httpAgent, httpsAgent);
     return {
       ...options,
       ...connections.agents,
       // Third-party agents, such as a proxy's, cannot be copied, so they are used unchanged.
-      ...(isForeign(httpAgent, HttpAgent) && { httpAgent }),
-      ...(isForeign(httpsAgent, HttpsAgent) && { httpsAgent }),
+      ...(isCustomAgent(httpAgent, HttpAgent) && { httpAgent }),
+      ...(isCustomAgent(httpsAgent, HttpsAgent) && { httpsAgent }),
     };
   };
-  const Handler = theirs.constructor as new (options: () => Promise<object>) => typeof theirs;
-  const requestHandler = isOfTheSdk(theirs) ? new Handler(own) : theirs;
+  const Handler = appHandler.constructor as new (options: () => Promise<object>) => typeof appHandler;
+  const requestHandler = isSdkHandler(appHandler) ? new Handler(handlerOptions) : appHandler;
   const middlewareStack = client.middlewareStack.clone();
   // Replace the retry middleware with a pass-through. Removing it would break middleware that is positioned relative to
   // it.
@@ -194,7 +198,7 @@ function derived(client: DynamoDBClient, options: object, connections: Connectio
  * Whether this is the SDK's own handler. A wrapper or subclass cannot be instantiated here, since its constructor is
  * unknown.
  */
-const isOfTheSdk = (handler: object): boolean =>
+const isSdkHandler = (handler: object): boolean =>
   'configProvider' in handler && Object.getPrototypeOf(handler.constructor.prototype) === Object.prototype;
 
 /** The HTTP agents of a request handler, if it exposes them. */
@@ -208,11 +212,11 @@ export async function agentsOf(handler: object): Promise<{ httpAgent?: unknown; 
   return { httpAgent: config.httpAgent ?? (await config.httpAgentProvider?.()), httpsAgent: config.httpsAgent };
 }
 
-export const isForeign = (agent: unknown, usual: unknown): boolean =>
-  typeof agent === 'object' && agent !== null && agent.constructor !== usual && agent.constructor !== Object;
+export const isCustomAgent = (agent: unknown, standard: unknown): boolean =>
+  typeof agent === 'object' && agent !== null && agent.constructor !== standard && agent.constructor !== Object;
 
 /** Drops idle connections after a timeout, since they may be as dead as the one that timed out. */
-function watched(client: DynamoDBClient, connections: Connections): Sender {
+function dropIdleOnTimeout(client: DynamoDBClient, connections: Connections): Sender {
   const send = async (command: never, options?: { abortSignal?: AbortSignal }) => {
     try {
       return await client.send(command, options);
@@ -226,18 +230,19 @@ function watched(client: DynamoDBClient, connections: Connections): Sender {
 }
 
 /** Agent options that override the application's. */
-const OWN = { keepAlive: true, maxFreeSockets: KEPT_IDLE };
+const POOL_OPTIONS = { keepAlive: true, maxFreeSockets: MAX_IDLE_SOCKETS };
 
 /** An agent's options, without its pool limits and timeout. */
-function wayOf(agent: HttpAgent): AgentOptions {
-  const { maxSockets, maxTotalSockets, timeout, ...way } = (agent as unknown as { options: AgentOptions }).options;
-  return way;
+function connectOptionsOf(agent: HttpAgent): AgentOptions {
+  const { maxSockets, maxTotalSockets, timeout, ...connectOptions } = (agent as unknown as { options: AgentOptions })
+    .options;
+  return connectOptions;
 }
 
 /** The dedicated connection pool. It is unbounded, because the limiter bounds the requests. */
 class Connections {
-  #http = new HttpAgent(OWN);
-  #https = new HttpsAgent(OWN);
+  #http = new HttpAgent(POOL_OPTIONS);
+  #https = new HttpsAgent(POOL_OPTIONS);
 
   get agents() {
     return { httpAgent: this.#http, httpsAgent: this.#https };
@@ -245,8 +250,8 @@ class Connections {
 
   /** Copies the connection options of these agents, such as certificates and DNS lookup. */
   adopt(http: unknown, https: unknown): void {
-    if (http instanceof HttpAgent) this.#http = new HttpAgent({ ...wayOf(http), ...OWN });
-    if (https instanceof HttpsAgent) this.#https = new HttpsAgent({ ...wayOf(https), ...OWN });
+    if (http instanceof HttpAgent) this.#http = new HttpAgent({ ...connectOptionsOf(http), ...POOL_OPTIONS });
+    if (https instanceof HttpsAgent) this.#https = new HttpsAgent({ ...connectOptionsOf(https), ...POOL_OPTIONS });
   }
 
   dropIdle(): void {
@@ -262,7 +267,7 @@ class Connections {
 }
 
 /** Detects settings of an unchanged client that could lose a lease. */
-async function whyUnfit(client: Sender): Promise<TenureError | undefined> {
+async function findConfigError(client: Sender): Promise<TenureError | undefined> {
   try {
     const { retryMode } = ((client as Partial<DynamoDBClient>).config ?? {}) as { retryMode?: unknown };
     if ((typeof retryMode === 'function' ? await retryMode() : retryMode) !== 'adaptive') return undefined;

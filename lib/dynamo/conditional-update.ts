@@ -6,11 +6,11 @@
 import { UpdateItemCommand } from '#dynamodb';
 import type { CallOptions } from '../base/call-options.js';
 import type { Sender } from './client.js';
-import { rendered, type Update } from './expression.js';
+import { renderUpdate, type Update } from './expression.js';
 import { type Item, toItem } from './item.js';
 
 /** The item after the write, or the item that failed the condition (undefined if there was none). */
-export interface Updated {
+export interface UpdateResult {
   readonly applied: boolean;
   readonly item: Item | undefined;
 }
@@ -25,7 +25,7 @@ export async function sendUpdate(
   key: Item,
   update: Update,
   { signal, returns = 'ALL_NEW' }: CallOptions & { readonly returns?: 'ALL_NEW' | 'NONE' } = {},
-): Promise<Updated> {
+): Promise<UpdateResult> {
   const command = new UpdateItemCommand({
     ...updateInput(tableName, key, update),
     ReturnValues: returns,
@@ -34,14 +34,14 @@ export async function sendUpdate(
   try {
     return { applied: true, item: (await client.send(command, { abortSignal: signal })).Attributes };
   } catch (cause) {
-    if (!isRefusal(cause)) throw cause;
+    if (!isConditionFailure(cause)) throw cause;
     return { applied: false, item: cause.Item }; // raw attribute values, even from a document client
   }
 }
 
 /** The parameters shared by an `UpdateItem` and an update in a transaction. */
 export function updateInput(tableName: string, key: Item, update: Update) {
-  const { condition, update: expression, names, values } = rendered(update);
+  const { condition, update: expression, names, values } = renderUpdate(update);
   return {
     TableName: tableName,
     Key: key,
@@ -52,6 +52,6 @@ export function updateInput(tableName: string, key: Item, update: Update) {
   };
 }
 
-export function isRefusal(error: unknown): error is Error & { Item?: Item } {
+export function isConditionFailure(error: unknown): error is Error & { Item?: Item } {
   return error instanceof Error && error.name === 'ConditionalCheckFailedException';
 }

@@ -16,7 +16,7 @@ export interface Update {
 }
 
 /** One clause of a condition. A path is `attribute` or `attribute.member`. */
-export type Comparison = (names: Names) => string;
+export type Comparison = (names: Placeholders) => string;
 
 export const is =
   (path: string, value: unknown): Comparison =>
@@ -49,30 +49,30 @@ export const all =
 
 /** The attribute has one of these values; undefined matches an absent attribute. */
 export function oneOf(path: string, values: readonly (string | undefined)[]): Comparison {
-  const there = values.filter((value) => value !== undefined);
-  const isThere: Comparison = (n) => `${n.name(path)} IN (${there.map((value) => n.value(path, value)).join(', ')})`;
-  if (there.length === values.length) return isThere;
-  return there.length === 0 ? absent(path) : either(absent(path), isThere);
+  const defined = values.filter((value) => value !== undefined);
+  const isListed: Comparison = (n) => `${n.name(path)} IN (${defined.map((value) => n.value(path, value)).join(', ')})`;
+  if (defined.length === values.length) return isListed;
+  return defined.length === 0 ? absent(path) : either(absent(path), isListed);
 }
 
 /** Conditions that an item, or a nested map, matches the schema that it is parsed with. */
 export function shapeOf(attributes: Attributes, path = ''): Comparison[] {
   return Object.entries(attributes).flatMap(([name, { bounds, optional }]) => {
-    const fits = fitting(path + name, bounds);
+    const fits = boundsCondition(path + name, bounds);
     if (fits === undefined) return [];
     return optional ? [either(absent(path + name), fits)] : [fits];
   });
 }
 
-function fitting(path: string, bounds: Bounds): Comparison | undefined {
+function boundsCondition(path: string, bounds: Bounds): Comparison | undefined {
   switch (bounds.type) {
     case 'N':
-      return (n) => `${n.name(path)} BETWEEN ${n.number(bounds.least)} AND ${n.number(bounds.most)}`;
+      return (n) => `${n.name(path)} BETWEEN ${n.number(bounds.min)} AND ${n.number(bounds.max)}`;
     case 'S':
     case 'B':
       return (n) =>
         `(attribute_type(${n.name(path)}, ${n.type(bounds.type)}) AND ` +
-        `size(${n.name(path)}) BETWEEN ${n.number(bounds.least)} AND ${n.number(bounds.most)})`;
+        `size(${n.name(path)}) BETWEEN ${n.number(bounds.min)} AND ${n.number(bounds.max)})`;
     case 'BOOL':
     case 'SS':
       return (n) => `attribute_type(${n.name(path)}, ${n.type(bounds.type)})`;
@@ -84,10 +84,10 @@ function fitting(path: string, bounds: Bounds): Comparison | undefined {
 }
 
 /** As a value in `set`, increments the attribute atomically. */
-export const RAISED = Symbol('raised');
+export const INCREMENT = Symbol('raised');
 
 /** Allocates placeholders, which keep attribute names from clashing with reserved words. */
-class Names {
+class Placeholders {
   readonly names: Record<string, string> = {};
   readonly values: Record<string, unknown> = {};
 
@@ -119,14 +119,14 @@ class Names {
 }
 
 /** Renders an update as expressions and their placeholders. */
-export function rendered({ when, set, remove, add = {} }: Update) {
-  const names = new Names();
+export function renderUpdate({ when, set, remove, add = {} }: Update) {
+  const names = new Placeholders();
   const condition = when.map((comparison) => comparison(names)).join(' AND ');
   const assignments = Object.entries(set)
     .filter(([, value]) => value !== undefined)
     .map(([path, value]) => {
       const name = names.name(path);
-      return value === RAISED ? `${name} = ${name} + ${names.number(1)}` : `${name} = ${names.value(path, value)}`;
+      return value === INCREMENT ? `${name} = ${name} + ${names.number(1)}` : `${name} = ${names.value(path, value)}`;
     });
   const removals = remove.map((path) => names.name(path));
   const additions = Object.entries(add).map(

@@ -3,21 +3,21 @@
  * same schema, so they reject the same items, except for fractional numbers, which a condition cannot detect.
  */
 import { show, TenureError } from '../base/errors.js';
-import { beginning } from '../base/plain-text.js';
-import { hideSecret } from '../base/redaction.js';
+import { truncateText } from '../base/plain-text.js';
+import { redactSecret } from '../base/redaction.js';
 import { exactValue, type Item, plain, valueBytes } from './item.js';
 
 /** The type and range of an attribute. String sizes are in UTF-8 bytes. */
 export type Bounds =
-  | { readonly type: 'N'; readonly least: number; readonly most: number }
-  | { readonly type: 'S'; readonly least: number; readonly most: number }
-  | { readonly type: 'B'; readonly least: number; readonly most: number }
+  | { readonly type: 'N'; readonly min: number; readonly max: number }
+  | { readonly type: 'S'; readonly min: number; readonly max: number }
+  | { readonly type: 'B'; readonly min: number; readonly max: number }
   | { readonly type: 'BOOL' }
   /** A non-empty set of strings. */
   | { readonly type: 'SS' }
   | { readonly type: 'M'; readonly of: Attributes }
   /** Any type, for users' values. A condition cannot check its size. */
-  | { readonly type: 'any'; readonly most: number };
+  | { readonly type: 'any'; readonly max: number };
 
 export interface Attribute {
   readonly bounds: Bounds;
@@ -27,13 +27,13 @@ export interface Attribute {
 /** The schema of an item or a nested map. */
 export type Attributes = Readonly<Record<string, Attribute>>;
 
-export const must = (bounds: Bounds): Attribute => ({ bounds, optional: false });
-export const may = (bounds: Bounds): Attribute => ({ bounds, optional: true });
-export const whole = (least: number, most = Number.MAX_SAFE_INTEGER): Bounds => ({ type: 'N', least, most });
-export const text = (least: number, most: number): Bounds => ({ type: 'S', least, most });
+export const required = (bounds: Bounds): Attribute => ({ bounds, optional: false });
+export const optional = (bounds: Bounds): Attribute => ({ bounds, optional: true });
+export const integer = (min: number, max = Number.MAX_SAFE_INTEGER): Bounds => ({ type: 'N', min, max });
+export const text = (min: number, max: number): Bounds => ({ type: 'S', min, max });
 export const flag: Bounds = { type: 'BOOL' };
 /** Epoch milliseconds, up to the maximum of a `Date`. */
-export const time = whole(0, 8.64e15);
+export const time = integer(0, 8.64e15);
 
 /**
  * Parses the attributes that the schema names, and ignores the others.
@@ -41,65 +41,65 @@ export const time = whole(0, 8.64e15);
  * @throws TenureError `NewerFormat` or `MalformedRecord`, with the item in `details.item`
  */
 export function parse(what: string, attributes: Attributes, item: Item): Record<string, unknown> {
-  refuseNewerFormat(what, attributes, item);
+  rejectNewerFormat(what, attributes, item);
   return parseMap(attributes, item, (path, expected) => malformed(what, attributes, item, path, expected));
 }
 
-type Refuse = (path: string, expected: string) => TenureError;
+type ErrorFactory = (path: string, expected: string) => TenureError;
 
-function parseMap(attributes: Attributes, from: Item, refuse: Refuse, path = ''): Record<string, unknown> {
+function parseMap(attributes: Attributes, from: Item, errorFor: ErrorFactory, path = ''): Record<string, unknown> {
   const read: Record<string, unknown> = {};
   for (const name of Object.keys(attributes)) {
     const { bounds, optional } = attributes[name]!;
     const value = Object.hasOwn(from, name) ? from[name] : undefined;
     if (value === undefined && optional) continue;
-    read[name] = parseValue(bounds, value, refuse, path + name);
+    read[name] = parseValue(bounds, value, errorFor, path + name);
   }
   return read;
 }
 
-function parseValue(bounds: Bounds, value: Item[string] | undefined, refuse: Refuse, path: string): unknown {
+function parseValue(bounds: Bounds, value: Item[string] | undefined, errorFor: ErrorFactory, path: string): unknown {
   switch (bounds.type) {
     case 'N': {
-      const number = wholeNumberOf(value?.N);
-      if (number !== undefined && number >= bounds.least && number <= bounds.most) return number;
-      throw refuse(path, `a whole number${rangeOf(bounds)} (N)`);
+      const number = parseInteger(value?.N);
+      if (number !== undefined && number >= bounds.min && number <= bounds.max) return number;
+      throw errorFor(path, `a whole number${rangeOf(bounds)} (N)`);
     }
     case 'S': {
       const bytes = value?.S === undefined ? -1 : Buffer.byteLength(value.S);
-      if (bytes >= bounds.least && bytes <= bounds.most) return value!.S;
-      throw refuse(path, `a string of ${bounds.least} to ${bounds.most} bytes (S)`);
+      if (bytes >= bounds.min && bytes <= bounds.max) return value!.S;
+      throw errorFor(path, `a string of ${bounds.min} to ${bounds.max} bytes (S)`);
     }
     case 'B': {
       const bytes = value?.B?.byteLength ?? -1;
-      if (bytes >= bounds.least && bytes <= bounds.most) return value!.B;
-      throw refuse(path, `${bounds.least} to ${bounds.most} bytes (B)`);
+      if (bytes >= bounds.min && bytes <= bounds.max) return value!.B;
+      throw errorFor(path, `${bounds.min} to ${bounds.max} bytes (B)`);
     }
     case 'BOOL':
       if (value?.BOOL !== undefined) return value.BOOL;
-      throw refuse(path, 'true or false (BOOL)');
+      throw errorFor(path, 'true or false (BOOL)');
     case 'SS':
       if (value?.SS !== undefined) return value.SS;
-      throw refuse(path, 'a set of strings (SS)');
+      throw errorFor(path, 'a set of strings (SS)');
     case 'M':
-      if (value?.M !== undefined) return parseMap(bounds.of, value.M, refuse, `${path}.`);
-      throw refuse(path, `a map {${Object.keys(bounds.of).join(', ')}}`);
+      if (value?.M !== undefined) return parseMap(bounds.of, value.M, errorFor, `${path}.`);
+      throw errorFor(path, `a map {${Object.keys(bounds.of).join(', ')}}`);
     case 'any':
-      if (value !== undefined && valueBytes(value) > bounds.most) throw refuse(path, `at most ${bounds.most} bytes`);
+      if (value !== undefined && valueBytes(value) > bounds.max) throw errorFor(path, `at most ${bounds.max} bytes`);
       return value && exactValue(value);
   }
 }
 
-function rangeOf({ least, most }: { readonly least: number; readonly most: number }): string {
-  if (most < Number.MAX_SAFE_INTEGER) return ` from ${least} to ${most}`;
-  return least === Number.MIN_SAFE_INTEGER ? '' : ` of at least ${least}`;
+function rangeOf({ min, max }: { readonly min: number; readonly max: number }): string {
+  if (max < Number.MAX_SAFE_INTEGER) return ` from ${min} to ${max}`;
+  return min === Number.MIN_SAFE_INTEGER ? '' : ` of at least ${min}`;
 }
 
 /**
  * Checks the digits before converting: as a float, 1.00000000000000000001 would become 1, which no condition would
  * match.
  */
-function wholeNumberOf(text = ''): number | undefined {
+function parseInteger(text = ''): number | undefined {
   if (/^\d{1,15}$/.test(text)) return Number(text); // fast path
   const [, before, after = '', exponent = '0'] = /^(-?\d+)(?:\.(\d+?)0*)?(?:e([+-]?\d{1,3}))?$/i.exec(text) ?? [];
   const places = after.length - Number(exponent);
@@ -109,20 +109,20 @@ function wholeNumberOf(text = ''): number | undefined {
 }
 
 /** An item in a newer format is not malformed, and is left to the version that supports it. */
-function refuseNewerFormat(what: string, attributes: Attributes, item: Item): void {
-  const format = wholeNumberOf(item.format?.N);
+function rejectNewerFormat(what: string, attributes: Attributes, item: Item): void {
+  const format = parseInteger(item.format?.N);
   const known = attributes.format?.bounds;
-  if (format === undefined || known?.type !== 'N' || format <= known.most) return;
+  if (format === undefined || known?.type !== 'N' || format <= known.max) return;
   throw new TenureError(
     'NewerFormat',
-    `The ${what} has format ${format}, but this version supports format ${known.most}. ` +
+    `The ${what} has format ${format}, but this version supports format ${known.max}. ` +
       'It is left untouched. Run the version that wrote it, or a newer one.',
     { details: { item: shownItem(attributes, item) } },
   );
 }
 
 /** Errors truncate longer attribute values. */
-const LONGEST_SHOWN = 200;
+const MAX_SHOWN_CHARS = 200;
 
 /** The item for an error's details: its key and the schema's attributes, truncated. */
 function shownItem(attributes: Attributes, item: Item): Record<string, unknown> {
@@ -134,7 +134,7 @@ function shownItem(attributes: Attributes, item: Item): Record<string, unknown> 
     const complete =
       bounds?.type === 'M' && value.M !== undefined ? shownItem(bounds.of, value.M) : plain({ value }).value;
     const text = show(complete);
-    shown[name] = text.length > LONGEST_SHOWN ? `${beginning(text, LONGEST_SHOWN)}...` : complete;
+    shown[name] = text.length > MAX_SHOWN_CHARS ? `${truncateText(text, MAX_SHOWN_CHARS)}...` : complete;
   }
   return shown;
 }
@@ -151,7 +151,7 @@ export function malformed(
   const [name, member] = attribute.split('.') as [string, string?];
   const value = Object.hasOwn(item, name) ? item[name] : undefined;
   const found = member === undefined ? value : value?.M?.[member];
-  const text = found === undefined ? 'nothing' : show(hideSecret(member ?? name, plain({ found }).found));
+  const text = found === undefined ? 'nothing' : show(redactSecret(member ?? name, plain({ found }).found));
   return new TenureError(
     'MalformedRecord',
     `The ${what} is malformed: \`${attribute}\` must be ${expected}, but is ${text}. ` +

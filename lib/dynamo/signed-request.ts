@@ -6,7 +6,7 @@ import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { TenureError } from '../base/errors.js';
-import { agentsOf, isForeign, type Sender } from './client.js';
+import { agentsOf, isCustomAgent, type Sender } from './client.js';
 
 /** An HTTP request with its connection settings. Serialisable as JSON. */
 export interface SignedRequest {
@@ -34,24 +34,24 @@ const TLS_OPTIONS = ['ca', 'cert', 'key', 'passphrase', 'rejectUnauthorized', 's
  */
 export async function signedRequest(
   client: DynamoDBClient,
-  send: (by: Sender) => Promise<unknown>,
+  send: (sender: Sender) => Promise<unknown>,
 ): Promise<SignedRequest> {
   let signed: Omit<SignedRequest, 'tls' | 'proxy'>;
   // The last middleware of this one command: it captures the signed request and returns an empty response.
-  const keepBack = () => async (args: { request: unknown }) => {
+  const capture = () => async (args: { request: unknown }) => {
     const request = args.request as Omit<typeof signed, 'body'> & { body: string | Uint8Array };
     const { protocol, hostname, port, path, headers } = request;
     const body = typeof request.body === 'string' ? request.body : new TextDecoder().decode(request.body);
     signed = { protocol, hostname, port, path, headers, body };
     return { response: undefined, output: { $metadata: {} } };
   };
-  const by = {
+  const sender = {
     send: (command: Parameters<DynamoDBClient['send']>[0]) => {
-      command.middlewareStack.add(keepBack, { name: 'keepBack', step: 'finalizeRequest', priority: 'low' });
+      command.middlewareStack.add(capture, { name: 'keepBack', step: 'finalizeRequest', priority: 'low' });
       return client.send(command);
     },
   };
-  await send(by as Sender);
+  await send(sender as Sender);
   return { ...signed!, ...(await routeOf(client, signed!.protocol === 'https:')) };
 }
 
@@ -62,7 +62,7 @@ async function routeOf(client: DynamoDBClient, secure: boolean): Promise<Pick<Si
   const tls = Object.fromEntries(
     TLS_OPTIONS.filter((name) => options[name] !== undefined).map((name) => [name, asText(options[name])]),
   );
-  if (!isForeign(agent, secure ? HttpsAgent : HttpAgent)) return { tls, proxy: undefined };
+  if (!isCustomAgent(agent, secure ? HttpsAgent : HttpAgent)) return { tls, proxy: undefined };
   // The common proxy agents (https-proxy-agent, hpagent) expose the proxy's URL.
   const proxy = String(agent!.proxy);
   if (URL.canParse(proxy)) return { tls, proxy };

@@ -35,7 +35,7 @@ export async function createTable(options: {
   tableName: string;
   stream?: boolean | undefined;
 }): Promise<void> {
-  const { client, tableName, stream } = checked(options);
+  const { client, tableName, stream } = checkOptions(options);
   try {
     await client.send(
       new CreateTableCommand({
@@ -57,7 +57,7 @@ export async function createTable(options: {
   }
   await waitUntilTableExists({ client, maxWaitTime: 60, minDelay: 1, maxDelay: 2 }, { TableName: tableName });
   const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
-  const key = keyOf(Table);
+  const key = describeKey(Table);
   if (key !== KEY) {
     throw new TenureError(
       'BadOption',
@@ -77,35 +77,35 @@ export async function createTable(options: {
 }
 
 /** Describes the table's key if it is not that of a lease table; otherwise returns undefined. */
-export async function otherKey(client: DynamoDBClient, tableName: string): Promise<string | undefined> {
+export async function unexpectedKey(client: DynamoDBClient, tableName: string): Promise<string | undefined> {
   const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
-  const key = keyOf(Table);
+  const key = describeKey(Table);
   return key === KEY ? undefined : key;
 }
 
-function keyOf(table: TableDescription | undefined): string {
+function describeKey(table: TableDescription | undefined): string {
   const types = new Map(table?.AttributeDefinitions?.map((a) => [a.AttributeName, a.AttributeType]));
   return (table?.KeySchema ?? [])
     .map((k) => `${k.AttributeName} ${k.KeyType} ${types.get(k.AttributeName)}`)
     .join(', ');
 }
 
-function checked(options: { client: AnyDynamoDBClient; tableName: string; stream?: boolean | undefined }) {
-  const refuse = (what: string, expected: string, found: unknown) => {
+function checkOptions(options: { client: AnyDynamoDBClient; tableName: string; stream?: boolean | undefined }) {
+  const reject = (what: string, expected: string, found: unknown) => {
     throw new TenureError('BadOption', `${what} of createTable() must be ${expected}, but is ${show(found)}.`);
   };
   if (typeof options !== 'object' || options === null)
-    refuse('The options', 'an object { client, tableName }', options);
+    reject('The options', 'an object { client, tableName }', options);
   const { client, tableName, stream = true, ...others } = options;
   if (Object.keys(others).length > 0) {
     warnOnce(
       `createTable() ignores the unknown options ${show(Object.keys(others))}. It accepts: client, tableName, stream.`,
     );
   }
-  if (typeof (client as { send?: unknown } | null)?.send !== 'function') refuse('`client`', 'a DynamoDBClient', client);
+  if (typeof (client as { send?: unknown } | null)?.send !== 'function') reject('`client`', 'a DynamoDBClient', client);
   if (typeof tableName !== 'string' || !isTableName(tableName)) {
-    refuse('`tableName`', 'the name of a table: 3 to 255 letters, digits, `.`, `_` or `-`', tableName);
+    reject('`tableName`', 'the name of a table: 3 to 255 letters, digits, `.`, `_` or `-`', tableName);
   }
-  if (typeof stream !== 'boolean') refuse('`stream`', 'true or false', stream);
+  if (typeof stream !== 'boolean') reject('`stream`', 'true or false', stream);
   return { client: client as DynamoDBClient, tableName, stream };
 }

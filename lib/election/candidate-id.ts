@@ -1,32 +1,32 @@
 /** Candidate ids: validation, the default id, and the new id of a clone. */
 import { hostname } from 'node:os';
 import { show, TenureError } from '../base/errors.js';
-import { isPlain, PLAINLY } from '../base/plain-text.js';
-import { type Chance, kernelBytes } from '../base/random.js';
+import { isPlain, PLAIN_TEXT_RULE } from '../base/plain-text.js';
+import { kernelBytes, type Random } from '../base/random.js';
 import { MAX_ID_BYTES } from '../lease/record.js';
 
 /** Validates an id that will be stored. `option` names it in the error message. */
 export function checkId(option: string, id: unknown): string {
   const isShort = typeof id === 'string' && id !== '' && Buffer.byteLength(id) <= MAX_ID_BYTES;
   if (isShort && isPlain(id)) return id;
-  const expected = isShort ? `text ${PLAINLY}` : `a string of 1 to ${MAX_ID_BYTES} bytes`;
+  const expected = isShort ? `text ${PLAIN_TEXT_RULE}` : `a string of 1 to ${MAX_ID_BYTES} bytes`;
   throw new TenureError('BadOption', `\`${option}\` must be ${expected}, but is ${show(id)}.`, {
     details: { expected, found: id },
   });
 }
 
 /** Host name, process id and four random bytes. */
-export function ownId(): string {
+export function defaultId(): string {
   return `${hostname().slice(0, 64)}-${process.pid}-${kernelBytes(4).toString('hex')}`;
 }
 
 /** Separates an id from the suffix that a clone adds. */
-const CLONE_MARK = '~';
+const CLONE_SEPARATOR = '~';
 const CLONE_SUFFIX_CHARS = 8;
 
 /** A new id for a clone: the original's id with a random suffix. */
-export function freshId(id: string, chance: Chance): string {
-  const suffix = CLONE_MARK + chance.attempt().slice(0, CLONE_SUFFIX_CHARS);
+export function cloneId(id: string, chance: Random): string {
+  const suffix = CLONE_SEPARATOR + chance.attempt().slice(0, CLONE_SUFFIX_CHARS);
   let stem = id.replace(/~[\w-]{1,8}$/, '');
   while (Buffer.byteLength(stem + suffix) > MAX_ID_BYTES || !isPlain(stem)) stem = stem.slice(0, -1);
   return stem + suffix;

@@ -2,21 +2,21 @@
 
 import { type Clock, realClock } from '../base/clock.js';
 import { Limiter } from '../base/limiter.js';
-import { bad } from '../base/option-checks.js';
-import { type Chance, realChance } from '../base/random.js';
-import { type Lent, lendClient } from '../dynamo/client.js';
+import { badOption } from '../base/option-checks.js';
+import { type Random, systemRandom } from '../base/random.js';
+import { acquireClient, type ClientHandle } from '../dynamo/client.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
-import { electionPlace, type Place } from '../lease/key.js';
+import { electionKeys, type LeaseKeys } from '../lease/key.js';
 import type { LeaseStore } from '../lease/store.js';
 import { Emitter } from './events.js';
 import { type Guardian, ProcessGuardian } from './guardian/guardian.js';
 import type { ElectionOptions } from './options.js';
 import { type ResolvedOptions, resolveOptions } from './options.js';
 import { DynamoRosterStore, type RosterStore } from './roster/roster-store.js';
-import { type ExpiryTimerSender, Notices } from './timers/expiry-timer.js';
-import { sqsPost } from './timers/sqs-queue.js';
+import { type ExpiryTimerSender, ExpiryTimers } from './timers/expiry-timer.js';
+import { sqsTimerSender } from './timers/sqs-queue.js';
 import { View } from './view.js';
-import { type Datagrams, type Listener, UdpDatagrams } from './wake/datagrams.js';
+import { type Datagrams, UdpDatagrams, type WakeTarget } from './wake/datagrams.js';
 
 /** The election's dependencies. Simulations and tests can replace them. */
 export interface Effects {
@@ -25,7 +25,7 @@ export interface Effects {
   /** The local clocks and timers. Default: the system's. */
   readonly clock: Clock;
   /** The random source for jitter, owner tokens and write nonces. Default: the kernel's. */
-  readonly chance: Chance;
+  readonly chance: Random;
   /** Sends expiry timers to their queue. Default: SQS, if `noticeQueueUrl` is set. */
   readonly post: ExpiryTimerSender;
   /** Releases the lease if this process dies. Default: a child process, if the option `guardian` is set. */
@@ -52,21 +52,21 @@ export interface Context
   /** The candidate's id. It changes if this process turns out to be a clone. */
   id: string;
   /** The keys of the record and the fence. */
-  readonly place: Place;
+  readonly place: LeaseKeys;
   readonly store: AcceptedStore;
   readonly rosterStore: RosterStore | undefined;
-  readonly gate: Limiter;
+  readonly limiter: Limiter;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly emitter: Emitter;
   readonly view: View;
-  readonly notices: Notices;
+  readonly expiryTimers: ExpiryTimers;
   readonly guardian: Guardian | undefined;
   readonly datagrams: Datagrams;
   /** The other candidates that listen for wake-up datagrams, in order of succession, as last read from the roster. */
-  readonly standbys: { listening: readonly Listener[]; allListen: boolean };
+  readonly standbys: { listening: readonly WakeTarget[]; allListen: boolean };
   /** The shared client. It is released when the election closes. */
-  readonly lent: Lent | undefined;
+  readonly clientHandle: ClientHandle | undefined;
 }
 
 /** @throws TenureError `BadOption` or `RecordTooLarge` */
@@ -75,36 +75,37 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects): C
   const { name, client, sharedConnections, noticeQueueUrl, timings, tableName, succession } = resolved;
   const { requestTimeoutMs, leaseMs } = timings;
   // An injected store needs no client.
-  const lent =
+  const clientHandle =
     effects.store === undefined
-      ? lendClient({ tableName, requestTimeoutMs, client, asGiven: sharedConnections })
+      ? acquireClient({ tableName, requestTimeoutMs, client, asGiven: sharedConnections })
       : undefined;
-  const rosterStore = effects.roster ?? (lent && new DynamoRosterStore(lent.client, tableName, name));
+  const rosterStore = effects.roster ?? (clientHandle && new DynamoRosterStore(clientHandle.client, tableName, name));
   if (succession !== undefined && rosterStore === undefined) {
-    throw bad('`effects.roster`', 'given together with `effects.store` when `succession` is set', undefined);
+    throw badOption('`effects.roster`', 'given together with `effects.store` when `succession` is set', undefined);
   }
-  const place = electionPlace(name);
+  const place = electionKeys(name);
   const clock = effects.clock ?? realClock;
-  const chance = effects.chance ?? realChance;
+  const chance = effects.chance ?? systemRandom;
   const emitter = new Emitter();
-  const post = effects.post ?? (noticeQueueUrl === undefined ? undefined : sqsPost(noticeQueueUrl));
-  const ofProcess = () => new ProcessGuardian({ election: name, tableName, leaseMs, client: lent?.sdk, emitter });
-  void lent?.unfit.then((error) => error && emitter.emit('error', error));
+  const post = effects.post ?? (noticeQueueUrl === undefined ? undefined : sqsTimerSender(noticeQueueUrl));
+  const processGuardian = () =>
+    new ProcessGuardian({ election: name, tableName, leaseMs, client: clientHandle?.sdk, emitter });
+  void clientHandle?.configError.then((error) => error && emitter.emit('error', error));
   return {
     election: name,
     place,
-    store: effects.store ?? new DynamoLeaseStore(lent!.client, tableName, place),
+    store: effects.store ?? new DynamoLeaseStore(clientHandle!.client, tableName, place),
     rosterStore,
-    gate: lent?.gate ?? new Limiter(),
+    limiter: clientHandle?.limiter ?? new Limiter(),
     clock,
     chance,
     emitter,
     view: new View(name, clock, emitter),
-    notices: new Notices(name, timings, emitter, chance, post),
-    lent,
+    expiryTimers: new ExpiryTimers(name, timings, emitter, chance, post),
+    clientHandle,
     ...resolved,
     standbys: { listening: [], allListen: false },
     datagrams: effects.datagrams ?? new UdpDatagrams(name, resolved.wake ?? {}),
-    guardian: effects.guardian ?? (resolved.guardian ? ofProcess() : undefined),
+    guardian: effects.guardian ?? (resolved.guardian ? processGuardian() : undefined),
   };
 }

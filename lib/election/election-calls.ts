@@ -1,6 +1,6 @@
 /** The options and results of the methods of `Election`. */
 
-import { bad, warnOfUnknownKeys } from '../base/option-checks.js';
+import { badOption, warnOfUnknownKeys } from '../base/option-checks.js';
 import type { Challenger, LeaderStatus } from './leader-status.js';
 
 /** The options of a method that runs until it is stopped. */
@@ -33,5 +33,5 @@ export function checkSignal(what: string, options: UntilOptions, known?: readonl
   if (known !== undefined) warnOfUnknownKeys(what, options, known);
   const { signal } = options;
   if (signal === undefined || signal instanceof AbortSignal) return signal;
-  throw bad('`signal`', 'an AbortSignal', signal);
+  throw badOption('`signal`', 'an AbortSignal', signal);
 }

@@ -1,16 +1,16 @@
 /** The public API of one election. It validates arguments, wires the parts together, and closes them. */
 import { TenureError } from '../base/errors.js';
-import { anySet, firstOf, Latch, type Once } from '../base/latch.js';
-import { bad, checkFlag, givenOf } from '../base/option-checks.js';
+import { anySet, firstOf, Latch, type ReadonlyLatch } from '../base/latch.js';
+import { badOption, checkFlag, definedOverrides } from '../base/option-checks.js';
 import type { LeaseRecord, Version } from '../lease/record.js';
 import { Candidate } from './campaign/candidate.js';
 import { OPERATOR_RANK } from './campaign/challenge-rules.js';
-import { resolveTrying, type TryOptions, type TryResult } from './campaign/try-run.js';
+import { resolveTryOptions, type TryOptions, type TryResult } from './campaign/try-run.js';
 import { type AcceptedEffects, type Context, contextOf, type GivenEffects } from './context.js';
 import { type CampaignOptions, type Challenged, checkSignal, type UntilOptions } from './election-calls.js';
 import { optionsFromEnvironment } from './environment.js';
 import type { CandidateState, EventName, Listener } from './events.js';
-import { type LeaderStatus, officeOf } from './leader-status.js';
+import { type LeaderStatus, leaderStatusOf } from './leader-status.js';
 import { Observer } from './observer.js';
 import { type ChallengeOptions, challenge, type Revocation, resolveChallenge, revoke } from './operator.js';
 import type { ElectionOptions } from './options.js';
@@ -40,7 +40,7 @@ export class Election implements AsyncDisposable {
   readonly #observer: Observer;
   readonly #closed = new Latch();
   /** Set when the current call of `run`, `tryRun` or `campaign` ends; undefined if there is none. */
-  #campaignEnded: Once | undefined;
+  #campaignEnded: ReadonlyLatch | undefined;
   #closing: Promise<void> | undefined;
 
   /**
@@ -60,9 +60,9 @@ export class Election implements AsyncDisposable {
       this.#roster.listen = () => waker.listen();
     }
     this.#candidate = new Candidate(context, this.#roster);
-    this.#observer = new Observer(context, () => this.#isInformed(), this.#closed);
+    this.#observer = new Observer(context, () => this.#candidateIsWatching(), this.#closed);
     emitter.on('state', () => {
-      if (!this.#isInformed()) this.#observer.wake();
+      if (!this.#candidateIsWatching()) this.#observer.wake();
     });
   }
 
@@ -76,7 +76,7 @@ export class Election implements AsyncDisposable {
    * @example const election = Election.fromEnvironment({ healthCheck: () => pool.isConnected() });
    */
   static fromEnvironment(overrides: Partial<ElectionOptions> = {}, env = process.env): Election {
-    return new Election({ ...optionsFromEnvironment(env), ...givenOf(overrides) });
+    return new Election({ ...optionsFromEnvironment(env), ...definedOverrides(overrides) });
   }
 
   /**
@@ -112,11 +112,12 @@ export class Election implements AsyncDisposable {
    * await election.run((leadership) => work(leadership), { signal: stopping.signal });
    */
   async run(work: Work, options: UntilOptions = {}): Promise<void> {
-    if (typeof work !== 'function') throw bad('The work of run()', 'a function that is given the leadership', work);
+    if (typeof work !== 'function')
+      throw badOption('The work of run()', 'a function that is given the leadership', work);
     const signal = checkSignal('run()', options, ['signal']);
     const { stop, finish } = this.#startCampaign(signal);
     try {
-      const leaveRoster = this.#roster?.enter();
+      const leaveRoster = this.#roster?.join();
       await this.#candidate.run(work, stop).finally(leaveRoster);
       await this.#roster?.left(); // so that a process that exits now leaves no roster entry behind
     } finally {
@@ -144,15 +145,16 @@ export class Election implements AsyncDisposable {
    * if (!result.led) console.log(result.why); // 'worker-2 leads term 41'
    */
   async tryRun(work: Work, options: TryOptions = {}): Promise<TryResult> {
-    if (typeof work !== 'function') throw bad('The work of tryRun()', 'a function that is given the leadership', work);
-    const trying = resolveTrying(options);
+    if (typeof work !== 'function')
+      throw badOption('The work of tryRun()', 'a function that is given the leadership', work);
+    const resolved = resolveTryOptions(options);
     const signal = checkSignal('tryRun()', options);
     const { stop, finish } = this.#startCampaign(signal);
-    const tried = await this.#candidate.tryRun(work, stop, trying).finally(finish);
-    await this.#context.notices.settled(); // Lambda freezes the process once the handler returns
+    const tried = await this.#candidate.tryRun(work, stop, resolved).finally(finish);
+    await this.#context.expiryTimers.settled(); // Lambda freezes the process once the handler returns
     if ('why' in tried) {
       const { why, cause } = tried;
-      return { led: false, why, office: this.#office(this.#context.view.latest), ...(cause && { cause }) };
+      return { led: false, why, office: this.#status(this.#context.view.latest), ...(cause && { cause }) };
     }
     return { led: true, term: tried.term.term, reason: tried.term.over ?? 'expired' };
   }
@@ -174,11 +176,11 @@ export class Election implements AsyncDisposable {
     const { stop, finish } = this.#startCampaign(signal);
     let leaveRoster: (() => void) | undefined;
     try {
-      leaveRoster = this.#roster?.enter();
+      leaveRoster = this.#roster?.join();
       const led = await this.#candidate.elect({ stop, keepTrying });
       if (led === undefined) {
         const why = signal?.aborted ? signal.reason : closedError(this.name, this.id);
-        throw notElected(this.name, why, this.#candidate.failure);
+        throw notElectedError(this.name, why, this.#candidate.failure);
       }
       // The candidate stays on the roster until the term is over.
       led.term.ended.onceSet(() => {
@@ -201,7 +203,7 @@ export class Election implements AsyncDisposable {
    * const { holder, term, value } = await election.leader();
    */
   async leader(): Promise<LeaderStatus> {
-    return this.#office(await readNow(this.#context));
+    return this.#status(await readNow(this.#context));
   }
 
   /**
@@ -253,7 +255,7 @@ export class Election implements AsyncDisposable {
         ? Promise.resolve({ applied: false, record: seen })
         : this.#candidate.challenge(seen, OPERATOR_RANK, why, to),
     );
-    const office = this.#office(record);
+    const office = this.#status(record);
     return { challenged: applied, office, standing: applied ? undefined : office.challenger };
   }
 
@@ -269,7 +271,7 @@ export class Election implements AsyncDisposable {
    */
   async revoke(revocation: Revocation): Promise<{ revoked: boolean; office: LeaderStatus }> {
     const { revoked, record } = await revoke(this.#context, revocation);
-    return { revoked, office: this.#office(record) };
+    return { revoked, office: this.#status(record) };
   }
 
   /** Polls now instead of at the next heartbeat. Call it when an event or a message says that the lease is free. */
@@ -287,7 +289,7 @@ export class Election implements AsyncDisposable {
    * const off = election.on('lost', ({ term, reason }) => console.log(term, reason));
    */
   on<N extends EventName>(event: N, listener: Listener<N>): () => void {
-    if (typeof listener !== 'function') throw bad(`The listener of \`${event}\``, 'a function', listener);
+    if (typeof listener !== 'function') throw badOption(`The listener of \`${event}\``, 'a function', listener);
     return this.#context.emitter.on(event, listener);
   }
 
@@ -306,9 +308,9 @@ export class Election implements AsyncDisposable {
    * const afterRestore = () => election.resumed(); // call it from the platform's hook
    */
   resumed(): void {
-    this.#context.lent?.dropIdle();
-    this.#candidate.becomeAnother();
-    this.#observer.forget();
+    this.#context.clientHandle?.dropIdle();
+    this.#candidate.takeNewIdentity();
+    this.#observer.reset();
   }
 
   /**
@@ -335,7 +337,7 @@ export class Election implements AsyncDisposable {
    * Admits one campaign at a time. A leadership that `campaign()` returned counts until it is over.
    * @returns `stop`, which is set when `signal` aborts or the election closes, and `finish`, which the caller must call
    */
-  #startCampaign(signal: AbortSignal | undefined): { stop: Once; finish: () => void } {
+  #startCampaign(signal: AbortSignal | undefined): { stop: ReadonlyLatch; finish: () => void } {
     if (this.#closed.isSet) throw closedError(this.name, this.id);
     if (this.#campaignEnded !== undefined || this.#leads) throw busyError(this.name, this.id);
     this.#context.guardian?.start();
@@ -364,16 +366,16 @@ export class Election implements AsyncDisposable {
     this.#candidate.idle('closed');
     await this.#roster?.left();
     this.#context.guardian?.close();
-    this.#context.lent?.release();
+    this.#context.clientHandle?.release();
   }
 
   /** Whether the candidate already sees the record, so that the observer need not poll. */
-  #isInformed(): boolean {
+  #candidateIsWatching(): boolean {
     return ['standby', 'contending', 'leading'].includes(this.#candidate.state);
   }
 
-  #office(record: LeaseRecord | undefined): LeaderStatus {
-    return officeOf(this.name, record, this.#context.clock.now().wall);
+  #status(record: LeaseRecord | undefined): LeaderStatus {
+    return leaderStatusOf(this.name, record, this.#context.clock.now().wall);
   }
 }
 
@@ -382,7 +384,7 @@ export class Election implements AsyncDisposable {
  * @param ended the signal's reason, or the error for a closed election
  * @param failure the last failed request, if any
  */
-function notElected(election: string, ended: unknown, failure: TenureError | undefined): unknown {
+function notElectedError(election: string, ended: unknown, failure: TenureError | undefined): unknown {
   if (failure === undefined) return ended;
   const how = ended instanceof Error ? `${ended.name}: ${ended.message}` : String(ended);
   return new TenureError(

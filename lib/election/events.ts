@@ -126,7 +126,7 @@ export class Emitter {
   }
 
   /** Emits one process warning for a permanent failure, if `error` has no listener. */
-  warnUnheard(error: TenureError): void {
+  warnIfNoListener(error: TenureError): void {
     if (this.#warned || (this.#listeners.get('error')?.size ?? 0) > 0) return;
     this.#warned = true;
     process.emitWarning(error.message, { type: 'TenureWarning', code: error.code });

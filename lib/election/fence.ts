@@ -4,7 +4,7 @@
  */
 
 import { show, TenureError } from '../base/errors.js';
-import { bad, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
+import { badOption, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
 import { warnOnce } from '../base/warnings.js';
 import { partitionKey } from '../lease/key.js';
 
@@ -187,7 +187,7 @@ export class Fence {
 
   #attribute({ attribute = `fence:${this.scope.election}` }: { attribute?: string | undefined }): string {
     if (typeof attribute === 'string' && attribute !== '') return attribute;
-    throw bad('`attribute`', 'the name of an attribute', attribute);
+    throw badOption('`attribute`', 'the name of an attribute', attribute);
   }
 }
 

@@ -53,12 +53,12 @@ export interface LeaderStatus {
 export interface Challenger extends Omit<RecordedChallenger, 'attempt'> {}
 
 /** Omits the owner token, which would let a reader act as the next leader. */
-export function shownChallenger({ attempt, ...shown }: RecordedChallenger): Challenger {
+export function publicChallenger({ attempt, ...shown }: RecordedChallenger): Challenger {
   return shown;
 }
 
 /** @param wall the local wall clock, in epoch ms */
-export function officeOf(election: string, record: LeaseRecord | undefined, wall: number): LeaderStatus {
+export function leaderStatusOf(election: string, record: LeaseRecord | undefined, wall: number): LeaderStatus {
   return {
     election,
     term: record?.term ?? 0,
@@ -73,7 +73,7 @@ export function officeOf(election: string, record: LeaseRecord | undefined, wall
     reason: record?.reason,
     successor: record?.successor,
     dead: record?.dead ?? false,
-    challenger: record?.challenger && shownChallenger(record.challenger),
+    challenger: record?.challenger && publicChallenger(record.challenger),
     leaseMs: record?.leaseMs,
     renewMs: record?.renewMs,
     priority: record?.priority,
@@ -81,7 +81,7 @@ export function officeOf(election: string, record: LeaseRecord | undefined, wall
 }
 
 /** Whether two records show the same leadership. Heartbeats and challenges are not changes. */
-export function sameOffice(a: LeaseRecord | undefined, b: LeaseRecord | undefined): boolean {
+export function sameLeadership(a: LeaseRecord | undefined, b: LeaseRecord | undefined): boolean {
   return (
     a?.term === b?.term &&
     a?.attempt === b?.attempt &&

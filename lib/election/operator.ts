@@ -2,15 +2,15 @@
 
 import { sleep } from '../base/clock.js';
 import { isTenureError, TenureError } from '../base/errors.js';
-import { bad, checkFlag, warnOfUnknownKeys, wholeNumber } from '../base/option-checks.js';
-import { isPlain, PLAINLY } from '../base/plain-text.js';
+import { badOption, checkFlag, checkInteger, warnOfUnknownKeys } from '../base/option-checks.js';
+import { isPlain, PLAIN_TEXT_RULE } from '../base/plain-text.js';
 import { backoffMs } from '../base/retry.js';
-import { refusedUnchanged } from '../lease/outcome.js';
+import { refusedUnchangedError } from '../lease/outcome.js';
 import { type LeaseRecord, MAX_WHY_BYTES, sameVersion } from '../lease/record.js';
 import type { Reply } from '../lease/store.js';
 import { checkId } from './candidate-id.js';
 import type { Context } from './context.js';
-import { call, readNow } from './request.js';
+import { readNow, sendRequest } from './request.js';
 
 /** How many times a revoke is tried. */
 const TRIES = 3;
@@ -34,9 +34,9 @@ export function resolveChallenge(options: ChallengeOptions): { why: string; to: 
   warnOfUnknownKeys('challenge()', options, ['why', 'to']);
   const { why = 'operator', to } = options;
   if (typeof why !== 'string' || Buffer.byteLength(why) > MAX_WHY_BYTES || !isPlain(why.replace(ALLOWED_IN_WHY, ''))) {
-    throw bad(
+    throw badOption(
       '`why`',
-      `a string of at most ${MAX_WHY_BYTES} bytes, ${PLAINLY} (line breaks and tabs are allowed)`,
+      `a string of at most ${MAX_WHY_BYTES} bytes, ${PLAIN_TEXT_RULE} (line breaks and tabs are allowed)`,
       why,
     );
   }
@@ -73,15 +73,15 @@ export interface Revocation {
 /** Revokes a term. Success is confirmed by a read, which also detects a write whose reply was lost. */
 export async function revoke(
   context: Context,
-  office: Revocation,
+  revocation: Revocation,
 ): Promise<{ revoked: boolean; record: LeaseRecord | undefined }> {
-  warnOfUnknownKeys('revoke()', office, ['term', 'holder', 'dead']);
-  const term = wholeNumber('term', office.term, 1, Number.MAX_SAFE_INTEGER);
-  const { holder } = office;
+  warnOfUnknownKeys('revoke()', revocation, ['term', 'holder', 'dead']);
+  const term = checkInteger('term', revocation.term, 1, Number.MAX_SAFE_INTEGER);
+  const { holder } = revocation;
   // Not `checkId`: a leader must be revocable whatever id it has written.
   if (typeof holder !== 'string' || holder === '')
-    throw bad('`holder`', 'the id of the leader, as the record has it', holder);
-  const dead = checkFlag('dead', office.dead);
+    throw badOption('`holder`', 'the id of the leader, as the record has it', holder);
+  const dead = checkFlag('dead', revocation.dead);
   const { store, clock, view, chance } = context;
   for (let tries = 1; ; tries += 1) {
     const seen = await readNow(context);
@@ -93,16 +93,16 @@ export async function revoke(
     if (!done && (seen?.term !== term || seen.holder !== holder)) return { revoked: false, record: seen };
     try {
       const write = { seen: seen!, dead, at: Math.round(clock.now().wall) };
-      const { applied, record } = await call(context, 'revoke', (options) => store.revoke(write, options));
+      const { applied, record } = await sendRequest(context, 'revoke', (options) => store.revoke(write, options));
       if (record !== undefined) view.see(record);
       // The term and holder matched, so some other attribute of the record failed the condition.
       const isUnchanged = !applied && record?.term === term && record.holder === seen!.holder;
       if (isUnchanged && (record.holder !== undefined || sameVersion(record, seen))) {
-        throw refusedUnchanged(`Revoking term ${term}`, record);
+        throw refusedUnchangedError(`Revoking term ${term}`, record);
       }
     } catch (error) {
-      const mayPass = isTenureError(error, 'RequestFailed') || isTenureError(error, 'RefusedUnchanged');
-      if (tries === TRIES || !mayPass) throw error;
+      const isTransient = isTenureError(error, 'RequestFailed') || isTenureError(error, 'RefusedUnchanged');
+      if (tries === TRIES || !isTransient) throw error;
       await sleep(clock, backoffMs(tries, 1_000, chance.unit()));
     }
   }
@@ -113,7 +113,7 @@ async function wakeStandbys(context: Context, record: LeaseRecord): Promise<void
   const { rosterStore, datagrams, election } = context;
   if (rosterStore === undefined) return;
   try {
-    const { members } = await call(context, 'readRoster', (options) => rosterStore.list(options));
+    const { members } = await sendRequest(context, 'readRoster', (options) => rosterStore.list(options));
     const addresses = members.flatMap(({ wakeAt }) => wakeAt ?? []);
     datagrams.send({ election, ...record }, addresses);
   } catch {

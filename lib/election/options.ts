@@ -2,20 +2,20 @@
 
 import { show } from '../base/errors.js';
 import {
-  bad,
+  badOption,
   checkFlag,
+  checkInteger,
   checkKeys,
+  checkMs,
   checkName,
   warnOfUnknownKeys,
-  wholeMs,
-  wholeNumber,
 } from '../base/option-checks.js';
 import { warnOnce } from '../base/warnings.js';
 import type { AnyDynamoDBClient } from '../dynamo/client.js';
 import { resolveTimings, type Timings } from '../lease/timing.js';
 import { copyValue } from '../lease/value.js';
 import { ORDERS, type Order } from '../names/succession.js';
-import { checkId, ownId } from './candidate-id.js';
+import { checkId, defaultId } from './candidate-id.js';
 
 /** The challengers that a leader yields to: only operators, or also candidates of higher priority. */
 export type YieldTo = 'operator' | 'priority';
@@ -163,7 +163,7 @@ export interface ElectionOptions {
 }
 
 /** Timings for a process that never leads. It has no lease to lose, so it can use a long request timeout. */
-export const OUTSIDE = { leaseMs: 30_000, renewMs: 8_000, stepDownMs: 200, requestTimeoutMs: 8_000 };
+export const OBSERVER_TIMINGS = { leaseMs: 30_000, renewMs: 8_000, stepDownMs: 200, requestTimeoutMs: 8_000 };
 
 /** A health check with its defaults applied. */
 interface ResolvedHealthCheck {
@@ -225,37 +225,38 @@ const KNOWN: Record<keyof ElectionOptions, true> = {
  */
 export function resolveOptions(options: ElectionOptions): ResolvedOptions {
   if (typeof options !== 'object' || options === null) {
-    throw bad('The options of an Election', 'an object with at least `name` and `tableName`', options);
+    throw badOption('The options of an Election', 'an object with at least `name` and `tableName`', options);
   }
   checkKeys('An Election', options, Object.keys(KNOWN));
   if (typeof options.tableName !== 'string' || options.tableName === '') {
-    throw bad('`tableName`', 'the name or ARN of a DynamoDB table', options.tableName);
+    throw badOption('`tableName`', 'the name or ARN of a DynamoDB table', options.tableName);
   }
   const { client } = options;
   if (client !== undefined && typeof (client as { send?: unknown } | null)?.send !== 'function') {
-    throw bad('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
+    throw badOption('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
   }
   if (options.sharedConnections === true && client === undefined) {
-    throw bad('`client`', 'given when `sharedConnections` is set', client);
+    throw badOption('`client`', 'given when `sharedConnections` is set', client);
   }
   const { yieldTo = 'operator', priority = 0, staggerMs = 250 } = options;
-  if (yieldTo !== 'operator' && yieldTo !== 'priority') throw bad('`yieldTo`', "'operator' or 'priority'", yieldTo);
+  if (yieldTo !== 'operator' && yieldTo !== 'priority')
+    throw badOption('`yieldTo`', "'operator' or 'priority'", yieldTo);
   const { noticeQueueUrl, build, succession } = options;
   if (succession !== undefined && !ORDERS.includes(succession)) {
-    throw bad('`succession`', ORDERS.map((order) => show(order)).join(', '), succession);
+    throw badOption('`succession`', ORDERS.map((order) => show(order)).join(', '), succession);
   }
   if (noticeQueueUrl !== undefined && !isUrl(noticeQueueUrl)) {
-    throw bad('`noticeQueueUrl`', 'the URL of an SQS queue', noticeQueueUrl);
+    throw badOption('`noticeQueueUrl`', 'the URL of an SQS queue', noticeQueueUrl);
   }
   if (noticeQueueUrl?.endsWith('.fifo')) {
-    throw bad(
+    throw badOption(
       '`noticeQueueUrl`',
       'the URL of a standard queue (a FIFO queue cannot delay single messages)',
       noticeQueueUrl,
     );
   }
   if (build !== undefined && !(typeof build === 'string' && /^[A-Za-z0-9]{1,16}$/.test(build))) {
-    throw bad('`build`', '1 to 16 letters or digits', build);
+    throw badOption('`build`', '1 to 16 letters or digits', build);
   }
   const timings = resolveTimings(options);
   if (options.rosterMs !== undefined && succession === undefined && options.wake === undefined) {
@@ -268,13 +269,13 @@ export function resolveOptions(options: ElectionOptions): ResolvedOptions {
     tableName: options.tableName,
     client,
     sharedConnections: checkFlag('sharedConnections', options.sharedConnections),
-    id: options.id === undefined ? ownId() : checkId('id', options.id),
+    id: options.id === undefined ? defaultId() : checkId('id', options.id),
     timings,
     value: copyValue(options.value),
-    priority: wholeNumber('priority', priority, 0, 1_000_000),
-    staggerMs: wholeMs('staggerMs', staggerMs, 0, 60_000),
+    priority: checkInteger('priority', priority, 0, 1_000_000),
+    staggerMs: checkMs('staggerMs', staggerMs, 0, 60_000),
     succession,
-    rosterMs: wholeMs('rosterMs', rosterMs, 100, 900_000),
+    rosterMs: checkMs('rosterMs', rosterMs, 100, 900_000),
     yieldTo,
     healthCheck: resolveHealthCheck(options.healthCheck, timings),
     multiRegion: checkFlag('multiRegion', options.multiRegion),
@@ -292,9 +293,9 @@ export function resolveWake(option: string, given: WakeOptions | undefined): Wak
   for (const name of ['host', 'advertise'] as const) {
     const address = given[name];
     if (address !== undefined && (typeof address !== 'string' || address === ''))
-      throw bad(`\`${option}.${name}\``, 'an address', address);
+      throw badOption(`\`${option}.${name}\``, 'an address', address);
   }
-  if (given.port !== undefined) wholeNumber(`${option}.port`, given.port, 0, 65_535);
+  if (given.port !== undefined) checkInteger(`${option}.port`, given.port, 0, 65_535);
   return { ...given };
 }
 
@@ -305,14 +306,15 @@ function resolveHealthCheck(
   { renewMs }: Timings,
 ): ResolvedHealthCheck | undefined {
   if (given === undefined) return undefined;
-  if (given === null) throw bad('`healthCheck`', 'a function, or { check, periodMs, timeoutMs }', given);
+  if (given === null) throw badOption('`healthCheck`', 'a function, or { check, periodMs, timeoutMs }', given);
   const parts: HealthCheck = typeof given === 'function' ? { check: given } : given;
   warnOfUnknownKeys('`healthCheck`', parts, ['check', 'periodMs', 'timeoutMs']);
   const { check, periodMs = renewMs, timeoutMs = renewMs } = parts;
-  if (typeof check !== 'function') throw bad('`healthCheck`', 'a function, or { check, periodMs, timeoutMs }', given);
+  if (typeof check !== 'function')
+    throw badOption('`healthCheck`', 'a function, or { check, periodMs, timeoutMs }', given);
   return {
     check,
-    periodMs: wholeMs('healthCheck.periodMs', periodMs, 10, 900_000),
-    timeoutMs: wholeMs('healthCheck.timeoutMs', timeoutMs, 10, 900_000),
+    periodMs: checkMs('healthCheck.periodMs', periodMs, 10, 900_000),
+    timeoutMs: checkMs('healthCheck.timeoutMs', timeoutMs, 10, 900_000),
   };
 }

@@ -10,7 +10,7 @@ import { MAX_LEASE_MS } from '../lease/timing.js';
 /** The delay before re-reading after a poll that found nothing new. It doubles with each re-read. */
 const REREAD_MS = 50;
 /** The smallest step by which the anchor moves earlier. */
-const LEAST_STEP_MS = 2;
+const MIN_STEP_MS = 2;
 /**
  * The growth of the step while no poll is too early, so that a very late anchor catches up. Growth is fast until a
  * re-read has bracketed the landing time, and slow once the period is known too.
@@ -19,7 +19,7 @@ const STEP_GROWTH = { searching: 1.5, found: 1.3, locked: 1.1 };
 /** The period is the median of this many heartbeat intervals. */
 const STEPS_KEPT = 16;
 /** The range of heartbeats over which the local clock's rate is measured. */
-const RATE_STEPS = { least: 8, most: 256 };
+const RATE_STEPS = { min: 8, max: 256 };
 /** A heartbeat that is off schedule by more than this fraction of a period is a stray, such as a proclamation. */
 const STRAY_SHARE = 1 / 32;
 /** More strays in a row than this mean that the schedule has changed. */
@@ -41,7 +41,7 @@ interface Fix {
 /**
  * A standby's estimate of the leader's heartbeat schedule. Times are on the local monotonic clock, except `renewedAt`.
  */
-export interface Phase {
+export interface HeartbeatPhase {
   readonly term: number;
   readonly beat: number;
   /** The estimated time at which the last heartbeat became visible. */
@@ -63,7 +63,7 @@ export interface Phase {
 }
 
 /** One poll of a held record: when it was sent, and when the last poll was sent that did not yet show this version. */
-export interface Look {
+export interface Poll {
   readonly sent: Instant;
   readonly unchangedAt: number | undefined;
   /** Whether an earlier poll for the same heartbeat found nothing new. */
@@ -74,11 +74,11 @@ export interface Look {
  * Updates the estimate after a poll that found a new version of a held record. The heartbeat landed between the
  * previous poll and this one. `renewedAt` narrows that down, unless it contradicts those bounds.
  */
-export function advance(phase: Phase | undefined, record: LeaseRecord, look: Look): Phase {
+export function advance(phase: HeartbeatPhase | undefined, record: LeaseRecord, poll: Poll): HeartbeatPhase {
   const beats = phase?.term === record.term ? record.beat - phase.beat : 0;
-  if (phase === undefined || beats <= 0) return firstSight(record, look);
-  const sent = look.sent.mono;
-  const gapFrom = look.unchangedAt ?? sent - periodLimits(record).most;
+  if (phase === undefined || beats <= 0) return firstEstimate(record, poll);
+  const sent = poll.sent.mono;
+  const gapFrom = poll.unchangedAt ?? sent - periodLimits(record).max;
   const gap = sent - gapFrom;
   const usual = phase.usual ?? record.renewMs;
   const declared = (record.renewedAt - phase.renewedAt) / beats;
@@ -87,12 +87,12 @@ export function advance(phase: Phase | undefined, record: LeaseRecord, look: Loo
   const expected = phase.anchor + step * beats * phase.rate;
   const { strays } = phase;
   const count = (strays?.count ?? 0) + 1;
-  const isNewRhythm = strays !== undefined && isWhole((record.renewedAt - strays.renewedAt) / usual);
-  if (!isWhole((step * beats) / usual) && !isNewRhythm && count <= STRAYS_IGNORED) {
+  const isNewSchedule = strays !== undefined && isWhole((record.renewedAt - strays.renewedAt) / usual);
+  if (!isWhole((step * beats) / usual) && !isNewSchedule && count <= STRAYS_IGNORED) {
     // A stray does not shift the schedule.
     return { ...phase, strays: { count, landed: Math.min(sent, expected), renewedAt: record.renewedAt } };
   }
-  const missed = look.reread || expected < gapFrom;
+  const missed = poll.reread || expected < gapFrom;
   const steps = [...phase.steps.slice(1 - STEPS_KEPT), step];
   // Restart the rate measurement if the schedule or the leader's wall clock has jumped.
   const origin = Math.abs(declared - usual) > usual / 32 ? undefined : phase.origin;
@@ -105,7 +105,7 @@ export function advance(phase: Phase | undefined, record: LeaseRecord, look: Loo
     beat: record.beat,
     anchor,
     renewedAt: record.renewedAt,
-    stepMs: missed ? Math.max(LEAST_STEP_MS, gap / 16) : grownStepMs(phase, steps.length, record),
+    stepMs: missed ? Math.max(MIN_STEP_MS, gap / 16) : grownStepMs(phase, steps.length, record),
     steps,
     usual: median(steps),
     found: phase.found || (missed && gap <= 2 * REREAD_MS),
@@ -119,23 +119,23 @@ export function advance(phase: Phase | undefined, record: LeaseRecord, look: Loo
 const isWhole = (periods: number): boolean => Math.abs(periods - Math.round(periods)) <= STRAY_SHARE;
 
 /** The next step after a poll that was not too early. */
-function grownStepMs({ stepMs, found }: Phase, steps: number, { renewMs }: LeaseRecord): number {
+function grownStepMs({ stepMs, found }: HeartbeatPhase, steps: number, { renewMs }: LeaseRecord): number {
   const stage = steps >= STEPS_KEPT ? 'locked' : found ? 'found' : 'searching';
   return Math.min(renewMs / 4, stepMs * STEP_GROWTH[stage]);
 }
 
 /** The first estimate for a term. It trusts `renewedAt` if that is consistent with the polls. */
-function firstSight(record: LeaseRecord, look: Look): Phase {
-  const { mono, wall } = look.sent;
+function firstEstimate(record: LeaseRecord, poll: Poll): HeartbeatPhase {
+  const { mono, wall } = poll.sent;
   const hinted = mono - Math.max(0, wall - record.renewedAt);
-  const gapFrom = look.unchangedAt ?? mono - periodLimits(record).most;
-  const believed = hinted > gapFrom && record.renewedAt <= wall + REREAD_MS;
+  const gapFrom = poll.unchangedAt ?? mono - periodLimits(record).max;
+  const isPlausible = hinted > gapFrom && record.renewedAt <= wall + REREAD_MS;
   return {
     term: record.term,
     beat: record.beat,
-    anchor: believed ? hinted : mono,
+    anchor: isPlausible ? hinted : mono,
     renewedAt: record.renewedAt,
-    stepMs: believed ? REREAD_MS / 2 : record.renewMs / 4,
+    stepMs: isPlausible ? REREAD_MS / 2 : record.renewMs / 4,
     steps: [],
     usual: undefined,
     found: false,
@@ -149,13 +149,13 @@ function firstSight(record: LeaseRecord, look: Look): Phase {
  * Measures the clock rate between two fixes that are far enough apart. An implausible rate is ignored: a wall clock was
  * set.
  */
-function measured({ rate, origin }: Pick<Phase, 'rate' | 'origin'>, fix: Fix, period: number) {
+function measured({ rate, origin }: Pick<HeartbeatPhase, 'rate' | 'origin'>, fix: Fix, period: number) {
   const theirs = origin === undefined ? 0 : fix.renewedAt - origin.renewedAt;
   if (origin === undefined || theirs < 0) return { rate, origin: fix };
-  if (theirs < RATE_STEPS.least * period) return { rate, origin };
+  if (theirs < RATE_STEPS.min * period) return { rate, origin };
   const found = (fix.mono - origin.mono) / theirs;
   const credible = Math.abs(found - 1) <= MAX_RATE_ERROR;
-  return { rate: credible ? found : rate, origin: credible && theirs < RATE_STEPS.most * period ? origin : fix };
+  return { rate: credible ? found : rate, origin: credible && theirs < RATE_STEPS.max * period ? origin : fix };
 }
 
 /** Uses a typed array, which sorts many times faster. A standby computes one median per heartbeat. */
@@ -164,31 +164,31 @@ function median(values: readonly number[]): number | undefined {
 }
 
 /** The heartbeat interval on the local clock. */
-export function periodMs(phase: Phase, record: LeaseRecord): number {
-  const { least, most } = periodLimits(record);
-  return Math.min(most, Math.max(least, (phase.usual ?? record.renewMs) * phase.rate));
+export function periodMs(phase: HeartbeatPhase, record: LeaseRecord): number {
+  const { min, max } = periodLimits(record);
+  return Math.min(max, Math.max(min, (phase.usual ?? record.renewMs) * phase.rate));
 }
 
 /** The poll interval while waiting out a revoked lease. There are no heartbeats, but `dead` may still be set. */
-export function restingMs(record: LeaseRecord): number {
-  const { least, most } = periodLimits(record);
-  return Math.min(most, Math.max(least, record.renewMs));
+export function idlePollMs(record: LeaseRecord): number {
+  const { min, max } = periodLimits(record);
+  return Math.min(max, Math.max(min, record.renewMs));
 }
 
 /**
  * Bounds the poll interval, because a record can declare anything: polls must neither flood the table nor miss a whole
  * lease. The lower bound also keeps a burst of proclamations from being taken for the schedule (bounded traffic).
  */
-function periodLimits(record: LeaseRecord): { least: number; most: number } {
-  const most = Math.max(10, Math.min(record.leaseMs, MAX_LEASE_MS) / 2);
-  return { least: Math.max(10, Math.min(record.renewMs, most) / 4), most };
+function periodLimits(record: LeaseRecord): { min: number; max: number } {
+  const max = Math.max(10, Math.min(record.leaseMs, MAX_LEASE_MS) / 2);
+  return { min: Math.max(10, Math.min(record.renewMs, max) / 4), max };
 }
 
 /** Whether the poll found only a stray, so that the scheduled heartbeat is still to come. */
-export function isStillDue({ strays, anchor }: Phase, periodMs: number, sent: number): boolean {
+export function isStillDue({ strays, anchor }: HeartbeatPhase, periodMs: number, sent: number): boolean {
   if (strays === undefined) return false;
-  const place = anchor + periodMs * Math.floor((sent - anchor) / periodMs + 1e-9);
-  return strays.landed < place - periodMs * STRAY_SHARE;
+  const scheduledAt = anchor + periodMs * Math.floor((sent - anchor) / periodMs + 1e-9);
+  return strays.landed < scheduledAt - periodMs * STRAY_SHARE;
 }
 
 /**
@@ -196,8 +196,8 @@ export function isStillDue({ strays, anchor }: Phase, periodMs: number, sent: nu
  * @param sent when the last poll was sent, in monotonic ms
  * @param rereads how many polls for the current heartbeat have found nothing new
  */
-export function nextLook(
-  phase: Phase,
+export function nextPoll(
+  phase: HeartbeatPhase,
   record: LeaseRecord,
   sent: number,
   rereads: number,

@@ -4,7 +4,7 @@ import type { CallOptions } from '../base/call-options.js';
 import type { Instant } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
-import { tryLimitMs } from '../dynamo/client.js';
+import { attemptTimeoutMs } from '../dynamo/client.js';
 import type { LeaseRecord } from '../lease/record.js';
 import type { Reply } from '../lease/store.js';
 import type { Context } from './context.js';
@@ -14,22 +14,22 @@ import type { Operation } from './events.js';
  * The limiter priority and the number of tries for each operation. Operations with their own retry loop get one try.
  */
 const OPERATIONS: Readonly<
-  Record<Operation, { readonly kind: 'read' | 'write'; readonly turn: 'leader' | 'other'; readonly tries: 1 | 2 }>
+  Record<Operation, { readonly kind: 'read' | 'write'; readonly priority: 'leader' | 'other'; readonly tries: 1 | 2 }>
 > = {
-  read: { kind: 'read', turn: 'other', tries: 2 },
-  readFence: { kind: 'read', turn: 'other', tries: 2 },
-  create: { kind: 'write', turn: 'other', tries: 1 },
-  acquire: { kind: 'write', turn: 'other', tries: 1 },
-  raise: { kind: 'write', turn: 'leader', tries: 1 },
-  renew: { kind: 'write', turn: 'leader', tries: 1 },
-  proclaim: { kind: 'write', turn: 'leader', tries: 1 },
-  resign: { kind: 'write', turn: 'leader', tries: 1 },
-  handOver: { kind: 'write', turn: 'leader', tries: 1 },
-  challenge: { kind: 'write', turn: 'other', tries: 2 },
-  withdraw: { kind: 'write', turn: 'other', tries: 2 },
-  revoke: { kind: 'write', turn: 'other', tries: 1 },
-  roster: { kind: 'write', turn: 'other', tries: 2 },
-  readRoster: { kind: 'read', turn: 'other', tries: 2 },
+  read: { kind: 'read', priority: 'other', tries: 2 },
+  readFence: { kind: 'read', priority: 'other', tries: 2 },
+  create: { kind: 'write', priority: 'other', tries: 1 },
+  acquire: { kind: 'write', priority: 'other', tries: 1 },
+  raise: { kind: 'write', priority: 'leader', tries: 1 },
+  renew: { kind: 'write', priority: 'leader', tries: 1 },
+  proclaim: { kind: 'write', priority: 'leader', tries: 1 },
+  resign: { kind: 'write', priority: 'leader', tries: 1 },
+  handOver: { kind: 'write', priority: 'leader', tries: 1 },
+  challenge: { kind: 'write', priority: 'other', tries: 2 },
+  withdraw: { kind: 'write', priority: 'other', tries: 2 },
+  revoke: { kind: 'write', priority: 'other', tries: 1 },
+  roster: { kind: 'write', priority: 'other', tries: 2 },
+  readRoster: { kind: 'read', priority: 'other', tries: 2 },
 };
 
 /**
@@ -39,14 +39,14 @@ const OPERATIONS: Readonly<
  * @param limitMs the timeout of one try. Default: half of `requestTimeoutMs`
  * @throws TenureError the failure of the last try
  */
-export function call<T>(
+export function sendRequest<T>(
   context: Context,
   operation: Operation,
   send: (options: CallOptions, sent: Instant) => Promise<T>,
-  limitMs: number = tryLimitMs(context.timings.requestTimeoutMs),
+  limitMs: number = attemptTimeoutMs(context.timings.requestTimeoutMs),
 ): Promise<T> {
-  const { gate, clock, emitter } = context;
-  const { kind, turn, tries } = OPERATIONS[operation];
+  const { limiter, clock, emitter } = context;
+  const { kind, priority, tries } = OPERATIONS[operation];
   const timeoutMs = Math.max(1, limitMs);
   return new Promise((resolve, reject) => {
     let triesLeft = tries;
@@ -57,12 +57,12 @@ export function call<T>(
       const finish = (outcome: 'applied' | 'refused' | 'unknown') => {
         cancelTimeout();
         emitter.emit('request', { operation, kind, outcome, latencyMs: clock.now().mono - sent.mono });
-        gate.leave(turn);
+        limiter.leave(priority);
       };
       const retryOrReject = (error: TenureError) => {
         finish('unknown');
         triesLeft -= 1;
-        if (triesLeft > 0 && isTenureError(error, 'RequestFailed')) gate.enter(turn, tryOnce);
+        if (triesLeft > 0 && isTenureError(error, 'RequestFailed')) limiter.enter(priority, tryOnce);
         else reject(error);
       };
       const onReply = (reply: T) => {
@@ -75,7 +75,7 @@ export function call<T>(
       };
       const cancelTimeout = clock.after(timeoutMs, () => {
         cutOff.set(); // before the next try is sent
-        retryOrReject(unanswered(operation, timeoutMs));
+        retryOrReject(timeoutError(operation, timeoutMs));
       });
       try {
         Promise.resolve(send(cutOff, sent)).then(onReply, onError);
@@ -85,12 +85,12 @@ export function call<T>(
       }
     };
 
-    if (gate.tryEnter(turn)) tryOnce();
-    else gate.enter(turn, tryOnce);
+    if (limiter.tryEnter(priority)) tryOnce();
+    else limiter.enter(priority, tryOnce);
   });
 }
 
-const unanswered = (operation: Operation, limitMs: number) =>
+const timeoutError = (operation: Operation, limitMs: number) =>
   new TenureError(
     'RequestFailed',
     `No reply to \`${operation}\` within ${Math.round(limitMs)} ms: its outcome is unknown.`,
@@ -111,20 +111,20 @@ class CutOff extends Latch implements CallOptions {
   }
 }
 
-const isRefused = (answer: unknown): boolean => (answer as Partial<Reply> | null | undefined)?.applied === false;
+const isRefused = (reply: unknown): boolean => (reply as Partial<Reply> | null | undefined)?.applied === false;
 
 /** Reads the record with strong consistency, and updates the view. */
 export async function readNow(context: Context): Promise<LeaseRecord | undefined> {
   const { store, view } = context;
-  const mark = view.mark();
-  const record = await call(context, 'read', (options) => store.read(options));
-  view.see(record, mark);
+  const token = view.readToken();
+  const record = await sendRequest(context, 'read', (options) => store.read(options));
+  view.see(record, token);
   return record;
 }
 
 /** Wraps any failure in a `TenureError`. */
-export function asTenureError(cause: unknown, doing: string): TenureError {
+export function asTenureError(cause: unknown, action: string): TenureError {
   if (isTenureError(cause)) return cause;
   const message = cause instanceof Error ? `${cause.name}: ${cause.message}` : show(cause);
-  return new TenureError('RequestFailed', `${doing} failed: ${message}`, { cause });
+  return new TenureError('RequestFailed', `${action} failed: ${message}`, { cause });
 }

@@ -3,13 +3,13 @@
  */
 import type { Instant } from '../base/clock.js';
 import type { LeaseRecord, Version } from '../lease/record.js';
-import { judgeWatch, waitMs } from '../lease/timing.js';
+import { checkExpiry, waitMs } from '../lease/timing.js';
 import { endingOf } from '../names/reasons.js';
 
 /** The maximum random part of the stagger delay. It keeps standbys from writing at the same moment. */
 const JITTER_MS = 50;
 /** The limit on stagger steps, because the candidates ahead may all be gone. */
-export const MOST_STEPS = 5;
+export const MAX_STAGGER_STEPS = 5;
 
 /** The candidate's side of the decision. */
 export interface Contender {
@@ -26,19 +26,25 @@ export interface Contender {
 }
 
 /** Acquire after a stagger delay, or wait and decide again at `until` (monotonic ms). */
-export type Plan = { do: 'contend'; delayMs: number } | { do: 'wait'; until: number };
+export type TakeoverPlan = { do: 'contend'; delayMs: number } | { do: 'wait'; until: number };
 
 /**
  * Decides what to do about a record that has been unchanged since it was first seen at `since`.
  * @param unit a random number in [0, 1) for the jitter
  */
-export function plan(record: LeaseRecord | undefined, since: Instant, now: Instant, me: Contender, unit: number): Plan {
+export function planTakeover(
+  record: LeaseRecord | undefined,
+  since: Instant,
+  now: Instant,
+  me: Contender,
+  unit: number,
+): TakeoverPlan {
   const from = contendableFrom(record, since, now, me);
   if (now.mono < from) return { do: 'wait', until: from };
   if (record?.successor === me.id) return { do: 'contend', delayMs: 0 };
   const before = record === undefined ? 0 : (me.position ?? Math.max(0, record.priority - me.priority));
   const jitterMs = me.isWoken ? 0 : unit * JITTER_MS;
-  return { do: 'contend', delayMs: Math.min(MOST_STEPS, before) * me.staggerMs + jitterMs };
+  return { do: 'contend', delayMs: Math.min(MAX_STAGGER_STEPS, before) * me.staggerMs + jitterMs };
 }
 
 function contendableFrom(record: LeaseRecord | undefined, since: Instant, now: Instant, me: Contender): number {
@@ -60,7 +66,7 @@ export function isFree(record: LeaseRecord): boolean {
  * Predicts the released record that a datagram announced. Returns undefined unless the version is a later one of the
  * currently held term.
  */
-export function namedVacancy(seen: LeaseRecord | undefined, { term, beat }: Version): LeaseRecord | undefined {
+export function predictRelease(seen: LeaseRecord | undefined, { term, beat }: Version): LeaseRecord | undefined {
   if (seen?.holder === undefined || seen.term !== term || seen.beat >= beat) return undefined;
   const { holder, challenger, ...kept } = seen;
   return { ...kept, beat, previous: holder, reason: 'resigned' };
@@ -68,5 +74,5 @@ export function namedVacancy(seen: LeaseRecord | undefined, { term, beat }: Vers
 
 /** Returns `since`, or `now` if the local clocks have been unreliable since then, which restarts the wait. */
 export function trustedSince(record: LeaseRecord, since: Instant, now: Instant, drift: number): Instant {
-  return judgeWatch(since, now, record.leaseMs, drift) === 'restart' ? now : since;
+  return checkExpiry(since, now, record.leaseMs, drift) === 'restart' ? now : since;
 }

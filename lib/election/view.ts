@@ -4,20 +4,20 @@
  */
 import type { Clock } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
-import { Latch, type Once } from '../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import { compareVersions, type LeaseRecord, sameVersion } from '../lease/record.js';
 import type { Emitter } from './events.js';
-import { officeOf, sameOffice } from './leader-status.js';
+import { leaderStatusOf, sameLeadership } from './leader-status.js';
 
 /**
  * A token taken just before a strongly consistent read. The read cannot return anything older than was seen by then.
  */
-export type Mark = number;
+export type ReadToken = number;
 
 export class View {
   #latest: LeaseRecord | undefined;
-  #sightings = 0;
-  #offices = 0;
+  #versionsSeen = 0;
+  #changes = 0;
   #changed = new Latch();
 
   constructor(
@@ -32,12 +32,12 @@ export class View {
   }
 
   /** How many changes of leadership have been seen, counting the first read. */
-  get offices(): number {
-    return this.#offices;
+  get changes(): number {
+    return this.#changes;
   }
 
-  mark(): Mark {
-    return this.#sightings;
+  readToken(): ReadToken {
+    return this.#versionsSeen;
   }
 
   /** Whether this record is older than one seen before, because of a stale read or a restored table. */
@@ -50,28 +50,28 @@ export class View {
    * Records an observation. `strong` is the token of a strongly consistent read. Without one, an older version is just
    * a late reply and is ignored.
    */
-  see(record: LeaseRecord | undefined, strong?: Mark): void {
+  see(record: LeaseRecord | undefined, strong?: ReadToken): void {
     const was = this.#latest;
     if (this.isOlder(record)) {
-      if (strong === undefined || strong < this.#sightings) return;
+      if (strong === undefined || strong < this.#versionsSeen) return;
       this.#rewound(was!, record);
     }
-    if (this.#offices > 0 && record !== undefined && sameVersion(record, was)) {
+    if (this.#changes > 0 && record !== undefined && sameVersion(record, was)) {
       this.#latest = record; // same version, but the challenger may have changed
       return;
     }
     this.#latest = record;
-    this.#sightings += 1;
-    if (this.#offices > 0 && sameOffice(was, record)) return;
-    this.#offices += 1;
-    this.emitter.emit('office', officeOf(this.election, record, this.clock.now().wall));
+    this.#versionsSeen += 1;
+    if (this.#changes > 0 && sameLeadership(was, record)) return;
+    this.#changes += 1;
+    this.emitter.emit('office', leaderStatusOf(this.election, record, this.clock.now().wall));
     const changed = this.#changed;
     this.#changed = new Latch();
     changed.set();
   }
 
   /** Set at the next change of leadership. */
-  get changed(): Once {
+  get changed(): ReadonlyLatch {
     return this.#changed;
   }
 

@@ -2,11 +2,11 @@
 
 import { TenureError } from '../base/errors.js';
 import { openUdp, type UdpOptions } from '../base/udp.js';
-import type { CellEffects, Pokes } from '../cell/context.js';
+import type { CellEffects, Notifier } from '../cell/context.js';
 import {
+  type CellBindings,
   type CellOptions,
   type CellTable,
-  type CellUse,
   cellInMemory,
   type OpenCell,
   openCell,
@@ -48,12 +48,14 @@ export async function joinCell<S, C, R, E>(
   let opened: OpenCell<S, C, R, E> | undefined;
   const isShared = table !== undefined || notifications !== undefined;
   const notifier = isShared
-    ? await openNotifier(name, { host, ...notifications }, (slot) => opened?.cell.poke(slot))
+    ? await openNotifier(name, { host, ...notifications }, (slot) => opened?.cell.notify(slot))
     : undefined;
-  const use: CellUse<S, C, R, E> = { machine, listener, report, pokes: notifier, snapshotProgram };
+  const bindings: CellBindings<S, C, R, E> = { machine, listener, report, notifier, snapshotProgram };
   const cellOptions = { name, leaseMs, pollMs };
   try {
-    opened = await (table ? openCell({ ...cellOptions, ...table }, use) : openCellInMemory(cellOptions, memory, use));
+    opened = await (table
+      ? openCell({ ...cellOptions, ...table }, bindings)
+      : openCellInMemory(cellOptions, memory, bindings));
   } catch (error) {
     notifier?.close();
     throw error;
@@ -70,7 +72,7 @@ async function openNotifier(
   cell: string,
   udp: UdpOptions,
   onSlot: (slot: number) => void,
-): Promise<Pokes & { close(): void }> {
+): Promise<Notifier & { close(): void }> {
   const receive = (bytes: Buffer) => {
     const [, name, slot] =
       (bytes.length <= MAX_NOTIFICATION_BYTES && NOTIFICATION.exec(bytes.toString('latin1'))) || [];

@@ -24,11 +24,12 @@ export async function cellExists(place: CellPlace): Promise<boolean> {
  * @throws TenureError `BadOption` while an older gateway is a member
  */
 export function upgrade(machine: AnyMachine, options: MaintenanceOptions): Promise<{ version: number }> {
-  return withCell(machine, options, async ({ fold }, submit) => {
+  return withCell(machine, options, async ({ replicated }, submit) => {
     const { version } = machine;
-    if (fold.version < version && fold.behind(version).length === 0) await submit({ do: 'upgrade', version });
-    if (fold.version === version) return { version };
-    const older = fold.behind(version).map(({ pokedAt }) => pokedAt ?? 'one without an address');
+    if (replicated.version < version && replicated.gatewaysBelow(version).length === 0)
+      await submit({ do: 'upgrade', version });
+    if (replicated.version === version) return { version };
+    const older = replicated.gatewaysBelow(version).map(({ pokedAt }) => pokedAt ?? 'one without an address');
     throw new TenureError(
       'BadOption',
       `Some gateways do not know version ${version}: ${older.join(', ')}. Update them first.`,
@@ -41,8 +42,8 @@ export function upgrade(machine: AnyMachine, options: MaintenanceOptions): Promi
  * @throws TenureError `BadOption` if a sequence number would overflow
  */
 export function restore(machine: AnyMachine, options: MaintenanceOptions, skip: number): Promise<{ zxid: number }> {
-  return withCell(machine, options, async ({ fold }, submit) => {
-    if (await submit({ do: 'restore', skip })) return { zxid: fold.index };
+  return withCell(machine, options, async ({ replicated }, submit) => {
+    if (await submit({ do: 'restore', skip })) return { zxid: replicated.index };
     throw new TenureError(
       'BadOption',
       `Sequence numbers end at 2147483647, so they cannot skip ${skip}. Nothing was changed. Choose a smaller --skip.`,
@@ -67,7 +68,7 @@ export async function withCell<S, C, R, E, T>(
     new Promise((resolve, reject) => {
       const message = 'The command was cut off from the cell, and may have taken effect. Run it again.';
       onLost = () => reject(new TenureError('RequestFailed', message));
-      cell.order<never>(entry, (outcome) => (outcome.ok ? resolve(outcome.value) : onLost()));
+      cell.submit<never>(entry, (outcome) => (outcome.ok ? resolve(outcome.value) : onLost()));
     });
   return work(cell, submit).finally(close);
 }

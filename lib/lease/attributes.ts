@@ -1,8 +1,18 @@
 /** The schemas of the lease record and the fence, used both to parse them and in the conditions of their writes. */
 
 import type { Item } from '../dynamo/item.js';
-import { type Attributes, type Bounds, flag, may, must, parse, text, time, whole } from '../dynamo/schema.js';
-import type { Place } from './key.js';
+import {
+  type Attributes,
+  type Bounds,
+  flag,
+  integer,
+  optional,
+  parse,
+  required,
+  text,
+  time,
+} from '../dynamo/schema.js';
+import type { LeaseKeys } from './key.js';
 import {
   type Challenger,
   type FenceRecord,
@@ -13,57 +23,57 @@ import {
   MAX_WHY_BYTES,
 } from './record.js';
 
-export const any: Bounds = { type: 'any', most: MAX_READ_VALUE_BYTES };
-const rank = whole(Number.MIN_SAFE_INTEGER);
+export const any: Bounds = { type: 'any', max: MAX_READ_VALUE_BYTES };
+const rank = integer(Number.MIN_SAFE_INTEGER);
 const id = text(1, MAX_ID_BYTES);
 /** An owner token or a write nonce. Clients of the lease API choose up to 64 characters. */
-const drawn = text(1, 128);
+const token = text(1, 128);
 /** A reason or transition. Later versions may add new ones. */
-const word = text(1, 32);
+const label = text(1, 32);
 
 const CHALLENGER: Attributes = {
-  id: must(id),
-  attempt: must(drawn),
-  rank: must(rank),
-  why: may(text(0, MAX_WHY_BYTES)),
-  stands: must(flag),
-  to: may(id),
+  id: required(id),
+  attempt: required(token),
+  rank: required(rank),
+  why: optional(text(0, MAX_WHY_BYTES)),
+  stands: required(flag),
+  to: optional(id),
 };
 
 export const RECORD: Attributes = {
-  format: must(whole(1, FORMAT)),
-  term: must(whole(1)),
-  beat: must(whole(0)),
-  holder: may(id),
-  attempt: must(drawn),
-  mark: may(drawn),
+  format: required(integer(1, FORMAT)),
+  term: required(integer(1)),
+  beat: required(integer(0)),
+  holder: optional(id),
+  attempt: required(token),
+  mark: optional(token),
   // No upper bound: readers cap a lease at MAX_LEASE_MS, so an absurd value cannot stall the election.
-  leaseMs: must(whole(1)),
-  renewMs: must(whole(1)),
-  priority: must(rank),
-  acquiredAt: must(time),
-  renewedAt: must(time),
-  vacatedAt: may(time),
-  value: may(any),
-  previous: may(id),
-  reason: may(word),
-  dead: may(flag),
-  successor: may(id),
-  challenger: may({ type: 'M', of: CHALLENGER }),
-  transition: may(word),
+  leaseMs: required(integer(1)),
+  renewMs: required(integer(1)),
+  priority: required(rank),
+  acquiredAt: required(time),
+  renewedAt: required(time),
+  vacatedAt: optional(time),
+  value: optional(any),
+  previous: optional(id),
+  reason: optional(label),
+  dead: optional(flag),
+  successor: optional(id),
+  challenger: optional({ type: 'M', of: CHALLENGER }),
+  transition: optional(label),
 };
 
-export const FENCE: Attributes = { term: must(whole(1)), attempt: must(drawn), mark: may(drawn) };
+export const FENCE: Attributes = { term: required(integer(1)), attempt: required(token), mark: optional(token) };
 
 /** The name of a lease in messages. */
-export type Titled = Pick<Place, 'title'>;
+export type Titled = Pick<LeaseKeys, 'title'>;
 
 /**
  * Parses a lease record.
  * @throws TenureError `NewerFormat` or `MalformedRecord`, with the item in `details.item`
  */
-export function parseRecord(place: Titled, item: Item): LeaseRecord {
-  const { format, ...record } = parse(`record of ${place.title}`, RECORD, item);
+export function parseRecord(keys: Titled, item: Item): LeaseRecord {
+  const { format, ...record } = parse(`record of ${keys.title}`, RECORD, item);
   const { challenger } = record as { challenger?: Challenger };
   if (challenger !== undefined) record.challenger = { ...challenger, why: challenger.why ?? '' };
   return record as unknown as LeaseRecord;
@@ -73,6 +83,6 @@ export function parseRecord(place: Titled, item: Item): LeaseRecord {
  * Parses a fence.
  * @throws TenureError `MalformedRecord`, with the item in `details.item`
  */
-export function parseFence(place: Titled, item: Item): FenceRecord {
-  return parse(`fence of ${place.title}`, FENCE, item) as unknown as FenceRecord;
+export function parseFence(keys: Titled, item: Item): FenceRecord {
+  return parse(`fence of ${keys.title}`, FENCE, item) as unknown as FenceRecord;
 }

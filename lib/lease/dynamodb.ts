@@ -9,10 +9,10 @@ import { show } from '../base/errors.js';
 import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import type { Update } from '../dynamo/expression.js';
-import { failureOf } from '../dynamo/failure.js';
+import { classifyError } from '../dynamo/failure.js';
 import { type Item, keyOf } from '../dynamo/item.js';
 import { parseFence, parseRecord } from './attributes.js';
-import type { Place } from './key.js';
+import type { LeaseKeys } from './key.js';
 import type { FenceRecord } from './record.js';
 import type * as write from './store.js';
 import type { LeaseStore, Reply } from './store.js';
@@ -23,7 +23,7 @@ export class DynamoLeaseStore implements LeaseStore {
   constructor(
     private readonly client: Sender,
     private readonly tableName: string,
-    private readonly place: Place,
+    private readonly keys: LeaseKeys,
   ) {}
 
   create(write: write.CreateWrite, options?: CallOptions) {
@@ -54,7 +54,7 @@ export class DynamoLeaseStore implements LeaseStore {
     return this.#update(writes.revoke(write), options);
   }
 
-  bury(write: write.BuryWrite, options?: CallOptions) {
+  bury(write: write.CrashReleaseWrite, options?: CallOptions) {
     return this.#update(writes.bury(write), options);
   }
 
@@ -67,33 +67,33 @@ export class DynamoLeaseStore implements LeaseStore {
   }
 
   async raise(write: write.RaiseWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
-    const { fenceSk } = this.place;
+    const { fenceSk } = this.keys;
     if (fenceSk === undefined) return { applied: true, record: write }; // this lease has no fence
-    const key = keyOf(this.place, fenceSk);
+    const key = keyOf(this.keys, fenceSk);
     try {
       const { applied, item } = await sendUpdate(this.client, this.tableName, key, writes.raise(write), options);
-      return { applied, record: item && parseFence(this.place, item) };
+      return { applied, record: item && parseFence(this.keys, item) };
     } catch (cause) {
       throw this.#failure(cause);
     }
   }
 
   async read({ signal, eventual = false }: CallOptions & { eventual?: boolean } = {}) {
-    const item = await this.#get(this.place.sk, eventual, signal);
-    return item && parseRecord(this.place, item);
+    const item = await this.#get(this.keys.sk, eventual, signal);
+    return item && parseRecord(this.keys, item);
   }
 
   async readFence({ signal }: CallOptions = {}) {
-    const { fenceSk } = this.place;
+    const { fenceSk } = this.keys;
     const item = fenceSk === undefined ? undefined : await this.#get(fenceSk, false, signal);
-    return item && parseFence(this.place, item);
+    return item && parseFence(this.keys, item);
   }
 
   async #update(update: Update, options?: CallOptions): Promise<Reply> {
-    const { client, tableName, place } = this;
+    const { client, tableName, keys } = this;
     try {
-      const { applied, item } = await sendUpdate(client, tableName, keyOf(place, place.sk), update, options);
-      return { applied, record: item && parseRecord(place, item) };
+      const { applied, item } = await sendUpdate(client, tableName, keyOf(keys, keys.sk), update, options);
+      return { applied, record: item && parseRecord(keys, item) };
     } catch (cause) {
       throw this.#failure(cause);
     }
@@ -102,7 +102,7 @@ export class DynamoLeaseStore implements LeaseStore {
   async #get(sk: string, eventual: boolean, signal: AbortSignal | undefined): Promise<Item | undefined> {
     const command = new GetItemCommand({
       TableName: this.tableName,
-      Key: keyOf(this.place, sk),
+      Key: keyOf(this.keys, sk),
       ConsistentRead: !eventual,
     });
     try {
@@ -113,6 +113,6 @@ export class DynamoLeaseStore implements LeaseStore {
   }
 
   #failure(cause: unknown) {
-    return failureOf(`The request to table ${show(this.tableName)} for ${this.place.title}`, cause);
+    return classifyError(`The request to table ${show(this.tableName)} for ${this.keys.title}`, cause);
   }
 }

@@ -2,7 +2,7 @@
 import { show } from '../base/errors.js';
 
 /** The keys of one lease's items. */
-export interface Place {
+export interface LeaseKeys {
   /** The lease's name in messages: `election "billing"`. */
   readonly title: string;
   readonly pk: string;
@@ -15,7 +15,7 @@ export interface Place {
 export const partitionKey = (election: string): string => `election#${election}`;
 
 /** The keys of an election's record and fence. */
-export const electionPlace = (election: string): Place => ({
+export const electionKeys = (election: string): LeaseKeys => ({
   title: `election ${show(election)}`,
   pk: partitionKey(election),
   sk: 'leader',
@@ -29,7 +29,7 @@ export const clusterKey = (cluster: string): string => `cluster#${cluster}`;
 export const MEMBER_PREFIX = 'member#';
 
 /** The key of one registration. Incarnations are never reused, so the record only ever has one term. */
-export const memberPlace = (cluster: string, id: string, incarnation: string): Place => ({
+export const memberKeys = (cluster: string, id: string, incarnation: string): LeaseKeys => ({
   title: `member ${show(id)} of cluster ${show(cluster)}`,
   pk: clusterKey(cluster),
   sk: `${MEMBER_PREFIX}${id}#${incarnation}`,

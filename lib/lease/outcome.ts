@@ -4,7 +4,7 @@
  */
 import { isTenureError, TenureError } from '../base/errors.js';
 import type { LeaseRecord } from './record.js';
-import type { Marks, Reply, Tenancy } from './store.js';
+import type { Reply, TermOwnership, WriteNonces } from './store.js';
 
 /**
  * Why leadership ended, from the leader's point of view.
@@ -20,45 +20,45 @@ import type { Marks, Reply, Tenancy } from './store.js';
 export type LostReason = 'superseded' | 'expired' | 'revoked' | 'resigned' | 'yielded' | 'closed' | 'cloned';
 
 /** The outcome of a holder's write: it was applied, the term has ended, or the outcome is unknown. */
-export type Fate =
+export type HolderOutcome =
   | { is: 'landed'; record: LeaseRecord }
   | { is: 'over'; reason: LostReason }
   | { is: 'unclear'; record?: LeaseRecord };
 
-const over = (reason: LostReason): Fate => ({ is: 'over', reason });
+const over = (reason: LostReason): HolderOutcome => ({ is: 'over', reason });
 
 /**
  * The outcome of a renewal or a proclamation.
  * @param isMine whether this process generated a given write nonce
  */
-export function fateOfRenewal(
-  office: Tenancy,
-  marks: Marks,
+export function outcomeOfRenewal(
+  ownership: TermOwnership,
+  nonces: WriteNonces,
   { applied, record }: Reply,
   isMine: (mark: string | undefined) => boolean,
-): Fate {
+): HolderOutcome {
   if (record === undefined) return applied ? { is: 'unclear' } : over('superseded'); // the record was deleted
   if (applied) return { is: 'landed', record };
-  const ended = endOf(office, record, isMine);
+  const ended = endReasonOf(ownership, record, isMine);
   if (ended !== undefined) return over(ended);
   // If the record has this write's nonce, a duplicate of the request was applied.
-  return record.mark === marks.next ? { is: 'landed', record } : { is: 'unclear', record };
+  return record.mark === nonces.next ? { is: 'landed', record } : { is: 'unclear', record };
 }
 
 /** The outcome of a resignation or a hand-over. It counts as applied once the record shows that this term has ended. */
-export function fateOfRelease(
-  office: Tenancy,
+export function outcomeOfRelease(
+  ownership: TermOwnership,
   { applied, record }: Reply,
   isMine: (mark: string | undefined) => boolean,
-): Fate {
+): HolderOutcome {
   if (record === undefined) return over('superseded');
-  const ended = endOf(office, record, isMine);
+  const ended = endReasonOf(ownership, record, isMine);
   if (ended === 'cloned') return over('cloned');
   return applied || ended !== undefined ? { is: 'landed', record } : { is: 'unclear', record };
 }
 
 /** Maps the record's `reason` to the reason that the former holder reports. */
-const ENDS: Readonly<Record<string, LostReason>> = {
+const END_REASONS: Readonly<Record<string, LostReason>> = {
   revoked: 'revoked',
   expired: 'expired',
   resigned: 'resigned',
@@ -69,20 +69,20 @@ const ENDS: Readonly<Record<string, LostReason>> = {
  * Why this term ended, or undefined if the record shows that it has not. A record with our term, owner token and id is
  * still ours, unless a clone of this process wrote it last.
  */
-export function endOf(
-  office: Tenancy,
+export function endReasonOf(
+  ownership: TermOwnership,
   record: LeaseRecord,
   isMine: (mark: string | undefined) => boolean = () => true,
 ): LostReason | undefined {
-  if (record.term !== office.term || record.attempt !== office.attempt) return 'superseded';
-  if (record.holder === office.holder) return isMine(record.mark) ? undefined : 'cloned';
+  if (record.term !== ownership.term || record.attempt !== ownership.attempt) return 'superseded';
+  if (record.holder === ownership.holder) return isMine(record.mark) ? undefined : 'cloned';
   if (record.holder !== undefined) return 'superseded';
   // Our owner token without a holder: the term has ended, whatever the heartbeat counter is.
-  return (record.reason && ENDS[record.reason]) || 'superseded';
+  return (record.reason && END_REASONS[record.reason]) || 'superseded';
 }
 
 /** Whether the record shows that the acquisition or challenge with this owner token made `id` the leader. */
-export function showsMine(record: LeaseRecord | undefined, id: string, attempt: string): boolean {
+export function showsOwnAcquisition(record: LeaseRecord | undefined, id: string, attempt: string): boolean {
   return record?.attempt === attempt && record.holder === id;
 }
 
@@ -90,7 +90,7 @@ export function showsMine(record: LeaseRecord | undefined, id: string, attempt: 
  * The error for a write that failed although the record has the expected version. Another attribute violates the
  * condition, so an immediate retry would fail too.
  */
-export function refusedUnchanged(doing: string, record: LeaseRecord): TenureError {
+export function refusedUnchangedError(doing: string, record: LeaseRecord): TenureError {
   return new TenureError(
     'RefusedUnchanged',
     `${doing} was rejected although the record has the expected version: another attribute is not as this version ` +

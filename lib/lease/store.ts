@@ -15,7 +15,7 @@ export interface Reply<R = LeaseRecord> {
 }
 
 /** The settings that a candidate publishes for its term. */
-export interface Declaration {
+export interface TermSettings {
   readonly leaseMs: number;
   readonly renewMs: number;
   readonly priority: number;
@@ -24,31 +24,31 @@ export interface Declaration {
 }
 
 /** A holder's ownership of one term, which each of its writes compares. Writes carry it in the field `office`. */
-export interface Tenancy {
+export interface TermOwnership {
   readonly term: number;
   readonly attempt: string;
   readonly holder: string;
 }
 
 /** The nonces of a holder's write. The write requires one of `known` in the record, and stores `next`. */
-export interface Marks {
+export interface WriteNonces {
   /** The last nonce observed and those of writes in flight. Undefined matches a record without a nonce. */
   readonly known: readonly (string | undefined)[];
   readonly next: string;
 }
 
 /** `at` is the writer's wall clock in epoch milliseconds. It is informational: safety never depends on it. */
-interface At {
+interface Timestamped {
   readonly at: number;
 }
 
-export interface CreateWrite extends At {
-  readonly office: Tenancy;
+export interface CreateWrite extends Timestamped {
+  readonly office: TermOwnership;
   /** The term's first write nonce. Default: the owner token, which matches no expiry timer. */
   readonly mark?: string | undefined;
-  readonly declare: Declaration;
+  readonly declare: TermSettings;
 }
-export interface AcquireWrite extends At {
+export interface AcquireWrite extends Timestamped {
   /** The version to take over. */
   readonly seen: LeaseRecord;
   /**
@@ -56,14 +56,14 @@ export interface AcquireWrite extends At {
    * be reserved for another candidate.
    */
   readonly freeAfter?: readonly string[] | undefined;
-  readonly office: Tenancy;
+  readonly office: TermOwnership;
   /** As in {@link CreateWrite}. */
   readonly mark?: string | undefined;
-  readonly declare: Declaration;
+  readonly declare: TermSettings;
 }
-export interface RenewWrite extends At {
-  readonly office: Tenancy;
-  readonly marks: Marks;
+export interface RenewWrite extends Timestamped {
+  readonly office: TermOwnership;
+  readonly marks: WriteNonces;
   readonly beat: number;
   /**
    * For a lease that was handed over and not read since. Its nonce is unknown, so the write requires that nobody has
@@ -71,13 +71,13 @@ export interface RenewWrite extends At {
    */
   readonly unread?: boolean | undefined;
   /** On the first renewal after a hand-over, replaces the previous leader's settings and value. */
-  readonly declare?: Declaration | undefined;
+  readonly declare?: TermSettings | undefined;
   /** Proclaims a value; `{ value: undefined }` clears it. */
   readonly proclaim?: { readonly value: unknown } | undefined;
 }
-export interface ResignWrite extends At {
-  readonly office: Tenancy;
-  readonly marks: Marks;
+export interface ResignWrite extends Timestamped {
+  readonly office: TermOwnership;
+  readonly marks: WriteNonces;
   readonly beat: number;
   readonly successor?: string | undefined;
   /** Records the reason `expired` instead of `resigned`, because no heartbeat succeeded in time. */
@@ -85,26 +85,26 @@ export interface ResignWrite extends At {
   /** The id of the challenge that prompted the release. The write fails if another challenge has replaced it. */
   readonly answers?: string | undefined;
 }
-export interface HandOverWrite extends At {
-  readonly office: Tenancy;
-  readonly marks: Marks;
+export interface HandOverWrite extends Timestamped {
+  readonly office: TermOwnership;
+  readonly marks: WriteNonces;
   readonly challenger: Challenger;
 }
-export interface ExpireWrite extends At {
+export interface ExpireWrite extends Timestamped {
   readonly seen: LeaseRecord;
 }
-export interface RevokeWrite extends At {
+export interface RevokeWrite extends Timestamped {
   /**
    * The record that the caller read. The write compares its term and holder, or its whole version if it has no holder.
    */
   readonly seen: LeaseRecord;
   readonly dead: boolean;
 }
-export interface BuryWrite extends At {
+export interface CrashReleaseWrite extends Timestamped {
   /** The term of the crashed process. */
-  readonly office: Tenancy;
+  readonly office: TermOwnership;
   /** Every nonce that the crashed process may have written. */
-  readonly marks: Pick<Marks, 'known'>;
+  readonly marks: Pick<WriteNonces, 'known'>;
 }
 export interface ChallengeWrite {
   readonly term: number;
@@ -142,7 +142,7 @@ export interface LeaseStore {
   /** Removes the holder of `seen`. If the lease is already revoked, records that its holder is dead. */
   revoke(write: RevokeWrite, options?: CallOptions): Promise<Reply>;
   /** Releases the lease of a crashed process. Only its guardian sends this. */
-  bury(write: BuryWrite, options?: CallOptions): Promise<Reply>;
+  bury(write: CrashReleaseWrite, options?: CallOptions): Promise<Reply>;
   challenge(write: ChallengeWrite, options?: CallOptions): Promise<Reply>;
   /** Withdraws a challenge if it is still pending. */
   withdraw(write: WithdrawWrite, options?: CallOptions): Promise<Reply>;

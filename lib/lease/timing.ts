@@ -2,7 +2,7 @@
 
 import type { Instant } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
-import { wholeMs } from '../base/option-checks.js';
+import { checkMs } from '../base/option-checks.js';
 
 /**
  * The longest lease, in milliseconds. It is a protocol constant, so that holders and readers always apply the same cap.
@@ -28,12 +28,12 @@ export interface Timings {
 export function resolveTimings(options: Partial<Timings>): Timings {
   // Defaults apply to undefined only; `null` is an error.
   const { leaseMs = 10_000, drift = 0.01 } = options;
-  wholeMs('leaseMs', leaseMs, MIN_LEASE_MS, MAX_LEASE_MS);
+  checkMs('leaseMs', leaseMs, MIN_LEASE_MS, MAX_LEASE_MS);
   const { renewMs = Math.floor(leaseMs * 0.3), stepDownMs = Math.floor(leaseMs * 0.1) } = options;
-  wholeMs('renewMs', renewMs, 10, MAX_LEASE_MS);
-  wholeMs('stepDownMs', stepDownMs, 0, MAX_LEASE_MS);
+  checkMs('renewMs', renewMs, 10, MAX_LEASE_MS);
+  checkMs('stepDownMs', stepDownMs, 0, MAX_LEASE_MS);
   const { requestTimeoutMs = Math.floor(renewMs / 2) } = options;
-  wholeMs('requestTimeoutMs', requestTimeoutMs, 5, renewMs);
+  checkMs('requestTimeoutMs', requestTimeoutMs, 5, renewMs);
   if (typeof drift !== 'number' || !(drift >= 0.0001 && drift <= 0.25)) {
     throw new TenureError(
       'BadOption',
@@ -85,18 +85,18 @@ export function elapsedForHolder(from: Instant, to: Instant): number {
 }
 
 /** The time left of a lease whose last successful write was sent at `sentAt`. Zero or less once it has expired. */
-export function leftOfLease(stamp: Instant, now: Instant, timings: Pick<Timings, 'leaseMs' | 'drift'>): number {
-  return holdMs(timings.leaseMs, timings.drift) - elapsedForHolder(stamp, now);
+export function remainingLeaseMs(sentAt: Instant, now: Instant, timings: Pick<Timings, 'leaseMs' | 'drift'>): number {
+  return holdMs(timings.leaseMs, timings.drift) - elapsedForHolder(sentAt, now);
 }
 
 /** The result of timing an unchanged version. */
-export type WatchVerdict = 'watching' | 'expired' | 'restart';
+export type ExpiryVerdict = 'watching' | 'expired' | 'restart';
 
 /**
  * Decides by the monotonic clock whether a version first observed at `since` has expired. If that clock has run ahead
  * of the wall clock by more than the allowed drift, it cannot be trusted and the wait restarts.
  */
-export function judgeWatch(since: Instant, now: Instant, leaseMs: number, drift: number): WatchVerdict {
+export function checkExpiry(since: Instant, now: Instant, leaseMs: number, drift: number): ExpiryVerdict {
   const mono = now.mono - since.mono;
   if (mono - (now.wall - since.wall) > drift * Math.min(leaseMs, MAX_LEASE_MS)) return 'restart';
   return mono >= waitMs(leaseMs, drift) ? 'expired' : 'watching';

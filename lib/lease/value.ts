@@ -2,7 +2,7 @@
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../base/errors.js';
 import { exactValue, itemBytes, toItem, valueBytes } from '../dynamo/item.js';
-import type { Place } from './key.js';
+import type { LeaseKeys } from './key.js';
 import { FORMAT, type LeaseRecord, MAX_RECORD_BYTES } from './record.js';
 
 /** The maximum size of a proclaimed value, in bytes as DynamoDB counts them. */
@@ -43,8 +43,8 @@ function attributeOf(value: unknown): AttributeValue {
       throw new TypeError('it has a key `__proto__` or `constructor`, which the SDK cannot send');
     const attribute = toItem({ value }).value;
     if (attribute === undefined) throw new TypeError('it is undefined after marshalling');
-    const obstacle = obstacleIn(attribute, MAX_LEVELS);
-    if (obstacle !== undefined) throw new TypeError(obstacle);
+    const violation = findViolation(attribute, MAX_LEVELS);
+    if (violation !== undefined) throw new TypeError(violation);
     return attribute;
   } catch (cause) {
     throw new TenureError(
@@ -65,7 +65,7 @@ export function hasReservedKey(value: unknown, levelsLeft = MAX_LEVELS + 1): boo
 }
 
 /** Describes a part of the value that the SDK would send but DynamoDB would always reject. */
-function obstacleIn(value: AttributeValue, levelsLeft: number): string | undefined {
+function findViolation(value: AttributeValue, levelsLeft: number): string | undefined {
   const { S, N, B, SS, NS, BS, L, M } = value;
   const texts = [...(S === undefined ? [] : [S]), ...(SS ?? []), ...Object.keys(M ?? {})];
   if (!texts.every(isUnicode)) return 'it has text that is not Unicode';
@@ -81,8 +81,8 @@ function obstacleIn(value: AttributeValue, levelsLeft: number): string | undefin
   if (parts === undefined) return undefined;
   if (levelsLeft === 0) return `it is nested over ${MAX_LEVELS} levels deep`;
   for (const part of parts) {
-    const obstacle = obstacleIn(part, levelsLeft - 1);
-    if (obstacle !== undefined) return obstacle;
+    const violation = findViolation(part, levelsLeft - 1);
+    if (violation !== undefined) return violation;
   }
   return undefined;
 }
@@ -118,7 +118,7 @@ function canonicalNumber(text: string): string {
  * Checks that a record fits in one write unit.
  * @throws TenureError `RecordTooLarge`, with the record's size
  */
-export function checkFits({ title, pk, sk }: Place, record: LeaseRecord): void {
+export function checkFits({ title, pk, sk }: LeaseKeys, record: LeaseRecord): void {
   const bytes = itemBytes(toItem({ pk, sk, format: FORMAT, ...record }));
   if (bytes < MAX_RECORD_BYTES) return;
   throw new TenureError(

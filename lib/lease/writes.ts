@@ -13,10 +13,10 @@ import {
   atMost,
   below,
   either,
+  INCREMENT,
   is,
   oneOf,
   present,
-  RAISED,
   shapeOf,
   type Update,
 } from '../dynamo/expression.js';
@@ -24,33 +24,36 @@ import { FENCE, RECORD } from './attributes.js';
 import { FORMAT, type LeaseRecord } from './record.js';
 import type {
   AcquireWrite,
-  BuryWrite,
   ChallengeWrite,
+  CrashReleaseWrite,
   CreateWrite,
-  Declaration,
   ExpireWrite,
   HandOverWrite,
-  Marks,
   RaiseWrite,
   RenewWrite,
   ResignWrite,
   RevokeWrite,
-  Tenancy,
+  TermOwnership,
+  TermSettings,
   WithdrawWrite,
+  WriteNonces,
 } from './store.js';
 
 /** Part of every condition, so that no write overwrites a malformed record, not even one that was already in flight. */
-const READABLE = shapeOf(RECORD);
+const WELL_FORMED = shapeOf(RECORD);
 
 /** Includes the owner token: after a delete or a restore the numbers repeat, and a delayed write could match them. */
-const theVersion = (seen: LeaseRecord) => [is('term', seen.term), is('beat', seen.beat), is('attempt', seen.attempt)];
+const atVersion = (seen: LeaseRecord) => [is('term', seen.term), is('beat', seen.beat), is('attempt', seen.attempt)];
 const held = (by: { term: number; holder: string }) => [is('term', by.term), is('holder', by.holder)];
-const ofTerm = (office: Tenancy) => [...held(office), is('attempt', office.attempt)];
-const mine = (office: Tenancy, marks: Pick<Marks, 'known'>) => [...ofTerm(office), oneOf('mark', marks.known)];
+const ofTerm = (office: TermOwnership) => [...held(office), is('attempt', office.attempt)];
+const ownedBy = (office: TermOwnership, marks: Pick<WriteNonces, 'known'>) => [
+  ...ofTerm(office),
+  oneOf('mark', marks.known),
+];
 
 export const create = ({ office, mark, declare, at }: CreateWrite): Update => ({
   when: [absent('pk')],
-  set: { format: FORMAT, ...begun(office, mark, declare, at), transition: 'elected' },
+  set: { format: FORMAT, ...newTerm(office, mark, declare, at), transition: 'elected' },
   remove: [],
 });
 
@@ -62,9 +65,9 @@ const freeTo = (id: string, after: readonly string[]) => [
 ];
 
 export const acquire = ({ seen, freeAfter, office, mark, declare, at }: AcquireWrite): Update => ({
-  when: [...theVersion(seen), ...(freeAfter ? freeTo(office.holder, freeAfter) : []), ...READABLE],
+  when: [...atVersion(seen), ...(freeAfter ? freeTo(office.holder, freeAfter) : []), ...WELL_FORMED],
   set: {
-    ...begun(office, mark, declare, at),
+    ...newTerm(office, mark, declare, at),
     transition: 'elected',
     ...(seen.holder !== undefined && { reason: 'expired', previous: seen.holder }),
   },
@@ -81,20 +84,20 @@ export const renew = ({ office, marks, beat, unread, at, declare, proclaim }: Re
   const value = proclaim === undefined ? declare && { value: declare.value } : { value: proclaim.value };
   return {
     when: [
-      ...(unread ? [...ofTerm(office), is('beat', 0)] : [...mine(office, marks), below('beat', beat)]),
-      ...READABLE,
+      ...(unread ? [...ofTerm(office), is('beat', 0)] : [...ownedBy(office, marks), below('beat', beat)]),
+      ...WELL_FORMED,
     ],
-    set: { beat, renewedAt: at, mark: marks.next, ...(declare && declared(declare)), ...value },
+    set: { beat, renewedAt: at, mark: marks.next, ...(declare && settingsOf(declare)), ...value },
     remove: ['transition', ...(value !== undefined && value.value === undefined ? ['value'] : [])],
   };
 };
 
 export const resign = ({ office, marks, beat, at, successor, expired, answers }: ResignWrite): Update => ({
   when: [
-    ...mine(office, marks),
+    ...ownedBy(office, marks),
     below('beat', beat),
     ...(answers === undefined ? [] : [either(absent('challenger'), is('challenger.attempt', answers))]),
-    ...READABLE,
+    ...WELL_FORMED,
   ],
   set: {
     beat,
@@ -109,7 +112,7 @@ export const resign = ({ office, marks, beat, at, successor, expired, answers }:
 });
 
 export const handOver = ({ office, marks, challenger, at }: HandOverWrite): Update => ({
-  when: [...mine(office, marks), is('challenger.attempt', challenger.attempt), ...READABLE],
+  when: [...ownedBy(office, marks), is('challenger.attempt', challenger.attempt), ...WELL_FORMED],
   set: {
     term: office.term + 1,
     beat: 0,
@@ -126,8 +129,8 @@ export const handOver = ({ office, marks, challenger, at }: HandOverWrite): Upda
 });
 
 export const expire = ({ seen, at }: ExpireWrite): Update => ({
-  when: [...theVersion(seen), present('holder'), ...READABLE],
-  set: vacated(seen, 'expired', at),
+  when: [...atVersion(seen), present('holder'), ...WELL_FORMED],
+  set: released(seen, 'expired', at),
   remove: ['holder', 'challenger', 'value', 'dead', 'successor'],
 });
 
@@ -135,24 +138,24 @@ export const revoke = ({ seen, dead, at }: RevokeWrite): Update =>
   seen.holder === undefined
     ? {
         // Already revoked: record that the holder is dead, conditional on the current version.
-        when: [...theVersion(seen), absent('holder'), is('reason', 'revoked'), ...READABLE],
+        when: [...atVersion(seen), absent('holder'), is('reason', 'revoked'), ...WELL_FORMED],
         set: { beat: seen.beat + 1, ...(dead && { dead }) },
         remove: ['transition'],
       }
     : {
         // Compare the term and holder, not the version, because the holder may renew after our read. The heartbeat
         // counter must still increase, so DynamoDB increments it.
-        when: [...held({ term: seen.term, holder: seen.holder }), ...READABLE],
-        set: { ...vacated(seen, 'revoked', at), beat: RAISED, ...(dead && { dead }) },
+        when: [...held({ term: seen.term, holder: seen.holder }), ...WELL_FORMED],
+        set: { ...released(seen, 'revoked', at), beat: INCREMENT, ...(dead && { dead }) },
         remove: ['holder', 'challenger', 'value', 'successor', ...(dead ? [] : ['dead'])],
       };
 
 /** Releases the lease of a crashed holder. The holder signs this write in advance, and its guardian sends it. */
-export const bury = ({ office, marks, at }: BuryWrite): Update => ({
+export const bury = ({ office, marks, at }: CrashReleaseWrite): Update => ({
   // Compare the nonces too: a clone of the crashed process may still be leading.
-  when: [...mine(office, marks), ...READABLE],
+  when: [...ownedBy(office, marks), ...WELL_FORMED],
   set: {
-    beat: RAISED,
+    beat: INCREMENT,
     vacatedAt: at,
     reason: 'crashed',
     previous: office.holder,
@@ -166,14 +169,14 @@ export const challenge = ({ term, holder, challenger, overEqual = false }: Chall
   when: [
     ...held({ term, holder }),
     either(absent('challenger'), (overEqual ? atMost : below)('challenger.rank', challenger.rank)),
-    ...READABLE,
+    ...WELL_FORMED,
   ],
   set: { challenger },
   remove: [],
 });
 
 export const withdraw = ({ attempt }: WithdrawWrite): Update => ({
-  when: [is('challenger.attempt', attempt), ...READABLE],
+  when: [is('challenger.attempt', attempt), ...WELL_FORMED],
   set: {},
   remove: ['challenger'],
 });
@@ -184,21 +187,26 @@ export const raise = ({ term, attempt, mark }: RaiseWrite): Update => ({
   remove: [],
 });
 
-const declared = ({ leaseMs, renewMs, priority }: Declaration) => ({ leaseMs, renewMs, priority });
+const settingsOf = ({ leaseMs, renewMs, priority }: TermSettings) => ({ leaseMs, renewMs, priority });
 
-const begun = ({ term, attempt, holder }: Tenancy, mark: string | undefined, declare: Declaration, at: number) => ({
+const newTerm = (
+  { term, attempt, holder }: TermOwnership,
+  mark: string | undefined,
+  declare: TermSettings,
+  at: number,
+) => ({
   term,
   beat: 0,
   holder,
   attempt,
   mark: mark ?? attempt,
-  ...declared(declare),
+  ...settingsOf(declare),
   acquiredAt: at,
   renewedAt: at,
   value: declare.value,
 });
 
-const vacated = (seen: LeaseRecord, reason: 'expired' | 'revoked', at: number) => ({
+const released = (seen: LeaseRecord, reason: 'expired' | 'revoked', at: number) => ({
   beat: seen.beat + 1,
   vacatedAt: at,
   reason,

@@ -8,12 +8,12 @@ import { show, TenureError } from '../base/errors.js';
 import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, is, shapeOf } from '../dynamo/expression.js';
-import { explained } from '../dynamo/failure.js';
+import { withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../dynamo/item.js';
-import { type Attributes, malformed, must, parse, text, whole } from '../dynamo/schema.js';
-import type { Place } from '../lease/key.js';
-import { judgeFound, placeIn, slotBefore } from './ring.js';
-import { type Appended, type Following, type LogStore, SLOT_BYTES, type Slot } from './store.js';
+import { type Attributes, integer, malformed, parse, required, text } from '../dynamo/schema.js';
+import type { LeaseKeys } from '../lease/key.js';
+import { positionOf, slotBefore, slotState } from './ring.js';
+import { type AppendResult, type LogStore, SLOT_BYTES, type Slot, type SlotRange } from './store.js';
 
 const deflate = promisify(deflateRaw);
 const inflate = promisify(inflateRaw);
@@ -31,10 +31,10 @@ const MAX_JSON_BYTES = 16_000_000;
 const SMALL_BYTES = 32_768;
 
 const SLOT: Attributes = {
-  format: must(whole(1, FORMAT)),
-  slot: must(whole(1)),
-  by: must(text(1, 128)),
-  body: must({ type: 'B', least: 1, most: MAX_BODY_BYTES }),
+  format: required(integer(1, FORMAT)),
+  slot: required(integer(1)),
+  by: required(text(1, 128)),
+  body: required({ type: 'B', min: 1, max: MAX_BODY_BYTES }),
 };
 
 /**
@@ -64,16 +64,16 @@ export class DynamoLogStore implements LogStore {
   constructor(
     private readonly client: Sender,
     private readonly tableName: string,
-    private readonly place: Pick<Place, 'title' | 'pk'>,
+    private readonly location: Pick<LeaseKeys, 'title' | 'pk'>,
     readonly ring: number,
   ) {}
 
-  async put({ slot, by, body }: Slot, options?: CallOptions): Promise<Appended> {
+  async put({ slot, by, body }: Slot, options?: CallOptions): Promise<AppendResult> {
     const before = slotBefore(this.ring, slot);
     const when = before === undefined ? [absent('pk')] : [is('slot', before), ...shapeOf(SLOT)];
     const json = JSON.stringify(body);
-    const set = { format: FORMAT, slot, by, body: await this.#packed(json) };
-    const { applied, item } = await this.#sent(() =>
+    const set = { format: FORMAT, slot, by, body: await this.#compress(json) };
+    const { applied, item } = await this.#send(() =>
       sendUpdate(
         this.client,
         this.tableName,
@@ -84,7 +84,7 @@ export class DynamoLogStore implements LogStore {
     );
     // Return the body as readers will parse it.
     if (applied) return { applied, found: { slot, by, body: JSON.parse(json) } };
-    return { applied, found: item && (await slotOf(this.place.title, item)) };
+    return { applied, found: item && (await slotOf(this.location.title, item)) };
   }
 
   async read(slot: number, { signal, eventual = false }: CallOptions & { eventual?: boolean } = {}) {
@@ -93,56 +93,63 @@ export class DynamoLogStore implements LogStore {
       Key: this.#key(slot),
       ConsistentRead: !eventual,
     });
-    const { Item } = await this.#sent(() => this.client.send(command, { abortSignal: signal }));
-    return Item && slotOf(this.place.title, Item);
+    const { Item } = await this.#send(() => this.client.send(command, { abortSignal: signal }));
+    return Item && slotOf(this.location.title, Item);
   }
 
   async readOn(
     slot: number,
-    most: number,
+    max: number,
     { signal, eventual = false }: CallOptions & { eventual?: boolean } = {},
-  ): Promise<Following> {
+  ): Promise<SlotRange> {
     const command = new QueryCommand({
       TableName: this.tableName,
       KeyConditionExpression: '#pk = :pk AND #sk BETWEEN :from AND :to',
       ExpressionAttributeNames: { '#pk': 'pk', '#sk': 'sk' },
-      ExpressionAttributeValues: toItem({ ':pk': this.place.pk, ':from': this.#sk(slot), ':to': this.#sk(this.ring) }),
+      ExpressionAttributeValues: toItem({
+        ':pk': this.location.pk,
+        ':from': this.#sk(slot),
+        ':to': this.#sk(this.ring),
+      }),
       ConsistentRead: !eventual,
-      Limit: most,
+      Limit: max,
     });
-    const { Items = [], LastEvaluatedKey } = await this.#sent(() => this.client.send(command, { abortSignal: signal }));
+    const { Items = [], LastEvaluatedKey } = await this.#send(() => this.client.send(command, { abortSignal: signal }));
     const slots: Slot[] = [];
     for (const item of Items) {
-      const found = await slotOf(this.place.title, item);
-      const is = judgeFound(slot + slots.length, found.slot);
+      const found = await slotOf(this.location.title, item);
+      const is = slotState(slot + slots.length, found.slot);
       if (is !== 'there') return { slots, lapped: is === 'lapped', isEnd: is === 'not yet' };
       slots.push(found);
     }
     // A query stops at the end of the ring, but the log wraps around.
-    const isRingsEnd = placeIn(this.ring, slot + slots.length) === 0;
+    const isRingsEnd = positionOf(this.ring, slot + slots.length) === 0;
     return { slots, lapped: false, isEnd: LastEvaluatedKey === undefined && !isRingsEnd };
   }
 
   #key(slot: number): Item {
-    return keyOf(this.place, this.#sk(slot));
+    return keyOf(this.location, this.#sk(slot));
   }
 
   #sk(slot: number): string {
-    return `slot#${String(placeIn(this.ring, slot)).padStart(5, '0')}`;
+    return `slot#${String(positionOf(this.ring, slot)).padStart(5, '0')}`;
   }
 
-  async #packed(json: string): Promise<Buffer> {
-    const packed = json.length < SMALL_BYTES ? deflateRawSync(json) : await deflate(json);
-    if (packed.byteLength <= MAX_BODY_BYTES) return packed;
+  async #compress(json: string): Promise<Buffer> {
+    const compressed = json.length < SMALL_BYTES ? deflateRawSync(json) : await deflate(json);
+    if (compressed.byteLength <= MAX_BODY_BYTES) return compressed;
     throw new TenureError(
       'RecordTooLarge',
-      `A slot of the log of ${this.place.title} would take ${packed.byteLength} bytes, and at most ${MAX_BODY_BYTES} fit. ` +
+      `A slot of the log of ${this.location.title} would take ${compressed.byteLength} bytes, and at most ${MAX_BODY_BYTES} fit. ` +
         'Write less at a time.',
-      { details: { bytes: packed.byteLength, most: MAX_BODY_BYTES } },
+      { details: { bytes: compressed.byteLength, most: MAX_BODY_BYTES } },
     );
   }
 
-  #sent<T>(send: () => Promise<T>): Promise<T> {
-    return explained(() => `The request to table ${show(this.tableName)} for the log of ${this.place.title}`, send);
+  #send<T>(send: () => Promise<T>): Promise<T> {
+    return withClassifiedErrors(
+      () => `The request to table ${show(this.tableName)} for the log of ${this.location.title}`,
+      send,
+    );
   }
 }

@@ -1,7 +1,7 @@
 /** An in-memory log for tests and simulations. Slots are frozen, because all readers share them. */
 import { setImmediate } from 'node:timers/promises';
-import { judgeFound, placeIn, slotBefore } from './ring.js';
-import { type Appended, type Following, type LogStore, SLOT_BYTES, type Slot } from './store.js';
+import { positionOf, slotBefore, slotState } from './ring.js';
+import { type AppendResult, type LogStore, SLOT_BYTES, type Slot, type SlotRange } from './store.js';
 
 export class MemoryLogStore implements LogStore {
   /** Keyed by ring position. */
@@ -13,7 +13,7 @@ export class MemoryLogStore implements LogStore {
     readonly slotBytes = SLOT_BYTES,
   ) {}
 
-  async put(slot: Slot): Promise<Appended> {
+  async put(slot: Slot): Promise<AppendResult> {
     // Yield like a network request, or a client that writes continuously would starve the event loop.
     await setImmediate();
     return this.append(slot);
@@ -23,25 +23,25 @@ export class MemoryLogStore implements LogStore {
     return this.at(slot);
   }
 
-  async readOn(slot: number, most: number): Promise<Following> {
-    return this.following(slot, most);
+  async readOn(slot: number, max: number): Promise<SlotRange> {
+    return this.range(slot, max);
   }
 
   /** A synchronous `put`, for simulations that schedule requests themselves. */
-  append(slot: Slot): Appended {
+  append(slot: Slot): AppendResult {
     const isNext = this.at(slot.slot)?.slot === slotBefore(this.ring, slot.slot);
     const applied = isNext && slot.slot > this.#dropped;
     // Round-trip through JSON, as the table does.
-    if (applied) this.#slots.set(placeIn(this.ring, slot.slot), frozen(JSON.parse(JSON.stringify(slot))));
+    if (applied) this.#slots.set(positionOf(this.ring, slot.slot), deepFreeze(JSON.parse(JSON.stringify(slot))));
     return { applied, found: this.at(slot.slot) };
   }
 
-  following(slot: number, most: number): Following {
+  range(slot: number, max: number): SlotRange {
     const slots: Slot[] = [];
     if (slot <= this.#dropped) return { slots, lapped: true, isEnd: false };
-    for (let n = slot; n < slot + most; n += 1) {
+    for (let n = slot; n < slot + max; n += 1) {
       const found = this.at(n);
-      const is = judgeFound(n, found?.slot);
+      const is = slotState(n, found?.slot);
       if (is !== 'there') return { slots, lapped: is === 'lapped', isEnd: is === 'not yet' };
       slots.push(found!);
     }
@@ -50,17 +50,17 @@ export class MemoryLogStore implements LogStore {
 
   /** Discards slots up to this one, for a log whose ring never fills. Readers see them as overwritten. */
   dropUntil(slot: number): void {
-    for (; this.#dropped < slot; this.#dropped += 1) this.#slots.delete(placeIn(this.ring, this.#dropped + 1));
+    for (; this.#dropped < slot; this.#dropped += 1) this.#slots.delete(positionOf(this.ring, this.#dropped + 1));
   }
 
   /** The slot currently at this slot's ring position. */
   at(slot: number): Slot | undefined {
-    return this.#slots.get(placeIn(this.ring, slot));
+    return this.#slots.get(positionOf(this.ring, slot));
   }
 }
 
 /** Deep-freezes a value, so that one reader cannot change what the others see. */
-function frozen<T>(json: T): T {
-  if (typeof json === 'object' && json !== null) for (const part of Object.values(json)) frozen(part);
+function deepFreeze<T>(json: T): T {
+  if (typeof json === 'object' && json !== null) for (const part of Object.values(json)) deepFreeze(part);
   return Object.freeze(json);
 }

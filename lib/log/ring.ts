@@ -4,15 +4,15 @@
  */
 
 /** A slot's zero-based position in the ring. Slot numbers start at 1. */
-export const placeIn = (ring: number, slot: number): number => (slot - 1) % ring;
+export const positionOf = (ring: number, slot: number): number => (slot - 1) % ring;
 
 /** The slot that this one overwrites; undefined in the first lap. */
 export const slotBefore = (ring: number, slot: number): number | undefined => (slot > ring ? slot - ring : undefined);
 
 /** The state of an awaited slot. `lapped` means that a later lap has overwritten it. */
-export type Found = 'there' | 'not yet' | 'lapped';
+export type SlotState = 'there' | 'not yet' | 'lapped';
 
-export function judgeFound(awaited: number, found: number | undefined): Found {
+export function slotState(awaited: number, found: number | undefined): SlotState {
   if (found === undefined || found < awaited) return 'not yet';
   return found === awaited ? 'there' : 'lapped';
 }
@@ -26,7 +26,7 @@ export function judgeFound(awaited: number, found: number | undefined): Found {
  */
 export async function findNewest(
   ring: number,
-  slotAt: (place: number) => Promise<number | undefined>,
+  slotAt: (position: number) => Promise<number | undefined>,
 ): Promise<number> {
   const first = await slotAt(0);
   if (first === undefined) return 0;

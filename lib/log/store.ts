@@ -15,7 +15,7 @@ export interface Slot {
 export const SLOT_BYTES = 250_000;
 
 /** The result of a write: the slot now at that position, which is another writer's if the write was not applied. */
-export interface Appended {
+export interface AppendResult {
   readonly applied: boolean;
   readonly found: Slot | undefined;
 }
@@ -33,18 +33,18 @@ export interface LogStore {
    * Writes a slot if its position holds the previous lap's slot. Otherwise another writer has won this slot, unless the
    * caller is more than a lap behind or ahead of the log.
    */
-  put(slot: Slot, options?: CallOptions): Promise<Appended>;
+  put(slot: Slot, options?: CallOptions): Promise<AppendResult>;
   /**
    * Reads the slot at this slot's position, which may belong to another lap. Strongly consistent unless `eventual` is
    * set.
    */
   read(slot: number, options?: CallOptions & { readonly eventual?: boolean }): Promise<Slot | undefined>;
   /** Reads up to `max` consecutive slots from `slot` on, in one request. */
-  readOn(slot: number, most: number, options?: CallOptions & { readonly eventual?: boolean }): Promise<Following>;
+  readOn(slot: number, max: number, options?: CallOptions & { readonly eventual?: boolean }): Promise<SlotRange>;
 }
 
 /** Consecutive slots of a log. */
-export interface Following {
+export interface SlotRange {
   readonly slots: readonly Slot[];
   /** The requested slot has been overwritten by a later lap. */
   readonly lapped: boolean;

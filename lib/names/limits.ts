@@ -1,11 +1,11 @@
 /** Limits shared by the functions and the constructs, so that synthesis rejects what would fail at run time. */
 
 /** The maximum delay of an SQS message. Leases that take longer to expire have no expiry timers. */
-export const MAX_NOTICE_DELAY_S = 900;
+export const MAX_TIMER_DELAY_S = 900;
 /**
  * Leases this long or longer have no expiry timers, because too little of the maximum delay would be left as a margin.
  */
-export const MAX_NOTICED_LEASE_MS = 890_000;
+export const MAX_LEASE_WITH_TIMERS_MS = 890_000;
 /** How long before its timeout an unrelieved heartbeater releases the lease. Capped at a quarter of its run time. */
 export const END_MARGIN_MS = 10_000;
 /** The next tick relieves a heartbeater that is this close to its timeout. */
@@ -13,6 +13,6 @@ export const RELAY_WINDOW_MS = 200_000;
 /** How long the watchdog waits for an expiry timer that arrived early. Timers that are earlier still are discarded. */
 export const MAX_WATCHDOG_WAIT_MS = 2_000;
 /** How long a scheduled leader's released lease is reserved for its successor: two and a half ticks. */
-export const DUTY_RESERVED_MS = 150_000;
+export const SCHEDULED_RESERVED_MS = 150_000;
 /** The maximum `waitMs` of a lease API request, below the 29 s and 30 s timeouts of API gateways and proxies. */
 export const MAX_REQUEST_WAIT_MS = 25_000;

@@ -1,8 +1,8 @@
 /** Consensus on a single value, by one conditional write. */
 
 import { show } from '../base/errors.js';
-import { jsonText } from '../base/json-text.js';
-import { bad } from '../base/option-checks.js';
+import { encodeJson } from '../base/json-text.js';
+import { badOption } from '../base/option-checks.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { MAX_VALUE_BYTES, RecipeItem } from './dynamodb.js';
 
@@ -40,8 +40,8 @@ export class Agreement<T = unknown> {
    * permanent failure such as `TableMissing`
    */
   async propose(value: T): Promise<T> {
-    const text = jsonText('The proposed value', value, MAX_VALUE_BYTES);
-    if (text === undefined) throw bad('The proposed value', 'serializable as JSON', value);
+    const text = encodeJson('The proposed value', value, MAX_VALUE_BYTES);
+    if (text === undefined) throw badOption('The proposed value', 'serializable as JSON', value);
     const { clock, chance } = this.#context;
     const at = Math.round(clock.now().wall);
     const { now } = await this.#item.setValue({ after: 0, text, by: chance.attempt(), at });

@@ -2,13 +2,13 @@
 
 import { show, TenureError } from '../base/errors.js';
 import { firstOf } from '../base/latch.js';
-import { bad, wholeNumber } from '../base/option-checks.js';
+import { badOption, checkInteger } from '../base/option-checks.js';
 import { isPlain } from '../base/plain-text.js';
 import { checkSignal } from '../election/election-calls.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { type Arrivals, RecipeItem } from './dynamodb.js';
 import type { AcquireOptions } from './lock.js';
-import { lookUntil, Waiting } from './waiting.js';
+import { pollUntil, Waiter } from './waiting.js';
 
 /** Options of a {@link Barrier}. */
 export interface BarrierOptions extends RecipeOptions {
@@ -43,7 +43,7 @@ export class Barrier {
   constructor(options: BarrierOptions, effects: RecipeEffects);
   constructor(options: BarrierOptions, effects?: RecipeEffects) {
     this.#context = recipeContext('A Barrier', options, ['parties'], effects);
-    this.#parties = wholeNumber('parties', options.parties, 1, MAX_PARTIES);
+    this.#parties = checkInteger('parties', options.parties, 1, MAX_PARTIES);
     const { name, tableName, client } = this.#context;
     const place = { title: `arrivals at barrier ${show(name)}`, pk: `barrier#${name}`, sk: 'arrivals' };
     this.#item = new RecipeItem(client, tableName, place);
@@ -59,7 +59,7 @@ export class Barrier {
   async arrive(participant: string): Promise<void> {
     const isName = typeof participant === 'string' && participant !== '' && isPlain(participant);
     if (!isName || Buffer.byteLength(participant) > MAX_PARTICIPANT_BYTES) {
-      throw bad('The name of a participant', `a string of 1 to ${MAX_PARTICIPANT_BYTES} bytes`, participant);
+      throw badOption('The name of a participant', `a string of 1 to ${MAX_PARTICIPANT_BYTES} bytes`, participant);
     }
     const { arrived } = this.#checked(await this.#item.arrive(participant, this.#parties));
     if (arrived.length <= this.#parties) return;
@@ -89,8 +89,8 @@ export class Barrier {
   async wait(options: AcquireOptions = {}): Promise<void> {
     const signal = checkSignal('wait()', options, ['signal']);
     const stop = firstOf(signal);
-    const waiting = new Waiting(this.#context, stop);
-    const isOpen = await lookUntil(this.#context, waiting, async () => {
+    const waiting = new Waiter(this.#context, stop);
+    const isOpen = await pollUntil(this.#context, waiting, async () => {
       const found = await this.#item.readArrivals({ eventual: true });
       return found !== undefined && this.#checked(found).arrived.length >= this.#parties ? true : 'wait';
     }).finally(() => stop.release());

@@ -1,13 +1,13 @@
 /** A versioned value, updated by compare-and-set. */
 
 import { show } from '../base/errors.js';
-import { jsonText } from '../base/json-text.js';
+import { encodeJson } from '../base/json-text.js';
 import { firstOf } from '../base/latch.js';
-import { bad, checkKeys, wholeNumber } from '../base/option-checks.js';
+import { badOption, checkInteger, checkKeys } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { MAX_VALUE_BYTES, RecipeItem } from './dynamodb.js';
-import { lookUntil, Waiting } from './waiting.js';
+import { pollUntil, Waiter } from './waiting.js';
 
 /** A value of a {@link Configuration}. */
 export interface ConfigurationValue<T> {
@@ -83,10 +83,10 @@ export class Configuration<T = unknown> {
   async set(value: T, options: SetOptions = {}): Promise<SetResult<T>> {
     checkKeys('set()', options, ['ifVersion', 'term']);
     const { ifVersion, term } = options;
-    if (ifVersion !== undefined) wholeNumber('ifVersion', ifVersion, 0, Number.MAX_SAFE_INTEGER);
-    if (term !== undefined) wholeNumber('term', term, 0, Number.MAX_SAFE_INTEGER);
-    const text = jsonText('The value', value, MAX_VALUE_BYTES);
-    if (text === undefined) throw bad('The value', 'serializable as JSON', value);
+    if (ifVersion !== undefined) checkInteger('ifVersion', ifVersion, 0, Number.MAX_SAFE_INTEGER);
+    if (term !== undefined) checkInteger('term', term, 0, Number.MAX_SAFE_INTEGER);
+    const text = encodeJson('The value', value, MAX_VALUE_BYTES);
+    if (text === undefined) throw badOption('The value', 'serializable as JSON', value);
     const { clock, chance } = this.#context;
     const by = chance.attempt();
     for (let after = ifVersion ?? (await this.read())?.version ?? 0; ; ) {
@@ -115,11 +115,11 @@ export class Configuration<T = unknown> {
 
   async *#watch(signal: AbortSignal | undefined): AsyncGenerator<ConfigurationValue<T>, void, undefined> {
     const stop = firstOf(signal);
-    const waiting = new Waiting(this.#context, stop);
+    const waiting = new Waiter(this.#context, stop);
     let seen = 0;
     // Compare the value too: a deleted or restored item reuses version numbers.
     let seenText = '';
-    const look = async () => {
+    const poll = async () => {
       const found = await this.#item.readValue({ eventual: seen > 0 });
       if (JSON.stringify(found) === seenText) return 'wait';
       // The half-price read may be stale. Only a strongly consistent one can distinguish that from a restored table.
@@ -128,7 +128,7 @@ export class Configuration<T = unknown> {
     };
     try {
       for (;;) {
-        const found = await lookUntil(this.#context, waiting, look);
+        const found = await pollUntil(this.#context, waiting, poll);
         if (found === undefined) return;
         seen = found.version;
         seenText = JSON.stringify(found);

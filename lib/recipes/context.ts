@@ -3,10 +3,10 @@
 import { type Clock, realClock } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
 import { Limiter } from '../base/limiter.js';
-import { bad, checkKeys, wholeMs } from '../base/option-checks.js';
-import { type Chance, realChance } from '../base/random.js';
-import { type AnyDynamoDBClient, lendClient, type Sender } from '../dynamo/client.js';
-import { checkId, ownId } from '../election/candidate-id.js';
+import { badOption, checkKeys, checkMs } from '../base/option-checks.js';
+import { type Random, systemRandom } from '../base/random.js';
+import { type AnyDynamoDBClient, acquireClient, type Sender } from '../dynamo/client.js';
+import { checkId, defaultId } from '../election/candidate-id.js';
 import { Emitter } from '../election/events.js';
 import { resolveTimings, type Timings } from '../lease/timing.js';
 
@@ -45,7 +45,7 @@ export interface LockOptions extends RecipeOptions {
 export interface RecipeEffects {
   readonly client: Sender;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
 }
 
 export interface RecipeContext extends RecipeEffects {
@@ -54,12 +54,12 @@ export interface RecipeContext extends RecipeEffects {
   readonly id: string;
   readonly timings: Timings;
   readonly pollMs: number;
-  readonly gate: Limiter;
+  readonly limiter: Limiter;
   readonly onError: (error: TenureError) => void;
 }
 
 /** The timeout, including its retry, of a request that no lease depends on. */
-const PATIENCE_MS = 3_000;
+const REQUEST_TIMEOUT_MS = 3_000;
 
 /**
  * @param what the recipe's name in messages, such as `A Mutex`
@@ -75,26 +75,26 @@ export function recipeContext(
   checkKeys(what, options, ['name', 'tableName', 'client', 'pollMs', 'onError', ...more]);
   const { name, tableName, client, pollMs = 500, onError = () => {}, id, leaseMs } = options;
   if (typeof name !== 'string' || !/^[A-Za-z0-9._-]{1,48}$/.test(name)) {
-    throw bad('`name`', '1 to 48 letters, digits, `.`, `_` or `-`', name);
+    throw badOption('`name`', '1 to 48 letters, digits, `.`, `_` or `-`', name);
   }
   if (typeof tableName !== 'string' || tableName === '') {
-    throw bad('`tableName`', 'the name or ARN of a DynamoDB table', tableName);
+    throw badOption('`tableName`', 'the name or ARN of a DynamoDB table', tableName);
   }
   if (client !== undefined && typeof (client as { send?: unknown } | null)?.send !== 'function') {
-    throw bad('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
+    throw badOption('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
   }
-  if (typeof onError !== 'function') throw bad('`onError`', 'a function', onError);
+  if (typeof onError !== 'function') throw badOption('`onError`', 'a function', onError);
   const timings = resolveTimings({ leaseMs });
   const emitter = new Emitter(); // contains exceptions from `onError`
   emitter.on('error', onError);
   const common = {
     ...{ name, tableName, timings, onError: (error: TenureError) => emitter.emit('error', error) },
-    pollMs: wholeMs('pollMs', pollMs, 10, 60_000),
-    id: id === undefined ? ownId() : checkId('id', id),
+    pollMs: checkMs('pollMs', pollMs, 10, 60_000),
+    id: id === undefined ? defaultId() : checkId('id', id),
   };
-  if (effects !== undefined) return { ...common, ...effects, gate: new Limiter() };
-  const requestTimeoutMs = more.includes('leaseMs') ? timings.requestTimeoutMs : PATIENCE_MS;
+  if (effects !== undefined) return { ...common, ...effects, limiter: new Limiter() };
+  const requestTimeoutMs = more.includes('leaseMs') ? timings.requestTimeoutMs : REQUEST_TIMEOUT_MS;
   // Never released, so that recipes need no close(). An idle client does not keep the process alive.
-  const lent = lendClient({ tableName, requestTimeoutMs, client });
-  return { ...common, client: lent.client, gate: lent.gate, clock: realClock, chance: realChance };
+  const lent = acquireClient({ tableName, requestTimeoutMs, client });
+  return { ...common, client: lent.client, limiter: lent.limiter, clock: realClock, chance: systemRandom };
 }

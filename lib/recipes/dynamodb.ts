@@ -2,16 +2,16 @@
 
 import { GetItemCommand } from '#dynamodb';
 import { isTenureError, TenureError } from '../base/errors.js';
-import { fromJsonText } from '../base/json-text.js';
+import { tryParseJson } from '../base/json-text.js';
 import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, all, atMost, either, is, shapeOf, type Update } from '../dynamo/expression.js';
-import { explained } from '../dynamo/failure.js';
+import { withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf } from '../dynamo/item.js';
 import { itemsWithPrefix } from '../dynamo/paging.js';
-import { type Attributes, malformed, may, must, parse, text, time, whole } from '../dynamo/schema.js';
+import { type Attributes, integer, malformed, optional, parse, required, text, time } from '../dynamo/schema.js';
 import { parseRecord } from '../lease/attributes.js';
-import type { Place } from '../lease/key.js';
+import type { LeaseKeys } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
 
 /** The item format that this version reads and writes. */
@@ -20,17 +20,17 @@ const FORMAT = 1;
 export const MAX_VALUE_BYTES = 100_000;
 
 const VALUE: Attributes = {
-  format: must(whole(1, FORMAT)),
-  version: must(whole(1)),
-  value: must(text(1, MAX_VALUE_BYTES)),
-  by: must(text(1, 128)),
-  term: may(whole(0)),
-  changedAt: must(time),
+  format: required(integer(1, FORMAT)),
+  version: required(integer(1)),
+  value: required(text(1, MAX_VALUE_BYTES)),
+  by: required(text(1, 128)),
+  term: optional(integer(0)),
+  changedAt: required(time),
 };
 const ARRIVALS: Attributes = {
-  format: must(whole(1, FORMAT)),
-  parties: must(whole(1)),
-  arrived: must({ type: 'SS' }),
+  format: required(integer(1, FORMAT)),
+  parties: required(integer(1)),
+  arrived: required({ type: 'SS' }),
 };
 
 export interface Versioned {
@@ -39,7 +39,7 @@ export interface Versioned {
 }
 
 /** A write of a new value, serialized as JSON. */
-export interface Setting {
+export interface ValueWrite {
   /** The version to replace; 0 if there is none yet. */
   readonly after: number;
   readonly text: string;
@@ -61,7 +61,7 @@ export class RecipeItem {
   constructor(
     private readonly client: Sender,
     private readonly tableName: string,
-    private readonly place: Place,
+    private readonly place: LeaseKeys,
   ) {}
 
   async readValue(options?: { eventual: boolean }): Promise<Versioned | undefined> {
@@ -74,7 +74,7 @@ export class RecipeItem {
    * @returns whether it was applied, and the current value
    * @throws TenureError `RequestFailed` if the outcome is unknown
    */
-  async setValue({ after, text, by, term, at }: Setting): Promise<{ applied: boolean; now: Versioned | undefined }> {
+  async setValue({ after, text, by, term, at }: ValueWrite): Promise<{ applied: boolean; now: Versioned | undefined }> {
     const notLater = term === undefined ? [] : [either(absent('term'), atMost('term', term))];
     const update: Update = {
       when: after === 0 ? [absent('pk')] : [is('version', after), ...notLater, ...shapeOf(VALUE)],
@@ -110,7 +110,7 @@ export class RecipeItem {
 
   #valueOf(item: Item): Versioned {
     const { version, value: text } = parse(this.place.title, VALUE, item) as { version: number; value: string };
-    const value = fromJsonText(text);
+    const value = tryParseJson(text);
     if (value === undefined) throw malformed(this.place.title, VALUE, item, 'value', 'JSON');
     return { version, value };
   }
@@ -122,24 +122,26 @@ export class RecipeItem {
   async #get({ eventual = false } = {}): Promise<Item | undefined> {
     const Key = keyOf(this.place, this.place.sk);
     const command = new GetItemCommand({ TableName: this.tableName, Key, ConsistentRead: !eventual });
-    const { answer } = await this.#twice(() => this.client.send(command));
-    return answer.Item;
+    const { response } = await this.#sendWithRetry(() => this.client.send(command));
+    return response.Item;
   }
 
   async #update(update: Update) {
     const key = keyOf(this.place, this.place.sk);
-    const { answer, isRepeated } = await this.#twice(() => sendUpdate(this.client, this.tableName, key, update));
-    return { ...answer, isRepeated };
+    const { response, isRepeated } = await this.#sendWithRetry(() =>
+      sendUpdate(this.client, this.tableName, key, update),
+    );
+    return { ...response, isRepeated };
   }
 
   /** Retries once, to hide a single lost request from the caller. */
-  async #twice<T>(send: () => Promise<T>): Promise<{ answer: T; isRepeated: boolean }> {
-    const sent = () => explained(() => requestFor(this.tableName, this.place.title), send);
+  async #sendWithRetry<T>(send: () => Promise<T>): Promise<{ response: T; isRepeated: boolean }> {
+    const sent = () => withClassifiedErrors(() => requestFor(this.tableName, this.place.title), send);
     try {
-      return { answer: await sent(), isRepeated: false };
+      return { response: await sent(), isRepeated: false };
     } catch (error) {
       if (!isTenureError(error, 'RequestFailed')) throw error;
-      return { answer: await sent(), isRepeated: true };
+      return { response: await sent(), isRepeated: true };
     }
   }
 }
@@ -148,9 +150,9 @@ export class RecipeItem {
 export async function leasesAt(
   client: Sender,
   tableName: string,
-  { title, pk, sk }: Place,
+  { title, pk, sk }: LeaseKeys,
 ): Promise<{ number: number; record: LeaseRecord }[]> {
-  const items = await explained(
+  const items = await withClassifiedErrors(
     () => requestFor(tableName, title),
     () => itemsWithPrefix(client, tableName, { pk, prefix: `${sk}#` }),
   );

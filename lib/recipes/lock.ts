@@ -2,12 +2,12 @@
 
 import { sleep } from '../base/clock.js';
 import { firstOf } from '../base/latch.js';
-import { bad, wholeMs } from '../base/option-checks.js';
+import { badOption, checkMs } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { RecipeContext } from './context.js';
 import type { FencedLease, Lease } from './lease.js';
-import { Waiting } from './waiting.js';
+import { Waiter } from './waiting.js';
 
 /** Options for waiting on a lock or a barrier. */
 export interface AcquireOptions {
@@ -24,25 +24,25 @@ export interface TryAcquireOptions extends AcquireOptions {
 /** One day. */
 const MAX_WAIT_MS = 86_400_000;
 /** After holding a lock almost continuously for this long, a process backs off so that others can acquire it. */
-const TURN_MS = 2_000;
+const MAX_STREAK_MS = 2_000;
 
 /** A distributed lock: a mutex, a semaphore, or one side of a read-write lock. */
 export class Lock<L extends Lease = FencedLease> {
   readonly #context: RecipeContext;
   readonly #title: string;
-  readonly #take: (waiting: Waiting) => Promise<Leadership | undefined>;
+  readonly #take: (waiting: Waiter) => Promise<Leadership | undefined>;
   readonly #Held: new (
     leadership: Leadership,
     released: () => void,
   ) => L;
   /** The monotonic times at which this process's current run of acquisitions began, and at which it last released. */
-  #turn = { began: Number.NEGATIVE_INFINITY, ended: Number.NEGATIVE_INFINITY };
+  #streak = { began: Number.NEGATIVE_INFINITY, ended: Number.NEGATIVE_INFINITY };
 
   /** @internal Created by the recipes. */
   constructor(
     context: RecipeContext,
     title: string,
-    take: (waiting: Waiting) => Promise<Leadership | undefined>,
+    take: (waiting: Waiter) => Promise<Leadership | undefined>,
     Held: new (leadership: Leadership, released: () => void) => L,
   ) {
     this.#context = context;
@@ -81,7 +81,7 @@ export class Lock<L extends Lease = FencedLease> {
    */
   async tryAcquire(options: TryAcquireOptions = {}): Promise<L | undefined> {
     const signal = checkSignal('tryAcquire()', options, ['signal', 'waitMs']);
-    const { lease, waiting } = await this.#acquire(signal, wholeMs('waitMs', options.waitMs ?? 0, 0, MAX_WAIT_MS));
+    const { lease, waiting } = await this.#acquire(signal, checkMs('waitMs', options.waitMs ?? 0, 0, MAX_WAIT_MS));
     if (lease === undefined && signal?.aborted) throw waiting.ended(this.#title, signal.reason);
     if (lease === undefined && waiting.failure !== undefined) throw waiting.failure;
     return lease;
@@ -98,7 +98,7 @@ export class Lock<L extends Lease = FencedLease> {
    * const total = await mutex.run(({ signal }) => addUp(signal));
    */
   async run<T>(work: (lease: L) => T | Promise<T>, options: AcquireOptions = {}): Promise<T> {
-    if (typeof work !== 'function') throw bad('The work of run()', 'a function that receives the lease', work);
+    if (typeof work !== 'function') throw badOption('The work of run()', 'a function that receives the lease', work);
     const lease = await this.acquire(options);
     try {
       return await work(lease);
@@ -110,12 +110,12 @@ export class Lock<L extends Lease = FencedLease> {
   async #acquire(signal: AbortSignal | undefined, waitMs?: number) {
     const { clock } = this.#context;
     const stop = firstOf(signal);
-    const waiting = new Waiting(this.#context, stop, waitMs);
+    const waiting = new Waiter(this.#context, stop, waitMs);
     try {
-      await sleep(clock, this.#courtesyMs(), stop);
+      await sleep(clock, this.#backoffMs(), stop);
       const leadership = stop.isSet ? undefined : await this.#take(waiting);
       const released = () => {
-        this.#turn.ended = clock.now().mono;
+        this.#streak.ended = clock.now().mono;
       };
       return { lease: leadership && new this.#Held(leadership, released), waiting };
     } finally {
@@ -127,13 +127,13 @@ export class Lock<L extends Lease = FencedLease> {
    * Waiters only poll, so a process that reacquires immediately after each release would starve them without this
    * delay.
    */
-  #courtesyMs(): number {
+  #backoffMs(): number {
     const now = this.#context.clock.now().mono;
     const restMs = 1.5 * this.#context.pollMs;
-    const { began, ended } = this.#turn;
-    if (now - ended >= restMs) this.#turn.began = now;
-    else if (now - began >= TURN_MS) {
-      this.#turn.began = now + restMs;
+    const { began, ended } = this.#streak;
+    if (now - ended >= restMs) this.#streak.began = now;
+    else if (now - began >= MAX_STREAK_MS) {
+      this.#streak.began = now + restMs;
       return restMs;
     }
     return 0;

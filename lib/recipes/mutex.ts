@@ -25,7 +25,7 @@ export class Mutex extends Lock {
   constructor(options: LockOptions, effects?: RecipeEffects) {
     const context = recipeContext('A Mutex', options, ['id', 'leaseMs'], effects);
     const permit = new Permit(context, `mutex.${context.name}`);
-    const look = async () => [{ permit, record: await permit.read() }];
-    super(context, `mutex ${show(context.name)}`, (waiting) => takeAny(context, waiting, look), FencedLease);
+    const poll = async () => [{ permit, record: await permit.read() }];
+    super(context, `mutex ${show(context.name)}`, (waiting) => takeAny(context, waiting, poll), FencedLease);
   }
 }

@@ -2,16 +2,16 @@
 
 import { Latch } from '../base/latch.js';
 import { Candidate } from '../election/campaign/candidate.js';
-import { patienceMs } from '../election/campaign/try-run.js';
+import { tryTimeoutMs } from '../election/campaign/try-run.js';
 import { type Context, contextOf } from '../election/context.js';
 import { readNow } from '../election/request.js';
 import { isFree } from '../election/takeover-plan.js';
 import type { Leadership } from '../election/term/leadership.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
-import { electionPlace, type Place } from '../lease/key.js';
+import { electionKeys, type LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
-import { lookUntil, type Waiting } from './waiting.js';
+import { pollUntil, type Waiter } from './waiting.js';
 
 /** One permit. Taking it is winning an election, with the same candidate, writes and clocks. */
 export class Permit {
@@ -19,14 +19,14 @@ export class Permit {
 
   /** @param place the key of its lease. Default: the election's, where operators' tools find it */
   constructor(
-    { tableName, id, timings, client, clock, chance, gate, onError }: RecipeContext,
+    { tableName, id, timings, client, clock, chance, limiter: gate, onError }: RecipeContext,
     readonly election: string,
-    readonly place: Place = electionPlace(election),
+    readonly place: LeaseKeys = electionKeys(election),
   ) {
     const store = new DynamoLeaseStore(client, tableName, place);
     const base = contextOf({ name: election, tableName, id, ...timings }, { store, clock, chance });
     base.emitter.on('error', onError);
-    this.#context = { ...base, place, gate };
+    this.#context = { ...base, place, limiter: gate };
   }
 
   /** Reads its lease with strong consistency; undefined if it was never taken. */
@@ -51,18 +51,18 @@ export class Permit {
   /**
    * Takes the permit unless another process does so first. Resolves once the lease is stored and the fence is raised.
    */
-  async take(seen: LeaseRecord | undefined, waiting: Waiting): Promise<Leadership | undefined> {
+  async take(seen: LeaseRecord | undefined, waiting: Waiter): Promise<Leadership | undefined> {
     const found = seen?.holder === undefined ? seen : await this.expire(seen);
     if (found?.holder !== undefined) return undefined;
     const { clock, timings } = this.#context;
     const since = { key: versionKey(found), reservedMs: undefined };
-    const enough = new Latch();
-    const longestMs = Math.max(0, waiting.leftMs()) + patienceMs(found?.leaseMs ?? 0, timings);
-    const cancel = Number.isFinite(longestMs) ? clock.after(longestMs, () => enough.set()) : () => {};
+    const giveUp = new Latch();
+    const longestMs = Math.max(0, waiting.leftMs()) + tryTimeoutMs(found?.leaseMs ?? 0, timings);
+    const cancel = Number.isFinite(longestMs) ? clock.after(longestMs, () => giveUp.set()) : () => {};
     const candidate = new Candidate(this.#context, undefined);
-    const led = await candidate.elect({ stop: waiting.stop, keepTrying: false, since }, enough).finally(cancel);
-    waiting.failure = led === undefined ? candidate.failure : undefined;
-    return led?.leadership;
+    const won = await candidate.elect({ stop: waiting.stop, keepTrying: false, since }, giveUp).finally(cancel);
+    waiting.failure = won === undefined ? candidate.failure : undefined;
+    return won?.leadership;
   }
 }
 
@@ -83,13 +83,13 @@ export const isHeld = (record: LeaseRecord | undefined): record is LeaseRecord =
  */
 export function takeAny(
   context: RecipeContext,
-  waiting: Waiting,
-  look: () => Promise<readonly SeenPermit[]>,
+  waiting: Waiter,
+  poll: () => Promise<readonly SeenPermit[]>,
 ): Promise<Leadership | undefined> {
   const { clock, chance } = context;
-  return lookUntil(context, waiting, async (waits) => {
-    const seen = await look();
-    const waited = waits.look(clock.now());
+  return pollUntil(context, waiting, async (waits) => {
+    const seen = await poll();
+    const waited = waits.beginRead(clock.now());
     const hasDied = ({ permit: { place }, record }: SeenPermit) =>
       record?.holder !== undefined && waited(`${place.pk} ${place.sk} ${versionKey(record)}`, record.leaseMs);
     const free = seen.filter((one) => !isHeld(one.record) || hasDied(one));

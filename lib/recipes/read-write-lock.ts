@@ -5,17 +5,17 @@
 
 import { show } from '../base/errors.js';
 import type { Leadership } from '../election/term/leadership.js';
-import type { Place } from '../lease/key.js';
+import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import { type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { leasesAt } from './dynamodb.js';
 import { FencedLease, Lease } from './lease.js';
 import { Lock } from './lock.js';
 import { isHeld, Permit, type SeenPermit, takeAny } from './permit.js';
-import { lookUntil, type Waiting } from './waiting.js';
+import { pollUntil, type Waiter } from './waiting.js';
 
 /** Readers pick a permit at random from at least this many, to make collisions unlikely. */
-const LEAST_CHOICE = 8;
+const MIN_FREE_PERMITS = 8;
 
 /**
  * A lock held by many readers or one writer. A waiting writer blocks new readers. The constructor sends no request, and
@@ -33,7 +33,7 @@ export class ReadWriteLock {
   readonly #context: RecipeContext;
   readonly #writer: Permit;
   /** The readers' leases share the writer's partition, with numbered sort keys. */
-  readonly #readersPlace: Place;
+  readonly #readersPlace: LeaseKeys;
   readonly #readers: Permit[] = [];
 
   /**
@@ -53,22 +53,22 @@ export class ReadWriteLock {
     this.writeLock = new Lock(context, `the write lock of ${title}`, (waiting) => this.#write(waiting), FencedLease);
   }
 
-  async #read(waiting: Waiting): Promise<Leadership | undefined> {
+  async #read(waiting: Waiter): Promise<Leadership | undefined> {
     while (await this.#writerHasGone(waiting)) {
       const lease = await takeAny(this.#context, waiting, () => this.#readerPermits());
       if (lease === undefined) return undefined;
       // A writer may have arrived since the first check. Only this read, after our write, is decisive.
-      const { isClear } = await this.#lookAtWriter().catch(() => ({ isClear: false }));
+      const { isClear } = await this.#readWriter().catch(() => ({ isClear: false }));
       if (isClear) return lease;
       await lease.resign();
     }
     return undefined;
   }
 
-  async #write(waiting: Waiting): Promise<Leadership | undefined> {
-    const look = async () => [{ permit: this.#writer, record: await this.#writer.read() }];
+  async #write(waiting: Waiter): Promise<Leadership | undefined> {
+    const poll = async () => [{ permit: this.#writer, record: await this.#writer.read() }];
     for (;;) {
-      const lease = await takeAny(this.#context, waiting, look);
+      const lease = await takeAny(this.#context, waiting, poll);
       if (lease === undefined) return undefined;
       const found = await this.#readersHaveGone(lease, waiting).catch(async (error) => {
         await lease.resign();
@@ -81,11 +81,11 @@ export class ReadWriteLock {
   }
 
   /** Waits until there is no writer. Undefined if the wait ends first. */
-  #writerHasGone(waiting: Waiting): Promise<true | undefined> {
-    return lookUntil(this.#context, waiting, async (waits) => {
-      const { record, isClear } = await this.#lookAtWriter();
+  #writerHasGone(waiting: Waiter): Promise<true | undefined> {
+    return pollUntil(this.#context, waiting, async (waits) => {
+      const { record, isClear } = await this.#readWriter();
       if (isClear) return true;
-      const waited = waits.look(this.#context.clock.now());
+      const waited = waits.beginRead(this.#context.clock.now());
       if (record?.holder !== undefined && !waited(versionKey(record), record.leaseMs)) {
         return waiting.isOver([[this.#writer, record]]) ? undefined : 'wait';
       }
@@ -96,19 +96,19 @@ export class ReadWriteLock {
   }
 
   /** `isClear` means that there is no writer, and the last one resigned. */
-  async #lookAtWriter(): Promise<{ record: LeaseRecord | undefined; isClear: boolean }> {
+  async #readWriter(): Promise<{ record: LeaseRecord | undefined; isClear: boolean }> {
     const record = await this.#writer.read();
     const hasEnded = record === undefined || (record.holder === undefined && record.reason === 'resigned');
     return { record, isClear: hasEnded && (await this.#writer.fencedTerm()) === (record?.term ?? 0) };
   }
 
   /** Waits for the readers that preceded the writer. Later readers see the writer and withdraw. */
-  #readersHaveGone(writer: Leadership, waiting: Waiting): Promise<'gone' | 'lost' | undefined> {
+  #readersHaveGone(writer: Leadership, waiting: Waiter): Promise<'gone' | 'lost' | undefined> {
     let before: ReadonlySet<string> | undefined;
-    return lookUntil(this.#context, waiting, async (waits) => {
+    return pollUntil(this.#context, waiting, async (waits) => {
       if (writer.remainingMs() === 0) return 'lost';
       const readers = (await this.#readerLeases()).filter(({ record }) => isHeld(record));
-      const waited = waits.look(this.#context.clock.now());
+      const waited = waits.beginRead(this.#context.clock.now());
       before ??= new Set(readers.map(({ record }) => record.attempt));
       const left: [Permit, LeaseRecord][] = [];
       for (const { permit, record } of readers.filter(({ record }) => before!.has(record.attempt))) {
@@ -126,7 +126,7 @@ export class ReadWriteLock {
     const known = new Set(seen.map(({ permit }) => permit));
     const choice: SeenPermit[] = seen.filter(({ record }) => !isHeld(record));
     const held = seen.length - choice.length; // not all ever used, since items are never deleted
-    for (let n = 0; choice.length < Math.max(LEAST_CHOICE, held); n += 1) {
+    for (let n = 0; choice.length < Math.max(MIN_FREE_PERMITS, held); n += 1) {
       const permit = this.#reader(n);
       if (!known.has(permit)) choice.push({ permit, record: undefined });
     }

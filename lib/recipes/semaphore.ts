@@ -1,7 +1,7 @@
 /** A semaphore, implemented as a fixed set of permits. */
 
 import { isTenureError, show } from '../base/errors.js';
-import { wholeNumber } from '../base/option-checks.js';
+import { checkInteger } from '../base/option-checks.js';
 import { type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';
 import { Lock } from './lock.js';
@@ -35,10 +35,10 @@ export class Semaphore extends Lock {
   constructor(options: SemaphoreOptions, effects?: RecipeEffects) {
     const context = recipeContext('A Semaphore', options, ['id', 'leaseMs', 'permits'], effects);
     const { name } = context;
-    const count = wholeNumber('permits', options.permits, 1, 100);
+    const count = checkInteger('permits', options.permits, 1, 100);
     const permits = Array.from({ length: count }, (_, n) => new Permit(context, `semaphore.${name}.${n}`));
-    const look = () => readAll(context, permits);
-    super(context, `semaphore ${show(name)}`, (waiting) => takeAny(context, waiting, look), FencedLease);
+    const poll = () => readAll(context, permits);
+    super(context, `semaphore ${show(name)}`, (waiting) => takeAny(context, waiting, poll), FencedLease);
   }
 }
 

@@ -2,17 +2,17 @@
 
 import { sleep } from '../base/clock.js';
 import { isTenureError, TenureError } from '../base/errors.js';
-import type { Once } from '../base/latch.js';
+import type { ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
-import { Waits } from '../lease/observed-age.js';
+import { AgeTracker } from '../lease/observed-age.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
 
 /** After how many consecutive failures a call past its deadline rejects. */
-const FAILURES_BORNE = 3;
+const MAX_FAILURES = 3;
 
 /** The deadline and failure state of one waiting call. */
-export class Waiting {
+export class Waiter {
   /** The last failure, while requests are failing. */
   failure: TenureError | undefined;
   /** Whether to retry permanent failures too, in case their cause is fixed. */
@@ -24,10 +24,10 @@ export class Waiting {
   /** @param timeoutMs how long to wait for live holders */
   constructor(
     private readonly context: RecipeContext,
-    readonly stop: Once,
-    patienceMs = Number.POSITIVE_INFINITY,
+    readonly stop: ReadonlyLatch,
+    timeoutMs = Number.POSITIVE_INFINITY,
   ) {
-    this.#until = context.clock.now().mono + patienceMs;
+    this.#until = context.clock.now().mono + timeoutMs;
   }
 
   /** The ms until the deadline; zero or less once it has passed. */
@@ -69,16 +69,16 @@ export class Waiting {
  * @returns undefined if the wait is cancelled first
  * @throws a permanent failure, or repeated transient failures past the deadline
  */
-export async function lookUntil<T>(
+export async function pollUntil<T>(
   { clock, chance, timings, pollMs, onError }: RecipeContext,
-  waiting: Waiting,
-  look: (waits: Waits) => Promise<T | 'wait' | 'again'>,
+  waiting: Waiter,
+  poll: (waits: AgeTracker) => Promise<T | 'wait' | 'again'>,
 ): Promise<T | undefined> {
-  const waits = new Waits(timings.drift);
+  const waits = new AgeTracker(timings.drift);
   for (let failures = 0; !waiting.stop.isSet; ) {
     let pauseMs = 0;
     try {
-      const found = await look(waits);
+      const found = await poll(waits);
       failures = 0;
       if (found !== 'again') waiting.failure = undefined;
       if (found !== 'wait' && found !== 'again') return found;
@@ -87,7 +87,7 @@ export async function lookUntil<T>(
     } catch (error) {
       if (!isTenureError(error) || (error.code !== 'RequestFailed' && !waiting.keepsTrying)) throw error;
       failures += 1;
-      if (waiting.leftMs() <= 0 && failures >= FAILURES_BORNE) throw error;
+      if (waiting.leftMs() <= 0 && failures >= MAX_FAILURES) throw error;
       waiting.failure = error;
       onError(error);
       pauseMs = backoffMs(failures, timings.renewMs, chance.unit());

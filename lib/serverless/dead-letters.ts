@@ -4,7 +4,7 @@
  */
 
 /** Sends one message to the dead-letter queue. If it rejects, the malformed input is retried. */
-export type Bury = (body: string, attributes: Readonly<Record<string, string>>) => Promise<void>;
+export type SendDeadLetter = (body: string, attributes: Readonly<Record<string, string>>) => Promise<void>;
 
 /** The maximum length of the reason. */
 const MAX_REASON = 1_000;
@@ -17,20 +17,28 @@ const MAX_BODY_BYTES = 200_000;
  * @param source the function that rejected it
  * @param reason the expected and the actual input
  */
-export async function buryMalformed(bury: Bury, what: unknown, source: string, reason: string): Promise<void> {
-  const body = typeof what === 'string' ? what : (JSON.stringify(what) ?? String(what));
+export async function sendMalformed(
+  send: SendDeadLetter,
+  input: unknown,
+  source: string,
+  reason: string,
+): Promise<void> {
+  const body = typeof input === 'string' ? input : (JSON.stringify(input) ?? String(input));
   // An SQS body must not be empty and may contain only XML characters, which excludes most control characters.
-  await bury(body === '' ? '""' : cut(allowed(body)), { source, reason: allowed(reason).slice(0, MAX_REASON) });
+  await send(body === '' ? '""' : truncate(escapeForSqs(body)), {
+    source,
+    reason: escapeForSqs(reason).slice(0, MAX_REASON),
+  });
 }
 
 /** Truncates an oversized body. The queue would reject it, and it would be retried forever. */
-function cut(body: string): string {
+function truncate(body: string): string {
   if (Buffer.byteLength(body) <= MAX_BODY_BYTES) return body;
   return `${Buffer.from(body).subarray(0, MAX_BODY_BYTES)}... (cut)`;
 }
 
 /** Escapes the characters that SQS forbids. Invalid Unicode becomes the replacement character. */
-function allowed(text: string): string {
+function escapeForSqs(text: string): string {
   return Buffer.from(text)
     .toString()
     .replace(/[\p{Cc}\ufffe\uffff]/gu, (character) =>

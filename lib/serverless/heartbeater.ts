@@ -5,14 +5,14 @@
  */
 
 import { show, TenureError } from '../base/errors.js';
-import { bad, isInRange, warnOfUnknownKeys } from '../base/option-checks.js';
+import { badOption, isInRange, warnOfUnknownKeys } from '../base/option-checks.js';
 import { Election } from '../election/election.js';
 import type { Work } from '../election/term/work.js';
 import type { LostReason } from '../lease/outcome.js';
 import { ENVIRONMENT } from '../names/environment.js';
-import { EVENT_SOURCE, OFFICE_EVENTS, VACANCY_EVENTS } from '../names/leadership-events.js';
-import { DUTY_RESERVED_MS, RELAY_WINDOW_MS } from '../names/limits.js';
-import { beforeTheEnd, failIfUnled, type LambdaContext } from './lambda.js';
+import { EVENT_SOURCE, LEADERSHIP_EVENTS, VACANCY_EVENTS } from '../names/leadership-events.js';
+import { RELAY_WINDOW_MS, SCHEDULED_RESERVED_MS } from '../names/limits.js';
+import { failIfLeaderless, type LambdaContext, shutdownSignal } from './lambda.js';
 import { checkSink, type MetricSink, meter } from './meter.js';
 
 /**
@@ -25,7 +25,7 @@ export type HeartbeaterMode = 'always' | 'scheduled' | 'duty';
 export type Wake = 'tick' | 'vacancy' | 'resignation' | 'call';
 
 /** The sources of the minute tick: EventBridge Scheduler and scheduled rules. */
-const CLOCKS: readonly unknown[] = ['aws.scheduler', 'aws.events'];
+const TICK_SOURCES: readonly unknown[] = ['aws.scheduler', 'aws.events'];
 
 /**
  * Parses the event that invoked a heartbeater: the tick, a vacancy in this election, or `{}` for a manual invocation.
@@ -34,7 +34,7 @@ const CLOCKS: readonly unknown[] = ['aws.scheduler', 'aws.events'];
 export function parseWake(event: unknown, election: string): Wake | { readonly malformed: string } {
   // Parsed by hand, because a schema library would add an eighth to the code that each cold start loads.
   const { source, 'detail-type': type, detail } = fieldsOf(event);
-  if (type === 'Scheduled Event' && CLOCKS.includes(source)) return 'tick';
+  if (type === 'Scheduled Event' && TICK_SOURCES.includes(source)) return 'tick';
   if (isPlain(event) && Object.keys(event).length === 0) return 'call';
   const { election: name, term, beat } = fieldsOf(detail);
   const isVacancy = source === EVENT_SOURCE && (VACANCY_EVENTS as readonly unknown[]).includes(type);
@@ -45,7 +45,7 @@ export function parseWake(event: unknown, election: string): Wake | { readonly m
         `or {} for a manual invocation, but got ${show(event)}`,
     };
   }
-  if (name === election) return type === OFFICE_EVENTS.resigned ? 'resignation' : 'vacancy';
+  if (name === election) return type === LEADERSHIP_EVENTS.resigned ? 'resignation' : 'vacancy';
   return { malformed: `expects events of election ${show(election)}, but got one of ${show(name)}` };
 }
 
@@ -107,11 +107,11 @@ export function heartbeater(
     // Every scheduled run ends with a resignation. If that started the next run, the runs would loop forever.
     if (mode === 'scheduled' && wake === 'resignation')
       return { led: false, why: 'a scheduled run starts with the tick' };
-    const atTheEnd = options.onWake?.(election, wake);
+    const onEnd = options.onWake?.(election, wake);
     try {
-      return await runInvocation(election, work, { mode, wake, sink: options.sink ?? NOWHERE }, context);
+      return await runInvocation(election, work, { mode, wake, sink: options.sink ?? NO_SINK }, context);
     } finally {
-      atTheEnd?.();
+      onEnd?.();
     }
   };
 }
@@ -121,7 +121,7 @@ export type HeartbeaterResult =
   | { readonly led: true; readonly term: number; readonly reason: LostReason }
   | { readonly led: false; readonly why: string };
 
-const NOWHERE: MetricSink = { add: () => {}, flush: () => {} };
+const NO_SINK: MetricSink = { add: () => {}, flush: () => {} };
 
 async function runInvocation(
   election: Election,
@@ -130,7 +130,7 @@ async function runInvocation(
   context: LambdaContext,
 ): Promise<HeartbeaterResult> {
   const stopMeter = meter(election, sink, { alive: false });
-  const end = beforeTheEnd(context);
+  const end = shutdownSignal(context);
   if (wake === 'tick') {
     sink.add('Ticks', 1);
     sink.add('Candidates', 1);
@@ -138,12 +138,12 @@ async function runInvocation(
   try {
     const how =
       mode === 'scheduled'
-        ? { successor: election.id, reservedMs: DUTY_RESERVED_MS }
+        ? { successor: election.id, reservedMs: SCHEDULED_RESERVED_MS }
         : { relayAfterMs: relayAfterMs(context.getRemainingTimeInMillis()) };
-    const tried = await election.tryRun(work, { signal: end.signal, ...how });
-    sink.add('LeaderSeen', tried.led || tried.office.holder !== undefined ? 1 : 0);
-    failIfUnled(tried);
-    return tried.led ? tried : { led: false, why: tried.why };
+    const result = await election.tryRun(work, { signal: end.signal, ...how });
+    sink.add('LeaderSeen', result.led || result.office.holder !== undefined ? 1 : 0);
+    failIfLeaderless(result);
+    return result.led ? result : { led: false, why: result.why };
   } finally {
     end.cancel();
     stopMeter();
@@ -162,19 +162,19 @@ function refuseManagedInstances(): void {
 
 function checkOptions(work: unknown, options: HeartbeaterOptions): void {
   if (typeof work !== 'function')
-    throw bad('The work of heartbeater()', 'a function that receives the leadership', work);
+    throw badOption('The work of heartbeater()', 'a function that receives the leadership', work);
   warnOfUnknownKeys('heartbeater()', options, ['election', 'mode', 'sink', 'onMalformed', 'onWake']);
   const { election, sink, onMalformed, onWake } = options;
   if (election !== undefined && typeof election?.tryRun !== 'function')
-    throw bad('`election`', 'an Election', election);
+    throw badOption('`election`', 'an Election', election);
   if (sink !== undefined) checkSink(sink);
   for (const [name, hook] of Object.entries({ onMalformed, onWake })) {
-    if (hook !== undefined && typeof hook !== 'function') throw bad(`\`${name}\``, 'a function', hook);
+    if (hook !== undefined && typeof hook !== 'function') throw badOption(`\`${name}\``, 'a function', hook);
   }
 }
 
 function checkMode(mode: string): HeartbeaterMode {
   if (mode === 'always' || mode === 'scheduled') return mode;
   if (mode === 'duty') return 'scheduled';
-  throw bad('The mode of a heartbeater', '`always` or `scheduled`', mode);
+  throw badOption('The mode of a heartbeater', '`always` or `scheduled`', mode);
 }

@@ -15,7 +15,7 @@ export interface LambdaContext {
  * This leaves time to stop the work and release the lease. If the leader were cut off instead, the others would have to
  * wait for its lease to expire.
  */
-export function beforeTheEnd(context: LambdaContext): { readonly signal: AbortSignal; cancel(): void } {
+export function shutdownSignal(context: LambdaContext): { readonly signal: AbortSignal; cancel(): void } {
   const leftMs = context.getRemainingTimeInMillis();
   const controller = new AbortController();
   const cancel = realClock.after(leftMs - Math.min(END_MARGIN_MS, leftMs / 4), () => controller.abort());
@@ -23,6 +23,6 @@ export function beforeTheEnd(context: LambdaContext): { readonly signal: AbortSi
 }
 
 /** Fails the invocation if the attempt ended with an error and no leader was seen. */
-export function failIfUnled(tried: TryResult): void {
-  if (!tried.led && tried.cause !== undefined && tried.office.holder === undefined) throw tried.cause;
+export function failIfLeaderless(result: TryResult): void {
+  if (!result.led && result.cause !== undefined && result.office.holder === undefined) throw result.cause;
 }

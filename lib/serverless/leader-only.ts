@@ -1,13 +1,13 @@
 /** Wraps a Lambda handler so that it runs only in the leader. */
 
 import { isTenureError } from '../base/errors.js';
-import { bad, warnOfUnknownKeys } from '../base/option-checks.js';
+import { badOption, warnOfUnknownKeys } from '../base/option-checks.js';
 import type { Election } from '../election/election.js';
 import type { LeaderStatus } from '../election/leader-status.js';
 import type { Leadership } from '../election/term/leadership.js';
-import { EVENT_SOURCE, OFFICE_EVENTS } from '../names/leadership-events.js';
-import { DUTY_RESERVED_MS } from '../names/limits.js';
-import { beforeTheEnd, failIfUnled, type LambdaContext } from './lambda.js';
+import { EVENT_SOURCE, LEADERSHIP_EVENTS } from '../names/leadership-events.js';
+import { SCHEDULED_RESERVED_MS } from '../names/limits.js';
+import { failIfLeaderless, type LambdaContext, shutdownSignal } from './lambda.js';
 
 /** The handler that {@link leaderOnly} calls in the leader. */
 export type LeaderHandler<E, R> = (event: E, leadership: Leadership, context: LambdaContext) => R | Promise<R>;
@@ -40,21 +40,22 @@ export type LeaderHandler<E, R> = (event: E, leadership: Leadership, context: La
 export function leaderOnly<E, R, O = undefined>(
   election: Election,
   handler: LeaderHandler<E, R>,
-  options: { otherwise?: ((office: LeaderStatus, event: E) => O) | undefined } = {},
+  options: { otherwise?: ((status: LeaderStatus, event: E) => O) | undefined } = {},
 ): (event: E, context: LambdaContext) => Promise<R | O> {
-  if (typeof election?.tryRun !== 'function') throw bad('The election of leaderOnly()', 'an Election', election);
-  if (typeof handler !== 'function') throw bad('The handler of leaderOnly()', 'a function', handler);
+  if (typeof election?.tryRun !== 'function') throw badOption('The election of leaderOnly()', 'an Election', election);
+  if (typeof handler !== 'function') throw badOption('The handler of leaderOnly()', 'a function', handler);
   warnOfUnknownKeys('leaderOnly()', options, ['otherwise']);
   const { otherwise } = options;
-  if (otherwise !== undefined && typeof otherwise !== 'function') throw bad('`otherwise`', 'a function', otherwise);
+  if (otherwise !== undefined && typeof otherwise !== 'function')
+    throw badOption('`otherwise`', 'a function', otherwise);
   return async (event, context) => {
     const notLeading = async () => otherwise?.(await election.leader(), event) as O;
     // If the function subscribes to the event bus, its own resignations would otherwise invoke it in a loop.
     if (isResignation(event, election.name)) return notLeading();
-    const end = beforeTheEnd(context);
+    const end = shutdownSignal(context);
     let outcome: { readonly result: R } | { readonly failure: unknown } | undefined;
     try {
-      const tried = await election.tryRun(
+      const attempt = await election.tryRun(
         async (leadership) => {
           try {
             outcome = { result: await handler(event, leadership, context) };
@@ -62,10 +63,10 @@ export function leaderOnly<E, R, O = undefined>(
             outcome = { failure };
           }
         },
-        { signal: end.signal, successor: election.id, reservedMs: DUTY_RESERVED_MS },
+        { signal: end.signal, successor: election.id, reservedMs: SCHEDULED_RESERVED_MS },
       );
-      failIfUnled(tried);
-      if (!tried.led) return otherwise?.(tried.office, event) as O;
+      failIfLeaderless(attempt);
+      if (!attempt.led) return otherwise?.(attempt.office, event) as O;
     } catch (error) {
       if (isTenureError(error, 'Busy')) return await notLeading(); // another invocation in this process is running
       throw error;
@@ -82,5 +83,5 @@ export function leaderOnly<E, R, O = undefined>(
 function isResignation(event: unknown, election: string): boolean {
   const { source, 'detail-type': type, detail } = (event ?? {}) as Record<string, unknown>;
   const theirs = (detail as { election?: unknown } | undefined)?.election;
-  return source === EVENT_SOURCE && type === OFFICE_EVENTS.resigned && theirs === election;
+  return source === EVENT_SOURCE && type === LEADERSHIP_EVENTS.resigned && theirs === election;
 }

@@ -9,10 +9,10 @@ import * as z from 'zod/mini';
 import { isTenureError, show } from '../base/errors.js';
 import type { Item } from '../dynamo/item.js';
 import { parseRecord } from '../lease/attributes.js';
-import { electionPlace } from '../lease/key.js';
+import { electionKeys } from '../lease/key.js';
 import { compareVersions, type LeaseRecord } from '../lease/record.js';
 import { MAX_LEASE_MS } from '../lease/timing.js';
-import { OFFICE_EVENTS, type OfficeEventType, type Transition } from '../names/leadership-events.js';
+import { LEADERSHIP_EVENTS, type LeadershipEventType, type Transition } from '../names/leadership-events.js';
 import type { MetricName } from '../names/metrics.js';
 import { endingOf } from '../names/reasons.js';
 import { described } from './described.js';
@@ -34,7 +34,7 @@ const COMMON = {
 };
 
 /** The schema of the detail for each detail-type. Consumers must accept unknown fields, because fields may be added. */
-export const OFFICE_EVENT_SCHEMAS = {
+export const LEADERSHIP_EVENT_SCHEMAS = {
   'Leader Elected': z.object({
     ...COMMON,
     holder: described(z.string(), 'The new leader.'),
@@ -70,14 +70,14 @@ export const OFFICE_EVENT_SCHEMAS = {
       'The leader is confirmed dead, so the lease is free at once. Otherwise the lease must expire first.',
     ),
   }),
-} as const satisfies Record<OfficeEventType, z.ZodMiniType>;
+} as const satisfies Record<LeadershipEventType, z.ZodMiniType>;
 
 /** A leadership change, as it is published on the bus. [Events](../../docs/operating/events.md) explains each type. */
 export interface LeadershipEvent {
   /** The detail-type: `Leader Elected`, `Leader Resigned`, `Leader Expired` or `Leader Revoked`. */
-  readonly type: OfficeEventType;
+  readonly type: LeadershipEventType;
   /** `format`, `election`, `term`, `beat`, `at` (epoch ms), and the fields of the type. */
-  readonly detail: z.infer<(typeof OFFICE_EVENT_SCHEMAS)[OfficeEventType]> & { readonly election: string };
+  readonly detail: z.infer<(typeof LEADERSHIP_EVENT_SCHEMAS)[LeadershipEventType]> & { readonly election: string };
 }
 
 /** The part of a stream record that is read. Images are raw attribute values. */
@@ -90,7 +90,7 @@ interface StreamRecord {
 }
 
 /** The events and the metrics that one stream record yields. */
-export interface Change {
+export interface LeadershipChange {
   readonly election: string;
   readonly events: readonly LeadershipEvent[];
   readonly metrics: readonly (readonly [MetricName, number])[];
@@ -102,7 +102,7 @@ const MAX_DETAIL_BYTES = 16_384;
 /**
  * Parses a stream record, or returns the reason why it is malformed. EventBridge accepts every event that this returns.
  */
-export function changeOf(record: unknown): Change | { readonly malformed: string } {
+export function changeOf(record: unknown): LeadershipChange | { readonly malformed: string } {
   const { Keys, OldImage, NewImage } = (record as StreamRecord | null)?.dynamodb ?? {};
   const key = (Keys?.pk as AttributeValue | undefined)?.S;
   const election = key?.startsWith('election#') ? key.slice('election#'.length) : undefined;
@@ -111,12 +111,12 @@ export function changeOf(record: unknown): Change | { readonly malformed: string
     return { malformed: `${expected}, but got ${NewImage === undefined ? 'none' : 'one'} of ${show(key)}` };
   }
   try {
-    const change = compared(
+    const change = diffRecords(
       election,
-      readable(election, OldImage),
-      parseRecord(electionPlace(election), NewImage as Item),
+      tryParse(election, OldImage),
+      parseRecord(electionKeys(election), NewImage as Item),
     );
-    const malformed = change.events.map(faultOf).find((fault) => fault !== undefined);
+    const malformed = change.events.map(validateEvent).find((fault) => fault !== undefined);
     return malformed === undefined ? change : { malformed };
   } catch (error) {
     if (isTenureError(error)) return { malformed: error.message };
@@ -127,8 +127,8 @@ export function changeOf(record: unknown): Change | { readonly malformed: string
 }
 
 /** The reason why an event derived from a corrupt record is invalid, if it is. */
-function faultOf({ type, detail }: LeadershipEvent): string | undefined {
-  const { error } = OFFICE_EVENT_SCHEMAS[type].safeParse(detail);
+function validateEvent({ type, detail }: LeadershipEvent): string | undefined {
+  const { error } = LEADERSHIP_EVENT_SCHEMAS[type].safeParse(detail);
   const [issue] = error?.issues ?? [];
   if (issue !== undefined) return `expected an event "${type}", but ${issue.path.join('.')} is wrong: ${issue.message}`;
   const bytes = Buffer.byteLength(JSON.stringify(detail));
@@ -137,31 +137,32 @@ function faultOf({ type, detail }: LeadershipEvent): string | undefined {
 }
 
 /** The old image, or `undefined` if it is malformed, as when an operator has just repaired the record. */
-function readable(election: string, image: Record<string, unknown> | undefined): LeaseRecord | undefined {
+function tryParse(election: string, image: Record<string, unknown> | undefined): LeaseRecord | undefined {
   try {
-    return image === undefined ? undefined : parseRecord(electionPlace(election), image as Item);
+    return image === undefined ? undefined : parseRecord(electionKeys(election), image as Item);
   } catch {
     return undefined;
   }
 }
 
 /** Derives the change from the old and the new record. */
-function compared(election: string, was: LeaseRecord | undefined, now: LeaseRecord): Change {
+function diffRecords(election: string, was: LeaseRecord | undefined, now: LeaseRecord): LeadershipChange {
   // A challenge leaves the version and the transition unchanged, so this transition has already been published.
   if (was !== undefined && compareVersions(was, now) === 0) return { election, events: [], metrics: [] };
-  const fell: (readonly [MetricName, number])[] = was !== undefined && now.term < was.term ? [['TermFell', 1]] : [];
+  const termDecreased: (readonly [MetricName, number])[] =
+    was !== undefined && now.term < was.term ? [['TermFell', 1]] : [];
   const { transition } = now;
-  if (transition === undefined || !Object.hasOwn(OFFICE_EVENTS, transition))
-    return { election, events: [], metrics: fell };
+  if (transition === undefined || !Object.hasOwn(LEADERSHIP_EVENTS, transition))
+    return { election, events: [], metrics: termDecreased };
   const change =
     transition === 'elected' ? elected(election, was, now) : vacated(election, transition as Transition, now);
-  return { election, events: change.events, metrics: [...fell, ...change.metrics] };
+  return { election, events: change.events, metrics: [...termDecreased, ...change.metrics] };
 }
 
-function vacated(election: string, transition: Transition, now: LeaseRecord): Omit<Change, 'election'> {
+function vacated(election: string, transition: Transition, now: LeaseRecord): Omit<LeadershipChange, 'election'> {
   const { term, beat, previous = 'unknown', vacatedAt = now.renewedAt, successor, dead } = now;
   const common = { format: 1 as const, election, term, beat, at: dateOf(vacatedAt), previous };
-  const type = OFFICE_EVENTS[transition];
+  const type = LEADERSHIP_EVENTS[transition];
   const detail = {
     ...common,
     ...(transition === 'resigned' && successor !== undefined && { successor }),
@@ -171,7 +172,7 @@ function vacated(election: string, transition: Transition, now: LeaseRecord): Om
   return { events: [{ type, detail }], metrics: isLoss ? [['Expirations', 1]] : [] };
 }
 
-function elected(election: string, was: LeaseRecord | undefined, now: LeaseRecord): Omit<Change, 'election'> {
+function elected(election: string, was: LeaseRecord | undefined, now: LeaseRecord): Omit<LeadershipChange, 'election'> {
   const { term, beat, holder = 'unknown', previous, reason, acquiredAt } = now;
   // A standby that takes over an expired lease does not write the expiry separately, but it is still published.
   const takenOver = was?.holder !== undefined && reason === 'expired' ? was : undefined;

@@ -2,7 +2,7 @@
 
 import { type Clock, realClock } from '../base/clock.js';
 import { show } from '../base/errors.js';
-import { bad, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
+import { badOption, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
 import type { Election } from '../election/election.js';
 import type { MetricName } from '../names/metrics.js';
 
@@ -39,7 +39,7 @@ export function meter(
   sink: MetricSink,
   options: { alive?: boolean | undefined; clock?: Clock | undefined } = {},
 ): () => void {
-  if (typeof election?.on !== 'function') throw bad('The election of meter()', 'an Election', election);
+  if (typeof election?.on !== 'function') throw badOption('The election of meter()', 'an Election', election);
   checkSink(sink);
   warnOfUnknownKeys('meter()', options, ['alive', 'clock']);
   const { clock = realClock } = options;
@@ -58,8 +58,8 @@ export function meter(
       if (code === 'TermFell') sink.add('TermFell', 1);
     }),
   ];
-  const sign = () => {
-    cancel = clock.after(FLUSH_MS, sign);
+  const report = () => {
+    cancel = clock.after(FLUSH_MS, report);
     try {
       if (election.state === 'leading') sink.add('LeaderSeen', 1);
       if (alive) sink.add('Candidates', 1);
@@ -71,10 +71,10 @@ export function meter(
       warned = true;
     }
   };
-  let cancel = clock.after(FLUSH_MS, sign);
+  let cancel = clock.after(FLUSH_MS, report);
   return () => {
     cancel();
-    for (const take of off) take();
+    for (const unsubscribe of off) unsubscribe();
     sink.flush();
   };
 }
@@ -83,5 +83,5 @@ export function meter(
 export function checkSink(sink: unknown): void {
   const { add, flush } = (sink ?? {}) as Partial<MetricSink>;
   if (typeof add !== 'function' || typeof flush !== 'function')
-    throw bad('The sink', 'an object { add(), flush() }', sink);
+    throw badOption('The sink', 'an object { add(), flush() }', sink);
 }

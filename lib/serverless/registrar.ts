@@ -7,22 +7,22 @@ import { sleep } from '../base/clock.js';
 import { brake, isMissing } from '../cluster/brake.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { ClusterContext } from '../cluster/context.js';
-import { type Entry, isLive } from '../cluster/member.js';
+import { isLive, type MemberEntry } from '../cluster/member.js';
 import { Registrar, registrarElection } from '../cluster/registrar.js';
-import { ownId } from '../election/candidate-id.js';
+import { defaultId } from '../election/candidate-id.js';
 import { asTenureError } from '../election/request.js';
 import { waitMs } from '../lease/timing.js';
 import { listPools, Workforce } from '../workforce/workforce.js';
 import { belongsTo } from './task-stopped.js';
 
 /** A member is a suspect after this many missed heartbeats, which is when `discover` omits it. */
-const SILENT_PERIODS = 2;
+const SUSPECT_PERIODS = 2;
 /** A dead task is counted for this long, after which its alarm clears. */
 const DEAD_FOR_MS = 3_600_000;
-const MOST_DEAD = 100;
+const MAX_DEAD_TASKS = 100;
 
 /** The counts of one pool. */
-interface CountedPool {
+interface PoolCounts {
   readonly name: string;
   readonly lanesUnowned: number;
   readonly openTasks: number;
@@ -33,7 +33,7 @@ interface CountedPool {
 }
 
 /** The counts of a cluster. */
-export interface CountedCluster {
+export interface ClusterCounts {
   readonly members: number;
   /** Members that have missed two heartbeats. */
   readonly suspects: number;
@@ -41,7 +41,7 @@ export interface CountedCluster {
   readonly silent: number;
   /** Whether too many members are unresponsive for the registrar to expire them. */
   readonly isBraked: boolean;
-  readonly pools: readonly CountedPool[];
+  readonly pools: readonly PoolCounts[];
 }
 
 /**
@@ -51,33 +51,33 @@ export interface CountedCluster {
  * @throws TenureError `RequestFailed`, or a permanent failure. An unreadable pool is skipped and reported as an `error`
  * event of the cluster
  */
-export async function countCluster(cluster: Cluster): Promise<CountedCluster> {
+export async function countCluster(cluster: Cluster): Promise<ClusterCounts> {
   const { store, clock, timings, emitter } = cluster.context;
   const { entries, malformed } = await store.list();
   for (const error of malformed) emitter.emit('error', error);
   const now = clock.now().wall;
   const held = entries.filter(isLive);
-  const silentFor = (limitMs: (record: Entry['record']) => number): number =>
+  const silentFor = (limitMs: (record: MemberEntry['record']) => number): number =>
     held.filter(({ record }) => now - record.renewedAt > limitMs(record)).length;
   const silent = silentFor(({ leaseMs }) => waitMs(leaseMs, timings.drift));
   const missing = held.filter(({ record }) => isMissing(now - record.renewedAt, record.leaseMs)).length;
   const { since } = brake({ silent, missing, held: held.length, spent: 0, now, waitMs: timings.leaseMs }, undefined);
   return {
     members: held.length,
-    suspects: silentFor(({ renewMs }) => SILENT_PERIODS * renewMs),
+    suspects: silentFor(({ renewMs }) => SUSPECT_PERIODS * renewMs),
     silent,
     isBraked: since !== undefined,
     pools: await countPools(cluster),
   };
 }
 
-async function countPools(cluster: Cluster): Promise<CountedPool[]> {
-  const counted: CountedPool[] = [];
+async function countPools(cluster: Cluster): Promise<PoolCounts[]> {
+  const counted: PoolCounts[] = [];
   for (const { name, tableName } of await listPools(cluster)) {
     const pool = new Workforce({ cluster, name, tableName });
     try {
       const since = cluster.context.clock.now().wall - DEAD_FOR_MS;
-      const [lanes, dead] = await Promise.all([pool.lanes(), pool.context.tasks.dead(since, MOST_DEAD)]);
+      const [lanes, dead] = await Promise.all([pool.lanes(), pool.context.tasks.dead(since, MAX_DEAD_TASKS)]);
       counted.push({
         name,
         lanesUnowned: lanes.filter(({ owner }) => owner === undefined).length,
@@ -100,13 +100,13 @@ async function countPools(cluster: Cluster): Promise<CountedPool[]> {
  * @returns whether it became the registrar; `false` for an empty cluster
  * @throws TenureError `RequestFailed`, or a permanent failure
  */
-export async function keepRegistry({ context }: Cluster, signal: AbortSignal): Promise<boolean> {
+export async function actAsRegistrar({ context }: Cluster, signal: AbortSignal): Promise<boolean> {
   if ((await context.store.list()).entries.length === 0) return false;
-  const election = registrarElection(context, ownId());
+  const election = registrarElection(context, defaultId());
   try {
     const { led } = await election.tryRun(
       async (leadership) => {
-        await Promise.race([new Registrar(context, leadership).run(), emptied(context, leadership.signal)]);
+        await Promise.race([new Registrar(context, leadership).run(), untilEmpty(context, leadership.signal)]);
       },
       { signal },
     );
@@ -117,7 +117,7 @@ export async function keepRegistry({ context }: Cluster, signal: AbortSignal): P
 }
 
 /** Resolves when no member items are left. The registrar deletes each once its departure is in the log. */
-async function emptied({ store, clock, timings }: ClusterContext, signal: AbortSignal): Promise<void> {
+async function untilEmpty({ store, clock, timings }: ClusterContext, signal: AbortSignal): Promise<void> {
   let isEmpty = false;
   while (!isEmpty && !signal.aborted) {
     await sleep(clock, timings.renewMs, signal);

@@ -5,7 +5,7 @@ import type { Election } from '../election/election.js';
 import type { MetricSink } from './meter.js';
 
 /** The leader and the standbys on the roster. */
-export interface Present {
+export interface StandbyCount {
   /** The holder on record, alive or not. Absent if there is no leader, or the leader is not on the roster. */
   readonly holder?: string;
   /** The standbys in order of succession. Each has renewed its entry within three roster periods. */
@@ -18,7 +18,7 @@ export interface Present {
  *
  * @throws TenureError `RequestFailed` and others. Nothing is emitted then, and the missing data fires the alarm
  */
-export async function callRoll(election: Election, sink: MetricSink): Promise<Present> {
+export async function countStandbys(election: Election, sink: MetricSink): Promise<StandbyCount> {
   const roster = await election.roster();
   const holder = roster.find(({ leads }) => leads)?.id;
   const standbys = roster.filter(({ leads, present }) => present && !leads).map(({ id }) => id);

@@ -39,7 +39,7 @@ export function parseTaskState(event: unknown): TaskState | { readonly malformed
 }
 
 /** The outcome of a task event, with a sentence for the log. */
-export interface Burial {
+export interface TaskStopOutcome {
   readonly revoked: boolean;
   readonly why: string;
 }
@@ -48,7 +48,10 @@ export interface Burial {
  * Revokes the term that a stopped task holds.
  * @throws TenureError `RequestFailed` if a retry may succeed
  */
-export async function buryLeader(election: Election, { taskId, stopped, isProof }: TaskState): Promise<Burial> {
+export async function revokeStoppedLeader(
+  election: Election,
+  { taskId, stopped, isProof }: TaskState,
+): Promise<TaskStopOutcome> {
   if (!stopped) return { revoked: false, why: `task ${taskId} has not stopped yet` };
   const { holder, term, reason, previous, dead } = await election.leader();
   // If the leader was already revoked without proof of its death, add the proof to that vacancy.

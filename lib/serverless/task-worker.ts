@@ -2,16 +2,16 @@
 
 import { realClock, sleep } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
-import { bad, checkKeys } from '../base/option-checks.js';
+import { badOption, checkKeys } from '../base/option-checks.js';
 import { variablesOf } from '../election/environment.js';
 import type { Handler } from '../workforce/tasks/claim.js';
 import type { Workforce } from '../workforce/workforce.js';
 import type { LambdaContext } from './lambda.js';
 
 /** The interval between checks for due tasks. */
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 /** The final fraction of an invocation, in which no task starts, so that running tasks can finish. */
-const REST = 1 / 3;
+const DRAIN_FRACTION = 1 / 3;
 /** Tasks still running this long before the timeout are aborted. Capped at an eighth of the invocation. */
 const END_MS = 15_000;
 
@@ -42,10 +42,10 @@ export function taskWorker(
   work: Handler,
   options: TaskWorkerOptions = {},
 ): (event: unknown, context: LambdaContext) => Promise<{ begun: number }> {
-  if (typeof work !== 'function') throw bad('The work of taskWorker()', 'a function that receives a task', work);
+  if (typeof work !== 'function') throw badOption('The work of taskWorker()', 'a function that receives a task', work);
   checkKeys('taskWorker()', options, ['concurrency', 'onError']);
   const { onError = ({ message }) => console.error(message) } = options;
-  if (typeof onError !== 'function') throw bad('`onError`', 'a function', onError);
+  if (typeof onError !== 'function') throw badOption('`onError`', 'a function', onError);
   return async (_event, context) => {
     const { number, required } = variablesOf(process.env);
     const { concurrency = number('concurrency') } = options;
@@ -56,8 +56,8 @@ export function taskWorker(
       import('../cluster/cluster.js'),
       import('../workforce/workforce.js'),
     ]);
-    const enough = new AbortController();
-    const cancel = realClock.after(leftMs * (1 - REST), () => enough.abort());
+    const draining = new AbortController();
+    const cancel = realClock.after(leftMs * (1 - DRAIN_FRACTION), () => draining.abort());
     const cluster = Cluster.fromEnvironment();
     cluster.on('error', onError);
     const pool = new Workforce({ cluster, ...place });
@@ -68,9 +68,9 @@ export function taskWorker(
     };
     try {
       if (!(await isDue(pool))) return { begun };
-      const worker = pool.work(await cluster.join({ signal: enough.signal }), counted, { concurrency });
-      do await sleep(realClock, LOOK_MS, enough.signal);
-      while (!enough.signal.aborted && (await isDue(pool).catch(() => true)));
+      const worker = pool.work(await cluster.join({ signal: draining.signal }), counted, { concurrency });
+      do await sleep(realClock, POLL_MS, draining.signal);
+      while (!draining.signal.aborted && (await isDue(pool).catch(() => true)));
       const graceMs = context.getRemainingTimeInMillis() - Math.min(END_MS, leftMs / 8);
       await worker.close({ graceMs: Math.max(0, Math.floor(graceMs)) });
       return { begun };

@@ -14,7 +14,7 @@ import { MAX_WATCHDOG_WAIT_MS } from '../names/limits.js';
 /** Far longer than any key that Tenure writes. */
 const MAX_KEY = 256;
 
-const NOTICE = z.strictObject({
+const TIMER = z.strictObject({
   election: z.string().check(z.regex(/^[A-Za-z0-9._-]{1,64}$/)),
   key: z.optional(z.string().check(z.minLength(1), z.maxLength(MAX_KEY))),
   // Fields of older releases, whose timers had no key. Anyone could forge them, so they are ignored.
@@ -25,14 +25,14 @@ const NOTICE = z.strictObject({
 });
 
 /** The part of an SQS message that is read. */
-export interface NoticeMessage {
+export interface TimerMessage {
   readonly messageId: string;
   readonly body: string;
   readonly attributes: { readonly SentTimestamp?: string; readonly ApproximateFirstReceiveTimestamp?: string };
 }
 
 /** An expiry timer, and how long the queue held it by its own clock. */
-export interface DueNotice {
+export interface DueTimer {
   /** A timer without a key proves nothing. */
   readonly notice: Pick<ExpiryTimer, 'election'> & { readonly key?: string | undefined };
   readonly waitedMs: number;
@@ -41,14 +41,14 @@ export interface DueNotice {
 const EXPECTED = 'expected an expiry timer {election, key}';
 
 /** Parses a message, or returns the reason why it is malformed. */
-export function parseNotice({ body, attributes }: NoticeMessage): DueNotice | { readonly malformed: string } {
+export function parseTimer({ body, attributes }: TimerMessage): DueTimer | { readonly malformed: string } {
   let value: unknown;
   try {
     value = JSON.parse(body);
   } catch {
     return { malformed: `${EXPECTED} as JSON, but got ${show(body)}` };
   }
-  const { data, error } = NOTICE.safeParse(value);
+  const { data, error } = TIMER.safeParse(value);
   if (error !== undefined) {
     const [issue] = error.issues;
     const where = issue?.path.join('.') || 'the body';
@@ -70,7 +70,7 @@ export function parseNotice({ body, attributes }: NoticeMessage): DueNotice | { 
  * - `early`: the lease has not expired, and the remainder is too long to wait for.
  * - `renewed`: a heartbeat arrived while the watchdog waited.
  */
-export type NoticeOutcome = 'void' | 'early' | 'expired' | 'renewed';
+export type TimerOutcome = 'void' | 'early' | 'expired' | 'renewed';
 
 /**
  * Checks an expiry timer against the record, and expires the lease if it has run out.
@@ -78,10 +78,10 @@ export type NoticeOutcome = 'void' | 'early' | 'expired' | 'renewed';
  * @param drift the maximum clock drift, which must match the candidates'
  * @throws TenureError `RequestFailed` if a retry may succeed; `MalformedRecord`, `NewerFormat`, `TableMissing`
  */
-export async function heed(
-  { notice, waitedMs }: DueNotice,
+export async function handleTimer(
+  { notice, waitedMs }: DueTimer,
   { store, clock, drift }: { store: Pick<LeaseStore, 'read' | 'expire'>; clock: Clock; drift: number },
-): Promise<NoticeOutcome> {
+): Promise<TimerOutcome> {
   const { key } = notice;
   if (key === undefined) return 'void';
   const seen = await store.read();

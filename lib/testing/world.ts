@@ -1,10 +1,10 @@
 /** An in-memory table with a virtual clock. */
 import { SeededRandom } from '../base/seeded-random.js';
 import type { ElectionOptions } from '../election/options.js';
-import { calm } from '../simulation/election/settings.js';
+import { faultFree } from '../simulation/election/settings.js';
 import { Table } from '../simulation/election/table.js';
 import type { Networked } from '../simulation/kernel/network.js';
-import { World } from '../simulation/kernel/scheduler.js';
+import { Scheduler } from '../simulation/kernel/scheduler.js';
 import { TestCandidate } from './candidate.js';
 
 /** The interval at which `until()` checks its condition, in virtual ms. */
@@ -32,16 +32,16 @@ export type TestOptions = Omit<Partial<ElectionOptions>, 'id' | 'tableName' | 'c
  * const second = await world.nextLeader(); // after the first one's lease expires
  */
 export class TestWorld {
-  readonly #world: World;
+  readonly #world: Scheduler;
   readonly #network: Networked & { readonly table: Table };
   #term = 0;
   #newest: { readonly term: number; readonly leader: TestCandidate } | undefined;
 
   /** @param options see {@link TestWorldOptions} */
   constructor({ seed = 1 }: TestWorldOptions = {}) {
-    this.#world = new World(new SeededRandom(seed));
+    this.#world = new Scheduler(new SeededRandom(seed));
     const table = new Table(this.#world, () => {});
-    const settings = calm(USUAL_LEASE_MS);
+    const settings = faultFree(USUAL_LEASE_MS);
     this.#network = { world: this.#world, table, settings, ceased: { faults: true }, injected: {} };
   }
 

@@ -5,7 +5,7 @@ import { isLive } from '../cluster/member.js';
 import type { PoolContext } from './context.js';
 import { incarnationOf } from './lanes/plan.js';
 import { batchesOf } from './tasks/batches.js';
-import { MOST_READ, type Priority, readDue, type TaskRecord, type TaskState } from './tasks/store.js';
+import { MAX_READ_BATCH, type Priority, readDue, type TaskRecord, type TaskState } from './tasks/store.js';
 
 /** The current state of a lane. */
 export interface LaneView {
@@ -44,22 +44,22 @@ export interface TaskView {
 }
 
 /** The number of lanes queried concurrently. */
-const AT_A_TIME = 16;
+const CONCURRENT_LANES = 16;
 
-export async function lanesNow(context: PoolContext, most: number): Promise<LaneView[]> {
+export async function describeLanes(context: PoolContext, max: number): Promise<LaneView[]> {
   const { plans, cluster, tasks } = context;
   const plan = await plans.read();
   if (plan === undefined) return [];
   const idOf = await memberIds(context);
-  return inTurns([...plan.lanes.entries()], async ([number, { owner, drain }]): Promise<LaneView> => {
-    const { open, isMore, oldestAt = Number.POSITIVE_INFINITY } = await tasks.backlog(number, most);
+  return mapInBatches([...plan.lanes.entries()], async ([number, { owner, drain }]): Promise<LaneView> => {
+    const { open, isMore, oldestAt = Number.POSITIVE_INFINITY } = await tasks.backlog(number, max);
     const oldestMs = Math.max(0, cluster.clock.now().wall - oldestAt);
     return { number, owner: owner && idOf(owner), isMoving: drain !== undefined, open, isMore, oldestMs };
   });
 }
 
 /** @returns undefined if the task does not exist, or expired a week after it ended */
-export async function taskNow(context: PoolContext, key: string): Promise<TaskView | undefined> {
+export async function describeTask(context: PoolContext, key: string): Promise<TaskView | undefined> {
   const [task, idOf] = await Promise.all([context.tasks.read(key), memberIds(context)]);
   return task && viewOf(task, idOf);
 }
@@ -73,31 +73,31 @@ export interface TaskList {
   readonly malformed: readonly TenureError[];
 }
 
-export async function openTasks(context: PoolContext, most: number): Promise<TaskList> {
+export async function openTasks(context: PoolContext, max: number): Promise<TaskList> {
   const plan = await context.plans.read();
-  const found = await inTurns([...(plan?.lanes.keys() ?? [])], (lane) =>
-    context.tasks.due(lane, Number.POSITIVE_INFINITY, most + 1),
+  const found = await mapInBatches([...(plan?.lanes.keys() ?? [])], (lane) =>
+    context.tasks.due(lane, Number.POSITIVE_INFINITY, max + 1),
   );
-  const places = found.flat().map(({ due }) => due);
-  return listed(context, 'open', places.sort(), most);
+  const dueKeys = found.flat().map(({ due }) => due);
+  return listTasks(context, 'open', dueKeys.sort(), max);
 }
 
 /** The tasks that died within the last week, newest first. */
-export async function deadTasks(context: PoolContext, most: number): Promise<TaskList> {
-  return listed(context, 'dead', await context.tasks.dead(0, most + 1), most);
+export async function deadTasks(context: PoolContext, max: number): Promise<TaskList> {
+  return listTasks(context, 'dead', await context.tasks.dead(0, max + 1), max);
 }
 
-async function listed(
+async function listTasks(
   context: PoolContext,
   wanted: TaskState,
   due: readonly string[],
-  most: number,
+  max: number,
 ): Promise<TaskList> {
   const idOf = await memberIds(context);
   const malformed: TenureError[] = [];
   const records: TaskRecord[] = [];
-  let isMore = due.length > most;
-  for (const batch of batchesOf(due.slice(0, most), MOST_READ)) {
+  let isMore = due.length > max;
+  for (const batch of batchesOf(due.slice(0, max), MAX_READ_BATCH)) {
     const found = await context.tasks.readAll(batch.map((one) => readDue(one).key));
     isMore ||= found.size < batch.length; // the read was throttled
     for (const task of found.values()) {
@@ -138,8 +138,8 @@ async function memberIds({ cluster }: PoolContext): Promise<(worker: string) => 
   return (worker) => ids.get(incarnationOf(worker));
 }
 
-async function inTurns<T, R>(all: readonly T[], ask: (one: T) => Promise<R>): Promise<R[]> {
+async function mapInBatches<T, R>(all: readonly T[], query: (one: T) => Promise<R>): Promise<R[]> {
   const answers: R[] = [];
-  for (const batch of batchesOf(all, AT_A_TIME)) answers.push(...(await Promise.all(batch.map(ask))));
+  for (const batch of batchesOf(all, CONCURRENT_LANES)) answers.push(...(await Promise.all(batch.map(query))));
   return answers;
 }

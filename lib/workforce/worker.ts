@@ -1,20 +1,20 @@
 /** A worker of a pool: it holds lanes, and campaigns to be the pool's assigner. */
 
-import { Latch, type Once } from '../base/latch.js';
-import { wholeMs } from '../base/option-checks.js';
+import { Latch, type ReadonlyLatch } from '../base/latch.js';
+import { checkMs } from '../base/option-checks.js';
 import type { Membership } from '../cluster/membership.js';
 import { Election } from '../election/election.js';
-import { electionPlace } from '../lease/key.js';
+import { electionKeys } from '../lease/key.js';
 import { MAX_LEASE_MS } from '../lease/timing.js';
 import type { PoolContext } from './context.js';
-import { Dealer } from './lanes/assigner.js';
+import { Assigner } from './lanes/assigner.js';
 import type { LaneHolder } from './lanes/holder.js';
 
 /** The upper bound of the assigner's lease. No lane moves while there is no assigner. */
-const LEADER_LEASE_MS = 10_000;
+const ASSIGNER_LEASE_MS = 10_000;
 
 /** The name of the election whose leader assigns a pool's lanes. Every worker is a candidate. */
-export const dealerOf = (cluster: string, pool: string): string => `work.${cluster}.${pool}`;
+export const assignerElectionOf = (cluster: string, pool: string): string => `work.${cluster}.${pool}`;
 
 /** This process's worker in a pool, returned by `Workforce.work` and `Workforce.own`. */
 export class Worker implements AsyncDisposable {
@@ -31,10 +31,10 @@ export class Worker implements AsyncDisposable {
     private readonly context: PoolContext,
     member: Membership,
     private readonly holder: LaneHolder,
-    run: (stop: Once) => Promise<void>,
+    run: (stop: ReadonlyLatch) => Promise<void>,
     ended: () => void,
   ) {
-    this.#election = standForDealing(context, member);
+    this.#election = campaignForAssigner(context, member);
     const holding = holder.run(this.#stop);
     void holding.then(() => this.close()).then(ended); // also when the membership ends
     this.#working = Promise.all([holding, run(this.#stop)]);
@@ -54,7 +54,7 @@ export class Worker implements AsyncDisposable {
    * @example process.once('SIGTERM', () => worker.close({ graceMs: 20_000 }));
    */
   close({ graceMs }: { graceMs?: number | undefined } = {}): Promise<void> {
-    if (graceMs !== undefined) wholeMs('graceMs', graceMs, 0, MAX_LEASE_MS);
+    if (graceMs !== undefined) checkMs('graceMs', graceMs, 0, MAX_LEASE_MS);
     this.#stop.set();
     if (graceMs !== undefined) {
       const cancel = this.context.cluster.clock.after(graceMs, () => this.holder.abandon());
@@ -70,18 +70,18 @@ export class Worker implements AsyncDisposable {
   }
 }
 
-function standForDealing(context: PoolContext, { id }: Membership): Election {
+function campaignForAssigner(context: PoolContext, { id }: Membership): Election {
   const { cluster, pool } = context;
   const { tableName, client, timings, emitter, clock, chance, leaseAt, lent } = cluster;
-  const dealer = new Dealer(context);
-  const name = dealerOf(cluster.name, pool);
-  const leaseMs = Math.min(LEADER_LEASE_MS, timings.leaseMs);
-  const healthCheck = () => dealer.isWell();
+  const assigner = new Assigner(context);
+  const name = assignerElectionOf(cluster.name, pool);
+  const leaseMs = Math.min(ASSIGNER_LEASE_MS, timings.leaseMs);
+  const healthCheck = () => assigner.isHealthy();
   const election = new Election(
     { name, tableName, client, id, leaseMs, drift: timings.drift, healthCheck },
-    lent === undefined ? { clock, chance, store: leaseAt(electionPlace(name)) } : {}, // simulated if the cluster is
+    lent === undefined ? { clock, chance, store: leaseAt(electionKeys(name)) } : {}, // simulated if the cluster is
   );
   election.on('error', (error) => emitter.emit('error', error));
-  void election.run((leadership) => dealer.run(leadership));
+  void election.run((leadership) => assigner.run(leadership));
   return election;
 }

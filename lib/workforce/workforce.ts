@@ -1,12 +1,12 @@
 /** The public `Workforce` class, which validates input and wires the components together. */
 
 import { show, TenureError } from '../base/errors.js';
-import { firstOf, Latch, type Once } from '../base/latch.js';
+import { firstOf, Latch, type ReadonlyLatch } from '../base/latch.js';
 import { Limiter } from '../base/limiter.js';
-import { bad, checkKeys, wholeMs, wholeNumber } from '../base/option-checks.js';
+import { badOption, checkInteger, checkKeys, checkMs } from '../base/option-checks.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Membership } from '../cluster/membership.js';
-import { type Lent, lendClient, type Sender } from '../dynamo/client.js';
+import { acquireClient, type ClientHandle, type Sender } from '../dynamo/client.js';
 import { isTableName } from '../dynamo/table-name.js';
 import { checkSignal } from '../election/election-calls.js';
 import { MAX_LEASE_MS } from '../lease/timing.js';
@@ -15,7 +15,7 @@ import { DynamoPlanStore, poolsOf } from './lanes/dynamodb.js';
 import { LaneHolder } from './lanes/holder.js';
 import { type LaneWork, workOn } from './lanes/owned-lane.js';
 import { lanesOf } from './lanes/plan.js';
-import { type LaneView, lanesNow } from './overview.js';
+import { describeLanes, type LaneView } from './overview.js';
 import { expiresAt, type Handler, withTimeLimit } from './tasks/claim.js';
 import { DynamoTaskStore } from './tasks/dynamodb.js';
 import { Groups } from './tasks/groups.js';
@@ -78,7 +78,7 @@ const REQUEST_TIMEOUT_MS = 3_000;
  * Limits on requests in flight. A thousand at once would time out, and so would heartbeats. The lower limit for lanes
  * leaves capacity for running tasks.
  */
-const AT_A_TIME = { tasks: 64, lanes: 32 };
+const MAX_IN_FLIGHT = { tasks: 64, lanes: 32 };
 
 /**
  * A pool of work shared by the members of a cluster. An elected worker assigns each lane to one member at a time. Tasks
@@ -92,7 +92,7 @@ const AT_A_TIME = { tasks: 64, lanes: 32 };
  */
 export class Workforce implements AsyncDisposable {
   readonly #context: PoolContext;
-  readonly #lent: Lent | undefined;
+  readonly #lent: ClientHandle | undefined;
   readonly #closed = new Latch();
   readonly #workers = new Set<Worker>();
   #closing: Promise<void> | undefined;
@@ -107,28 +107,32 @@ export class Workforce implements AsyncDisposable {
     checkKeys('A Workforce', options, ['cluster', 'name', 'tableName', 'lanes', 'drainMs']);
     const { name, tableName, lanes, drainMs } = options;
     const cluster = options.cluster?.context;
-    if (cluster === undefined) throw bad('`cluster`', 'a Cluster', options.cluster);
+    if (cluster === undefined) throw badOption('`cluster`', 'a Cluster', options.cluster);
     if (typeof name !== 'string' || !/^[A-Za-z0-9_-]+$/.test(name) || cluster.name.length + name.length > 58) {
-      throw bad('`name`', 'letters, digits, `_` or `-`, at most 58 together with the name of the cluster', name);
+      throw badOption('`name`', 'letters, digits, `_` or `-`, at most 58 together with the name of the cluster', name);
     }
     if (typeof tableName !== 'string' || !isTableName(tableName) || tableName === cluster.tableName) {
-      throw bad('`tableName`', 'the name or ARN of a DynamoDB table other than the table of the cluster', tableName);
+      throw badOption(
+        '`tableName`',
+        'the name or ARN of a DynamoDB table other than the table of the cluster',
+        tableName,
+      );
     }
-    if (lanes !== undefined) wholeNumber('lanes', lanes, 1, 1024);
-    if (drainMs !== undefined) wholeMs('drainMs', drainMs, Math.ceil(cluster.timings.leaseMs / 2), MAX_LEASE_MS);
+    if (lanes !== undefined) checkInteger('lanes', lanes, 1, 1024);
+    if (drainMs !== undefined) checkMs('drainMs', drainMs, Math.ceil(cluster.timings.leaseMs / 2), MAX_LEASE_MS);
     const requestTimeoutMs = REQUEST_TIMEOUT_MS;
-    this.#lent = client ? undefined : lendClient({ tableName, requestTimeoutMs, client: cluster.client });
+    this.#lent = client ? undefined : acquireClient({ tableName, requestTimeoutMs, client: cluster.client });
     const place = { cluster: cluster.name, pool: name };
     const plans = new DynamoPlanStore(client ?? cluster.lent!.client, { tableName: cluster.tableName, ...place });
-    const [sender, turns] = [client ?? this.#lent!.client, new Limiter(AT_A_TIME.tasks)];
-    const send = (command: never, how: never) => turns.run(async () => sender.send(command, how));
+    const [sender, limiter] = [client ?? this.#lent!.client, new Limiter(MAX_IN_FLIGHT.tasks)];
+    const send = (command: never, how: never) => limiter.run(async () => sender.send(command, how));
     const tasks = new DynamoTaskStore({ send } as Sender, { tableName, ...place });
     this.#context = {
       cluster,
       pool: name,
       tableName,
       plans,
-      laneTurns: new Limiter(AT_A_TIME.lanes),
+      laneLimiter: new Limiter(MAX_IN_FLIGHT.lanes),
       lanes: lanesOf(plans, { tableName, lanes, drainMs }, cluster.timings.leaseMs),
       tasks,
       groups: new Groups({ send } as Sender, { tableName, ...place }, tasks),
@@ -221,11 +225,11 @@ export class Workforce implements AsyncDisposable {
    */
   work(member: Membership, handler: Handler, options: WorkOptions = {}): Worker {
     checkKeys('work()', options, ['concurrency', 'timeoutMs']);
-    const concurrency = wholeNumber('concurrency', options.concurrency ?? 10, 1, 1000);
+    const concurrency = checkInteger('concurrency', options.concurrency ?? 10, 1, 1000);
     this.#checkWork(member, handler);
     const limited = withTimeLimit(handler, this.#context.cluster.clock, options.timeoutMs);
     const runner = new TaskRunner(this.#context, member, limited, concurrency);
-    return this.#employ(member, runner.holder, (stop) => runner.run(stop));
+    return this.#startWorker(member, runner.holder, (stop) => runner.run(stop));
   }
 
   /**
@@ -246,7 +250,7 @@ export class Workforce implements AsyncDisposable {
     const holder: LaneHolder = new LaneHolder(context, member, (lane) => {
       void lane.work(() => workOn(context, lane, holder.name, work));
     });
-    return this.#employ(member, holder, async () => {});
+    return this.#startWorker(member, holder, async () => {});
   }
 
   /**
@@ -261,7 +265,7 @@ export class Workforce implements AsyncDisposable {
   async lanes(options: LanesOptions = {}): Promise<LaneView[]> {
     checkKeys('lanes()', options, ['max', 'most']);
     const name = options.max === undefined ? 'most' : 'max';
-    return lanesNow(this.#open(), wholeNumber(name, options[name] ?? 100, 1, 1000));
+    return describeLanes(this.#open(), checkInteger(name, options[name] ?? 100, 1, 1000));
   }
 
   /**
@@ -288,7 +292,7 @@ export class Workforce implements AsyncDisposable {
     return this.#context;
   }
 
-  #employ(member: Membership, holder: LaneHolder, run: (stop: Once) => Promise<void>): Worker {
+  #startWorker(member: Membership, holder: LaneHolder, run: (stop: ReadonlyLatch) => Promise<void>): Worker {
     const worker: Worker = new Worker(this.#context, member, holder, run, () => this.#workers.delete(worker));
     this.#workers.add(worker);
     return worker;
@@ -297,10 +301,10 @@ export class Workforce implements AsyncDisposable {
   #checkWork(member: Membership, work: unknown): void {
     if (this.#closed.isSet) throw this.#closedError();
     if (!(member?.signal instanceof AbortSignal))
-      throw bad('`member`', 'a membership returned by cluster.join()', member);
+      throw badOption('`member`', 'a membership returned by cluster.join()', member);
     const { name } = this.#context.cluster;
-    if (member.clusterName !== name) throw bad('The cluster of `member`', show(name), member.clusterName);
-    if (typeof work !== 'function') throw bad('The work', 'a function', work);
+    if (member.clusterName !== name) throw badOption('The cluster of `member`', show(name), member.clusterName);
+    if (typeof work !== 'function') throw badOption('The work', 'a function', work);
   }
 
   #closedError(): TenureError {

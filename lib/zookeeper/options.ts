@@ -1,7 +1,7 @@
 /** The options of the ZooKeeper server, their defaults and their validation. */
 
 import { TenureError } from '../base/errors.js';
-import { wholeMs, wholeNumber } from '../base/option-checks.js';
+import { checkInteger, checkMs } from '../base/option-checks.js';
 import type { TlsOptions } from '../gateway/listeners.js';
 
 /** The names in parentheses are ZooKeeper's own. Times are in milliseconds. */
@@ -41,22 +41,22 @@ const MAX_MS = 86_400_000;
 /** @throws TenureError `BadOption` */
 export function resolveSettings(options: ZooKeeperOptions, leaseMs: number): ZooKeeperSettings {
   const { tls, port = tls === undefined ? 2181 : undefined } = options;
-  const tickTimeMs = wholeMs('tickTimeMs', options.tickTimeMs ?? 2_000, 1, MAX_MS);
+  const tickTimeMs = checkMs('tickTimeMs', options.tickTimeMs ?? 2_000, 1, MAX_MS);
   const shortest = options.minSessionTimeoutMs ?? Math.max(leaseMs, 2 * tickTimeMs);
-  const minSessionTimeoutMs = wholeMs('minSessionTimeoutMs', shortest, leaseMs, MAX_MS);
+  const minSessionTimeoutMs = checkMs('minSessionTimeoutMs', shortest, leaseMs, MAX_MS);
   const longest = options.maxSessionTimeoutMs ?? Math.max(minSessionTimeoutMs, 20 * tickTimeMs);
   return {
     port,
     tls,
     tickTimeMs,
     minSessionTimeoutMs,
-    maxSessionTimeoutMs: wholeMs('maxSessionTimeoutMs', longest, minSessionTimeoutMs, MAX_MS),
-    maxPacketBytes: wholeNumber('maxPacketBytes', options.maxPacketBytes ?? 0xf_ffff, 1_024, 64 << 20),
-    maxConnections: wholeNumber('maxConnections', options.maxConnections ?? 20_000, 1, 1_000_000),
-    sessionlessMs: wholeMs('sessionlessMs', options.sessionlessMs ?? 10_000, 1, MAX_MS),
-    maxWatches: wholeNumber('maxWatches', options.maxWatches ?? 1_000_000, 0, 100_000_000),
+    maxSessionTimeoutMs: checkMs('maxSessionTimeoutMs', longest, minSessionTimeoutMs, MAX_MS),
+    maxPacketBytes: checkInteger('maxPacketBytes', options.maxPacketBytes ?? 0xf_ffff, 1_024, 64 << 20),
+    maxConnections: checkInteger('maxConnections', options.maxConnections ?? 20_000, 1, 1_000_000),
+    sessionlessMs: checkMs('sessionlessMs', options.sessionlessMs ?? 10_000, 1, MAX_MS),
+    maxWatches: checkInteger('maxWatches', options.maxWatches ?? 1_000_000, 0, 100_000_000),
     superDigest: checkDigest(options.superDigest),
-    containerCheckMs: wholeMs('containerCheckMs', options.containerCheckMs ?? 60_000, 1, MAX_MS),
+    containerCheckMs: checkMs('containerCheckMs', options.containerCheckMs ?? 60_000, 1, MAX_MS),
   };
 }
 

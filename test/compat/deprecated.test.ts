@@ -14,9 +14,9 @@ import type { AcceptedEffects } from '../../lib/election/context.js';
 import { leaseApi, startAgent } from '../../lib/http/index.js';
 import * as tenure from '../../lib/index.js';
 import { DynamoLeaseStore } from '../../lib/lease/dynamodb.js';
-import { electionPlace } from '../../lib/lease/key.js';
+import { electionKeys } from '../../lib/lease/key.js';
 import * as lambda from '../../lib/serverless/index.js';
-import { heed, parseNotice } from '../../lib/serverless/watchdog.js';
+import { handleTimer, parseTimer } from '../../lib/serverless/watchdog.js';
 import { freshTable, type TestTable } from '../support/table.js';
 import { until } from '../support/until.js';
 
@@ -39,7 +39,7 @@ const warnings = () =>
 const nothing = () => {};
 const sink = { add: nothing, flush: nothing };
 const onTable = () => ({ tableName: table.tableName, client: table.client });
-const storeOf = (name: string) => new DynamoLeaseStore(table.client, table.tableName, electionPlace(name));
+const storeOf = (name: string) => new DynamoLeaseStore(table.client, table.tableName, electionKeys(name));
 
 function candidate(options: Partial<tenure.ElectionOptions> = {}, effects?: AcceptedEffects): tenure.Election {
   elections += 1;
@@ -142,10 +142,10 @@ test('a notice has its term, beat and attempt, and is serialized without them', 
   const body = JSON.stringify(notices[1]);
   expect(Object.keys(JSON.parse(body))).toEqual(['election', 'key']);
   const attributes = { SentTimestamp: '0', ApproximateFirstReceiveTimestamp: '100000' };
-  const due = parseNotice({ messageId: 'm', body, attributes });
+  const due = parseTimer({ messageId: 'm', body, attributes });
   if ('malformed' in due) throw new Error(due.malformed);
   const clock = { now: () => ({ mono: 0, wall: 0 }), after: () => nothing };
-  expect(await heed(due, { store: storeOf(election.name), clock, drift: 0.01 })).toBe('expired');
+  expect(await handleTimer(due, { store: storeOf(election.name), clock, drift: 0.01 })).toBe('expired');
   await leadership.resign();
 });
 

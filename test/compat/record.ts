@@ -19,7 +19,7 @@ const release = fullCommit(revision).slice(0, 7);
 console.log(folder ? `Using the build in ${folder}` : `Building ${release}`);
 const build = folder ? builtIn(folder) : await buildRelease(release);
 
-const engine = await startEngine({ engine: 'dynamodb-local', say: console.log });
+const engine = await startEngine({ engine: 'dynamodb-local', onProgress: console.log });
 Object.assign(process.env, engineEnv(engine.endpoint));
 try {
   rmSync(snapshotPath(release), { recursive: true, force: true });

@@ -4,6 +4,7 @@
  * `TENURE_RELEASES` can name a folder that already holds a built checkout for each.
  */
 
+import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { engineEnv } from '../../lib/local/engine/engine.js';

@@ -8,7 +8,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { wholeNumber } from '../../lib/local/process/arguments.js';
+import { parseInteger } from '../../lib/local/process/arguments.js';
 
 const ENGINES = /dynamodb-local\.xml|^\S*\/dynoxide /;
 const WORKERS = /vitest\/dist\/workers/;
@@ -41,8 +41,8 @@ const { values, positionals: files } = parseArgs({
     project: { type: 'string', default: 'integration' },
   },
 });
-const stallMs = wholeNumber('--ms', values.ms, 1, 60_000);
-const random = new SeededRandom(wholeNumber('--seed', values.seed, 0, 1e9));
+const stallMs = parseInteger('--ms', values.ms, 1, 60_000);
+const random = new SeededRandom(parseInteger('--seed', values.seed, 0, 1e9));
 const tests = spawn('vitest', ['run', '--project', values.project, ...files], { stdio: 'inherit' });
 // Forward signals instead of exiting, so that no process stays paused.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => tests.kill(signal));
@@ -50,7 +50,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => te
 let stalls = 0;
 while (tests.exitCode === null && tests.signalCode === null) {
   await sleep(random.between(1_200, 2_800));
-  const pids = descendants(tests.pid!, random.chance(0.6) ? ENGINES : WORKERS);
+  const pids = descendants(tests.pid!, random.withProbability(0.6) ? ENGINES : WORKERS);
   signalAll(pids, 'SIGSTOP');
   await sleep(stallMs);
   signalAll(pids, 'SIGCONT');

@@ -46,7 +46,7 @@ describe.concurrent('after SIGKILL', () => {
     const serve = async () => {
       const cell = ['--cell', scene.name, '--table', scene.table.tableName];
       const gateway = cli.start(['serve', ...cell, '--zookeeper', '0', ...LEASE, '--json']);
-      await gateway.says('\n', 'out');
+      await gateway.waitForOutput('\n', 'out');
       return { gateway, address: JSON.parse(gateway.out.split('\n')[0]!).zookeeper };
     };
     const gateways = [await serve(), await serve()];

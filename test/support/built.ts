@@ -26,7 +26,7 @@ async function buildInto(folder: string): Promise<void> {
     if (existsSync(join(ROOT, path))) symlinkSync(join(ROOT, path), join(folder, path));
   const [dist, plain] = [join(folder, 'dist'), join(folder, 'plain')];
   await build({
-    entryPoints: ['bin', 'examples', 'lambda', 'lib', 'test'].map((room) => join(ROOT, room, '**/*.ts')),
+    entryPoints: ['bin', 'examples', 'lambda', 'lib', 'test'].map((topLevel) => join(ROOT, topLevel, '**/*.ts')),
     outbase: ROOT,
     outdir: plain,
     format: 'esm',

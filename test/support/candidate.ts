@@ -25,7 +25,7 @@ export type Report =
   | { readonly what: 'wrote'; readonly by: 'check' | 'stamp'; readonly term: number; readonly refused: boolean }
   | { readonly what: 'error'; readonly code: string; readonly message: string };
 
-const ASK_EVERY_MS = 5;
+const CHECK_EVERY_MS = 5;
 const WRITE_EVERY_MS = 100;
 
 const task: CandidateTask = JSON.parse(process.argv[2] ?? '{}');
@@ -51,25 +51,25 @@ election.on('lost', () => {
  * Reports the intervals in which `assertHeld()` passes. The time is read before each check: leadership never resumes
  * after it ends, so it also held at that earlier time, and a pause cannot lengthen an interval.
  */
-function claim(leadership: Leadership): void {
+function reportHeld(leadership: Leadership): void {
   const { term } = leadership;
   let from = 0;
   let to = 0;
-  const ask = setInterval(() => {
+  const timer = setInterval(() => {
     try {
       const at = now();
       leadership.assertHeld();
       if (from === 0) from = at;
       to = at;
     } catch {
-      clearInterval(ask);
+      clearInterval(timer);
       if (from > 0) report({ what: 'held', term, from, to });
       return;
     }
     if (to - from < 50) return;
     report({ what: 'held', term, from, to });
     from = to;
-  }, ASK_EVERY_MS);
+  }, CHECK_EVERY_MS);
 }
 
 const refusedBy = (error: unknown): boolean =>
@@ -110,7 +110,7 @@ async function journal({ term, fence }: Leadership): Promise<void> {
 
 async function work(leadership: Leadership): Promise<void> {
   last = leadership;
-  claim(leadership);
+  reportHeld(leadership);
   while (!leadership.signal.aborted) {
     await journal(leadership);
     await new Promise((resolve) => setTimeout(resolve, WRITE_EVERY_MS));

@@ -21,7 +21,7 @@ declare module 'vitest' {
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const began = performance.now();
   const say = (line: string) => console.log(`[engines] ${line}`);
-  const main = await startEngine({ say });
+  const main = await startEngine({ onProgress: say });
   say(main.line);
   const second = await secondEngine(main);
   if ('missing' in second) say(`the store's contract is not run on dynoxide: ${second.missing}`);

@@ -8,7 +8,7 @@ import { setMaxListeners } from 'node:events';
 import { Agent, createServer, type IncomingMessage, request, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { carry, type Exchange, type Fault, type Partition, type Reply, refusal } from './faults.js';
+import { applyFault, type Exchange, errorReply, type Fault, type Partition, type Reply } from './faults.js';
 
 export interface SeenRequest {
   /** The sequence number, from 1. */
@@ -60,9 +60,9 @@ export interface FaultProxy {
   stop(): Promise<void>;
 }
 
-interface Strike {
+interface Injection {
   readonly fault: Fault | Partition | undefined;
-  readonly struck?: () => void;
+  readonly injected?: () => void;
   readonly entered?: (entry: LoggedRequest) => void;
 }
 
@@ -72,16 +72,16 @@ export type Wire = Pick<Exchange, 'forward' | 'answer' | 'reset'>;
 /** A proxy's rules and log, independent of the transport: sockets, or calls on the virtual clock. */
 export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'wait'>, stopping: AbortSignal) {
   const rules: Rule[] = [];
-  const oneOffs: ((request: SeenRequest) => Strike | undefined)[] = [];
+  const oneOffs: ((request: SeenRequest) => Injection | undefined)[] = [];
   const requests: Record<string, number> = {};
   const log: LoggedRequest[] = [];
   let partitioned = false;
 
-  const choose = (seen: SeenRequest): Strike => {
+  const choose = (seen: SeenRequest): Injection => {
     if (partitioned) return { fault: { kind: 'partition' } };
-    for (const ask of oneOffs) {
-      const strike = ask(seen);
-      if (strike) return strike;
+    for (const match of oneOffs) {
+      const injection = match(seen);
+      if (injection) return injection;
     }
     for (const rule of rules) {
       const fault = rule(seen);
@@ -94,7 +94,7 @@ export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'w
   const serve = (op: string, body: SeenRequest['body'], wire: Wire): void => {
     const seen: SeenRequest = { n: log.length + 1, op, body };
     requests[op] = (requests[op] ?? 0) + 1;
-    const { fault, struck = () => {}, entered } = choose(seen);
+    const { fault, injected = () => {}, entered } = choose(seen);
     const statuses: number[] = [];
     const forward = async () => {
       stopping.throwIfAborted();
@@ -102,11 +102,11 @@ export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'w
       statuses.push(reply.status);
       return reply;
     };
-    const carried = carry({ ...wire, forward, resetAll, wait, struck }, fault).catch((error) => {
+    const handled = applyFault({ ...wire, forward, resetAll, wait, injected }, fault).catch((error) => {
       if (!stopping.aborted) entry.error = error;
       wire.reset();
     });
-    const entry: LoggedRequest = { ...seen, fault, at: performance.now(), landed: carried.then(() => statuses) };
+    const entry: LoggedRequest = { ...seen, fault, at: performance.now(), landed: handled.then(() => statuses) };
     log.push(entry);
     entered?.(entry);
   };
@@ -117,16 +117,16 @@ export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'w
     on: (rule) => addTo(rules, rule),
     next: (matches, fault, { times = 1 } = {}) => {
       let left = times;
-      let toStrike = times;
+      let remaining = times;
       const entries: LoggedRequest[] = [];
       const { promise: happened, resolve } = deferred();
       const cancel = addTo(oneOffs, (seen) => {
         if (!matches(seen)) return undefined;
         if (--left === 0) cancel();
-        const struck = () => {
-          if (--toStrike === 0) resolve();
+        const injected = () => {
+          if (--remaining === 0) resolve();
         };
-        return { fault, struck, entered: (entry) => entries.push(entry) };
+        return { fault, injected, entered: (entry) => entries.push(entry) };
       });
       const landed = happened.then(async () => void (await Promise.all(entries.map((entry) => entry.landed))));
       return { happened, landed, cancel };
@@ -166,7 +166,7 @@ export async function startProxy(options: { target: string }): Promise<FaultProx
       // Either the client disconnected mid-request, or a rule threw. The test must see a rule's error, so respond with
       // one that the SDK does not retry.
       if (!incoming.complete) return incoming.socket.resetAndDestroy();
-      send(outgoing, refusal(400, 'ValidationException', `a rule of the fault proxy threw: ${error}`));
+      send(outgoing, errorReply(400, 'ValidationException', `a rule of the fault proxy threw: ${error}`));
     });
   });
   // Disable Node's timeouts, which would close connections unexpectedly.

@@ -41,56 +41,56 @@ export interface Exchange {
   /** Sleeps. Rejects once the proxy has stopped. */
   wait(delayMs: number): Promise<void>;
   /** Reports that the fault has taken effect. */
-  struck(): void;
+  injected(): void;
 }
 
 /** Handles a request according to its fault. */
-export async function carry(exchange: Exchange, fault: Fault | Partition | undefined): Promise<void> {
+export async function applyFault(exchange: Exchange, fault: Fault | Partition | undefined): Promise<void> {
   switch (fault?.kind) {
     case undefined:
       return exchange.answer(await exchange.forward());
     case 'drop-request':
     case 'partition':
       exchange.reset();
-      return exchange.struck();
+      return exchange.injected();
     case 'reset':
       exchange.resetAll();
-      return exchange.struck();
+      return exchange.injected();
     case 'hang':
-      return exchange.struck();
+      return exchange.injected();
     case 'lose-reply':
       await exchange.forward();
       if (fault.by === 'reset') exchange.reset();
-      return exchange.struck();
+      return exchange.injected();
     case 'delay': {
-      exchange.struck();
+      exchange.injected();
       if (fault.beforeMs) await exchange.wait(fault.beforeMs);
       const reply = await exchange.forward();
       if (fault.afterMs) await exchange.wait(fault.afterMs);
       return exchange.answer(reply);
     }
     case 'hold':
-      exchange.struck();
+      exchange.injected();
       await fault.release;
       return exchange.answer(await exchange.forward());
     case 'duplicate':
       exchange.answer(await exchange.forward());
-      exchange.struck();
+      exchange.injected();
       await fault.release;
       if (fault.delayMs) await exchange.wait(fault.delayMs);
       return void (await exchange.forward());
     case 'throttle':
-      exchange.answer(refusal(400, 'ProvisionedThroughputExceededException'));
-      return exchange.struck();
+      exchange.answer(errorReply(400, 'ProvisionedThroughputExceededException'));
+      return exchange.injected();
     case 'error500':
       if (fault.applied) await exchange.forward();
-      exchange.answer(refusal(500, 'InternalServerError'));
-      return exchange.struck();
+      exchange.answer(errorReply(500, 'InternalServerError'));
+      return exchange.injected();
   }
 }
 
 /** An error response in DynamoDB's format. */
-export function refusal(status: number, type: string, message = 'refused by the fault proxy'): Reply {
+export function errorReply(status: number, type: string, message = 'refused by the fault proxy'): Reply {
   const body = Buffer.from(JSON.stringify({ __type: `com.amazonaws.dynamodb.v20120810#${type}`, message }));
   return {
     status,

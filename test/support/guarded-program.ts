@@ -12,22 +12,22 @@ export interface GuardedTask {
   readonly tableName: string;
 }
 
-export type Trouble = keyof typeof TROUBLES;
-export type News = 'leads' | 'heartbeat' | 'done' | { readonly guardian: number } | { readonly error: string };
+export type ProcessFault = keyof typeof FAULTS;
+export type GuardedReport = 'leads' | 'heartbeat' | 'done' | { readonly guardian: number } | { readonly error: string };
 
-const tell = (what: News) => (parentPort ? parentPort.postMessage(what) : process.send?.(what));
+const report = (what: GuardedReport) => (parentPort ? parentPort.postMessage(what) : process.send?.(what));
 let guardian: ChildProcess | undefined;
 
 // Intercept `spawn` to get the guardian's process, which the library does not expose.
 const spawn = childProcess.spawn;
 childProcess.spawn = ((command: string, args: string[], options: SpawnOptions) => {
   guardian = spawn(command, args, options);
-  if (guardian.pid !== undefined) tell({ guardian: guardian.pid });
+  if (guardian.pid !== undefined) report({ guardian: guardian.pid });
   return guardian;
 }) as typeof spawn;
 syncBuiltinESMExports();
 
-const TROUBLES = {
+const FAULTS = {
   abort: () => process.abort(),
   throw: () =>
     setImmediate(() => {
@@ -40,7 +40,7 @@ const TROUBLES = {
   'lend the pipe': () =>
     void spawn('sleep', ['30'], { stdio: ['ignore', 'ignore', 'ignore', guardian!.stdin!] }).unref(),
   hang: () => {
-    tell('done');
+    report('done');
     for (;;);
   },
   resign: async () => {
@@ -58,20 +58,20 @@ let worker: Worker | undefined;
 
 if (isMainThread && process.argv[3] === 'in a thread') {
   worker = new Worker(process.argv[1]!, { workerData: task });
-  worker.on('message', tell);
+  worker.on('message', report);
 } else {
   await lead();
 }
-process.on('message', async (trouble: Trouble) => {
-  await TROUBLES[trouble]();
-  tell('done');
+process.on('message', async (fault: ProcessFault) => {
+  await FAULTS[fault]();
+  report('done');
 });
 
 async function lead(): Promise<void> {
   const timings = { leaseMs: 60_000, renewMs: 1_000, requestTimeoutMs: 1_000 };
   election = new Election({ ...task, ...timings, guardian: true });
-  election.on('error', ({ code, message }) => tell({ error: `${code}: ${message}` }));
-  election.on('heartbeat', () => tell('heartbeat'));
+  election.on('error', ({ code, message }) => report({ error: `${code}: ${message}` }));
+  election.on('heartbeat', () => report('heartbeat'));
   leadership = await election.campaign();
-  tell('leads');
+  report('leads');
 }

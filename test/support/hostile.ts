@@ -5,7 +5,7 @@ import type { Item } from '../../lib/dynamo/item.js';
 import { RECORD } from '../../lib/lease/attributes.js';
 
 /** Control, bidirectional and invisible characters, except the line feed. */
-export const UNSEEN = /[^\P{C}\n]|[\u2028\u2029\u3164\u115f\u1160\uffa0]/u;
+export const INVISIBLE = /[^\P{C}\n]|[\u2028\u2029\u3164\u115f\u1160\uffa0]/u;
 
 export const texts = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 40 }),
@@ -42,7 +42,7 @@ const { value: values } = fc.letrec<{ value: AttributeValue }>((tie) => ({
 }));
 
 /** A valid record with some attributes replaced by arbitrary values or removed. */
-export const spoilt = (good: () => Item): fc.Arbitrary<Item> =>
+export const corrupted = (good: () => Item): fc.Arbitrary<Item> =>
   fc
     .tuple(
       fc.dictionary(fc.constantFrom(...Object.keys(RECORD), 'another'), values, { minKeys: 1, maxKeys: 4 }),

@@ -7,9 +7,9 @@ import { describe, inject, test, vi } from 'vitest';
 import { DynamoDBClient as FunctionClient } from '../../lambda/shared/aws.js';
 import { type Item, keyOf } from '../../lib/dynamo/item.js';
 import { DynamoLeaseStore } from '../../lib/lease/dynamodb.js';
-import { electionPlace, type Place } from '../../lib/lease/key.js';
+import { electionKeys, type LeaseKeys } from '../../lib/lease/key.js';
 import type { Challenger, LeaseRecord } from '../../lib/lease/record.js';
-import type { Declaration, Marks, Tenancy } from '../../lib/lease/store.js';
+import type { TermOwnership, TermSettings, WriteNonces } from '../../lib/lease/store.js';
 import { engineEnv } from '../../lib/local/engine/client.js';
 import type { TestTable } from './table.js';
 
@@ -34,23 +34,23 @@ export function onEachEngine(what: string, tests: (endpoint: string) => void): v
   }
 }
 
-export const DECLARED: Declaration = { leaseMs: 10_000, renewMs: 3_000, priority: 5 };
+export const TERM_SETTINGS: TermSettings = { leaseMs: 10_000, renewMs: 3_000, priority: 5 };
 export const AT = 1_800_000_000_000;
 
-export const officeOf = (holder: string, term = 1, attempt = `${holder}-${term}`): Tenancy => ({
+export const ownershipOf = (holder: string, term = 1, attempt = `${holder}-${term}`): TermOwnership => ({
   term,
   attempt,
   holder,
 });
 
 /** The nonces of a holder that keeps the nonce of its acquisition. */
-export const marksOf = ({ attempt }: Tenancy): Marks => ({ known: [attempt], next: attempt });
+export const noncesOf = ({ attempt }: TermOwnership): WriteNonces => ({ known: [attempt], next: attempt });
 
 /** The fields that identify a holder in its own writes. */
-export const by = (office: Tenancy) => ({ office, marks: marksOf(office) });
+export const by = (office: TermOwnership) => ({ office, marks: noncesOf(office) });
 
 /** The holder's fields in the record after an acquisition. */
-export const shown = (office: Tenancy) => ({ ...office, mark: office.attempt });
+export const shown = (office: TermOwnership) => ({ ...office, mark: office.attempt });
 
 export const challengerOf = (id: string, rank = 10): Challenger => ({
   id,
@@ -63,7 +63,7 @@ export const challengerOf = (id: string, rank = 10): Challenger => ({
 export const freshName = (): string => `office-${randomBytes(6).toString('hex')}`;
 
 /** One election's store, with helpers that put its record into each state. */
-export class Stage {
+export class LeaseFixture {
   readonly name: string;
   readonly store: DynamoLeaseStore;
 
@@ -71,22 +71,22 @@ export class Stage {
     readonly table: TestTable,
     client: DynamoDBClient | DynamoDBDocumentClient = table.client,
     name = freshName(),
-    readonly place: Place = electionPlace(name),
+    readonly keys: LeaseKeys = electionKeys(name),
   ) {
     this.name = name;
-    this.store = new DynamoLeaseStore(client as DynamoDBClient, table.tableName, place);
+    this.store = new DynamoLeaseStore(client as DynamoDBClient, table.tableName, keys);
   }
 
   /** The raw item. */
-  async item(sk = this.place.sk): Promise<Item | undefined> {
+  async item(sk = this.keys.sk): Promise<Item | undefined> {
     const { client, tableName } = this.table;
-    const command = new GetItemCommand({ TableName: tableName, Key: keyOf(this.place, sk), ConsistentRead: true });
+    const command = new GetItemCommand({ TableName: tableName, Key: keyOf(this.keys, sk), ConsistentRead: true });
     return (await client.send(command)).Item;
   }
 
   /** The first term, held by `a`. */
-  async held(declare: Partial<Declaration> = {}): Promise<LeaseRecord> {
-    const write = { office: officeOf('a'), declare: { ...DECLARED, ...declare }, at: AT };
+  async held(declare: Partial<TermSettings> = {}): Promise<LeaseRecord> {
+    const write = { office: ownershipOf('a'), declare: { ...TERM_SETTINGS, ...declare }, at: AT };
     return (await this.store.create(write)).record!;
   }
 
@@ -99,7 +99,7 @@ export class Stage {
   /** The first term, challenged and then resigned. */
   async resigned(successor?: string): Promise<LeaseRecord> {
     await this.challenged();
-    return (await this.store.resign({ ...by(officeOf('a')), beat: 1, at: AT + 1, successor })).record!;
+    return (await this.store.resign({ ...by(ownershipOf('a')), beat: 1, at: AT + 1, successor })).record!;
   }
 
   /** The first term, revoked. */

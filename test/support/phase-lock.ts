@@ -18,7 +18,7 @@ export interface Setting {
   readonly seed: number;
   /** The number of measured heartbeats, and of warm-up heartbeats before them. */
   readonly beats?: number;
-  readonly lockingBeats?: number;
+  readonly warmUpBeats?: number;
   readonly renewMs?: number;
   /** One-way latency, uniform from 0 to this. */
   readonly delayMs?: number;
@@ -36,7 +36,7 @@ export interface Setting {
   readonly proclaims?: { readonly everyBeats: number; readonly afterMs: number };
 }
 
-export interface Figures {
+export interface PollingStats {
   /** Reads per heartbeat sent. */
   readonly reads: number;
   /** For each heartbeat, the milliseconds from its write until the standby observes it or a later one. */
@@ -45,17 +45,17 @@ export interface Figures {
 
 const EPOCH = 1_800_000_000_000;
 
-interface Landing {
+interface AppliedHeartbeat {
   readonly at: number;
   readonly record: LeaseRecord;
 }
 
 /** The heartbeats in the order in which they are applied. They are sent on a fixed schedule. */
-function heartbeats(setting: Setting, random: SeededRandom, total: number): Landing[] {
+function heartbeats(setting: Setting, random: SeededRandom, total: number): AppliedHeartbeat[] {
   const { renewMs = 3000, delayMs = 50, leaderAheadMs = 0, lost = 0, steps, proclaims } = setting;
-  const landings: Landing[] = [];
-  let place = 1000 * random.unit();
-  let sent = place;
+  const applied: AppliedHeartbeat[] = [];
+  let dueAt = 1000 * random.unit();
+  let sent = dueAt;
   let aheadMs = leaderAheadMs;
   for (let beat = 0; beat < total; beat += 1) {
     if (steps !== undefined && beat > 0 && beat % steps.everyBeats === 0) aheadMs += steps.ms;
@@ -70,27 +70,27 @@ function heartbeats(setting: Setting, random: SeededRandom, total: number): Land
       acquiredAt: EPOCH,
       renewedAt: Math.round(EPOCH + aheadMs + sent),
     };
-    if (beat === 0 || random.unit() >= lost) landings.push({ at: sent + delayMs * random.unit(), record });
+    if (beat === 0 || random.unit() >= lost) applied.push({ at: sent + delayMs * random.unit(), record });
     const isProclaimed = proclaims !== undefined && beat % proclaims.everyBeats === 0;
-    if (!isProclaimed) place += renewMs;
-    sent = place + (isProclaimed ? proclaims.afterMs : 0) + 2 * random.unit(); // timers are never early, but often slightly late
+    if (!isProclaimed) dueAt += renewMs;
+    sent = dueAt + (isProclaimed ? proclaims.afterMs : 0) + 2 * random.unit(); // timers are never early, but often slightly late
   }
-  return landings;
+  return applied;
 }
 
 /** Runs the watcher over all heartbeats of the setting. */
-export async function watch(setting: Setting): Promise<Figures> {
-  const { beats = 300, lockingBeats = 20, delayMs = 50, ownRate = 1, renewMs = 3000 } = setting;
+export async function watch(setting: Setting): Promise<PollingStats> {
+  const { beats = 300, warmUpBeats = 20, delayMs = 50, ownRate = 1, renewMs = 3000 } = setting;
   const random = new SeededRandom(setting.seed);
-  const total = lockingBeats + beats;
-  const landings = heartbeats(setting, random, total);
-  let now = landings[0]!.at + 5 * renewMs * random.unit(); // the standby starts at a random phase
+  const total = warmUpBeats + beats;
+  const applied = heartbeats(setting, random, total);
+  let now = applied[0]!.at + 5 * renewMs * random.unit(); // the standby starts at a random phase
   let reads = 0;
   const clock: Clock = {
     now: (): Instant => ({ mono: now * ownRate, wall: EPOCH + now * ownRate }),
     after: () => () => {},
   };
-  const current = () => landings.findLast(({ at }) => at <= now)!.record;
+  const current = () => applied.findLast(({ at }) => at <= now)!.record;
   const store = {
     read: async () => {
       reads += 1;
@@ -108,22 +108,22 @@ export async function watch(setting: Setting): Promise<Figures> {
     store,
     clock,
     emitter,
-    gate: new Limiter(),
+    limiter: new Limiter(),
     view,
     timings,
   } as Partial<Context> as Context);
 
-  const from = landings.findIndex(({ record }) => record.beat >= lockingBeats);
-  const ends = landings.at(-1)!.at;
+  const from = applied.findIndex(({ record }) => record.beat >= warmUpBeats);
+  const ends = applied.at(-1)!.at;
   const lags: number[] = [];
   let seen = 0;
   let readsBefore = 0;
-  while (now < ends && seen < landings.length - 1) {
-    await watcher.look();
-    const shown = watcher.sighting!.record!.beat;
-    for (; seen < landings.length && landings[seen]!.record.beat <= shown; seen += 1) {
+  while (now < ends && seen < applied.length - 1) {
+    await watcher.poll();
+    const shown = watcher.observation!.record!.beat;
+    for (; seen < applied.length && applied[seen]!.record.beat <= shown; seen += 1) {
       if (seen === from) readsBefore = reads - 1;
-      if (seen >= from) lags.push(now - landings[seen]!.at);
+      if (seen >= from) lags.push(now - applied[seen]!.at);
     }
     now = Math.max(now, watcher.nextAt / ownRate);
   }

@@ -7,13 +7,13 @@ import { promisify } from 'node:util';
 import { packageRoot } from '../../lib/base/package-root.js';
 
 const run = promisify(execFile);
-const LEAST = [3, 10] as const;
+const MIN_VERSION = [3, 10] as const;
 const INSTALL_LIMIT_MS = 10 * 60_000;
 /** Versioned names are tried too, newest first, because `python3` may be an older installation. */
 const NAMES = ['python3', 'python', 'python3.14', 'python3.13', 'python3.12', 'python3.11', 'python3.10'];
 
 /** The run must be skipped because this machine lacks something. The message says what. */
-export class LeftOut extends Error {}
+export class UnavailableError extends Error {}
 
 /** The packages of one environment. */
 export interface PythonPackages {
@@ -32,22 +32,22 @@ export interface PythonPackages {
  * @returns the path of its interpreter
  * @throws UnavailableError if there is no suitable Python, or the package index is unreachable
  */
-export async function ensurePython(packages: PythonPackages, say: (line: string) => void): Promise<string> {
+export async function ensurePython(packages: PythonPackages, log: (line: string) => void): Promise<string> {
   const { title, requirements, modules } = packages;
   const folder = join(packageRoot(), '.engines', packages.folder);
   const own = join(folder, 'bin', 'python');
   // Written last, so that an interrupted installation is started again.
-  const mark = join(folder, 'installed');
+  const marker = join(folder, 'installed');
   const wanted = createHash('sha256').update(readFileSync(requirements)).digest('hex');
-  if (existsSync(mark) && readFileSync(mark, 'utf8') === wanted && (await works(own, modules))) return own;
+  if (existsSync(marker) && readFileSync(marker, 'utf8') === wanted && (await works(own, modules))) return own;
   const python = await findPython(title);
-  say(`installing ${title} into .engines/${packages.folder} (once, up to two minutes) ...`);
+  log(`installing ${title} into .engines/${packages.folder} (once, up to two minutes) ...`);
   rmSync(folder, { recursive: true, force: true });
   await attempt(title, 'its virtual environment could not be created', python, ['-m', 'venv', folder]);
   const pip = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--no-input', '-r', requirements];
   await attempt(title, 'pip could not download it', own, pip);
-  if (!(await works(own, modules))) throw new LeftOut(`${title} was installed, but cannot be loaded`);
-  writeFileSync(mark, wanted);
+  if (!(await works(own, modules))) throw new UnavailableError(`${title} was installed, but cannot be loaded`);
+  writeFileSync(marker, wanted);
   return own;
 }
 
@@ -57,11 +57,11 @@ async function findPython(title: string): Promise<string> {
     const version = await versionOf(name);
     if (version === undefined) continue;
     const [major = 0, minor = 0] = version.split('.').map(Number);
-    if (major > LEAST[0] || (major === LEAST[0] && minor >= LEAST[1])) return name;
+    if (major > MIN_VERSION[0] || (major === MIN_VERSION[0] && minor >= MIN_VERSION[1])) return name;
     seen.push(`${name} is ${version}`);
   }
   const found = seen.length === 0 ? 'there is none on the PATH' : seen.join(', ');
-  throw new LeftOut(`${title} needs Python ${LEAST.join('.')} or later, and ${found}`);
+  throw new UnavailableError(`${title} needs Python ${MIN_VERSION.join('.')} or later, and ${found}`);
 }
 
 async function versionOf(name: string): Promise<string | undefined> {
@@ -90,8 +90,8 @@ async function attempt(title: string, what: string, file: string, args: string[]
     await run(file, args, { timeout: INSTALL_LIMIT_MS, env: withoutAws() });
   } catch (error) {
     const { stderr = '', stdout = '', message } = error as { stderr?: string; stdout?: string; message: string };
-    const said = `${stdout}\n${stderr}`.trim().split('\n').at(-1) || message;
-    throw new LeftOut(`${title} could not be installed: ${what} (${said})`);
+    const lastLine = `${stdout}\n${stderr}`.trim().split('\n').at(-1) || message;
+    throw new UnavailableError(`${title} could not be installed: ${what} (${lastLine})`);
   }
 }
 

@@ -44,7 +44,7 @@ export const WAIT_MS = TIMINGS.leaseMs * 1.01;
 
 const EVENTS: EventName[] = ['state', 'elected', 'lost', 'heartbeat', 'office', 'challenged', 'released', 'error'];
 
-interface Noted<N extends EventName = EventName> {
+interface RecordedEvent<N extends EventName = EventName> {
   readonly name: N;
   readonly event: ElectionEvents[N];
   /** `performance.now()`. */
@@ -52,19 +52,19 @@ interface Noted<N extends EventName = EventName> {
 }
 
 /** Long timeouts, for operators, observers, and tests that wait for no heartbeat or expiry. */
-export const OUTSIDE = { leaseMs: 30_000, renewMs: 8_000, stepDownMs: 200, requestTimeoutMs: 8_000 };
+export const LONG_TIMINGS = { leaseMs: 30_000, renewMs: 8_000, stepDownMs: 200, requestTimeoutMs: 8_000 };
 
 /** An election and its recorded events. */
 export interface Candidate {
   readonly election: Election;
-  readonly log: Noted[];
+  readonly log: RecordedEvent[];
   seen<N extends EventName>(name: N): ElectionEvents[N][];
   /** When each such event was emitted. */
   times(name: EventName): number[];
   /** Its requests, by operation and outcome. */
   readonly requests: ElectionEvents['request'][];
   /** The codes of its errors, except `RequestFailed`, which a noisy machine also causes. */
-  troubles(): TenureErrorCode[];
+  errorCodes(): TenureErrorCode[];
   /** `leader()`, retried after timeouts. */
   office(): Promise<LeaderStatus>;
   /** Campaigns. The leadership is resigned at the end of the test. */
@@ -132,18 +132,18 @@ export class Scene {
       effects,
     );
     this.#elections.push(election);
-    const log: Noted[] = [];
+    const log: RecordedEvent[] = [];
     const requests: ElectionEvents['request'][] = [];
     for (const name of EVENTS) election.on(name, (event) => log.push({ name, event, at: performance.now() }));
     election.on('request', (request) => requests.push(request));
-    const of = (name: EventName) => log.filter((noted) => noted.name === name);
+    const of = (name: EventName) => log.filter((recorded) => recorded.name === name);
     return {
       election,
       log,
       requests,
       seen: <N extends EventName>(name: N) => of(name).map(({ event }) => event as ElectionEvents[N]),
       times: (name) => of(name).map(({ at }) => at),
-      troubles: () =>
+      errorCodes: () =>
         of('error')
           .map(({ event }) => (event as TenureError).code)
           .filter((code) => code !== 'RequestFailed'),
@@ -195,9 +195,9 @@ const tables = new Map<boolean, Promise<TestTable>>();
 async function warmTable(stream: boolean): Promise<TestTable> {
   const fresh = await freshTable(undefined, { stream });
   const { tableName, client } = fresh;
-  const patient = { ...TIMINGS, leaseMs: 60_000, renewMs: 15_000, requestTimeoutMs: 15_000 };
+  const timeouts = { ...TIMINGS, leaseMs: 60_000, renewMs: 15_000, requestTimeoutMs: 15_000 };
   for (let n = 0; n < 5; n += 1) {
-    await using election = new Election({ name: 'warm-up', tableName, client, id: `${n}`, ...patient });
+    await using election = new Election({ name: 'warm-up', tableName, client, id: `${n}`, ...timeouts });
     const leadership = await election.campaign();
     await leadership.proclaim(n);
     await leadership.resign();

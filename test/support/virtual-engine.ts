@@ -6,7 +6,7 @@ import { type DynamoDBClient, type DynamoDBClientConfig, DynamoDBServiceExceptio
 import type { Item } from '../../lib/dynamo/item.js';
 import { engineClient } from '../../lib/local/engine/client.js';
 import { type FaultProxy, faultInjector, type Wire } from './fault-proxy.js';
-import { type Reply, refusal } from './faults.js';
+import { errorReply, type Reply } from './faults.js';
 import { MemoryTable } from './simulation/workforce/memory-table.js';
 import { type TestTable, tableAt } from './table.js';
 import { sleep } from './until.js';
@@ -91,7 +91,7 @@ export class VirtualEngine {
   #reply(op: string, input: Body): Reply {
     if (op === 'CreateTable') this.#tables.set(input.TableName, { items: new MemoryTable(), description: input });
     const table = this.#tables.get(input.TableName);
-    if (table === undefined) return refusal(400, 'ResourceNotFoundException', 'Requested resource not found');
+    if (table === undefined) return errorReply(400, 'ResourceNotFoundException', 'Requested resource not found');
     if (op.endsWith('Table')) return json(200, { Table: { ...table.description, TableStatus: 'ACTIVE' } });
     try {
       return json(200, table.items.serve({ constructor: { name: `${op}Command` }, input }));

@@ -1,7 +1,7 @@
 /** The `scene` of `scene.ts` on the virtual clock and a table in memory: waiting for a lease takes no real time. */
 
 import { test as base, vi } from 'vitest';
-import { realChance } from '../../lib/base/random.js';
+import { systemRandom } from '../../lib/base/random.js';
 import { SeededRandom } from '../../lib/base/seeded-random.js';
 import { Scene } from './scene.js';
 import { VirtualEngine } from './virtual-engine.js';
@@ -17,7 +17,7 @@ export const test = base.extend<{ scene: Scene }>({
     // Before the clock is replaced: the SDK reads its configuration files during its first request.
     const scene = new Scene(await engine.freshTable(), () => engine.startProxy());
     const random = new SeededRandom(SEED);
-    const jitter = vi.spyOn(realChance, 'unit').mockImplementation(() => random.unit());
+    const jitter = vi.spyOn(systemRandom, 'unit').mockImplementation(() => random.unit());
     const stop = startVirtualTime();
     try {
       await use(scene);

@@ -3,15 +3,15 @@
  * loads the previous snapshot into a separate state, applies the log to it, and saves the result.
  */
 import { sleep } from '../../base/clock.js';
-import type { Once } from '../../base/latch.js';
+import type { ReadonlyLatch } from '../../base/latch.js';
 import type { CellContext } from '../context.js';
-import { type Replica, reportPassing } from '../replica.js';
-import { Fold } from '../replicated-state.js';
-import type { Pointer } from './store.js';
+import { type Replica, reportRecoverable } from '../replica.js';
+import { ReplicatedState } from '../replicated-state.js';
+import type { SnapshotPointer } from './store.js';
 
 /** No snapshot is taken for a shorter log. */
-const LEAST_BYTES = 1_000_000;
-const LEAST_SLOTS = 1_000;
+const MIN_BYTES = 1_000_000;
+const MIN_SLOTS = 1_000;
 /** A snapshot is due when the log since the last one is this many times its size. */
 const GROWTH = 4;
 /** Replaying even a tiny slot takes as long as loading this many bytes of a snapshot. */
@@ -19,7 +19,7 @@ const SLOT_BYTES = 10_000;
 
 export class Snapshotter<State, Command, Result, Event> {
   /** The latest snapshot known to this gateway. */
-  #last: Pointer | undefined;
+  #last: SnapshotPointer | undefined;
   #making: Promise<void> | undefined;
 
   constructor(
@@ -36,7 +36,7 @@ export class Snapshotter<State, Command, Result, Event> {
   }
 
   /** Takes snapshots until the slot can be written. */
-  async makeRoom(slot: number, stop: Once): Promise<void> {
+  async makeRoom(slot: number, stop: ReadonlyLatch): Promise<void> {
     const { snapshots, clock, timings } = this.context;
     this.#last = await snapshots.pointer();
     while (!this.hasRoom(slot) && !stop.isSet) {
@@ -49,7 +49,7 @@ export class Snapshotter<State, Command, Result, Event> {
    * Checks once per lease whether a snapshot is due.
    * @param isFirst whether this is the gateway with the lowest id, which normally takes the snapshots
    */
-  async run(stop: Once, isFirst: () => boolean): Promise<void> {
+  async run(stop: ReadonlyLatch, isFirst: () => boolean): Promise<void> {
     const { clock, timings, snapshots } = this.context;
     while (!stop.isSet) {
       await sleep(clock, timings.leaseMs, stop);
@@ -59,27 +59,29 @@ export class Snapshotter<State, Command, Result, Event> {
         this.#last = await snapshots.pointer();
         // Under heavy load a snapshot is always due. The others stay out of it as long as the first gateway keeps
         // taking them.
-        const isLeft = !isFirst() && this.#last?.slot !== before;
-        if (!isLeft && this.#isDue(isFirst() ? 1 : 2)) await this.#make(stop);
+        const isHandled = !isFirst() && this.#last?.slot !== before;
+        if (!isHandled && this.#isDue(isFirst() ? 1 : 2)) await this.#make(stop);
       } catch (error) {
-        reportPassing(this.context, error);
+        reportRecoverable(this.context, error);
       }
     }
   }
 
   /** @param slack multiplies the thresholds, so that other gateways step in only if the first one does not */
-  #isDue(patience: number): boolean {
+  #isDue(slack: number): boolean {
     const { slot = 0, logBytes = 0, bytes = 0 } = this.#last ?? {};
-    const { fold } = this.replica;
-    const most = GROWTH * bytes;
-    const mostSlots = Math.min(Math.max(LEAST_SLOTS, most / SLOT_BYTES), this.context.log.ring / 4);
-    return fold.bytes - logBytes > patience * Math.max(LEAST_BYTES, most) || fold.slot - slot > patience * mostSlots;
+    const { replicated } = this.replica;
+    const maxBytes = GROWTH * bytes;
+    const maxSlots = Math.min(Math.max(MIN_SLOTS, maxBytes / SLOT_BYTES), this.context.log.ring / 4);
+    return (
+      replicated.bytes - logBytes > slack * Math.max(MIN_BYTES, maxBytes) || replicated.slot - slot > slack * maxSlots
+    );
   }
 
-  #make(stop: Once): Promise<void> {
-    const { slot } = this.replica.fold;
-    const here = () => makeSnapshot(this.context, slot);
-    this.#making ??= (this.context.snapshotThread?.(slot, stop, here) ?? here())
+  #make(stop: ReadonlyLatch): Promise<void> {
+    const { slot } = this.replica.replicated;
+    const inProcess = () => makeSnapshot(this.context, slot);
+    this.#making ??= (this.context.snapshotThread?.(slot, stop, inProcess) ?? inProcess())
       .then((pointer) => {
         this.#last = pointer;
       })
@@ -96,40 +98,43 @@ type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'l
 const PAGE = 16;
 
 /** Loads the latest snapshot, or an empty state if there is none. Yields to the event loop between parts. */
-export async function lastSnapshot<S, C, R, E>(context: Stored<S, C, R, E>): Promise<Fold<S, C, R, E>> {
+export async function loadSnapshot<S, C, R, E>(context: Stored<S, C, R, E>): Promise<ReplicatedState<S, C, R, E>> {
   const { title, machine, snapshots, clock } = context;
-  const fold = new Fold(title, machine);
+  const replicated = new ReplicatedState(title, machine);
   const pointer = await snapshots.pointer();
-  if (pointer === undefined) return fold;
+  if (pointer === undefined) return replicated;
   for await (const part of snapshots.load(pointer)) {
-    fold.restore(part);
+    replicated.restore(part);
     await sleep(clock, 0);
   }
-  return fold;
+  return replicated;
 }
 
 /**
  * Saves the state as of slot `end`. Resolves with the current snapshot, which may by then be another gateway's.
  * @param end a written slot. It is fixed, because the end of a busy log would never be reached
  */
-export async function makeSnapshot<S, C, R, E>(context: Stored<S, C, R, E>, end: number): Promise<Pointer | undefined> {
+export async function makeSnapshot<S, C, R, E>(
+  context: Stored<S, C, R, E>,
+  end: number,
+): Promise<SnapshotPointer | undefined> {
   const { log, snapshots, clock } = context;
-  const fold = await lastSnapshot(context);
-  const from = fold.slot;
-  while (fold.slot < end) {
-    const { slots, lapped } = await log.readOn(fold.slot + 1, PAGE);
+  const replicated = await loadSnapshot(context);
+  const from = replicated.slot;
+  while (replicated.slot < end) {
+    const { slots, lapped } = await log.readOn(replicated.slot + 1, PAGE);
     if (lapped) return snapshots.pointer(); // a newer snapshot let the ring wrap
     if (slots.length === 0) break;
     for (const slot of slots) {
-      fold.apply(slot, () => {});
+      replicated.apply(slot, () => {});
       await sleep(clock, 0);
     }
   }
-  const at = { slot: fold.slot, logBytes: fold.bytes };
-  if (fold.slot > from) await snapshots.save(at, unhurried(fold.save()));
+  const at = { slot: replicated.slot, logBytes: replicated.bytes };
+  if (replicated.slot > from) await snapshots.save(at, yielding(replicated.save()));
   return snapshots.pointer();
 
-  async function* unhurried(parts: Iterable<unknown>) {
+  async function* yielding(parts: Iterable<unknown>) {
     for (const part of parts) {
       yield part;
       await sleep(clock, 0);

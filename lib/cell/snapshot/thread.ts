@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { MessageChannel, type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { DeleteItemCommand, GetItemCommand, PutItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
 import { show, TenureError } from '../../base/errors.js';
-import type { Once } from '../../base/latch.js';
+import type { ReadonlyLatch } from '../../base/latch.js';
 import { startThread } from '../../base/thread.js';
 import type { Sender } from '../../dynamo/client.js';
 import type { Item } from '../../dynamo/item.js';
@@ -15,7 +15,7 @@ import type { SnapshotThread } from '../context.js';
 import { type CellPlace, effectsOf, type Head, titleOf } from '../dynamodb.js';
 import type { Machine } from '../machine.js';
 import { makeSnapshot } from './snapshotter.js';
-import type { Pointer } from './store.js';
+import type { SnapshotPointer } from './store.js';
 
 const COMMANDS: readonly (new (input: never) => object)[] = [
   GetItemCommand,
@@ -26,7 +26,7 @@ const COMMANDS: readonly (new (input: never) => object)[] = [
 ];
 
 /** The worker's input: save the state as of slot `end`. */
-interface Order extends Omit<CellPlace, 'client'> {
+interface SnapshotJob extends Omit<CellPlace, 'client'> {
   readonly head: Head;
   readonly end: number;
 }
@@ -34,7 +34,7 @@ interface Order extends Omit<CellPlace, 'client'> {
 /** A message from the worker. `command` is an index into {@link COMMANDS}. */
 type Message =
   | { readonly is: 'request'; readonly command: number; readonly input: object; readonly answerTo: MessagePort }
-  | { readonly is: 'made'; readonly pointer: Pointer | undefined };
+  | { readonly is: 'made'; readonly pointer: SnapshotPointer | undefined };
 
 /** The fields of an SDK error that the stores use. */
 interface Failure extends Pick<Error, 'name' | 'message'> {
@@ -55,7 +55,7 @@ export function inThread(
 ): SnapshotThread {
   const { client, tableName, name } = place;
   let hasFailed = false;
-  return async (end, stop, here) => {
+  return async (end, stop, inProcess) => {
     try {
       if (!hasFailed) return await supervise(program, { tableName, name, head, end }, client, stop);
     } catch (error) {
@@ -63,7 +63,7 @@ export function inThread(
       const message = `The snapshot thread of ${titleOf(name)} failed, and the serving thread takes over: ${show(error)}`;
       report(new TenureError('RequestFailed', message));
     }
-    const pointer = await here();
+    const pointer = await inProcess();
     hasFailed = false;
     return pointer;
   };
@@ -73,12 +73,17 @@ export function inThread(
  * Resolves with the current snapshot, or with undefined if `stop` is set first. A later sweep deletes any unfinished
  * chunks.
  */
-async function supervise(program: string, order: Order, client: Sender, stop: Once): Promise<Pointer | undefined> {
-  const thread = startThread(program, { workerData: order });
-  let letGo = () => {};
+async function supervise(
+  program: string,
+  job: SnapshotJob,
+  client: Sender,
+  stop: ReadonlyLatch,
+): Promise<SnapshotPointer | undefined> {
+  const thread = startThread(program, { workerData: job });
+  let unsubscribe = () => {};
   try {
     return await new Promise((resolve, reject) => {
-      letGo = stop.onceSet(() => resolve(undefined));
+      unsubscribe = stop.onceSet(() => resolve(undefined));
       thread.on('error', reject);
       thread.on('exit', (code) => reject(new Error(`it exited with code ${code}`)));
       thread.on('message', (message: Message) => {
@@ -87,7 +92,7 @@ async function supervise(program: string, order: Order, client: Sender, stop: On
       });
     });
   } finally {
-    letGo();
+    unsubscribe();
     await thread.terminate();
   }
 }
@@ -103,7 +108,7 @@ async function answer(client: Sender, { command, input, answerTo }: Extract<Mess
 
 /** The main function of a snapshot worker. */
 export async function runSnapshotThread<S, C, R, E>(machine: Machine<S, C, R, E>): Promise<void> {
-  const { head, end, ...place }: Order = workerData;
+  const { head, end, ...place }: SnapshotJob = workerData;
   const effects = effectsOf({ ...place, client: { send: sendByParent } as Sender }, head, machine);
   post({ is: 'made', pointer: await makeSnapshot({ ...effects, title: titleOf(place.name), machine }, end) });
 }

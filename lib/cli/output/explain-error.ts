@@ -15,7 +15,7 @@ export interface Explanation {
 }
 
 /** The table that a failed request addressed. */
-export interface Where {
+export interface TableLocation {
   readonly tableName: string;
   /** Default: elections. */
   readonly tableKind?: TableKind;
@@ -23,9 +23,9 @@ export interface Where {
   readonly place: string;
 }
 
-interface Known {
-  readonly is: (error: NodeJS.ErrnoException) => boolean;
-  readonly says: (error: NodeJS.ErrnoException, where: Where) => string;
+interface KnownError {
+  readonly matches: (error: NodeJS.ErrnoException) => boolean;
+  readonly explain: (error: NodeJS.ErrnoException, where: TableLocation) => string;
   readonly permanent: boolean;
 }
 
@@ -38,37 +38,37 @@ const named = (...names: string[]) => {
  */
 const IS_UNSET = /region is missing|could not (load|resolve) credentials|from any providers/i;
 
-const KNOWN: readonly Known[] = [
+const KNOWN_ERRORS: readonly KnownError[] = [
   {
-    is: named('ResourceNotFoundException'),
-    says: (_, { tableName, tableKind = 'elections', place }) =>
+    matches: named('ResourceNotFoundException'),
+    explain: (_, { tableName, tableKind = 'elections', place }) =>
       `There is no table "${tableName}" ${place}. Create it with \`${createCommandOf(tableKind, tableName)}\`, ` +
       'or check --table, TENURE_TABLE, --region and --endpoint.',
     permanent: true,
   },
   {
-    is: named('WrongKey'),
-    says: (_, { tableName, tableKind = 'elections', place }) =>
+    matches: named('WrongKey'),
+    explain: (_, { tableName, tableKind = 'elections', place }) =>
       `Table "${tableName}" ${place} is not a table for ${tableKind}: its keys must be the strings pk and sk. ` +
       'Choose another with --table or TENURE_TABLE, or create one with ' +
       `\`${createCommandOf(tableKind, '<name>')}\`.`,
     permanent: true,
   },
   {
-    is: ({ message }) => IS_UNSET.test(message) && unknownProfile() !== undefined,
-    says: () =>
+    matches: ({ message }) => IS_UNSET.test(message) && unknownProfile() !== undefined,
+    explain: () =>
       `There is no AWS profile "${unknownProfile()}", which AWS_PROFILE names. See \`aws configure list-profiles\`.`,
     permanent: true,
   },
   {
-    is: named('CredentialsProviderError', 'TokenProviderError'),
-    says: ({ message }) =>
+    matches: named('CredentialsProviderError', 'TokenProviderError'),
+    explain: ({ message }) =>
       `No AWS credentials were found (${message}). Set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, ` +
       'or sign in: aws sso login',
     permanent: true,
   },
   {
-    is: named(
+    matches: named(
       'UnrecognizedClientException',
       'InvalidSignatureException',
       'ExpiredTokenException',
@@ -76,49 +76,49 @@ const KNOWN: readonly Known[] = [
       'IncompleteSignature',
       'MissingAuthenticationToken',
     ),
-    says: ({ name, message }) =>
+    explain: ({ name, message }) =>
       `The AWS credentials were rejected (${name}: ${message}). Sign in again, or check AWS_PROFILE and the keys.`,
     permanent: true,
   },
   {
-    is: ({ message }) => /region is missing/i.test(message),
-    says: () => 'No AWS Region is set. Pass --region, or set AWS_REGION.',
+    matches: ({ message }) => /region is missing/i.test(message),
+    explain: () => 'No AWS Region is set. Pass --region, or set AWS_REGION.',
     permanent: true,
   },
   {
-    is: named('AccessDeniedException', 'AccessDenied'),
-    says: ({ message }) =>
+    matches: named('AccessDeniedException', 'AccessDenied'),
+    explain: ({ message }) =>
       `Access was denied: ${message} See docs/operating/iam.md for the permissions that each command needs.`,
     permanent: true,
   },
   {
-    is: named('ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH', 'ENETUNREACH', 'EPROTO', 'ECONNRESET'),
-    says: ({ message, code }, { place }) =>
+    matches: named('ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH', 'ENETUNREACH', 'EPROTO', 'ECONNRESET'),
+    explain: ({ message, code }, { place }) =>
       `DynamoDB ${place} cannot be reached (${message || code}). Check --endpoint, AWS_ENDPOINT_URL_DYNAMODB and ` +
       '--region.',
     permanent: false,
   },
   {
-    is: named('TimeoutError', 'AbortError', 'ETIMEDOUT'),
-    says: ({ message }, { place }) =>
+    matches: named('TimeoutError', 'AbortError', 'ETIMEDOUT'),
+    explain: ({ message }, { place }) =>
       `DynamoDB ${place} did not respond in time (${message}). Check the network and --endpoint.`,
     permanent: false,
   },
 ];
 
 /** Explains the error that ended a command. */
-export function explainError(error: unknown, where: Where): Explanation {
+export function explainError(error: unknown, where: TableLocation): Explanation {
   if (error instanceof Failure) return { message: error.message, exitCode: error.exitCode, permanent: true };
   for (const cause of chain(error)) {
-    const known = KNOWN.find(({ is }) => is(cause));
+    const known = KNOWN_ERRORS.find(({ matches: is }) => is(cause));
     if (known === undefined) continue;
-    return { message: known.says(cause, where), exitCode: EXIT.failed, permanent: known.permanent };
+    return { message: known.explain(cause, where), exitCode: EXIT.failed, permanent: known.permanent };
   }
   if (isTenureError(error)) {
-    const isMistake = error.code === 'BadOption' || error.code === 'RecordTooLarge';
+    const isUsageError = error.code === 'BadOption' || error.code === 'RecordTooLarge';
     const cause = error.code === 'RequestFailed' && error.cause instanceof Error ? error.cause : undefined;
     const message = cause === undefined ? error.message : `DynamoDB ${where.place}: ${cause.name}: ${cause.message}`;
-    return { message, exitCode: isMistake ? EXIT.usage : EXIT.failed, permanent: error.code !== 'RequestFailed' };
+    return { message, exitCode: isUsageError ? EXIT.usage : EXIT.failed, permanent: error.code !== 'RequestFailed' };
   }
   const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   return { message, exitCode: EXIT.failed, permanent: false };
@@ -142,8 +142,8 @@ function unknownProfile(env: Environment = process.env): string | undefined {
 /** The names in a file's section headers: `[name]` or `[profile name]`. */
 function profilesIn(file: string): string[] {
   try {
-    const heads = readFileSync(file, 'utf8').matchAll(/^\s*\[\s*(?:profile\s+)?["']?([^\]"']+?)["']?\s*\]/gm);
-    return Array.from(heads, ([, name]) => name!);
+    const headers = readFileSync(file, 'utf8').matchAll(/^\s*\[\s*(?:profile\s+)?["']?([^\]"']+?)["']?\s*\]/gm);
+    return Array.from(headers, ([, name]) => name!);
   } catch {
     return [];
   }

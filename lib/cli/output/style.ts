@@ -1,12 +1,12 @@
 /** Colours and columns. Colours are off with NO_COLOR or `--no-color`, and when the output is not a terminal. */
 import { randomUUID } from 'node:crypto';
-import { visible } from '../../base/plain-text.js';
+import { escapeInvisible } from '../../base/plain-text.js';
 
 const CODES = { bold: [1, 22], dim: [2, 22], red: [31, 39], green: [32, 39], yellow: [33, 39] } as const;
 
 /** Tags our own escape sequences. Untrusted text cannot contain this random key, so it cannot set colours. */
 const KEY = randomUUID();
-const OURS = new RegExp(`\u001b${KEY}(\\[\\d+m)`);
+const TAGGED_ESCAPE = new RegExp(`\u001b${KEY}(\\[\\d+m)`);
 
 export type Style = Record<keyof typeof CODES, (text: string) => string>;
 
@@ -28,10 +28,10 @@ export function styleOf(env: Readonly<Record<string, string | undefined>>, isTer
 }
 
 /** Makes a line safe for a terminal: keeps our colours, and escapes all other control characters. */
-export function painted(line: string): string {
+export function forTerminal(line: string): string {
   return line
-    .split(OURS)
-    .map((part, at) => (at % 2 === 0 ? visible(part) : `\u001b${part}`))
+    .split(TAGGED_ESCAPE)
+    .map((part, at) => (at % 2 === 0 ? escapeInvisible(part) : `\u001b${part}`))
     .join('');
 }
 
@@ -64,10 +64,10 @@ export const asTable = (
 export const MAX_COLUMN_CHARS = 64;
 
 /** So many of a long list are shown, unless all are asked for. */
-const MOST_SHOWN = 50;
+const MAX_LISTED = 50;
 
 /** Truncates a list, and appends the number of omitted entries. */
-export function shortened(texts: readonly string[], most = MOST_SHOWN): string[] {
-  if (texts.length <= most) return [...texts];
-  return [...texts.slice(0, most), `... and ${(texts.length - most).toLocaleString('en-US')} more`];
+export function shortened(texts: readonly string[], max = MAX_LISTED): string[] {
+  if (texts.length <= max) return [...texts];
+  return [...texts.slice(0, max), `... and ${(texts.length - max).toLocaleString('en-US')} more`];
 }

@@ -1,7 +1,7 @@
 /** Output: results go to standard output, and everything else to standard error. */
-import { plainText, visible } from '../../base/plain-text.js';
+import { escapeInvisible, plainText } from '../../base/plain-text.js';
 import { EXIT } from '../failure.js';
-import { painted } from './style.js';
+import { forTerminal } from './style.js';
 
 /**
  * A command's output. Control characters are escaped, so untrusted text cannot break a line or control the terminal.
@@ -16,19 +16,19 @@ export interface Terminal {
 }
 
 export const terminal: Terminal = {
-  print: (line) => writeOut(`${painted(line)}\n`),
-  note: (line) => writeErr(`${painted(line)}\n`),
-  json: (value) => writeOut(`${visible(JSON.stringify(value, plainly))}\n`),
+  print: (line) => writeOut(`${forTerminal(line)}\n`),
+  note: (line) => writeErr(`${forTerminal(line)}\n`),
+  json: (value) => writeOut(`${escapeInvisible(JSON.stringify(value, jsonReplacer))}\n`),
 };
 
 /** Writes trusted text, such as a script, to standard output without escaping. */
-export const writeOut = (text: string): void => write(process.stdout, text, endWithTheOutput);
+export const writeOut = (text: string): void => write(process.stdout, text, exitOnOutputError);
 /** Writes to standard error without escaping. Failures are ignored, because they must not stop a leader. */
 export const writeErr = (text: string): void => write(process.stderr, text, () => {});
 
 /** Handles asynchronous write errors: a pipe reports EPIPE after the write has returned. */
-export function watchTheOutput(): void {
-  process.stdout.on('error', endWithTheOutput);
+export function handleOutputErrors(): void {
+  process.stdout.on('error', exitOnOutputError);
   process.stderr.on('error', () => {});
 }
 
@@ -42,7 +42,7 @@ function write(stream: NodeJS.WriteStream, text: string, failed: (error: NodeJS.
 }
 
 /** A closed pipe (`tenure watch | head -1`) is a normal exit. Any other error, such as a full disk, is a failure. */
-function endWithTheOutput(error: NodeJS.ErrnoException): never {
+function exitOnOutputError(error: NodeJS.ErrnoException): never {
   if (error.code === 'EPIPE') process.exit(EXIT.done);
   const why = error.code === 'ENOSPC' ? 'no space is left on the device' : plainText(error.message);
   writeErr(`tenure: The result could not be written to standard output: ${why}.\n`);
@@ -50,20 +50,20 @@ function endWithTheOutput(error: NodeJS.ErrnoException): never {
 }
 
 /** Converts the proclaimed values that JSON cannot represent. */
-function plainly(_key: string, value: unknown): unknown {
+function jsonReplacer(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();
   if (value instanceof Set) return [...value];
   return value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value;
 }
 
 /** A repeated message is shown again after this time. */
-const SAME_MS = 30_000;
+const REPEAT_AFTER_MS = 30_000;
 
 /** Returns a filter that suppresses repeats of the same message, as during an outage. */
-export function newsOnly(): (message: string) => boolean {
+export function repeatFilter(): (message: string) => boolean {
   let last = { message: '', at: 0 };
   return (message) => {
-    if (message === last.message && Date.now() - last.at < SAME_MS) return false;
+    if (message === last.message && Date.now() - last.at < REPEAT_AFTER_MS) return false;
     last = { message, at: Date.now() };
     return true;
   };
@@ -74,20 +74,20 @@ const BAR_WIDTH = 24;
 
 /** A progress bar on standard error that is redrawn in place. Shown only on a terminal. */
 export class ProgressLine {
-  readonly #isShown = Boolean(process.stderr.isTTY);
-  #isThere = false;
+  readonly #isEnabled = Boolean(process.stderr.isTTY);
+  #isDrawn = false;
 
   /** @example progress.show(3, 10, 'tasks finished') */
   show(done: number, all: number, what: string): void {
-    if (!this.#isShown) return;
+    if (!this.#isEnabled) return;
     const bar = '#'.repeat(Math.floor((BAR_WIDTH * done) / all)).padEnd(BAR_WIDTH, '-');
     writeErr(`${CLEAR}[${bar}] ${done} of ${all} ${what}`);
-    this.#isThere = true;
+    this.#isDrawn = true;
   }
 
   /** Call before writing anything else. */
   clear(): void {
-    if (this.#isThere) writeErr(CLEAR);
-    this.#isThere = false;
+    if (this.#isDrawn) writeErr(CLEAR);
+    this.#isDrawn = false;
   }
 }

@@ -7,10 +7,10 @@ import { hostMs } from '../../local/process/host-clock.js';
 const PROGRAM = programBeside(import.meta.url, 'deadline-enforcer');
 
 /** The delay before a restart, which prevents a tight crash loop. */
-const AGAIN_AFTER_MS = 200;
+const RESTART_DELAY_MS = 200;
 
 /** A message to the enforcer, as one line of JSON. The enforcer acknowledges it with `n`. */
-export interface DeadlineOrder {
+export interface DeadlineMessage {
   readonly n: number;
   /** The process group. */
   readonly group: number;
@@ -35,7 +35,7 @@ export class DeadlineEnforcerClient {
   #process: ChildProcess | undefined;
   #sent = 0;
   /** The latest message per group, resent after a restart. */
-  readonly #orders = new Map<number, DeadlineOrder>();
+  readonly #messages = new Map<number, DeadlineMessage>();
   #waiting: { n: number; acknowledged: () => void }[] = [];
   #closed = false;
 
@@ -47,34 +47,34 @@ export class DeadlineEnforcerClient {
       stdio: ['pipe', 'pipe', 'inherit'],
     });
     this.#process = enforcer;
-    const again = () => {
+    const restart = () => {
       if (this.#process !== enforcer || this.#closed) return;
       this.#process = undefined;
-      setTimeout(() => this.#closed || this.start(), AGAIN_AFTER_MS).unref();
+      setTimeout(() => this.#closed || this.start(), RESTART_DELAY_MS).unref();
     };
-    enforcer.on('exit', again);
-    enforcer.on('error', again);
+    enforcer.on('exit', restart);
+    enforcer.on('error', restart);
     enforcer.stdin.on('error', () => {}); // its exit is handled above
     createInterface({ input: enforcer.stdout }).on('line', (line) => this.#acknowledge(Number(line)));
     enforcer.unref();
     for (const stream of [enforcer.stdin, enforcer.stdout]) (stream as unknown as { unref(): void }).unref();
-    for (const order of [...this.#orders.values()].sort((a, b) => a.n - b.n)) this.#send(order);
+    for (const message of [...this.#messages.values()].sort((a, b) => a.n - b.n)) this.#send(message);
   }
 
   /** Schedules the group to be killed at the deadline. Resolves when the enforcer acknowledges it. */
   enforce(group: number, deadline: Deadline): Promise<void> {
     this.#sent += 1;
-    const order = { n: this.#sent, group, deadline };
-    this.#orders.set(group, order);
-    const acknowledged = new Promise<void>((resolve) => this.#waiting.push({ n: order.n, acknowledged: resolve }));
-    this.#send(order);
+    const message = { n: this.#sent, group, deadline };
+    this.#messages.set(group, message);
+    const acknowledged = new Promise<void>((resolve) => this.#waiting.push({ n: message.n, acknowledged: resolve }));
+    this.#send(message);
     return acknowledged;
   }
 
   /** Cancels the deadline of a group that has exited. */
   release(group: number): void {
     this.#sent += 1;
-    this.#orders.delete(group);
+    this.#messages.delete(group);
     this.#send({ n: this.#sent, group });
   }
 
@@ -83,8 +83,8 @@ export class DeadlineEnforcerClient {
     this.#process?.stdin?.end();
   }
 
-  #send(order: DeadlineOrder): void {
-    if (this.#process?.stdin?.writable) this.#process.stdin.write(`${JSON.stringify(order)}\n`);
+  #send(message: DeadlineMessage): void {
+    if (this.#process?.stdin?.writable) this.#process.stdin.write(`${JSON.stringify(message)}\n`);
   }
 
   #acknowledge(n: number): void {

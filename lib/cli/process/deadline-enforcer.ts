@@ -8,7 +8,7 @@
  */
 import { createInterface } from 'node:readline';
 import { hostMs } from '../../local/process/host-clock.js';
-import type { Deadline, DeadlineOrder } from './deadline-enforcer-client.js';
+import type { Deadline, DeadlineMessage } from './deadline-enforcer-client.js';
 
 /** Timers stop while the machine is suspended, so the clocks are also polled. */
 const CHECK_EVERY_MS = 1_000;
@@ -38,7 +38,7 @@ const check = () => {
 };
 createInterface({ input: process.stdin })
   .on('line', (line) => {
-    const { n, group, deadline } = JSON.parse(line) as DeadlineOrder;
+    const { n, group, deadline } = JSON.parse(line) as DeadlineMessage;
     if (deadline === undefined) deadlines.delete(group);
     else deadlines.set(group, deadline);
     check();

@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path';
 import { EXIT, Failure, usage } from '../failure.js';
 
 /** The hint for when a flag of the user's command is parsed as a flag of `tenure`. */
-export const OWN_FLAGS =
+export const DOUBLE_DASH_HINT =
   'Put the command and its flags after --, as in: tenure run billing -- node worker.js --port 80';
 
 /** Without `--`, `tenure` would consume a flag that was meant for the command. */
@@ -14,15 +14,13 @@ export function refuseSwallowedFlags(
 ): void {
   if (argv.includes('--')) return;
   const flag = argv.slice(argv.lastIndexOf(command[0]!) + 1).find((word) => word.startsWith('-'));
-  if (flag !== undefined) throw usage(`${flag} follows the command. ${OWN_FLAGS}`);
+  if (flag !== undefined) throw usage(`${flag} follows the command. ${DOUBLE_DASH_HINT}`);
 }
 
 /** @throws Failure with exit code 127 if the command is not found, or 126 if it is not executable */
 export function checkCommand(command: string, path = process.env.PATH ?? '/usr/bin:/bin'): void {
-  const places = command.includes('/')
-    ? [command]
-    : path.split(delimiter).map((folder) => join(folder || '.', command));
-  const found = places.filter(isFile);
+  const paths = command.includes('/') ? [command] : path.split(delimiter).map((folder) => join(folder || '.', command));
+  const found = paths.filter(isFile);
   if (found.some(isExecutable)) return;
   if (found.length > 0) {
     throw new Failure(`${found[0]} is not executable. Try: chmod +x ${found[0]}`, EXIT.notExecutable);

@@ -9,12 +9,12 @@ import { EXIT } from '../failure.js';
  * The shell waits for a line on descriptor 3 before it execs the command. The line is sent once the group's deadline is
  * enforced, so nothing runs if the parent is killed before then.
  */
-const GATE = 'read -r tenure_go <&3 && exec 3<&- && exec "$@"';
+const START_SCRIPT = 'read -r tenure_go <&3 && exec 3<&- && exec "$@"';
 const POLL_EVERY_MS = 10;
 /** How long to wait after SIGKILL. Only processes that hang in the kernel take longer. */
-const DEATH_MS = 1_000;
+const KILL_WAIT_MS = 1_000;
 
-export interface Ended {
+export interface ExitStatus {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
 }
@@ -22,7 +22,7 @@ export interface Ended {
 export class ProcessGroup {
   readonly pid: number;
   /** The exit of the command itself. Other processes in its group may still be running. */
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<ExitStatus>;
   readonly #child: ChildProcess;
 
   /**
@@ -30,7 +30,7 @@ export class ProcessGroup {
    * @throws Error if the shell cannot be started
    */
   constructor(command: readonly string[], env: NodeJS.ProcessEnv, stdio: 'inherit' | 'pipe' = 'inherit') {
-    this.#child = spawn('/bin/sh', ['-c', GATE, 'tenure', ...command], {
+    this.#child = spawn('/bin/sh', ['-c', START_SCRIPT, 'tenure', ...command], {
       detached: true, // a new process group and session
       stdio: [stdio, stdio, stdio, 'pipe'],
       env,
@@ -41,7 +41,7 @@ export class ProcessGroup {
     });
     this.ended.catch(() => {});
     this.pid = this.#child.pid ?? 0;
-    this.#gate.on('error', () => {});
+    this.#startPipe.on('error', () => {});
   }
 
   /** The command's streams, if they are pipes. */
@@ -51,8 +51,8 @@ export class ProcessGroup {
   }
 
   /** Starts the command. */
-  go(): void {
-    this.#gate.end('go\n');
+  start(): void {
+    this.#startPipe.end('go\n');
   }
 
   /** Signals the whole group. */
@@ -66,7 +66,7 @@ export class ProcessGroup {
   }
 
   /** Whether any process of the group is left. */
-  isThere(): boolean {
+  isAlive(): boolean {
     return this.#kill(-this.pid, 0);
   }
 
@@ -81,18 +81,18 @@ export class ProcessGroup {
       if (await this.#goneWithin(graceMs)) return false;
     }
     this.signal('SIGKILL');
-    await this.#goneWithin(DEATH_MS);
+    await this.#goneWithin(KILL_WAIT_MS);
     return true;
   }
 
   async #goneWithin(ms: number): Promise<boolean> {
-    for (const until = performance.now() + ms; this.isThere(); await sleep(POLL_EVERY_MS)) {
+    for (const until = performance.now() + ms; this.isAlive(); await sleep(POLL_EVERY_MS)) {
       if (performance.now() >= until) return false;
     }
     return true;
   }
 
-  get #gate(): Writable {
+  get #startPipe(): Writable {
     return this.#child.stdio[3] as Writable;
   }
 
@@ -107,9 +107,9 @@ export class ProcessGroup {
 }
 
 /** The exit code that a shell would report. */
-export function exitCodeOf({ code, signal }: Ended): number {
+export function exitCodeOf({ code, signal }: ExitStatus): number {
   return code ?? EXIT.bySignal + (signal === null ? 0 : constants.signals[signal]);
 }
 
-export const howItEnded = ({ code, signal }: Ended): string =>
+export const describeExit = ({ code, signal }: ExitStatus): string =>
   signal === null ? `with exit code ${code}` : `by ${signal}`;

@@ -20,20 +20,20 @@ export function untilTerminated(): Promise<void> {
 }
 
 /** The first of these requests a graceful shutdown, and a second an immediate one. */
-const ENDING = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const;
+const SHUTDOWN_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const;
 
 /**
  * Calls `ending` on each termination signal, for commands that shut down gracefully.
  * @returns a function that removes the listeners
  */
-export function onEnding(ending: (signal: (typeof ENDING)[number], again: boolean) => void): () => void {
-  let asked = false;
+export function onShutdown(handler: (signal: (typeof SHUTDOWN_SIGNALS)[number], again: boolean) => void): () => void {
+  let signalled = false;
   const listener = (signal: NodeJS.Signals) => {
-    ending(signal as (typeof ENDING)[number], asked);
-    asked = true;
+    handler(signal as (typeof SHUTDOWN_SIGNALS)[number], signalled);
+    signalled = true;
   };
-  for (const signal of ENDING) process.on(signal, listener);
+  for (const signal of SHUTDOWN_SIGNALS) process.on(signal, listener);
   return () => {
-    for (const signal of ENDING) process.off(signal, listener);
+    for (const signal of SHUTDOWN_SIGNALS) process.off(signal, listener);
   };
 }

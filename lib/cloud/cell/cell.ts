@@ -15,8 +15,8 @@ import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import { Duration, type RemovalPolicy, Validations } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { DEFAULT_PROTOCOL, PROTOCOLS, type ProtocolDescription, type ProtocolName } from '../../names/protocols.js';
-import { checkName, checkWhole, refusal } from '../shared/errors.js';
-import { letLogsUseKey } from '../shared/function.js';
+import { checkInteger, checkName, synthesisError } from '../shared/errors.js';
+import { grantKeyToLogs } from '../shared/function.js';
 import { problemsOfCellTable } from '../shared/table-rules.js';
 import { grantCell, makeCellTable } from './cell-table.js';
 import { gatewayImage } from './gateway-image.js';
@@ -104,8 +104,8 @@ export class Cell extends Construct implements IConnectable {
     const { ports } = this.#protocol;
     this.#props = props;
     this.#image = props.image;
-    this.#leaseMs = checkWhole(this, 'leaseMs', leaseMs, 500, 60_000);
-    checkWhole(this, 'gateways', count, 1, 100);
+    this.#leaseMs = checkInteger(this, 'leaseMs', leaseMs, 500, 60_000);
+    checkInteger(this, 'gateways', count, 1, 100);
     this.table = props.table ?? makeCellTable(this, props);
     this.node.addValidation({ validate: () => problemsOfCellTable(this.table) });
     if (vpc) {
@@ -185,7 +185,7 @@ export class Cell extends Construct implements IConnectable {
     const { logRetention = RetentionDays.TWO_WEEKS, removalPolicy, encryptionKey } = this.#props;
     const present = this.node.tryFindChild('Logs') as LogGroup | undefined;
     if (present) return present;
-    if (encryptionKey) letLogsUseKey(this, encryptionKey);
+    if (encryptionKey) grantKeyToLogs(this, encryptionKey);
     return new LogGroup(this, 'Logs', { retention: logRetention, removalPolicy, encryptionKey });
   }
 }
@@ -193,5 +193,5 @@ export class Cell extends Construct implements IConnectable {
 function checkProtocol(scope: Construct, name: ProtocolName): ProtocolDescription {
   if (Object.hasOwn(PROTOCOLS, name)) return PROTOCOLS[name];
   const expected = Object.keys(PROTOCOLS).join(', ');
-  throw refusal(scope, `\`protocol\` must be one of ${expected}, but is ${JSON.stringify(name)}.`);
+  throw synthesisError(scope, `\`protocol\` must be one of ${expected}, but is ${JSON.stringify(name)}.`);
 }

@@ -10,7 +10,7 @@ import { DockerImageAsset, Platform } from 'aws-cdk-lib/aws-ecr-assets';
 import { Stack } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import type { ProtocolDescription } from '../../names/protocols.js';
-import { refusal } from '../shared/errors.js';
+import { synthesisError } from '../shared/errors.js';
 
 /** There is no `RUN` step, so any machine can build the image for any architecture. */
 const DOCKERFILE = `FROM public.ecr.aws/docker/library/node:24-slim
@@ -39,7 +39,8 @@ export function gatewayImage(scope: Construct, protocol: ProtocolDescription): D
 function moduleOf(scope: Construct, path: string): string {
   const base = fileURLToPath(new URL(`../../../${path}`, import.meta.url));
   const entry = [`${base}.ts`, `${base}.js`].find((file) => existsSync(file));
-  if (entry === undefined) throw refusal(scope, `${base}.js is missing: the package is incomplete. Install it again.`);
+  if (entry === undefined)
+    throw synthesisError(scope, `${base}.js is missing: the package is incomplete. Install it again.`);
   return entry;
 }
 
@@ -65,6 +66,6 @@ function esbuildOf(scope: Construct): typeof import('esbuild') {
     return createRequire(import.meta.url)('esbuild');
   } catch (cause) {
     const message = 'bundling the gateway image needs esbuild, which is not installed: npm install --save-dev esbuild.';
-    throw Object.assign(refusal(scope, message), { cause });
+    throw Object.assign(synthesisError(scope, message), { cause });
   }
 }

@@ -19,7 +19,7 @@ export interface MonitoredCluster {
   };
 }
 
-const count = ({ registrar }: MonitoredCluster): string =>
+const invokeRegistrar = ({ registrar }: MonitoredCluster): string =>
   `invoke the registrar: aws lambda invoke --function-name ${registrar.functionName} out.json`;
 
 /** Alarms for the cluster as a whole. */
@@ -32,7 +32,7 @@ export const CLUSTER_ALARMS = {
     describe: ({ threshold }, when) =>
       `Fewer than ${threshold} members were counted ${when}, or no count was reported. ` +
       'FIRST check that the processes run. One that cannot join logs the reason (access denied, throttling, missing table). ' +
-      `THEN ${count(monitored)}. If that fails, check its log. Also fires once after the first deployment.`,
+      `THEN ${invokeRegistrar(monitored)}. If that fails, check its log. Also fires once after the first deployment.`,
   }),
 
   brakeOn: (monitored: MonitoredCluster): AlarmSpec => ({
@@ -55,7 +55,7 @@ export const POOL_ALARMS = {
     ...minutes(5),
     describe: (_, when) =>
       `Lanes had no owner ${when}, so their tasks do not start. ` +
-      `FIRST check that workers run and have the status \`up\`, and ${count(monitored)}. ` +
+      `FIRST check that workers run and have the status \`up\`, and ${invokeRegistrar(monitored)}. ` +
       'THEN, if workers run and lanes stay unowned, the assigner is failing: check the logs of the workers.',
   }),
 

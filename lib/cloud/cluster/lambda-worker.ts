@@ -5,8 +5,8 @@ import type { Function as Handler } from 'aws-cdk-lib/aws-lambda';
 import { Duration } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
-import { checkWhole } from '../shared/errors.js';
-import { lambdaEntry, makeFunction, ONCE, workEntry } from '../shared/function.js';
+import { checkInteger } from '../shared/errors.js';
+import { lambdaEntry, makeFunction, NO_RETRIES, workEntry } from '../shared/function.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 
 /** Optional settings of a Lambda worker. */
@@ -47,8 +47,8 @@ export class LambdaWorker extends Construct implements IGrantable {
   ) {
     super(scope, id);
     const { cluster, pool, work, concurrency, timeout = Duration.minutes(5), memorySize = 256 } = props;
-    checkWhole(this, 'timeout', timeout.isUnresolved() ? timeout : timeout.toSeconds({ integral: false }), 60, 900);
-    if (concurrency !== undefined) checkWhole(this, 'concurrency', concurrency, 1, 1000);
+    checkInteger(this, 'timeout', timeout.isUnresolved() ? timeout : timeout.toSeconds({ integral: false }), 60, 900);
+    if (concurrency !== undefined) checkInteger(this, 'concurrency', concurrency, 1, 1000);
     this.function = makeFunction(this, 'Worker', {
       ...settingsOf(props),
       file: 'worker',
@@ -62,7 +62,7 @@ export class LambdaWorker extends Construct implements IGrantable {
       timeout,
       memorySize,
       work: work ? workEntry(this, work.entry, 'work(task)') : lambdaEntry(this, 'work'),
-      async: ONCE,
+      async: NO_RETRIES,
       losesEvents: 'The next tick invokes it again a minute later. Tasks are stored in the table, so none is lost.',
     });
     this.grantPrincipal = this.function.grantPrincipal;

@@ -11,9 +11,9 @@ import { Annotations, Duration } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { waitMs } from '../../lease/timing.js';
 import { ENVIRONMENT } from '../../names/environment.js';
-import { makeFunction, ONCE } from '../shared/function.js';
+import { makeFunction, NO_RETRIES } from '../shared/function.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
-import { letEventsUseKey } from '../shared/grants.js';
+import { grantKeyToEventBridge } from '../shared/grants.js';
 import type { MinuteTick } from '../shared/minute-tick.js';
 import { permit } from '../shared/permit.js';
 import type { Timings } from '../shared/timings.js';
@@ -60,7 +60,7 @@ export class Registrar extends Construct {
       environment: { ...variables, ...(bus && { [ENVIRONMENT.bus]: bus.eventBusName }) },
       timeout: Duration.seconds(Math.min(MAX_TIMEOUT_S, Math.ceil(neededS))),
       memorySize: 128,
-      async: ONCE,
+      async: NO_RETRIES,
       losesEvents: 'It counts again a minute later, and a dead member is expired when its lease runs out.',
     });
     if (bus) {
@@ -74,7 +74,7 @@ export class Registrar extends Construct {
   enableCrashRelease(): void {
     if (this.#rule !== undefined) return;
     const { deadLetterQueue, cluster } = this.#props;
-    letEventsUseKey(deadLetterQueue);
+    grantKeyToEventBridge(deadLetterQueue);
     this.#rule = new Rule(this, 'TaskStopped', {
       description: `Tenure, cluster ${cluster}: expires a member whose ECS task has stopped`,
       eventPattern: {

@@ -9,9 +9,9 @@ import { type RemovalPolicy, Stack, Token } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { SharedParts } from '../election/shared-parts.js';
-import { type Connectable, equip } from '../shared/connect.js';
+import { applyEnvironment, type Connectable } from '../shared/connect.js';
 import { tableEnvironment } from '../shared/environment.js';
-import { refusal, show } from '../shared/errors.js';
+import { show, synthesisError } from '../shared/errors.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 import { LeaseTable } from '../shared/lease-table.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
@@ -89,7 +89,7 @@ export class TenureCluster extends Construct {
     const { cluster, removalPolicy } = props;
     if (typeof cluster !== 'string' || Token.isUnresolved(cluster) || !/^[A-Za-z0-9._-]{1,56}$/.test(cluster)) {
       const expected = 'a literal of 1 to 56 letters, digits, `.`, `_` or `-`';
-      throw refusal(this, `the name of a cluster must be ${expected}, but is ${show(cluster)}.`);
+      throw synthesisError(this, `the name of a cluster must be ${expected}, but is ${show(cluster)}.`);
     }
     this.cluster = cluster;
     this.#props = { ...props, logRemovalPolicy: props.logRemovalPolicy ?? removalPolicy };
@@ -99,9 +99,9 @@ export class TenureCluster extends Construct {
     this.#workTable = props.workTable && checkWorkTable(this, props.workTable, this.table);
     const shared = SharedParts.of(this.table, this.#props, this);
     // The queue's policy names the rules that send to it, so a queue in another stack would create a dependency cycle.
-    const isNear = Stack.of(this) === Stack.of(shared);
+    const isSameStack = Stack.of(this) === Stack.of(shared);
     this.deadLetterQueue =
-      isNear && !props.deadLetterQueue ? shared.deadLetterQueue : deadLetters(this, props, props.deadLetterQueue);
+      isSameStack && !props.deadLetterQueue ? shared.deadLetterQueue : deadLetters(this, props, props.deadLetterQueue);
     this.bus = this.table.tableStreamArn === undefined ? undefined : shared.leadershipEvents.bus;
     const { deadLetterQueue, bus } = this;
     const variables = this.#variables;
@@ -112,8 +112,8 @@ export class TenureCluster extends Construct {
     this.registrar = new Registrar(this, 'Registrar', { ...settings, ...common });
     this.grantMember(this.registrar.function);
     if (props.monitoring !== false) {
-      const watched = { cluster, leaseMs, table: this.table, registrar: this.registrar.function };
-      this.monitoring = new ClusterMonitoring(this, 'Monitoring', { ...props.monitoring, ...watched });
+      const monitored = { cluster, leaseMs, table: this.table, registrar: this.registrar.function };
+      this.monitoring = new ClusterMonitoring(this, 'Monitoring', { ...props.monitoring, ...monitored });
     }
   }
 
@@ -135,8 +135,8 @@ export class TenureCluster extends Construct {
    * @returns the variables, for targets on which they cannot be set
    */
   connect(target: Connectable): Record<string, string> {
-    this.#expect(target);
-    this.grantMember(equip(target, this.#variables));
+    this.#expectMembers(target);
+    this.grantMember(applyEnvironment(target, this.#variables));
     return this.#variables;
   }
 
@@ -145,7 +145,7 @@ export class TenureCluster extends Construct {
    * @param pool its name: letters, digits, `_` or `-`, at most 58 characters together with the cluster's name
    */
   addPool(pool: string): WorkPool {
-    if (this.#pools.has(pool)) throw refusal(this, `the pool ${show(pool)} already exists.`);
+    if (this.#pools.has(pool)) throw synthesisError(this, `the pool ${show(pool)} already exists.`);
     const { cluster, table } = this;
     const variables = this.#variables;
     this.#workTable ??= makeWorkTable(this, this.#props);
@@ -153,7 +153,7 @@ export class TenureCluster extends Construct {
       ...{ cluster, table, variables, workTable: this.#workTable, settings: settingsOf(this.#props), tick: this.#tick },
       grantMember: (grantee) => this.grantMember(grantee),
       expect: (target) => {
-        this.#expect(target);
+        this.#expectMembers(target);
         this.monitoring?.expectWorkers(pool);
       },
       watch: (worker) => this.monitoring?.addFunction(`Worker of ${pool}`, worker),
@@ -191,7 +191,7 @@ export class TenureCluster extends Construct {
   }
 
   /** Adds the alarm for continuously running members, and crash release for ECS tasks. */
-  #expect(target: Connectable): void {
+  #expectMembers(target: Connectable): void {
     this.monitoring?.expectMembers();
     if (target instanceof BaseService || target instanceof TaskDefinition) this.registrar.enableCrashRelease();
   }

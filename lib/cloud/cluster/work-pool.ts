@@ -4,16 +4,16 @@ import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
-import { type Connectable, equip } from '../shared/connect.js';
-import { refusal, show } from '../shared/errors.js';
+import { applyEnvironment, type Connectable } from '../shared/connect.js';
+import { show, synthesisError } from '../shared/errors.js';
 import type { FunctionSettings } from '../shared/function-settings.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import type { MinuteTick } from '../shared/minute-tick.js';
 import { LambdaWorker, type LambdaWorkerOptions } from './lambda-worker.js';
-import { Tasks } from './work-table.js';
+import { TaskGrants } from './work-table.js';
 
 /** The parts of the cluster that a pool uses. */
-export interface PoolSite {
+export interface PoolContext {
   readonly cluster: string;
   readonly table: ILeaseTable;
   readonly workTable: ITable | ITableV2;
@@ -40,21 +40,21 @@ export interface PoolSite {
 export class WorkPool extends Construct {
   /** The name of the pool. */
   readonly pool: string;
-  readonly #site: PoolSite;
-  readonly #tasks: Tasks;
+  readonly #context: PoolContext;
+  readonly #tasks: TaskGrants;
   readonly #workers: LambdaWorker[] = [];
 
   /** @internal Created by `TenureCluster.addPool()`. */
-  constructor(scope: Construct, pool: string, site: PoolSite) {
-    if (typeof pool !== 'string' || !/^[A-Za-z0-9_-]+$/.test(pool) || site.cluster.length + pool.length > 58) {
+  constructor(scope: Construct, pool: string, context: PoolContext) {
+    if (typeof pool !== 'string' || !/^[A-Za-z0-9_-]+$/.test(pool) || context.cluster.length + pool.length > 58) {
       const expected =
         'a literal of letters, digits, `_` or `-`, at most 58 characters together with the name of the cluster';
-      throw refusal(scope, `the name of a pool must be ${expected}, but is ${show(pool)}.`);
+      throw synthesisError(scope, `the name of a pool must be ${expected}, but is ${show(pool)}.`);
     }
     super(scope, `Pool-${pool}`);
     this.pool = pool;
-    this.#site = site;
-    this.#tasks = new Tasks(this, site.workTable, site.cluster, pool);
+    this.#context = context;
+    this.#tasks = new TaskGrants(this, context.workTable, context.cluster, pool);
   }
 
   /** The Lambda workers. */
@@ -69,8 +69,8 @@ export class WorkPool extends Construct {
    * @returns the variables, for targets on which they cannot be set
    */
   connect(target: Connectable): Record<string, string> {
-    this.#site.expect(target);
-    return this.#employ(target);
+    this.#context.expect(target);
+    return this.#connectWorker(target);
   }
 
   /**
@@ -80,7 +80,7 @@ export class WorkPool extends Construct {
    * @example sums.addLambdaWorker({ work: { entry: 'sums.ts' } });
    */
   addLambdaWorker(options: LambdaWorkerOptions = {}): LambdaWorker {
-    const { settings, tick, cluster, watch } = this.#site;
+    const { settings, tick, cluster, watch } = this.#context;
     const { pool } = this;
     const worker = new LambdaWorker(this, `Worker${this.#workers.length + 1}`, {
       ...settings,
@@ -88,7 +88,7 @@ export class WorkPool extends Construct {
       cluster,
       pool,
     });
-    this.#employ(worker.function);
+    this.#connectWorker(worker.function);
     tick.wake(worker);
     watch(worker.function);
     this.#workers.push(worker);
@@ -97,7 +97,7 @@ export class WorkPool extends Construct {
 
   /** Lets `grantee` submit tasks, cancel them, and read their results. */
   grantSubmit(grantee: IGrantable): Grant {
-    const { table, cluster } = this.#site;
+    const { table, cluster } = this.#context;
     return table
       .grantItems(grantee, ['dynamodb:GetItem', 'dynamodb:UpdateItem'], [`cluster#${cluster}`])
       .combine(
@@ -113,7 +113,7 @@ export class WorkPool extends Construct {
   /** Lets `grantee` join the cluster, run tasks (`Workforce.work`) and own lanes (`Workforce.own`). */
   grantWork(grantee: IGrantable): Grant {
     const actions = ['dynamodb:GetItem', 'dynamodb:UpdateItem', 'dynamodb:ConditionCheckItem'];
-    const { table, cluster, grantMember } = this.#site;
+    const { table, cluster, grantMember } = this.#context;
     const elections = [`election#work.${cluster}.${this.pool}`, `election#lane.${cluster}.${this.pool}.*`];
     return [
       table.grantItems(grantee, actions, elections),
@@ -124,15 +124,15 @@ export class WorkPool extends Construct {
 
   /** Lets `grantee` read lane owners and open tasks (`Workforce.lanes`). */
   grantObserve(grantee: IGrantable): Grant {
-    const { table, cluster } = this.#site;
+    const { table, cluster } = this.#context;
     const actions = ['dynamodb:GetItem', 'dynamodb:Query'];
     return table.grantItems(grantee, actions, [`cluster#${cluster}`]).combine(this.#tasks.grantOpen(grantee));
   }
 
-  #employ(target: Connectable): Record<string, string> {
-    const { variables, workTable } = this.#site;
+  #connectWorker(target: Connectable): Record<string, string> {
+    const { variables, workTable } = this.#context;
     const environment = { ...variables, [ENVIRONMENT.workTable]: workTable.tableName };
-    this.grantWork(equip(target, environment));
+    this.grantWork(applyEnvironment(target, environment));
     return environment;
   }
 }

@@ -2,7 +2,7 @@
 import { AttributeType, type ITable, type ITableV2, ProjectionType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { Grant, IGrantable, IResourceWithPolicyV2 } from 'aws-cdk-lib/aws-iam';
 import type { Construct } from 'constructs';
-import { refusal } from '../shared/errors.js';
+import { synthesisError } from '../shared/errors.js';
 import { grantTableKey } from '../shared/grants.js';
 import { type KeyedTableProps, keyedTable } from '../shared/keyed-table.js';
 import { type ILeaseTable, onItemsOf } from '../shared/lease-table-grants.js';
@@ -27,7 +27,7 @@ export function makeWorkTable(scope: Construct, props: KeyedTableProps): TableV2
 /** Rejects a table that cannot hold tasks, as far as this app can tell. */
 export function checkWorkTable(scope: Construct, table: ITable | ITableV2, leases: ILeaseTable): ITable | ITableV2 {
   if (table === leases.table) {
-    throw refusal(
+    throw synthesisError(
       scope,
       '`workTable` must not be the table of the members: a flood of tasks would slow their heartbeats.',
     );
@@ -46,7 +46,7 @@ export function checkWorkTable(scope: Construct, table: ITable | ITableV2, lease
 }
 
 /** Grants access to the tasks of one pool. */
-export class Tasks {
+export class TaskGrants {
   readonly #keys: string;
 
   constructor(

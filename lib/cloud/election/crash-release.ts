@@ -10,9 +10,9 @@ import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { tableEnvironment } from '../shared/environment.js';
 import { checkName } from '../shared/errors.js';
-import { makeFunction, untilHandled } from '../shared/function.js';
+import { makeFunction, retryUntilHandled } from '../shared/function.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
-import { grantSend, letEventsUseKey } from '../shared/grants.js';
+import { grantKeyToEventBridge, grantSend } from '../shared/grants.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { deadLetters } from '../shared/queues.js';
 import { checkDrift } from '../shared/timings.js';
@@ -64,11 +64,11 @@ export class CrashRelease extends Construct {
       },
       timeout: Duration.seconds(15),
       memorySize: 256,
-      async: untilHandled(this.deadLetterQueue),
+      async: retryUntilHandled(this.deadLetterQueue),
     });
     table.grantRevoke(this.function, election);
     grantSend(this.deadLetterQueue, this.function);
-    letEventsUseKey(this.deadLetterQueue);
+    grantKeyToEventBridge(this.deadLetterQueue);
     this.rule = new Rule(this, 'TaskStopped', {
       description: `Tenure, election ${election}: invokes the crash release function when an ECS task has stopped`,
       eventPattern: {

@@ -8,8 +8,8 @@ import { Token } from 'aws-cdk-lib/core';
 import { Construct, type IConstruct } from 'constructs';
 import { isInRange } from '../../base/option-checks.js';
 import { ENVIRONMENT } from '../../names/environment.js';
-import { type Connectable, type ConnectOptions, equip } from '../shared/connect.js';
-import { checkCandidateId, refusal, show } from '../shared/errors.js';
+import { applyEnvironment, type Connectable, type ConnectOptions } from '../shared/connect.js';
+import { checkCandidateId, show, synthesisError } from '../shared/errors.js';
 import { grantSend } from '../shared/grants.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 
@@ -65,22 +65,22 @@ export abstract class ElectionBase extends Construct implements IElection {
   connect(target: Connectable, { candidate, wakePort }: ConnectOptions = {}): Record<string, string> {
     const environment = this.environment(candidate);
     if (wakePort !== undefined) {
-      this.#letWake(target, wakePort);
+      this.#allowWakeUps(target, wakePort);
       environment[ENVIRONMENT.wakePort] = `${wakePort}`;
     }
-    this.grantCandidate(equip(target, environment));
+    this.grantCandidate(applyEnvironment(target, environment));
     return environment;
   }
 
   /** Lets the service's tasks reach each other on the port and publish their addresses on the roster. */
-  #letWake(target: Connectable, port: number): void {
+  #allowWakeUps(target: Connectable, port: number): void {
     if (!(target instanceof BaseService)) {
       const remedy =
         'connect the service itself. Other candidates need the option `wake` and their own security group rule';
-      throw refusal(this, `\`wakePort\` is for the tasks of an ECS service: ${remedy}.`);
+      throw synthesisError(this, `\`wakePort\` is for the tasks of an ECS service: ${remedy}.`);
     }
     if (Token.isUnresolved(port) || !isInRange(port, 1, 65_535)) {
-      throw refusal(this, `\`wakePort\` must be a port, 1 to 65535, but is ${show(port)}.`);
+      throw synthesisError(this, `\`wakePort\` must be a port, 1 to 65535, but is ${show(port)}.`);
     }
     const description = `Tenure, election ${this.election}: its candidates wake each other`;
     target.connections.allowInternally(Port.udp(port), description);
@@ -109,7 +109,7 @@ export abstract class ElectionBase extends Construct implements IElection {
 
   grantSendTimers(grantee: IGrantable): Grant {
     if (this.noticeQueue) return grantSend(this.noticeQueue, grantee);
-    throw refusal(this, "there is no queue of expiry timers to grant access to, because `notices` is 'off'.");
+    throw synthesisError(this, "there is no queue of expiry timers to grant access to, because `notices` is 'off'.");
   }
 
   /** @deprecated Use {@link grantSendTimers}. */

@@ -8,8 +8,8 @@ import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { NO_DESTINATION } from '../rules/metadata.js';
 import { candidateEnvironment } from '../shared/environment.js';
-import { checkCandidateId, checkName, checkWhole, refusal } from '../shared/errors.js';
-import { lambdaEntry, makeFunction, ONCE, workEntry } from '../shared/function.js';
+import { checkCandidateId, checkInteger, checkName, synthesisError } from '../shared/errors.js';
+import { lambdaEntry, makeFunction, NO_RETRIES, workEntry } from '../shared/function.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 import { grantSend } from '../shared/grants.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
@@ -64,7 +64,7 @@ export interface HeartbeaterProps extends HeartbeaterOptions, Timings, FunctionS
 }
 
 /** This also covers a lost vacancy event, because the next tick finds the vacancy. */
-const LOSES_TICKS = 'The next tick, a minute later, replaces a lost one. A delayed re-election would be useless.';
+const LOST_TICK_REASON = 'The next tick, a minute later, replaces a lost one. A delayed re-election would be useless.';
 
 /**
  * A Lambda function that is a candidate in one election. It does nothing until {@link ReElection} invokes it.
@@ -94,7 +94,7 @@ export class Heartbeater extends Construct implements IGrantable {
     // `leaderOnly()` resigns after each run. In mode `always` its own resignation would invoke it again.
     const { mode = MODE_VARIABLE[props.function ? 'scheduled' : 'always'] } = props;
     const resolvedMode = resolveMode(this, mode);
-    if (priority !== undefined) checkWhole(this, 'priority', priority, 0, 1_000_000);
+    if (priority !== undefined) checkInteger(this, 'priority', priority, 0, 1_000_000);
     this.election = checkName(this, 'an election', props.election);
     this.candidate = checkCandidateId(this, props.candidate);
     this.mode = mode;
@@ -125,8 +125,8 @@ export class Heartbeater extends Construct implements IGrantable {
       timeout,
       memorySize,
       work: work ? workEntry(this, work.entry) : lambdaEntry(this, 'work'),
-      async: ONCE,
-      losesEvents: LOSES_TICKS,
+      async: NO_RETRIES,
+      losesEvents: LOST_TICK_REASON,
     });
   }
 
@@ -138,7 +138,7 @@ export class Heartbeater extends Construct implements IGrantable {
   ): IFunction {
     const clash = (['work', 'timeout', 'memorySize'] as const).filter((key) => props[key] !== undefined);
     if (clash.length > 0) {
-      throw refusal(
+      throw synthesisError(
         this,
         `\`function\` has its own ${clash.map((key) => `\`${key}\``).join(', ')}: set it there instead.`,
       );
@@ -155,8 +155,8 @@ export class Heartbeater extends Construct implements IGrantable {
     checkTimeout(this, given.timeout ?? Duration.seconds(3), this.mode, timings);
     for (const [name, value] of Object.entries(environment)) given.addEnvironment(name, value);
     if (given.node.tryFindChild('EventInvokeConfig') === undefined) {
-      given.configureAsyncInvoke(ONCE);
-      (given.node.defaultChild as CfnResource).addMetadata(NO_DESTINATION, LOSES_TICKS);
+      given.configureAsyncInvoke(NO_RETRIES);
+      (given.node.defaultChild as CfnResource).addMetadata(NO_DESTINATION, LOST_TICK_REASON);
     }
     return given;
   }

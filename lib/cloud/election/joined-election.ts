@@ -49,9 +49,9 @@ const VARIABLES = [
   ENVIRONMENT.multiRegion,
   ENVIRONMENT.succession,
 ];
-const BETWEEN = '|';
+const SEPARATOR = '|';
 
-/** Writes the parameter that {@link JoinedElection} reads. An empty variable counts as unset. */
+/** Writes the parameter that {@link ImportedElection} reads. An empty variable counts as unset. */
 export function writeParameter(
   scope: Construct,
   parameterName: string,
@@ -68,12 +68,12 @@ export function writeParameter(
   return new StringParameter(scope, 'Parameter', {
     parameterName,
     description: `Tenure, election ${election}: settings for candidates in other apps`,
-    stringValue: values.join(BETWEEN),
+    stringValue: values.join(SEPARATOR),
   });
 }
 
 /** An election imported from its attributes or its parameter. */
-export class JoinedElection extends ElectionBase {
+export class ImportedElection extends ElectionBase {
   readonly election: string;
   readonly table: ILeaseTable;
   protected readonly variables: Record<string, string>;
@@ -85,7 +85,7 @@ export class JoinedElection extends ElectionBase {
     this.election = checkName(this, 'an election', given.election);
     if ('parameterName' in given) {
       const read = StringParameter.valueForStringParameter(this, given.parameterName);
-      const value = (at: number) => Fn.select(at, Fn.split(BETWEEN, read));
+      const value = (at: number) => Fn.select(at, Fn.split(SEPARATOR, read));
       const { encryptionKey } = given;
       const table = TableV2.fromTableAttributes(this, 'Table', { tableArn: value(0), encryptionKey });
       this.table = new ExistingLeaseTable(this, 'Leases', table, {});

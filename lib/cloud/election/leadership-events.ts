@@ -13,7 +13,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Aws, Duration, Stack, Token } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
-import { checkName, refusal } from '../shared/errors.js';
+import { checkName, synthesisError } from '../shared/errors.js';
 import { makeFunction } from '../shared/function.js';
 import { type FunctionSettings, physicalName, settingsOf } from '../shared/function-settings.js';
 import { grantSend, grantTableKey } from '../shared/grants.js';
@@ -58,7 +58,7 @@ export class LeadershipEvents extends Construct {
     if (election !== undefined) checkName(this, 'an election', election);
     const { tableStreamArn } = table;
     if (tableStreamArn === undefined) {
-      throw refusal(
+      throw synthesisError(
         this,
         'leadership events are read from the stream of the table, which is not known here. Enable it with new and ' +
           'old images, and pass its ARN (`TableV2.fromTableAttributes(..., { tableStreamArn })`).',
@@ -69,7 +69,7 @@ export class LeadershipEvents extends Construct {
     this.bus =
       (props.bus && checkBus(this, props.bus)) ??
       new EventBus(this, 'Bus', {
-        eventBusName: physicalName(this, namePrefix, 'office', 256) ?? ownName(this),
+        eventBusName: physicalName(this, namePrefix, 'office', 256) ?? defaultBusName(this),
         description: `Tenure: leadership events${election ? ` of election ${election}` : ''}`,
         kmsKey: encryptionKey,
       });
@@ -118,8 +118,8 @@ export class LeadershipEvents extends Construct {
       // CDK's `SqsDlq` would grant more than `sqs:SendMessage`.
       onFailure: { bind: () => ({ destination: this.deadLetterQueue.queueArn }) },
       filters: [
-        FilterCriteria.filter({ dynamodb: changesOfOffice(election) }),
-        ...(election === undefined ? [FilterCriteria.filter({ dynamodb: CHANGES_OF_MEMBERS })] : []),
+        FilterCriteria.filter({ dynamodb: leadershipFilter(election) }),
+        ...(election === undefined ? [FilterCriteria.filter({ dynamodb: MEMBERSHIP_FILTER })] : []),
       ],
     });
   }
@@ -129,7 +129,7 @@ export class LeadershipEvents extends Construct {
  * A name for the bus, since CloudFormation does not generate one. CDK's default derives from the construct path and
  * collides when the app is deployed twice. A stack name is unique in its account and Region.
  */
-const ownName = (scope: Construct): string => `${Aws.STACK_NAME}-${scope.node.addr.slice(-8)}`;
+const defaultBusName = (scope: Construct): string => `${Aws.STACK_NAME}-${scope.node.addr.slice(-8)}`;
 
 /** The rules that invoke candidates are on the bus, so it must be in the functions' account and Region. */
 function checkBus(scope: Construct, bus: IEventBus): IEventBus {
@@ -139,7 +139,7 @@ function checkBus(scope: Construct, bus: IEventBus): IEventBus {
     [bus.env.region, region],
   ].some(([one, other]) => !Token.isUnresolved(one) && !Token.isUnresolved(other) && one !== other);
   if (!isElsewhere) return bus;
-  throw refusal(
+  throw synthesisError(
     scope,
     `the bus must be in the account and Region of the stack (${account}, ${region}), because its rules invoke the candidates, ` +
       `but it is in ${bus.env.account}, ${bus.env.region}. Omit \`bus\`, and forward events from the new bus with a rule whose ` +
@@ -148,7 +148,7 @@ function checkBus(scope: Construct, bus: IEventBus): IEventBus {
 }
 
 /** Only a write that changes leadership has a `transition`, so heartbeats never invoke the publisher. */
-function changesOfOffice(election: string | undefined): object {
+function leadershipFilter(election: string | undefined): object {
   return {
     Keys: {
       ...(election !== undefined && { pk: { S: FilterRule.isEqual(`election#${election}`) } }),
@@ -159,6 +159,6 @@ function changesOfOffice(election: string | undefined): object {
 }
 
 /** Matches a cluster's membership log, which heartbeats do not write to. */
-const CHANGES_OF_MEMBERS = {
+const MEMBERSHIP_FILTER = {
   Keys: { pk: { S: FilterRule.beginsWith('cluster#') }, sk: { S: FilterRule.beginsWith('slot#') } },
 };

@@ -13,7 +13,7 @@ import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { MAX_REQUEST_WAIT_MS } from '../../names/limits.js';
 import { tableEnvironment } from '../shared/environment.js';
-import { checkName, checkWhole, refusal, show } from '../shared/errors.js';
+import { checkInteger, checkName, show, synthesisError } from '../shared/errors.js';
 import { makeFunction } from '../shared/function.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
@@ -75,8 +75,8 @@ export class LeaseApi extends Construct {
     // It only reads and updates. `grantCandidate` would add the permission for transactions, which it does not use.
     for (const election of elections) table.grantRevoke(made, election);
     if (reservedConcurrentExecutions !== undefined) {
-      const most = checkWhole(this, 'reservedConcurrentExecutions', reservedConcurrentExecutions, 1, 100_000);
-      (made.node.defaultChild as CfnFunction).reservedConcurrentExecutions = most;
+      const max = checkInteger(this, 'reservedConcurrentExecutions', reservedConcurrentExecutions, 1, 100_000);
+      (made.node.defaultChild as CfnFunction).reservedConcurrentExecutions = max;
     }
     this.functionUrl = made.addFunctionUrl({ authType: FunctionUrlAuthType.AWS_IAM, invokeMode: InvokeMode.BUFFERED });
     this.url = this.functionUrl.url;
@@ -104,11 +104,11 @@ export class LeaseApi extends Construct {
 
   #checkElections(names: readonly string[]): readonly string[] {
     if (!Array.isArray(names) || names.length === 0) {
-      throw refusal(this, `\`elections\` must be the names of one or more elections, but is ${show(names)}.`);
+      throw synthesisError(this, `\`elections\` must be the names of one or more elections, but is ${show(names)}.`);
     }
-    const twice = names.find((name, at) => names.indexOf(name) !== at);
-    if (twice !== undefined)
-      throw refusal(this, `\`elections\` must not contain duplicates, but has ${show(twice)} twice.`);
+    const duplicate = names.find((name, at) => names.indexOf(name) !== at);
+    if (duplicate !== undefined)
+      throw synthesisError(this, `\`elections\` must not contain duplicates, but has ${show(duplicate)} twice.`);
     return names.map((name) => checkName(this, 'an election', name));
   }
 }

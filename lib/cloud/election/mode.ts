@@ -1,6 +1,6 @@
 /** The two ways in which a Lambda candidate leads. */
 import type { IConstruct } from 'constructs';
-import { refusal, show } from '../shared/errors.js';
+import { show, synthesisError } from '../shared/errors.js';
 
 /**
  * `always`: there is a leader at all times, and each invocation hands over to the next. `scheduled`: once a minute, one
@@ -15,7 +15,7 @@ export type ResolvedMode = Exclude<Mode, 'duty'>;
 export function resolveMode(scope: IConstruct, mode: Mode): ResolvedMode {
   if (mode === 'always' || mode === 'scheduled') return mode;
   if (mode === 'duty') return 'scheduled';
-  throw refusal(scope, `\`mode\` must be 'always' or 'scheduled', but is ${show(mode)}.`);
+  throw synthesisError(scope, `\`mode\` must be 'always' or 'scheduled', but is ${show(mode)}.`);
 }
 
 /** The values of `TENURE_MODE`. Users' work modules read it, and so do functions that bundle an earlier release. */

@@ -10,7 +10,7 @@ import type { AlarmName } from '../monitoring/alarm-names.js';
 import type { AlarmsSettings } from '../monitoring/alarms.js';
 import type { DashboardContent, MonitorOptions } from '../monitoring/monitor.js';
 import { aliased } from '../shared/aliases.js';
-import { checkName, checkWhole, refusal } from '../shared/errors.js';
+import { checkInteger, checkName, synthesisError } from '../shared/errors.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { resolveTimings, type Timings } from '../shared/timings.js';
 import { type Mode, resolveMode } from './mode.js';
@@ -31,7 +31,7 @@ export interface MonitoringOptions extends MonitorOptions {
 }
 
 /** The monitoring that owns the alarm of each dead-letter queue. */
-const WATCHED = processWide('watched-queues', () => new WeakMap<IQueue, IConstruct>());
+const QUEUE_ALARM_OWNERS = processWide('watched-queues', () => new WeakMap<IQueue, IConstruct>());
 
 /**
  * Properties of {@link Monitoring}. The timings must match the candidates', because thresholds and windows are derived
@@ -92,7 +92,7 @@ export class Monitoring extends ElectionMetrics {
     this.#props = props;
     this.election = checkName(this, 'an election', props.election);
     const mode = resolveMode(this, props.mode ?? 'always');
-    if (candidatesExpected !== undefined) checkWhole(this, 'candidatesExpected', candidatesExpected, 0, 1_000_000);
+    if (candidatesExpected !== undefined) checkInteger(this, 'candidatesExpected', candidatesExpected, 0, 1_000_000);
     this.#monitored = {
       election: this.election,
       mode,
@@ -117,7 +117,7 @@ export class Monitoring extends ElectionMetrics {
     if (undertaker) others.crashRelease = aliased(this, functions, 'crashRelease', 'undertaker');
     if (rollCall) others.standbyCounter = aliased(this, functions, 'standbyCounter', 'rollCall');
     if (others.standbyCounter && this.#alarms.noStandby && !this.#monitored.functions.standbyCounter) {
-      throw refusal(
+      throw synthesisError(
         this,
         'the alarm noStandby already exists and uses the metric Candidates. Pass `standbyCounter` to the constructor, in `functions`.',
       );
@@ -141,14 +141,14 @@ export class Monitoring extends ElectionMetrics {
     if (alarm === undefined) return;
     this.#alarms[name] = alarm;
     const { deadLetters } = this.#monitored.queues;
-    if (name === 'deadLetters' && deadLetters) WATCHED.set(deadLetters, this);
+    if (name === 'deadLetters' && deadLetters) QUEUE_ALARM_OWNERS.set(deadLetters, this);
   }
 
   /** Whether an alarm applies by default. */
   #isExpected(name: AlarmName): boolean {
     // Elections share a dead-letter queue, and one alarm for it is enough.
     const { deadLetters } = this.#monitored.queues;
-    if (name === 'deadLetters' && deadLetters) return (WATCHED.get(deadLetters) ?? this) === this;
+    if (name === 'deadLetters' && deadLetters) return (QUEUE_ALARM_OWNERS.get(deadLetters) ?? this) === this;
     if (name === 'flapping') return this.#monitored.mode !== 'scheduled';
     const { candidatesExpected } = this.#props;
     const candidates = candidatesExpected ?? this.#heartbeaters.length;

@@ -7,9 +7,9 @@ import { LambdaFunction } from 'aws-cdk-lib/aws-events-targets';
 import type { Schedule } from 'aws-cdk-lib/aws-scheduler';
 import { Construct } from 'constructs';
 import { EVENT_SOURCE, LOSS_EVENTS, VACANCY_EVENTS } from '../../names/leadership-events.js';
-import { checkName, refusal } from '../shared/errors.js';
+import { checkName, synthesisError } from '../shared/errors.js';
 import { MAX_EVENT_AGE } from '../shared/function.js';
-import { letEventsUseKey } from '../shared/grants.js';
+import { grantKeyToEventBridge } from '../shared/grants.js';
 import { MinuteTick, type MinuteTickProps } from '../shared/minute-tick.js';
 import { moveTick, tickRule } from '../shared/tick-rule.js';
 import type { Heartbeater } from './heartbeater.js';
@@ -61,12 +61,12 @@ export class ReElection extends Construct {
     checkName(this, 'an election', props.election);
     this.#props = props;
     this.#vacancies = {
-      always: new Rules((number) => this.#onTheBus(`Vacancy${number}`, VACANCY_EVENTS, 'when there is no leader')),
+      always: new Rules((number) => this.#busRule(`Vacancy${number}`, VACANCY_EVENTS, 'when there is no leader')),
       scheduled: new Rules((number) =>
-        this.#onTheBus(`Loss${number}`, LOSS_EVENTS, 'in mode scheduled when the leader fails'),
+        this.#busRule(`Loss${number}`, LOSS_EVENTS, 'in mode scheduled when the leader fails'),
       ),
     };
-    letEventsUseKey(props.deadLetterQueue);
+    grantKeyToEventBridge(props.deadLetterQueue);
     for (const heartbeater of props.heartbeaters ?? []) this.addHeartbeater(heartbeater);
   }
 
@@ -98,7 +98,7 @@ export class ReElection extends Construct {
   /** Adds a heartbeater to invoke. */
   addHeartbeater(heartbeater: Heartbeater): void {
     if (heartbeater.election !== this.#props.election) {
-      throw refusal(
+      throw synthesisError(
         this,
         `${heartbeater.node.path} is a candidate in election ${heartbeater.election}, but these rules belong to election ` +
           `${this.#props.election}. Add it to the ReElection of its own election.`,
@@ -121,7 +121,7 @@ export class ReElection extends Construct {
     if (this.#tickRules) moveTick(schedule, this.#tickRules.next(), heartbeater.function, this.#props.deadLetterQueue);
   }
 
-  #onTheBus(id: string, events: readonly string[], when: string): Rule {
+  #busRule(id: string, events: readonly string[], when: string): Rule {
     const { election, bus } = this.#props;
     return new Rule(this, id, {
       eventBus: bus,

@@ -10,7 +10,7 @@ import type { Construct } from 'constructs';
 import { aliased } from '../shared/aliases.js';
 import type { Connectable, ConnectOptions } from '../shared/connect.js';
 import { candidateEnvironment } from '../shared/environment.js';
-import { checkName, checkWhole, refusal, show } from '../shared/errors.js';
+import { checkInteger, checkName, show, synthesisError } from '../shared/errors.js';
 import { settingsOf } from '../shared/function-settings.js';
 import { LeaseTable } from '../shared/lease-table.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
@@ -21,7 +21,12 @@ import { CrashRelease } from './crash-release.js';
 import { ElectionBase, type IElection } from './election-base.js';
 import type { CandidateSettings, ServerlessElectionProps } from './election-props.js';
 import { Heartbeater } from './heartbeater.js';
-import { type ElectionAttributes, type ElectionParameter, JoinedElection, writeParameter } from './joined-election.js';
+import {
+  type ElectionAttributes,
+  type ElectionParameter,
+  ImportedElection,
+  writeParameter,
+} from './joined-election.js';
 import type { LeadershipEvents } from './leadership-events.js';
 import { Monitoring, type MonitoringOptions } from './monitoring.js';
 import { ReElection } from './re-election.js';
@@ -72,7 +77,7 @@ export class ServerlessElection extends ElectionBase {
    * billing.connect(service.taskDefinition);
    */
   static fromAttributes(scope: Construct, id: string, attributes: ElectionAttributes): IElection {
-    return new JoinedElection(scope, id, attributes);
+    return new ImportedElection(scope, id, attributes);
   }
 
   /**
@@ -84,7 +89,7 @@ export class ServerlessElection extends ElectionBase {
    * ServerlessElection.fromParameter(this, 'Billing', given).connect(service.taskDefinition);
    */
   static fromParameter(scope: Construct, id: string, parameter: ElectionParameter): IElection {
-    return new JoinedElection(scope, id, parameter);
+    return new ImportedElection(scope, id, parameter);
   }
 
   constructor(scope: Construct, id: string, props: ServerlessElectionProps) {
@@ -95,16 +100,16 @@ export class ServerlessElection extends ElectionBase {
     this.election = checkName(this, 'an election', props.election);
     this.table = props.table ?? this.#makeTable();
     if (props.table && props.multiRegion) {
-      throw refusal(
+      throw synthesisError(
         this,
         '`multiRegion` applies only to a table that the election creates. With `table`, set it on that table.',
       );
     }
     const shared = SharedParts.of(this.table, this.#props, this);
     // The queue's policy names the rules that send to it, so a queue in another stack would create a dependency cycle.
-    const isNear = Stack.of(this) === Stack.of(shared);
+    const isSameStack = Stack.of(this) === Stack.of(shared);
     this.deadLetterQueue =
-      isNear && !props.deadLetterQueue ? shared.deadLetterQueue : deadLetters(this, props, props.deadLetterQueue);
+      isSameStack && !props.deadLetterQueue ? shared.deadLetterQueue : deadLetters(this, props, props.deadLetterQueue);
     this.leadershipEvents = shared.leadershipEvents;
     if (resolveNotices(this, props.notices, this.#timings.leaseMs)) this.watchdog = shared.watchdog;
     this.reElection = new ReElection(this, 'ReElection', { ...this.#common(), bus: this.bus });
@@ -156,15 +161,15 @@ export class ServerlessElection extends ElectionBase {
     // A user's function brings its own work, timeout and memory.
     const shared = candidate.function ? { mode, priority } : { mode, work, priority, timeout, memorySize };
     const letter = String.fromCharCode('a'.charCodeAt(0) + number);
-    if (number >= MAX_CANDIDATES) throw refusal(this, `an election has at most ${MAX_CANDIDATES} heartbeaters.`);
+    if (number >= MAX_CANDIDATES) throw synthesisError(this, `an election has at most ${MAX_CANDIDATES} heartbeaters.`);
     const { id = `${this.election}-${letter}`, ...own } = candidate;
     if (this.#heartbeaters.some((other) => other.candidate === id)) {
-      throw refusal(
+      throw synthesisError(
         this,
         `two candidates have the id ${show(id)}. Functions with the same id would relay to each other forever.`,
       );
     }
-    const heartbeater = new Heartbeater(this, placeOf(this.election, id), {
+    const heartbeater = new Heartbeater(this, constructIdOf(this.election, id), {
       ...this.#props,
       ...shared,
       ...own,
@@ -233,7 +238,7 @@ export class ServerlessElection extends ElectionBase {
   #makeTable(): LeaseTable {
     const { encryptionKey, multiRegion, removalPolicy } = this.#props;
     if (encryptionKey && multiRegion) {
-      throw refusal(
+      throw synthesisError(
         this,
         'a multi-Region table needs a key in each of its Regions, but `encryptionKey` covers only one. Create the table yourself, with ' +
           '`encryption: TableEncryptionV2.customerManagedKey(key, { <Region>: <ARN> })`, and pass it as `table`.',
@@ -249,7 +254,7 @@ export class ServerlessElection extends ElectionBase {
   #candidates(): readonly CandidateSettings[] {
     const { candidates = 3 } = this.#props;
     if (Array.isArray(candidates)) return candidates;
-    const count = checkWhole(this, 'candidates', candidates, 0, MAX_CANDIDATES);
+    const count = checkInteger(this, 'candidates', candidates, 0, MAX_CANDIDATES);
     return Array.from({ length: count }, () => ({}));
   }
 
@@ -286,7 +291,7 @@ export class ServerlessElection extends ElectionBase {
  * The construct id of a candidate. It derives from the candidate's id, so removing one candidate does not replace the
  * others. Default ids keep their short form.
  */
-function placeOf(election: string, id: string): string {
+function constructIdOf(election: string, id: string): string {
   const letter = /^-([a-z])$/.exec(id.startsWith(election) ? id.slice(election.length) : '')?.[1];
   return letter ? `Heartbeater${letter.toUpperCase()}` : `Heartbeater-${encodeURIComponent(id)}`;
 }

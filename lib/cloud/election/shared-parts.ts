@@ -8,9 +8,9 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Stack, Stage, Token } from 'aws-cdk-lib/core';
 import { Construct, type IConstruct } from 'constructs';
 import { processWide } from '../../base/process-wide.js';
-import { refusal, show } from '../shared/errors.js';
+import { show, synthesisError } from '../shared/errors.js';
 import { settingsOf } from '../shared/function-settings.js';
-import { isOwn } from '../shared/grants.js';
+import { isDefinedInApp } from '../shared/grants.js';
 import type { ILeaseTable, SharedSettings } from '../shared/lease-table-grants.js';
 import { deadLetters } from '../shared/queues.js';
 import { checkDrift } from '../shared/timings.js';
@@ -41,18 +41,18 @@ export class SharedParts extends Construct {
    * it is in the table's stack, and the table's `shared` does not override them. A `bus` or `drift` that differs from
    * the existing one is an error
    */
-  static of(table: ILeaseTable, wishes: SharedSettings = {}, user: IConstruct = table): SharedParts {
+  static of(table: ILeaseTable, requested: SharedSettings = {}, user: IConstruct = table): SharedParts {
     const stage = Stage.of(table) ?? table.node.root;
     const parts = KNOWN.get(stage) ?? new Map<string, SharedParts>();
     KNOWN.set(stage, parts);
     const key = identityOf(table);
     const known = parts.get(key);
     if (known === undefined) {
-      const usable = Stack.of(user) === Stack.of(table) ? wishes : {};
+      const usable = Stack.of(user) === Stack.of(table) ? requested : {};
       parts.set(key, new SharedParts(table, { ...usable, ...table.shared }));
     }
     const found = parts.get(key)!;
-    found.check(wishes, user);
+    found.check(requested, user);
     return found;
   }
 
@@ -93,7 +93,7 @@ export class SharedParts extends Construct {
   // Not `#check`, because a second loaded copy of the package calls it too.
   private check({ bus, drift }: SharedSettings, user: IConstruct): void {
     if (bus !== undefined && !isSame(bus, this.#settings.bus)) {
-      throw refusal(
+      throw synthesisError(
         user,
         `all elections of the table ${this.#table.node.path} publish on one bus, and this \`bus\` is a different one. ` +
           'Pass it to the table instead: `shared: { bus }`.',
@@ -101,7 +101,7 @@ export class SharedParts extends Construct {
     }
     const [wanted, own] = [checkDrift(user, drift), checkDrift(this, this.#settings.drift)];
     if (drift === undefined || wanted === own) return;
-    throw refusal(
+    throw synthesisError(
       user,
       `all elections of the table ${this.#table.node.path} share one watchdog, so they need the same \`drift\`, but it is ` +
         `${show(wanted)} here and ${show(own)} for the table. Pass it to the table (\`shared: { drift }\`) and to every election.`,
@@ -114,7 +114,7 @@ const isSame = (one: IEventBus, other: IEventBus | undefined): boolean =>
 
 /** Identifies a table of this app by its path, and an imported one by its ARN, so that repeated imports match. */
 function identityOf({ table }: ILeaseTable): string {
-  if (isOwn(table)) return table.node.path;
+  if (isDefinedInApp(table)) return table.node.path;
   const { account, region } = Stack.of(table);
   const place = [account, region].map((one) => (Token.isUnresolved(one) ? 'unknown' : one)).join('/');
   return `${place} ${resolved(table, table.tableArn)}`;

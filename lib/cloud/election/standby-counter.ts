@@ -9,7 +9,7 @@ import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { tableEnvironment } from '../shared/environment.js';
 import { checkName } from '../shared/errors.js';
-import { makeFunction, ONCE } from '../shared/function.js';
+import { makeFunction, NO_RETRIES } from '../shared/function.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { MinuteTick } from '../shared/minute-tick.js';
@@ -69,7 +69,7 @@ export class StandbyCounter extends Construct {
       },
       timeout: Duration.seconds(15),
       memorySize: 128,
-      async: ONCE,
+      async: NO_RETRIES,
       losesEvents:
         'The standbys are counted again a minute later. If that keeps failing, the missing data fires an alarm.',
     });

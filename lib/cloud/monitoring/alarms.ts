@@ -5,10 +5,10 @@ import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
 import type { ITopic } from 'aws-cdk-lib/aws-sns';
 import { Duration, Lazy } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
-import { checkWhole, refusal, show } from '../shared/errors.js';
+import { checkInteger, show, synthesisError } from '../shared/errors.js';
 import type { AlarmName } from './alarm-names.js';
 import { describeWithin } from './description.js';
-import { letAlarmsIn } from './topics.js';
+import { allowAlarms } from './topics.js';
 
 /** The condition of an alarm: its defaults, or the result of the user's tuning. */
 interface Limits {
@@ -103,16 +103,16 @@ const DAY = 1_440;
 export function checkAlarms(scope: Construct, alarms: object, names: readonly string[]): void {
   for (const [name, settings] of Object.entries(alarms)) {
     if (!names.includes(name)) {
-      throw refusal(scope, `there is no alarm ${show(name)}. Known alarms: ${names.join(', ')}.`);
+      throw synthesisError(scope, `there is no alarm ${show(name)}. Known alarms: ${names.join(', ')}.`);
     }
     if (settings === undefined || settings === false) continue;
     if (typeof settings !== 'object' || settings === null) {
-      throw refusal(scope, `\`alarms.${name}\` must be false or an object, but is ${show(settings)}.`);
+      throw synthesisError(scope, `\`alarms.${name}\` must be false or an object, but is ${show(settings)}.`);
     }
     const unknown = Object.keys(settings).filter((key) => !SETTINGS.has(key));
     if (unknown.length === 0) continue;
     const known = [...SETTINGS].join(', ');
-    throw refusal(
+    throw synthesisError(
       scope,
       `\`alarms.${name}\` has no setting ${unknown.map(show).join(', ')}. Known settings: ${known}.`,
     );
@@ -137,19 +137,19 @@ export function makeAlarm(scope: Construct, id: string, { name, subject, spec, s
   const after = runbook ? ` Runbook: ${runbook}` : '';
   const alarm = new Alarm(scope, id, {
     alarmName: settings.name,
-    metric: plain(spec.metric, period),
+    metric: withoutLabel(spec.metric, period),
     comparisonOperator: spec.comparison,
     threshold,
     evaluationPeriods,
     datapointsToAlarm,
     treatMissingData,
     alarmDescription: Lazy.string({
-      produce: () => describeWithin(before, description ?? spec.describe(limits, whenOf(limits)), after),
+      produce: () => describeWithin(before, description ?? spec.describe(limits, describeWindow(limits)), after),
     }),
   });
   // Actions run both when the alarm fires and when it clears.
   const topics = [settings.topic ?? []].flat() as ITopic[];
-  for (const topic of topics) letAlarmsIn(scope, topic);
+  for (const topic of topics) allowAlarms(scope, topic);
   const others = [settings.actions ?? []].flat() as IAlarmAction[];
   for (const action of [...topics.map((topic) => new SnsAction(topic)), ...others]) {
     alarm.addAlarmAction(action);
@@ -159,30 +159,30 @@ export function makeAlarm(scope: Construct, id: string, { name, subject, spec, s
 }
 
 /** Drops the label. With one, CDK would render the alarm as metric math. */
-function plain({ namespace, metricName, dimensions, statistic }: Metric, period: Duration): Metric {
+function withoutLabel({ namespace, metricName, dimensions, statistic }: Metric, period: Duration): Metric {
   return new Metric({ namespace, metricName, dimensionsMap: dimensions as Record<string, string>, statistic, period });
 }
 
 /** Applies the user's settings to the spec and validates the result. */
 function limitsOf(scope: Construct, name: string, spec: AlarmSpec, settings: AlarmSettings): Limits {
   const { threshold, period, evaluationPeriods, treatMissingData } = { ...spec, ...definedOf(settings) };
-  const all = spec.datapointsToAlarm === spec.evaluationPeriods;
-  const most = Math.min(spec.datapointsToAlarm, evaluationPeriods);
-  const { datapointsToAlarm = all ? evaluationPeriods : most } = settings;
+  const needsAll = spec.datapointsToAlarm === spec.evaluationPeriods;
+  const capped = Math.min(spec.datapointsToAlarm, evaluationPeriods);
+  const { datapointsToAlarm = needsAll ? evaluationPeriods : capped } = settings;
   const what = `alarms.${name}`;
   if (typeof threshold !== 'number' || !Number.isFinite(threshold)) {
-    throw refusal(scope, `\`${what}.threshold\` must be a number, but is ${show(threshold)}.`);
+    throw synthesisError(scope, `\`${what}.threshold\` must be a number, but is ${show(threshold)}.`);
   }
   const periodMinutes = period.toMinutes({ integral: false });
   if (!Number.isInteger(periodMinutes) || periodMinutes < 1 || periodMinutes > DAY) {
-    throw refusal(
+    throw synthesisError(
       scope,
       `\`${what}.period\` must be whole minutes, from 1 to ${DAY}, but is ${period.toHumanString()}.`,
     );
   }
   const longest = periodMinutes < 60 ? DAY : 7 * DAY;
-  checkWhole(scope, `${what}.evaluationPeriods`, evaluationPeriods, 1, Math.floor(longest / periodMinutes));
-  checkWhole(scope, `${what}.datapointsToAlarm`, datapointsToAlarm, 1, evaluationPeriods);
+  checkInteger(scope, `${what}.evaluationPeriods`, evaluationPeriods, 1, Math.floor(longest / periodMinutes));
+  checkInteger(scope, `${what}.datapointsToAlarm`, datapointsToAlarm, 1, evaluationPeriods);
   return { threshold, period, evaluationPeriods, datapointsToAlarm, treatMissingData };
 }
 
@@ -192,7 +192,7 @@ function definedOf(settings: AlarmSettings): AlarmSettings {
 }
 
 /** The evaluation window in words: `for 5 minutes`, `in 2 of the last 10 minutes`, `within the last hour`. */
-function whenOf({ period, evaluationPeriods, datapointsToAlarm }: Limits): string {
+function describeWindow({ period, evaluationPeriods, datapointsToAlarm }: Limits): string {
   const periodMinutes = period.toMinutes();
   const [count, unit] = periodMinutes % 60 === 0 ? [periodMinutes / 60, 'hour'] : [periodMinutes, 'minute'];
   const span = (number: number) => (number === 1 ? unit : `${number} ${unit}s`);

@@ -3,7 +3,7 @@
  */
 import { CfnResource, Reference, Tokenization } from 'aws-cdk-lib/core';
 
-const MOST = 1_024;
+const MAX_LENGTH = 1_024;
 
 /** The lengths to reserve for a generated name and for its ARN or URL, by resource type. */
 const NAMES: Readonly<Record<string, { readonly name: number; readonly address: number }>> = {
@@ -18,7 +18,7 @@ const OTHER = { name: 100, address: 180 };
  */
 export function describeWithin(before: string, text: string, after: string): string {
   const parts = text.split(/(?= (?:FIRST|THEN)\b)/);
-  while (parts.length > 1 && lengthOf([before, ...parts, after].join('')) > MOST) parts.pop();
+  while (parts.length > 1 && lengthOf([before, ...parts, after].join('')) > MAX_LENGTH) parts.pop();
   return [before, ...parts, after].join('');
 }
 

@@ -11,7 +11,7 @@ import {
 import type { ITopic } from 'aws-cdk-lib/aws-sns';
 import { Duration, Token } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
-import { refusal, show } from '../shared/errors.js';
+import { show, synthesisError } from '../shared/errors.js';
 import { type AlarmSettings, type AlarmSpec, type AlarmsSettings, checkAlarms, makeAlarm } from './alarms.js';
 import { LazyRows, legendRow, type MetricTable, row, text } from './widgets.js';
 
@@ -103,7 +103,7 @@ export abstract class Monitor<Name extends string> extends Construct {
 
   #makeDashboard({ name, interval = Duration.days(1) }: DashboardSettings): Dashboard {
     if (name !== undefined && !Token.isUnresolved(name) && !/^[A-Za-z0-9_-]{1,255}$/.test(name)) {
-      throw refusal(this, `\`dashboard.name\` must be letters, digits, \`-\` and \`_\`, but is ${show(name)}.`);
+      throw synthesisError(this, `\`dashboard.name\` must be letters, digits, \`-\` and \`_\`, but is ${show(name)}.`);
     }
     const dashboard = new Dashboard(this, 'Dashboard', {
       dashboardName: name,

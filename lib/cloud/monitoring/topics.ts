@@ -8,27 +8,27 @@ import { type ITopic, TopicPolicy } from 'aws-cdk-lib/aws-sns';
 import { Annotations, Aspects, type IAspect, Stack, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { processWide } from '../../base/process-wide.js';
-import { refusal } from '../shared/errors.js';
-import { grantKeyToService, isOwn } from '../shared/grants.js';
+import { synthesisError } from '../shared/errors.js';
+import { grantKeyToService, isDefinedInApp } from '../shared/grants.js';
 
 const CLOUDWATCH = 'cloudwatch.amazonaws.com';
 /** The accounts that each topic already allows. */
-const OPEN = processWide('open-topics', () => new WeakMap<ITopic, Set<string>>());
+const ALLOWED_ACCOUNTS = processWide('open-topics', () => new WeakMap<ITopic, Set<string>>());
 
 /**
  * Allows alarms in the account of `scope` to use the topic and its key. Warns about changes that only the topic's owner
  * can make.
  */
-export function letAlarmsIn(scope: IConstruct, topic: ITopic): void {
+export function allowAlarms(scope: IConstruct, topic: ITopic): void {
   const { account, region } = Stack.of(scope);
   if (!Token.isUnresolved(region) && !Token.isUnresolved(topic.env.region) && topic.env.region !== region) {
-    throw refusal(
+    throw synthesisError(
       scope,
       `an alarm can only be sent to a topic of its own Region, ${region}, but ${topic.node.path} is in ${topic.env.region}.`,
     );
   }
-  const accounts = OPEN.get(topic) ?? new Set<string>();
-  OPEN.set(topic, accounts);
+  const accounts = ALLOWED_ACCOUNTS.get(topic) ?? new Set<string>();
+  ALLOWED_ACCOUNTS.set(topic, accounts);
   if (accounts.has(account)) return;
   accounts.add(account);
   const conditions = { StringEquals: { 'aws:SourceAccount': account } };
@@ -39,7 +39,7 @@ export function letAlarmsIn(scope: IConstruct, topic: ITopic): void {
     resources: [topic.topicArn],
     conditions,
   });
-  if (isOwn(topic)) Aspects.of(topic).add(new AddToPolicy(statement));
+  if (isDefinedInApp(topic)) Aspects.of(topic).add(new AddToPolicy(statement));
   else {
     Annotations.of(scope).addWarningV2(
       'tenure:imported-topic',

@@ -16,31 +16,35 @@ interface Size {
 }
 
 /** Creates a widget of the given size. */
-export type Draw = (size: Size) => IWidget;
+export type WidgetFactory = (size: Size) => IWidget;
 
 /** A graph whose axis starts at zero, so that small changes are not exaggerated. */
 export const graph =
-  (title: string, props: GraphWidgetProps): Draw =>
+  (title: string, props: GraphWidgetProps): WidgetFactory =>
   (size) =>
     new GraphWidget({ title, leftYAxis: { min: 0, showUnits: false }, ...props, ...size });
 
 /** A Markdown widget. */
 export const text =
-  (markdown: string): Draw =>
+  (markdown: string): WidgetFactory =>
   (size) =>
     new TextWidget({ markdown, ...size });
 
 /** Lays out widgets side by side, with equal widths or in the ratio `parts` (`[1, 2]` is one third and two thirds). */
-export function row(height: number, draws: readonly Draw[], parts: readonly number[] = draws.map(() => 1)): Row {
+export function row(
+  height: number,
+  factories: readonly WidgetFactory[],
+  parts: readonly number[] = factories.map(() => 1),
+): Row {
   const whole = parts.reduce((sum, part) => sum + part, 0);
   let used = 0;
   let passed = 0;
-  const widgets = draws.map((draw, index) => {
+  const widgets = factories.map((factory, index) => {
     passed += parts[index] ?? 0;
     // Rounding the edges instead of the widths makes the widths add up exactly.
     const width = Math.round((GRID_WIDTH * passed) / whole) - used;
     used += width;
-    return draw({ width, height });
+    return factory({ width, height });
   });
   return new Row(...widgets);
 }

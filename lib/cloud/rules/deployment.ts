@@ -24,7 +24,7 @@ interface Resource {
 }
 
 /** A resource, with its stack. */
-export interface Placed {
+export interface StackResource {
   /** `<stack>.<logical id>`, as it appears in resolved references. */
   readonly id: string;
   readonly logicalId: string;
@@ -35,9 +35,9 @@ export interface Placed {
 }
 
 /** All resources of an app. */
-export class Estate {
-  readonly resources: readonly Placed[];
-  readonly #byId: ReadonlyMap<string, Placed>;
+export class Deployment {
+  readonly resources: readonly StackResource[];
+  readonly #byId: ReadonlyMap<string, StackResource>;
   readonly #exports = new Map<string, string>();
 
   constructor(stacks: readonly StackTemplate[]) {
@@ -61,12 +61,12 @@ export class Estate {
     }
   }
 
-  of(...types: string[]): readonly Placed[] {
+  of(...types: string[]): readonly StackResource[] {
     return this.resources.filter(({ type }) => types.includes(type));
   }
 
   /** Returns the resource that a `Ref` or an attribute refers to. */
-  behind(stack: StackTemplate, value: unknown): Placed | undefined {
+  resolveResource(stack: StackTemplate, value: unknown): StackResource | undefined {
     const [, id] = /^\{(.+?)(?:!.*)?\}$/.exec(this.text(stack, value)) ?? [];
     return id === undefined ? undefined : this.#byId.get(id);
   }
@@ -100,7 +100,7 @@ export class Estate {
 }
 
 /** Whether a resource is a function with `TENURE_` variables. */
-export const isOurs = (one: Placed | undefined): boolean =>
+export const isTenureFunction = (one: StackResource | undefined): boolean =>
   JSON.stringify((one?.properties.Environment as { Variables?: object } | undefined)?.Variables ?? {}).includes(
     '"TENURE_',
   );

@@ -1,17 +1,17 @@
 /** Checks that a role may use the resources named in its function's environment, or in its schedule's target. */
 import { ENVIRONMENT } from '../../names/environment.js';
-import { type Estate, isOurs, type Placed } from './deployment.js';
+import { type Deployment, isTenureFunction, type StackResource } from './deployment.js';
 import { isAllowed, type Request } from './policies.js';
 
 /** A function or container, with its environment and its role. */
 interface Process {
-  readonly resource: Placed;
+  readonly resource: StackResource;
   readonly variables: Readonly<Record<string, unknown>>;
-  readonly role: Placed;
+  readonly role: StackResource;
 }
 
 /** The action that a role needs on the resource that each variable names. */
-const DEMANDS: readonly { variable: string; action: string; attribute: string }[] = [
+const REQUIREMENTS: readonly { variable: string; action: string; attribute: string }[] = [
   { variable: ENVIRONMENT.noticeQueue, action: 'sqs:SendMessage', attribute: 'Arn' },
   { variable: ENVIRONMENT.deadLetterQueue, action: 'sqs:SendMessage', attribute: 'Arn' },
   { variable: ENVIRONMENT.bus, action: 'events:PutEvents', attribute: 'Arn' },
@@ -20,44 +20,44 @@ const DEMANDS: readonly { variable: string; action: string; attribute: string }[
 ];
 
 interface Missing {
-  readonly resource: Placed;
+  readonly resource: StackResource;
   readonly message: string;
 }
 
 /** Finds functions, tasks and schedules that lack a permission their own settings require. */
-export const grantsTookEffect = (estate: Estate): Missing[] => [
-  ...missingOfProcesses(estate),
-  ...missingOfSchedules(estate),
+export const grantsTookEffect = (deployment: Deployment): Missing[] => [
+  ...missingOfProcesses(deployment),
+  ...missingOfSchedules(deployment),
 ];
 
 /** EventBridge Scheduler does everything with the role that the schedule names. */
-function missingOfSchedules(estate: Estate): Missing[] {
-  return estate.of('AWS::Scheduler::Schedule').flatMap((resource) => {
+function missingOfSchedules(deployment: Deployment): Missing[] {
+  return deployment.of('AWS::Scheduler::Schedule').flatMap((resource) => {
     const { Arn, RoleArn, DeadLetterConfig } = resource.properties.Target as Record<string, unknown>;
-    const role = estate.behind(resource.stack, RoleArn);
-    if (role === undefined || !isOurs(estate.behind(resource.stack, Arn))) return [];
-    const demands: [string, unknown][] = [
+    const role = deployment.resolveResource(resource.stack, RoleArn);
+    if (role === undefined || !isTenureFunction(deployment.resolveResource(resource.stack, Arn))) return [];
+    const requirements: [string, unknown][] = [
       ['lambda:InvokeFunction', Arn],
       ['sqs:SendMessage', (DeadLetterConfig as { Arn?: unknown } | undefined)?.Arn],
     ];
-    return demands.flatMap(([action, arn]) => {
-      const on = estate.text(resource.stack, arn);
-      if (on === '' || isAllowed(estate, { by: role.id, action, on })) return [];
+    return requirements.flatMap(([action, arn]) => {
+      const on = deployment.text(resource.stack, arn);
+      if (on === '' || isAllowed(deployment, { by: role.id, action, on })) return [];
       return [{ resource, message: `its role ${role.id} has no permission ${action} on ${on}` }];
     });
   });
 }
 
-function missingOfProcesses(estate: Estate): Missing[] {
-  return processesOf(estate).flatMap(({ resource, variables, role }) => {
-    return DEMANDS.flatMap(({ variable, action, attribute }) => {
-      const used = estate.behind(resource.stack, variables[variable]);
+function missingOfProcesses(deployment: Deployment): Missing[] {
+  return processesOf(deployment).flatMap(({ resource, variables, role }) => {
+    return REQUIREMENTS.flatMap(({ variable, action, attribute }) => {
+      const used = deployment.resolveResource(resource.stack, variables[variable]);
       if (used === undefined) return [];
       const keys = variable === ENVIRONMENT.table ? partitionsOf(variables) : [undefined];
       const isDenied = keys.some((key) => {
         const context = { 'dynamodb:LeadingKeys': key === undefined ? [] : [key] };
         const request: Request = { by: role.id, action, on: `{${used.id}!${attribute}}`, context };
-        return !isAllowed(estate, request);
+        return !isAllowed(deployment, request);
       });
       if (!isDenied) return [];
       return [
@@ -82,10 +82,10 @@ function partitionsOf(variables: Readonly<Record<string, unknown>>): string[] {
   return [`election#${String(name ?? 'any').split(',')[0]}`, ...ofCluster];
 }
 
-function processesOf(estate: Estate): Process[] {
-  return estate.of('AWS::Lambda::Function', 'AWS::ECS::TaskDefinition').flatMap((resource) => {
+function processesOf(deployment: Deployment): Process[] {
+  return deployment.of('AWS::Lambda::Function', 'AWS::ECS::TaskDefinition').flatMap((resource) => {
     const { stack, properties } = resource;
-    const role = estate.behind(stack, properties.Role ?? properties.TaskRoleArn);
+    const role = deployment.resolveResource(stack, properties.Role ?? properties.TaskRoleArn);
     if (role === undefined) return []; // an imported role, whose policies are unknown
     const environments =
       resource.type === 'AWS::Lambda::Function'

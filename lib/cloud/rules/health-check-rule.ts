@@ -1,5 +1,5 @@
 /** The limits that `CreateTargetGroup` puts on a health check. CDK checks only the values that are given, and not the defaults. */
-import type { Estate, Placed } from './deployment.js';
+import type { Deployment, StackResource } from './deployment.js';
 
 const RANGES: Readonly<Record<string, readonly [min: number, max: number]>> = {
   HealthCheckIntervalSeconds: [5, 300],
@@ -8,14 +8,14 @@ const RANGES: Readonly<Record<string, readonly [min: number, max: number]>> = {
   UnhealthyThresholdCount: [2, 10],
 };
 
-export function invalidHealthChecks(estate: Estate): { resource: Placed; message: string }[] {
-  return estate
+export function invalidHealthChecks(deployment: Deployment): { resource: StackResource; message: string }[] {
+  return deployment
     .of('AWS::ElasticLoadBalancingV2::TargetGroup')
     .flatMap((resource) => problemsOf(resource.properties).map((message) => ({ resource, message })));
 }
 
 /** A value that is known only at deployment converts to NaN, which passes every comparison here. */
-function problemsOf(group: Placed['properties']): string[] {
+function problemsOf(group: StackResource['properties']): string[] {
   const problems = Object.entries(RANGES)
     .filter(([name, [min, max]]) => Number(group[name]) < min || Number(group[name]) > max)
     .map(([name, [min, max]]) => `its ${name} must be from ${min} to ${max}, but is ${group[name]}`);
@@ -30,7 +30,7 @@ function problemsOf(group: Placed['properties']): string[] {
 }
 
 /** In seconds. The TCP and HTTPS checks of a network load balancer may take the whole interval. */
-function defaultsOf({ TargetType, Protocol, HealthCheckProtocol }: Placed['properties']) {
+function defaultsOf({ TargetType, Protocol, HealthCheckProtocol }: StackResource['properties']) {
   if (TargetType === 'lambda') return { interval: 35, timeout: 30, mayBeEqual: false };
   if (Protocol === 'GENEVE') return { interval: 10, timeout: 5, mayBeEqual: false };
   const isNetwork = Protocol !== 'HTTP' && Protocol !== 'HTTPS';

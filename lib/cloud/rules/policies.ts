@@ -2,7 +2,7 @@
  * Evaluates requests like IAM, as far as Tenure's policies require: an explicit deny wins; otherwise one allow in an
  * identity or resource policy is enough. Permissions boundaries and managed policies are ignored.
  */
-import type { Estate, Placed, StackTemplate } from './deployment.js';
+import type { Deployment, StackResource, StackTemplate } from './deployment.js';
 
 /** A request to evaluate. */
 export interface Request {
@@ -32,19 +32,19 @@ interface Applied {
 }
 
 /** Whether the request is allowed. */
-export function isAllowed(estate: Estate, request: Request): boolean {
-  const applied = [...policiesOfRole(estate, request.by), ...policiesOfResource(estate, request.on)];
-  const effects = applied.filter((one) => applies(estate, one, request)).map(({ statement }) => statement.Effect);
+export function isAllowed(deployment: Deployment, request: Request): boolean {
+  const applied = [...policiesOfRole(deployment, request.by), ...policiesOfResource(deployment, request.on)];
+  const effects = applied.filter((one) => applies(deployment, one, request)).map(({ statement }) => statement.Effect);
   return effects.includes('Allow') && !effects.includes('Deny');
 }
 
 /** The statements of the resource's own policies. Empty if it has none, in which case the service's default applies. */
-export function policiesOfResource(estate: Estate, arn: string): readonly Applied[] {
-  const self = estate.resources.find(({ id }) => arn === `{${id}}` || arn.startsWith(`{${id}!`));
-  const documents: [Placed, unknown][] = [];
-  for (const one of estate.of('AWS::SQS::QueuePolicy', 'AWS::SNS::TopicPolicy')) {
+export function policiesOfResource(deployment: Deployment, arn: string): readonly Applied[] {
+  const self = deployment.resources.find(({ id }) => arn === `{${id}}` || arn.startsWith(`{${id}!`));
+  const documents: [StackResource, unknown][] = [];
+  for (const one of deployment.of('AWS::SQS::QueuePolicy', 'AWS::SNS::TopicPolicy')) {
     const owners = [one.properties.Queues ?? one.properties.Topics].flat();
-    if (owners.some((owner) => estate.behind(one.stack, owner) === self))
+    if (owners.some((owner) => deployment.resolveResource(one.stack, owner) === self))
       documents.push([one, one.properties.PolicyDocument]);
   }
   if (self?.type === 'AWS::KMS::Key') documents.push([self, self.properties.KeyPolicy]);
@@ -52,7 +52,7 @@ export function policiesOfResource(estate: Estate, arn: string): readonly Applie
   if (self?.type === 'AWS::DynamoDB::GlobalTable') {
     const replicas = (self.properties.Replicas ?? []) as Record<string, unknown>[];
     for (const replica of replicas) {
-      if (estate.text(self.stack, replica.Region) === (self.stack.region ?? '<Region>'))
+      if (deployment.text(self.stack, replica.Region) === (self.stack.region ?? '<Region>'))
         documents.push([self, documentOf(replica)]);
     }
   }
@@ -64,11 +64,13 @@ export function policiesOfResource(estate: Estate, arn: string): readonly Applie
 const documentOf = (owner: Readonly<Record<string, unknown>>): unknown =>
   (owner.ResourcePolicy as { PolicyDocument?: unknown } | undefined)?.PolicyDocument;
 
-function policiesOfRole(estate: Estate, role: string): Applied[] {
-  return estate.of('AWS::IAM::Policy', 'AWS::IAM::Role').flatMap(({ id, type, properties, stack }) => {
+function policiesOfRole(deployment: Deployment, role: string): Applied[] {
+  return deployment.of('AWS::IAM::Policy', 'AWS::IAM::Role').flatMap(({ id, type, properties, stack }) => {
     const inline =
       type === 'AWS::IAM::Role' && id === role ? ((properties.Policies ?? []) as { PolicyDocument: unknown }[]) : [];
-    const isAttached = ((properties.Roles ?? []) as unknown[]).some((one) => estate.behind(stack, one)?.id === role);
+    const isAttached = ((properties.Roles ?? []) as unknown[]).some(
+      (one) => deployment.resolveResource(stack, one)?.id === role,
+    );
     const documents = isAttached ? [properties.PolicyDocument] : inline.map(({ PolicyDocument }) => PolicyDocument);
     return documents.flatMap((document) => statementsOf(document).map((statement) => ({ statement, stack })));
   });
@@ -77,15 +79,15 @@ function policiesOfRole(estate: Estate, role: string): Applied[] {
 const statementsOf = (document: unknown): Statement[] =>
   [(document as { Statement?: Statement | Statement[] } | undefined)?.Statement ?? []].flat();
 
-function applies(estate: Estate, { statement, stack, self }: Applied, request: Request): boolean {
-  const texts = (value: unknown) => [value ?? []].flat().map((one) => estate.text(stack, one));
-  const isPrincipal = self === undefined || isMeant(statement.Principal, texts, request.by);
+function applies(deployment: Deployment, { statement, stack, self }: Applied, request: Request): boolean {
+  const texts = (value: unknown) => [value ?? []].flat().map((one) => deployment.text(stack, one));
+  const isPrincipal = self === undefined || matchesPrincipal(statement.Principal, texts, request.by);
   const isAction = texts(statement.Action).some((pattern) => matches(pattern, request.action, 'i'));
   const isResource = texts(statement.Resource).some((pattern) => matches(pattern, request.on));
-  return isPrincipal && isAction && isResource && holds(statement.Condition, texts, request.context ?? {});
+  return isPrincipal && isAction && isResource && matchesCondition(statement.Condition, texts, request.context ?? {});
 }
 
-function isMeant(principal: Statement['Principal'], texts: (value: unknown) => string[], by: string): boolean {
+function matchesPrincipal(principal: Statement['Principal'], texts: (value: unknown) => string[], by: string): boolean {
   if (principal === '*') return true;
   if (principal === undefined) return false;
   const service = /^service:(.*)/.exec(by)?.[1];
@@ -94,7 +96,7 @@ function isMeant(principal: Statement['Principal'], texts: (value: unknown) => s
 }
 
 /** Every operator and key must match. A negated operator matches a key that the request lacks. */
-function holds(
+function matchesCondition(
   condition: Statement['Condition'],
   texts: (value: unknown) => string[],
   context: NonNullable<Request['context']>,

@@ -2,7 +2,7 @@
  * Rules that AWS enforces at deployment or at run time, and that CDK does not check. They follow AWS's documentation
  * and apply to any app's templates, independently of Tenure's constructs.
  */
-import { type Estate, isOurs, type Placed } from './deployment.js';
+import { type Deployment, isTenureFunction, type StackResource } from './deployment.js';
 import { grantsTookEffect } from './grants-rule.js';
 import { invalidHealthChecks } from './health-check-rule.js';
 import { NO_DESTINATION, REPLICAS_EXIST } from './metadata.js';
@@ -10,24 +10,24 @@ import { isAllowed, policiesOfResource } from './policies.js';
 
 /** A resource that breaks a rule. */
 export interface Finding {
-  readonly resource: Placed;
+  readonly resource: StackResource;
   readonly message: string;
 }
 
 /** A rule, and the fix for its findings. */
 export interface Rule {
   readonly fix: string;
-  readonly find: (estate: Estate) => readonly Finding[];
+  readonly find: (deployment: Deployment) => readonly Finding[];
 }
 
 /** The rules by id. */
 export const RULES = {
   TopicLetsCloudWatchPublish: {
     fix: 'Allow cloudwatch.amazonaws.com `sns:Publish` in the policy of the topic, with `aws:SourceAccount`, and the use of its key.',
-    find: (estate) =>
-      estate.of('AWS::CloudWatch::Alarm').flatMap((alarm) =>
-        actionsOf(estate, alarm).flatMap((topic) => {
-          const problem = topicProblem(estate, topic);
+    find: (deployment) =>
+      deployment.of('AWS::CloudWatch::Alarm').flatMap((alarm) =>
+        actionsOf(deployment, alarm).flatMap((topic) => {
+          const problem = topicProblem(deployment, topic);
           return problem === undefined
             ? []
             : [{ resource: alarm, message: `it is sent to ${topic.id}, which ${problem}` }];
@@ -36,14 +36,14 @@ export const RULES = {
   },
   NewReplicaHasNoPolicy: {
     fix: 'Deploy without the policy of that replica first, and add it once the replica exists.',
-    find: (estate) =>
-      estate.of('AWS::DynamoDB::GlobalTable').flatMap((table) => {
+    find: (deployment) =>
+      deployment.of('AWS::DynamoDB::GlobalTable').flatMap((table) => {
         if (table.metadata[REPLICAS_EXIST] === true) return [];
         const replicas = (table.properties.Replicas ?? []) as { Region: unknown; ResourcePolicy?: unknown }[];
         const { region: own } = table.stack;
         const protectedIn = replicas
           .filter(({ ResourcePolicy }) => ResourcePolicy !== undefined)
-          .map(({ Region }) => estate.text(table.stack, Region));
+          .map(({ Region }) => deployment.text(table.stack, Region));
         // If the stack's Region is unknown, assume that a single policy belongs to it.
         if (own === undefined && protectedIn.length === 1) return [];
         return protectedIn
@@ -56,19 +56,21 @@ export const RULES = {
   },
   StreamHasRoomForItsReaders: {
     fix: 'Let one function read the stream and publish on an event bus: `SharedParts.of(table).leadershipEvents`.',
-    find: (estate) => {
-      const mappings = estate.of('AWS::Lambda::EventSourceMapping');
+    find: (deployment) => {
+      const mappings = deployment.of('AWS::Lambda::EventSourceMapping');
       return mappings.flatMap((resource) => {
-        const stream = streamOf(estate, resource);
+        const stream = streamOf(deployment, resource);
         if (stream === undefined) return [];
-        const before = mappings.slice(0, mappings.indexOf(resource)).filter((one) => streamOf(estate, one) === stream);
-        const table = estate.behind(resource.stack, resource.properties.EventSourceArn);
-        const room = ((table?.properties.Replicas ?? []) as unknown[]).length > 1 ? 1 : 2;
-        if (before.length < room) return [];
+        const before = mappings
+          .slice(0, mappings.indexOf(resource))
+          .filter((one) => streamOf(deployment, one) === stream);
+        const table = deployment.resolveResource(resource.stack, resource.properties.EventSourceArn);
+        const maxReaders = ((table?.properties.Replicas ?? []) as unknown[]).length > 1 ? 1 : 2;
+        if (before.length < maxReaders) return [];
         return [
           {
             resource,
-            message: `it is reader ${before.length + 1} of a stream that supports ${room}, so all readers are throttled`,
+            message: `it is reader ${before.length + 1} of a stream that supports ${maxReaders}, so all readers are throttled`,
           },
         ];
       });
@@ -76,12 +78,14 @@ export const RULES = {
   },
   NamesDoNotCollide: {
     fix: 'Let CloudFormation generate the name, or prefix it with the name of the stack.',
-    find: (estate) => {
-      const named = estate.resources.flatMap((resource) => {
+    find: (deployment) => {
+      const named = deployment.resources.flatMap((resource) => {
         const name = resource.properties[NAMES[resource.type] ?? ''];
         if (name === undefined) return [];
         const { region = '', account = '' } = resource.stack;
-        return [{ resource, name, key: [resource.type, account, region, estate.text(resource.stack, name)].join(' ') }];
+        return [
+          { resource, name, key: [resource.type, account, region, deployment.text(resource.stack, name)].join(' ') },
+        ];
       });
       return named.flatMap(({ resource, name, key }) => {
         const other = named.find((one) => one.key === key && one.resource !== resource);
@@ -99,7 +103,7 @@ export const RULES = {
   },
   TargetHasFailureDestination: {
     fix: `Give the target a dead-letter queue, and the function \`onFailure\`; or give a reason in the metadata \`${NO_DESTINATION}\`.`,
-    find: (estate) => [...targetsWithoutQueue(estate), ...functionsWithoutDestination(estate)],
+    find: (deployment) => [...targetsWithoutQueue(deployment), ...functionsWithoutDestination(deployment)],
   },
   GrantTookEffect: {
     fix: 'Grant it to that role, or add the statement that the warning `tenure:grant-without-effect` shows.',
@@ -135,37 +139,40 @@ function isPath(name: string, path: string): boolean {
 }
 
 /** The topics in this deployment that an alarm notifies. */
-function actionsOf(estate: Estate, { stack, properties }: Placed): Placed[] {
+function actionsOf(deployment: Deployment, { stack, properties }: StackResource): StackResource[] {
   const { AlarmActions = [], OKActions = [], InsufficientDataActions = [] } = properties;
-  const behind = [AlarmActions, OKActions, InsufficientDataActions]
+  const targets = [AlarmActions, OKActions, InsufficientDataActions]
     .flat()
-    .map((action) => estate.behind(stack, action));
-  return [...new Set(behind)].filter((one) => one?.type === 'AWS::SNS::Topic') as Placed[];
+    .map((action) => deployment.resolveResource(stack, action));
+  return [...new Set(targets)].filter((one) => one?.type === 'AWS::SNS::Topic') as StackResource[];
 }
 
 /** The reason why CloudWatch cannot publish to a topic, if any. SNS's default policy allows the account's alarms. */
-function topicProblem(estate: Estate, topic: Placed): string | undefined {
+function topicProblem(deployment: Deployment, topic: StackResource): string | undefined {
   const { stack, properties } = topic;
   const by = 'service:cloudwatch.amazonaws.com';
   const context = { 'aws:SourceAccount': [stack.account ?? '<account>'], 'aws:SecureTransport': ['true'] };
   const on = `{${topic.id}}`;
-  if (policiesOfResource(estate, on).length > 0 && !isAllowed(estate, { by, action: 'sns:Publish', on, context })) {
+  if (
+    policiesOfResource(deployment, on).length > 0 &&
+    !isAllowed(deployment, { by, action: 'sns:Publish', on, context })
+  ) {
     return 'has a policy that does not let cloudwatch.amazonaws.com publish';
   }
   if (properties.KmsMasterKeyId === undefined) return undefined;
-  const key = estate.behind(stack, properties.KmsMasterKeyId);
-  if (/alias\/aws\/sns$/.test(estate.text(stack, properties.KmsMasterKeyId))) {
+  const key = deployment.resolveResource(stack, properties.KmsMasterKeyId);
+  if (/alias\/aws\/sns$/.test(deployment.text(stack, properties.KmsMasterKeyId))) {
     return 'is encrypted with the key alias/aws/sns, which CloudWatch can never use';
   }
   if (key === undefined) return undefined;
   const uses = ['kms:Decrypt', 'kms:GenerateDataKey'].every((action) =>
-    isAllowed(estate, { by, action, on: `{${key.id}!Arn}`, context }),
+    isAllowed(deployment, { by, action, on: `{${key.id}!Arn}`, context }),
   );
   return uses ? undefined : 'is encrypted with a key that cloudwatch.amazonaws.com may not use';
 }
 
-function streamOf(estate: Estate, { stack, properties }: Placed): string | undefined {
-  const source = estate.text(stack, properties.EventSourceArn);
+function streamOf(deployment: Deployment, { stack, properties }: StackResource): string | undefined {
+  const source = deployment.text(stack, properties.EventSourceArn);
   return /!StreamArn\}$|:dynamodb:.*\/stream\//.test(source) ? source : undefined;
 }
 
@@ -174,30 +181,33 @@ interface Target {
   readonly DeadLetterConfig?: unknown;
 }
 
-function targetsWithoutQueue(estate: Estate): Finding[] {
-  return estate.of('AWS::Events::Rule', 'AWS::Scheduler::Schedule').flatMap((resource) => {
+function targetsWithoutQueue(deployment: Deployment): Finding[] {
+  return deployment.of('AWS::Events::Rule', 'AWS::Scheduler::Schedule').flatMap((resource) => {
     const targets = [resource.properties.Targets ?? resource.properties.Target ?? []].flat() as Target[];
     return targets
       .filter(
-        ({ Arn, DeadLetterConfig }) => DeadLetterConfig === undefined && isOurs(estate.behind(resource.stack, Arn)),
+        ({ Arn, DeadLetterConfig }) =>
+          DeadLetterConfig === undefined && isTenureFunction(deployment.resolveResource(resource.stack, Arn)),
       )
       .map(() => ({ resource, message: 'events that it cannot deliver to its target are lost' }));
   });
 }
 
 /** Without an on-failure destination, an asynchronously invoked function loses the events that it fails on. */
-function functionsWithoutDestination(estate: Estate): Finding[] {
-  const configs = estate.of('AWS::Lambda::EventInvokeConfig').map((config) => ({
+function functionsWithoutDestination(deployment: Deployment): Finding[] {
+  const configs = deployment.of('AWS::Lambda::EventInvokeConfig').map((config) => ({
     config,
-    called: estate.behind(config.stack, config.properties.FunctionName),
+    called: deployment.resolveResource(config.stack, config.properties.FunctionName),
   }));
-  const targets = estate
+  const targets = deployment
     .of('AWS::Events::Rule', 'AWS::Scheduler::Schedule')
     .flatMap(({ stack, properties }) =>
-      ([properties.Targets ?? properties.Target ?? []].flat() as Target[]).map(({ Arn }) => estate.behind(stack, Arn)),
+      ([properties.Targets ?? properties.Target ?? []].flat() as Target[]).map(({ Arn }) =>
+        deployment.resolveResource(stack, Arn),
+      ),
     );
   return [...new Set(targets)].flatMap((resource) => {
-    if (resource?.type !== 'AWS::Lambda::Function' || !isOurs(resource)) return [];
+    if (resource?.type !== 'AWS::Lambda::Function' || !isTenureFunction(resource)) return [];
     const config = configs.find(({ called }) => called === resource)?.config;
     const destination = (config?.properties.DestinationConfig as { OnFailure?: object } | undefined)?.OnFailure;
     const isStated = [config, resource].some((one) => one?.metadata[NO_DESTINATION] !== undefined);

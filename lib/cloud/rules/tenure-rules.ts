@@ -7,7 +7,7 @@ import type {
   PolicyValidationPluginReport,
   PolicyValidationStack,
 } from 'aws-cdk-lib/core';
-import { Estate, type StackTemplate } from './deployment.js';
+import { Deployment, type StackTemplate } from './deployment.js';
 import { RULES, type Rule } from './rules.js';
 
 /** The id of a rule, for `Validations.of(construct).acknowledge({ id, reason })`. */
@@ -26,9 +26,9 @@ export interface Violation {
 
 /** Checks the templates of any app. Pass all of its stacks together, because they refer to each other. */
 export function checkTemplates(stacks: readonly StackTemplate[]): readonly Violation[] {
-  const estate = new Estate(stacks);
+  const deployment = new Deployment(stacks);
   return (Object.entries(RULES) as [RuleId, Rule][]).flatMap(([rule, { fix, find }]) =>
-    find(estate).map(({ resource: { stack, logicalId, metadata }, message }) => ({
+    find(deployment).map(({ resource: { stack, logicalId, metadata }, message }) => ({
       rule,
       stack: stack.name,
       logicalId,

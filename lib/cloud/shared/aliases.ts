@@ -1,7 +1,7 @@
 /** Support for settings that have a current and a deprecated name. */
 import { isDeepStrictEqual } from 'node:util';
 import { Construct, type IConstruct } from 'constructs';
-import { refusal } from './errors.js';
+import { synthesisError } from './errors.js';
 
 /** Returns the setting under either name. Throws if both are given and differ. */
 export function aliased<Settings, Name extends keyof Settings & string>(
@@ -12,7 +12,7 @@ export function aliased<Settings, Name extends keyof Settings & string>(
 ): Settings[Name] {
   const [current, deprecated] = [settings[name], settings[deprecatedName]];
   if (current === undefined || deprecated === undefined || isSame(current, deprecated)) return current ?? deprecated;
-  throw refusal(
+  throw synthesisError(
     scope,
     `\`${deprecatedName}\` is the deprecated name of \`${name}\`, but they have different values. Remove \`${deprecatedName}\`.`,
   );

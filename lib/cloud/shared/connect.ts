@@ -21,12 +21,12 @@ export interface ConnectOptions {
 }
 
 /** Sets `environment` on a function or a task definition, and returns the principal to grant permissions to. */
-export function equip(target: Connectable, environment: Record<string, string>): IGrantable {
+export function applyEnvironment(target: Connectable, environment: Record<string, string>): IGrantable {
   if (target instanceof LambdaFunction) {
     for (const [name, value] of Object.entries(environment)) target.addEnvironment(name, value);
     return target;
   }
-  if (target instanceof BaseService) return equip(target.taskDefinition, environment);
+  if (target instanceof BaseService) return applyEnvironment(target.taskDefinition, environment);
   if (target instanceof TaskDefinition) {
     // An aspect also reaches containers that are added later.
     Aspects.of(target).add(new ContainerEnvironment(environment));

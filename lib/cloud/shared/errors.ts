@@ -5,7 +5,7 @@ import type { IConstruct } from 'constructs';
 import { isInRange } from '../../base/option-checks.js';
 
 /** Creates an error that names the construct. `message` gives the expected value, the actual value and the fix. */
-export function refusal(scope: IConstruct, message: string): Error {
+export function synthesisError(scope: IConstruct, message: string): Error {
   return new Error(`Tenure, at ${scope.node.path || 'the app'}: ${message}`);
 }
 
@@ -20,7 +20,7 @@ export const show = (value: unknown): string =>
  */
 export function checkName(scope: IConstruct, what: string, name: string): string {
   if (typeof name === 'string' && !Token.isUnresolved(name) && /^[A-Za-z0-9._-]{1,64}$/.test(name)) return name;
-  throw refusal(
+  throw synthesisError(
     scope,
     `the name of ${what} must be a literal of 1 to 64 letters, digits, \`.\`, \`_\` or \`-\`, but is ${show(name)}.`,
   );
@@ -30,11 +30,11 @@ export function checkName(scope: IConstruct, what: string, name: string): string
 export function checkCandidateId(scope: IConstruct, id: string): string {
   const bytes = typeof id === 'string' ? Buffer.byteLength(id) : 0;
   if (bytes >= 1 && bytes <= 128 && !Token.isUnresolved(id)) return id;
-  throw refusal(scope, `the id of a candidate must be a literal string of 1 to 128 bytes, but is ${show(id)}.`);
+  throw synthesisError(scope, `the id of a candidate must be a literal string of 1 to 128 bytes, but is ${show(id)}.`);
 }
 
 /** Validates an integer and its range. */
-export function checkWhole(scope: IConstruct, name: string, value: unknown, least: number, most: number): number {
-  if (isInRange(value, least, most)) return value;
-  throw refusal(scope, `\`${name}\` must be a whole number from ${least} to ${most}, but is ${show(value)}.`);
+export function checkInteger(scope: IConstruct, name: string, value: unknown, min: number, max: number): number {
+  if (isInRange(value, min, max)) return value;
+  throw synthesisError(scope, `\`${name}\` must be a whole number from ${min} to ${max}, but is ${show(value)}.`);
 }

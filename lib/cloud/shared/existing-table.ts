@@ -4,7 +4,7 @@ import { type ITable, type ITableV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { Stack } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
-import { refusal, show } from './errors.js';
+import { show, synthesisError } from './errors.js';
 import { LeaseTableBase, type SharedSettings } from './lease-table-grants.js';
 import type { MultiRegion } from './regions.js';
 import { problemsOf } from './table-rules.js';
@@ -34,7 +34,7 @@ export class ExistingLeaseTable extends LeaseTableBase {
     this.shared = shared;
     this.multiRegion = multiRegion !== undefined;
     if (multiRegion !== undefined && !(Array.isArray(multiRegion.replicas) && multiRegion.replicas.length > 0)) {
-      throw refusal(
+      throw synthesisError(
         this,
         `\`multiRegion.replicas\` must name the table's other Regions, but is ${show(multiRegion.replicas)}.`,
       );

@@ -7,7 +7,7 @@ import type { FunctionOptions, Runtime } from 'aws-cdk-lib/aws-lambda';
 import type { ILogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import { type RemovalPolicy, Token } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
-import { refusal, show } from './errors.js';
+import { show, synthesisError } from './errors.js';
 
 /** Optional settings for the network, encryption, IAM, names and logs of the functions. */
 export interface FunctionSettings {
@@ -69,13 +69,13 @@ export function settingsOf(props: FunctionSettings): FunctionSettings {
 }
 
 /** The prefixed name of a resource, or `undefined` to let CloudFormation generate one. */
-export function physicalName(scope: Construct, prefix: string | undefined, part: string, most: number) {
+export function physicalName(scope: Construct, prefix: string | undefined, part: string, maxLength: number) {
   if (prefix === undefined) return undefined;
   const name = `${prefix}-${part.replace(/[^A-Za-z0-9_-]/g, '-')}`;
-  if (Token.isUnresolved(prefix) || (/^[A-Za-z0-9_-]+$/.test(name) && name.length <= most)) return name;
-  throw refusal(
+  if (Token.isUnresolved(prefix) || (/^[A-Za-z0-9_-]+$/.test(name) && name.length <= maxLength)) return name;
+  throw synthesisError(
     scope,
-    `\`namePrefix\` must be letters, digits, \`-\` and \`_\`, and short enough for names of ${most} characters, but produces ` +
+    `\`namePrefix\` must be letters, digits, \`-\` and \`_\`, and short enough for names of ${maxLength} characters, but produces ` +
       `${show(name)}, which has ${name.length}.`,
   );
 }

@@ -11,7 +11,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { ArnFormat, type CfnResource, Duration, Stack, Validations } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { NO_DESTINATION } from '../rules/metadata.js';
-import { refusal } from './errors.js';
+import { synthesisError } from './errors.js';
 import { type FunctionSettings, physicalName } from './function-settings.js';
 import { grantKey, grantKeyToService } from './grants.js';
 
@@ -43,10 +43,10 @@ interface FunctionProps extends FunctionSettings {
 /** The maximum age of an event that the next tick supersedes. */
 export const MAX_EVENT_AGE = Duration.seconds(60);
 /** For events that the next tick supersedes. They need neither retries nor a failure destination. */
-export const ONCE: EventInvokeConfigOptions = { retryAttempts: 0, maxEventAge: MAX_EVENT_AGE };
+export const NO_RETRIES: EventInvokeConfigOptions = { retryAttempts: 0, maxEventAge: MAX_EVENT_AGE };
 
 /** For events that are sent once and never go stale: retried for as long as Lambda allows, then kept in the queue. */
-export function untilHandled(queue: IQueue): EventInvokeConfigOptions {
+export function retryUntilHandled(queue: IQueue): EventInvokeConfigOptions {
   return {
     retryAttempts: 2,
     maxEventAge: Duration.hours(6),
@@ -73,11 +73,11 @@ export function makeFunction(parent: Construct, id: string, props: FunctionProps
       permissionsBoundary: props.permissionsBoundary,
       path: props.rolePath,
     });
-  if (props.vpc) letJoinNetwork(role);
+  if (props.vpc) grantVpcAccess(role);
   logGroup.grantWrite(role); // CreateLogStream and PutLogEvents on this group only
   if (props.encryptionKey) {
     grantKey(props.encryptionKey, role, 'kms:Decrypt'); // for its environment variables
-    letLogsUseKey(scope, props.encryptionKey);
+    grantKeyToLogs(scope, props.encryptionKey);
   }
   const made = new NodejsFunction(scope, 'Function', {
     functionName: physicalName(scope, props.namePrefix, props.part ?? props.file, 64),
@@ -137,7 +137,7 @@ function refuseManagedInstances(heartbeater: NodejsFunction): void {
   });
 }
 
-function letJoinNetwork(role: IRole): void {
+function grantVpcAccess(role: IRole): void {
   role.addToPrincipalPolicy(
     new PolicyStatement({
       actions: [
@@ -160,7 +160,7 @@ function letJoinNetwork(role: IRole): void {
 }
 
 /** Lets CloudWatch Logs encrypt this account's log groups with the key. */
-export function letLogsUseKey(scope: Construct, key: IKey): void {
+export function grantKeyToLogs(scope: Construct, key: IKey): void {
   const stack = Stack.of(scope);
   const groups = stack.formatArn({
     service: 'logs',
@@ -184,7 +184,10 @@ export function lambdaEntry(scope: Construct, file: string): string {
   const base = fileURLToPath(new URL(`../../../lambda/${file}`, import.meta.url));
   const found = [`${base}.ts`, `${base}.js`].find((path) => existsSync(path));
   if (found !== undefined) return found;
-  throw refusal(scope, `the function ${base}.ts (or .js) is missing: the package is incomplete. Install it again.`);
+  throw synthesisError(
+    scope,
+    `the function ${base}.ts (or .js) is missing: the package is incomplete. Install it again.`,
+  );
 }
 
 /**
@@ -194,5 +197,8 @@ export function lambdaEntry(scope: Construct, file: string): string {
 export function workEntry(scope: Construct, entry: string, exported = 'lead(leadership)'): string {
   const path = resolve(entry);
   if (existsSync(path)) return path;
-  throw refusal(scope, `\`work.entry\` must be a file that exports \`${exported}\`, but there is none at ${path}.`);
+  throw synthesisError(
+    scope,
+    `\`work.entry\` must be a file that exports \`${exported}\`, but there is none at ${path}.`,
+  );
 }

@@ -12,7 +12,8 @@ const KEY_READ = ['kms:Decrypt', 'kms:DescribeKey'];
 const KEY_WRITE = [...KEY_READ, 'kms:Encrypt', 'kms:GenerateDataKey', 'kms:ReEncryptFrom', 'kms:ReEncryptTo'];
 
 /** Whether this app defines the resource, and so can change its policy. */
-export const isOwn = (construct: IConstruct): boolean => CfnResource.isCfnResource(construct.node.defaultChild);
+export const isDefinedInApp = (construct: IConstruct): boolean =>
+  CfnResource.isCfnResource(construct.node.defaultChild);
 
 /** Lets `grantee` read or write a table that has a customer managed key. Does nothing without a key. */
 export function grantTableKey(key: IKey | undefined, grantee: IGrantable, use: 'read' | 'write'): void {
@@ -23,7 +24,7 @@ export function grantTableKey(key: IKey | undefined, grantee: IGrantable, use: '
 export function grantKey(key: IKey | undefined, grantee: IGrantable, ...actions: string[]): void {
   if (key === undefined) return;
   key.grant(grantee, ...actions);
-  if (!isOwn(key)) askForAccount(key);
+  if (!isDefinedInApp(key)) warnAboutAccountAccess(key);
 }
 
 /** Lets an AWS service use a key under `conditions`. Only the key policy can allow that. */
@@ -35,22 +36,23 @@ export function grantKeyToService(
 ): void {
   if (key === undefined) return;
   const principal = new ServicePrincipal(service, { conditions });
-  if (isOwn(key)) key.grant(principal, ...actions);
-  else ask(key, service, new PolicyStatement({ actions, resources: ['*'], principals: [principal] }));
+  if (isDefinedInApp(key)) key.grant(principal, ...actions);
+  else
+    warnAboutServiceAccess(key, service, new PolicyStatement({ actions, resources: ['*'], principals: [principal] }));
 }
 
 /** Warns about the usual first statement of a key policy. Without it, IAM policies have no effect on the key. */
-function askForAccount(key: IKey): void {
+function warnAboutAccountAccess(key: IKey): void {
   const root = `arn:${Stack.of(key).partition}:iam::${Stack.of(key).account}:root`;
   const statement = { Effect: 'Allow', Principal: { AWS: root }, Action: 'kms:*', Resource: '*' };
-  say(key, 'account', 'the roles of this account', statement);
+  warnAboutImportedKey(key, 'account', 'the roles of this account', statement);
 }
 
-function ask(key: IKey, service: string, statement: PolicyStatement): void {
-  say(key, service.replace(/\..*$/, ''), service, statement.toStatementJson());
+function warnAboutServiceAccess(key: IKey, service: string, statement: PolicyStatement): void {
+  warnAboutImportedKey(key, service.replace(/\..*$/, ''), service, statement.toStatementJson());
 }
 
-function say(key: IKey, id: string, who: string, statement: object): void {
+function warnAboutImportedKey(key: IKey, id: string, who: string, statement: object): void {
   Annotations.of(key).addWarningV2(
     `tenure:imported-key-${id}`,
     `The policy of an imported key cannot be changed from here. It must let ${who} use the key. If it does not yet, its ` +
@@ -83,7 +85,7 @@ export function grantConsume(queue: IQueue, grantee: IGrantable): Grant {
 }
 
 /** Lets EventBridge use the queue's key, so that it can store undeliverable events there. */
-export function letEventsUseKey(queue: IQueue): void {
+export function grantKeyToEventBridge(queue: IQueue): void {
   const conditions = { StringEquals: { 'aws:SourceAccount': Stack.of(queue).account } };
   grantKeyToService(
     queue.encryptionMasterKey,

@@ -18,7 +18,7 @@ import { Annotations, type CfnResource, RemovalPolicy } from 'aws-cdk-lib/core';
 import { DYNAMODB_TABLEV2_RESOURCE_POLICY_PER_REPLICA } from 'aws-cdk-lib/cx-api';
 import type { Construct } from 'constructs';
 import { REPLICAS_EXIST } from '../rules/metadata.js';
-import { refusal } from './errors.js';
+import { synthesisError } from './errors.js';
 import { ExistingLeaseTable, type ExistingTableOptions } from './existing-table.js';
 import { type ILeaseTable, LeaseTableBase, type SharedSettings } from './lease-table-grants.js';
 import { checkRegionKnown, checkRegions, type MultiRegion } from './regions.js';
@@ -128,7 +128,7 @@ export class LeaseTable extends LeaseTableBase {
       }),
     });
     this.replicas = [this.table, ...others.map(({ region }) => this.table.replica(region))];
-    if (multiRegion) this.#sayHowReplicasAreProtected(multiRegion);
+    if (multiRegion) this.#reportReplicaProtection(multiRegion);
     this.node.addValidation({ validate: () => problemsOf(this.table, this.multiRegion) });
   }
 
@@ -138,7 +138,7 @@ export class LeaseTable extends LeaseTableBase {
     return { ...added, statementAdded: this.#otherPolicies.length === this.replicas.length - 1 };
   }
 
-  #sayHowReplicasAreProtected({ replicas, protectReplicas }: MultiRegion): void {
+  #reportReplicaProtection({ replicas, protectReplicas }: MultiRegion): void {
     if (protectReplicas) {
       (this.table.node.defaultChild as CfnResource).addMetadata(REPLICAS_EXIST, true);
       return;
@@ -159,6 +159,9 @@ export class LeaseTable extends LeaseTableBase {
       : unknown.includes('replicas')
         ? 'A lease table must not be an eventually consistent global table: each Region checks conditions on its own copy, which allows two leaders. Use `multiRegion`.'
         : `Known properties: ${KNOWN.join(', ')}.`;
-    throw refusal(this, `unknown property ${unknown.map((key) => `\`${key}\``).join(', ')} of a LeaseTable. ${why}`);
+    throw synthesisError(
+      this,
+      `unknown property ${unknown.map((key) => `\`${key}\``).join(', ')} of a LeaseTable. ${why}`,
+    );
   }
 }

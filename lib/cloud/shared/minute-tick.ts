@@ -66,7 +66,7 @@ export class MinuteTick extends Construct {
     super(scope, id);
     this.#props = props;
     const election = checkName(this, 'an election', props.election);
-    const name = physicalName(this, props.namePrefix, `${election}-ticks`, 64) ?? ownName(this, election);
+    const name = physicalName(this, props.namePrefix, `${election}-ticks`, 64) ?? defaultGroupName(this, election);
     // CDK's `ScheduleGroup` would be retained when the stack is deleted.
     this.group = ScheduleGroup.fromScheduleGroupName(this, 'Ticks', new CfnScheduleGroup(this, 'Group', { name }).ref);
     this.role = new Role(this, 'Role', {
@@ -126,7 +126,7 @@ export class MinuteTick extends Construct {
  * A group name of at most 64 characters. CDK's default derives from the construct path and collides when the app is
  * deployed twice, whereas the stack id is unique.
  */
-function ownName(scope: Construct, election: string): string {
+function defaultGroupName(scope: Construct, election: string): string {
   const stackId = Fn.select(0, Fn.split('-', Fn.select(2, Fn.split('/', Aws.STACK_ID))));
   return Fn.join('-', [election.slice(0, 46), scope.node.addr.slice(-8), stackId]);
 }

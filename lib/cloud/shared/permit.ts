@@ -24,12 +24,12 @@ export interface Permission {
 /** Adds the permission to the grantee's policy or, if that is impossible or insufficient, to the resource policy. */
 export function permit(permission: Permission): Grant {
   const { scope, grantee, actions, resourceArns, conditions, resource, selfArns } = permission;
-  const isElsewhere = isOfAnotherAccount(scope, grantee);
-  const isDeaf = isFrozen(grantee);
-  const onPrincipal = isDeaf
+  const isCrossAccount = isOfAnotherAccount(scope, grantee);
+  const isImmutable = isImmutableRole(grantee);
+  const onPrincipal = isImmutable
     ? Grant.drop(grantee, 'its policy cannot be changed')
     : Grant.addToPrincipal({ grantee, actions, resourceArns, conditions });
-  if (onPrincipal.success && !isElsewhere) return onPrincipal;
+  if (onPrincipal.success && !isCrossAccount) return onPrincipal;
   const own = new PolicyStatement({ actions, resources: resourceArns, conditions });
   const statement = new PolicyStatement({
     actions,
@@ -43,10 +43,10 @@ export function permit(permission: Permission): Grant {
     return Grant.drop(grantee, 'neither policy can be changed');
   }
   // Cross-account access must be allowed on both sides.
-  if (isElsewhere && !onPrincipal.success)
+  if (isCrossAccount && !onPrincipal.success)
     warn(scope, grantee, "only the resource's side of the permission", 'its own account must add', own);
-  const answer = { env: resource!.env, addToResourcePolicy: () => ({ policyDependable: scope, ...added }) };
-  return Grant.addStatementToResourcePolicy({ grantee, actions, resourceArns, statement, resource: answer });
+  const updatedResource = { env: resource!.env, addToResourcePolicy: () => ({ policyDependable: scope, ...added }) };
+  return Grant.addStatementToResourcePolicy({ grantee, actions, resourceArns, statement, resource: updatedResource });
 }
 
 function warn(scope: IConstruct, grantee: IGrantable, gets: string, todo: string, statement: PolicyStatement): void {
@@ -68,7 +68,7 @@ function isOfAnotherAccount(scope: IConstruct, { grantPrincipal: { principalAcco
 }
 
 /** CDK's immutable role accepts every statement and silently drops it. */
-function isFrozen({ grantPrincipal }: IGrantable): boolean {
+function isImmutableRole({ grantPrincipal }: IGrantable): boolean {
   const { PROPERTY_INJECTION_ID: id } = grantPrincipal.constructor as { PROPERTY_INJECTION_ID?: string };
   return id === 'aws-cdk-lib.aws-iam.ImmutableRole';
 }

@@ -4,9 +4,9 @@ import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { type IQueue, Queue, QueueEncryption, type QueueProps } from 'aws-cdk-lib/aws-sqs';
 import { Annotations, Duration, Stack, Validations } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
-import { refusal } from './errors.js';
+import { synthesisError } from './errors.js';
 import { type FunctionSettings, physicalName } from './function-settings.js';
-import { isOwn } from './grants.js';
+import { isDefinedInApp } from './grants.js';
 
 /** Creates a queue encrypted with `key`, or with an SQS-managed key. */
 export function makeQueue(scope: Construct, id: string, key: IKey | undefined, props: QueueProps): Queue {
@@ -34,12 +34,12 @@ export function deadLetters(scope: Construct, settings: FunctionSettings, given?
 
 function checkDeadLetters(scope: Construct, queue: IQueue): IQueue {
   if (queue.fifo) {
-    throw refusal(
+    throw synthesisError(
       scope,
       'the dead-letter queue must be a standard queue: EventBridge and Lambda do not support FIFO dead-letter queues.',
     );
   }
-  if (isOwn(queue)) return queue;
+  if (isDefinedInApp(queue)) return queue;
   const { account } = Stack.of(scope);
   const statement = {
     Effect: 'Allow',

@@ -1,7 +1,7 @@
 /** Validates the Regions of a multi-Region strongly consistent table. */
 import { Stack, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
-import { refusal, show } from './errors.js';
+import { show, synthesisError } from './errors.js';
 
 /** The Regions of a strongly consistent global table, in addition to the stack's. */
 export interface MultiRegion {
@@ -19,7 +19,7 @@ export interface MultiRegion {
 /** Rejects a stack without a Region, because CDK cannot render the per-Region settings of `what` there. */
 export function checkRegionKnown(scope: IConstruct, what: string): void {
   if (!Token.isUnresolved(Stack.of(scope).region)) return;
-  throw refusal(
+  throw synthesisError(
     scope,
     `${what} needs a stack with a Region: give the stack \`env: { region: 'us-east-1' }\`, or the app the setting ` +
       '`region`.',
@@ -34,7 +34,7 @@ export function checkRegions(scope: IConstruct, { replicas, witness }: MultiRegi
   const all = [region, ...others, ...(witness === undefined ? [] : [witness])];
   const named = all.every((one) => typeof one === 'string' && !Token.isUnresolved(one));
   if (!named || others.length === 0 || all.length !== 3 || new Set(all).size !== 3) {
-    throw refusal(
+    throw synthesisError(
       scope,
       "a strongly consistent global table has exactly three Regions, all different: the stack's own, and two `replicas`, " +
         `or one replica and a \`witness\`; but the stack is in ${region}, replicas are ${show(replicas)} and the witness is ` +

@@ -56,7 +56,7 @@ export function problemsOf(table: ITable | ITableV2, multiRegion: boolean): stri
   // The older `Table` construct creates replicas with custom resources.
   const replicated =
     (shape.Replicas?.length ?? 0) > 1 || table.node.children.some(({ node }) => /^Replica/.test(node.id));
-  const key = keyInWords(shape);
+  const key = describeKey(shape);
   const problems: [boolean, string][] = [
     [
       shape.TimeToLiveSpecification?.Enabled !== undefined && shape.TimeToLiveSpecification.Enabled !== false,
@@ -87,7 +87,7 @@ export function problemsOf(table: ITable | ITableV2, multiRegion: boolean): stri
 export function problemsOfCellTable(table: ITable | ITableV2): string[] {
   const shape = shapeOf(table);
   if (shape === undefined) return [];
-  const key = keyInWords(shape);
+  const key = describeKey(shape);
   const isOrdinaryGlobal = (shape.Replicas?.length ?? 0) > 1 && shape.MultiRegionConsistency !== 'STRONG';
   return [
     ...(key === KEY
@@ -103,7 +103,7 @@ export function problemsOfCellTable(table: ITable | ITableV2): string[] {
 
 const KEY = 'pk HASH S, sk RANGE S';
 
-const keyInWords = ({ KeySchema = [], AttributeDefinitions = [] }: Shape['Properties']): string =>
+const describeKey = ({ KeySchema = [], AttributeDefinitions = [] }: Shape['Properties']): string =>
   KeySchema.map(({ AttributeName, KeyType }) => {
     const type = AttributeDefinitions.find((one) => one.AttributeName === AttributeName)?.AttributeType;
     return `${AttributeName} ${KeyType} ${type}`;

@@ -8,7 +8,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Duration } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { MAX_EVENT_AGE } from './function.js';
-import { letEventsUseKey } from './grants.js';
+import { grantKeyToEventBridge } from './grants.js';
 
 /** A rule that fires once a minute. */
 export function tickRule(scope: Construct, id: string, description: string): Rule {
@@ -18,6 +18,6 @@ export function tickRule(scope: Construct, id: string, description: string): Rul
 /** Invokes a function through `rule` and disables its schedule. With both, it would run twice a minute. */
 export function moveTick(schedule: Schedule, rule: Rule, handler: IFunction, deadLetterQueue: IQueue): void {
   (schedule.node.defaultChild as CfnSchedule).state = 'DISABLED';
-  letEventsUseKey(deadLetterQueue);
+  grantKeyToEventBridge(deadLetterQueue);
   rule.addTarget(new LambdaFunction(handler, { retryAttempts: 0, maxEventAge: MAX_EVENT_AGE, deadLetterQueue }));
 }

@@ -6,8 +6,8 @@ import { type Duration, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { isTenureError } from '../../base/errors.js';
 import { resolveTimings as resolve, waitMs } from '../../lease/timing.js';
-import { END_MARGIN_MS, MAX_NOTICED_LEASE_MS } from '../../names/limits.js';
-import { refusal, show } from './errors.js';
+import { END_MARGIN_MS, MAX_LEASE_WITH_TIMERS_MS } from '../../names/limits.js';
+import { show, synthesisError } from './errors.js';
 
 /** The timings of an election, in milliseconds. Omitted values scale with `leaseMs`. */
 export interface Timings {
@@ -33,26 +33,26 @@ const MAX_TIMEOUT_S = 900;
 
 const NAMES = ['leaseMs', 'renewMs', 'stepDownMs', 'requestTimeoutMs', 'drift'] as const satisfies (keyof Timings)[];
 /** Timings so small that only the drift can be invalid. */
-const LEAST = { renewMs: 10, stepDownMs: 0, requestTimeoutMs: 5 };
+const MIN_TIMINGS = { renewMs: 10, stepDownMs: 0, requestTimeoutMs: 5 };
 
 /** Fills in defaults. Rejects timings that could let leaders overlap or that cannot survive one lost heartbeat. */
 export function resolveTimings(scope: IConstruct, timings: Timings): Required<Timings> {
   const given = Object.fromEntries(NAMES.map((name) => [name, timings[name]])) as Timings;
-  const late = NAMES.find((name) => Token.isUnresolved(given[name]));
-  if (late !== undefined) {
-    throw refusal(scope, `\`${late}\` must be a literal number, but is ${show(given[late])}.`);
+  const unresolved = NAMES.find((name) => Token.isUnresolved(given[name]));
+  if (unresolved !== undefined) {
+    throw synthesisError(scope, `\`${unresolved}\` must be a literal number, but is ${show(given[unresolved])}.`);
   }
   try {
     return resolve(given);
   } catch (error) {
     if (!isTenureError(error, 'BadOption')) throw error;
-    throw refusal(scope, error.message.charAt(0).toLowerCase() + error.message.slice(1));
+    throw synthesisError(scope, error.message.charAt(0).toLowerCase() + error.message.slice(1));
   }
 }
 
 /** Validates the clock drift, which candidates, the watchdog and crash release must agree on. */
 export function checkDrift(scope: IConstruct, drift?: number): number {
-  return resolveTimings(scope, { ...LEAST, drift }).drift;
+  return resolveTimings(scope, { ...MIN_TIMINGS, drift }).drift;
 }
 
 /**
@@ -61,13 +61,13 @@ export function checkDrift(scope: IConstruct, drift?: number): number {
  */
 export function resolveNotices(scope: IConstruct, notices: 'on' | 'off' | undefined, leaseMs: number): boolean {
   if (notices !== undefined && notices !== 'on' && notices !== 'off') {
-    throw refusal(scope, `\`notices\` must be 'on' or 'off', but is ${show(notices)}.`);
+    throw synthesisError(scope, `\`notices\` must be 'on' or 'off', but is ${show(notices)}.`);
   }
-  const possible = leaseMs < MAX_NOTICED_LEASE_MS;
+  const possible = leaseMs < MAX_LEASE_WITH_TIMERS_MS;
   if (notices === 'on' && !possible) {
-    throw refusal(
+    throw synthesisError(
       scope,
-      `leases of ${MAX_NOTICED_LEASE_MS} ms or more cannot have expiry timers, because SQS delays a message by at most 900 s, ` +
+      `leases of ${MAX_LEASE_WITH_TIMERS_MS} ms or more cannot have expiry timers, because SQS delays a message by at most 900 s, ` +
         `but leaseMs is ${leaseMs}. Lower it, or set \`notices\` to 'off': the minute tick still finds a dead leader.`,
     );
   }
@@ -86,7 +86,7 @@ export function checkTimeout(
 ): number {
   const seconds = timeout.isUnresolved() ? Number.NaN : timeout.toSeconds({ integral: false });
   if (Token.isUnresolved(seconds) || !(seconds >= 1 && seconds <= MAX_TIMEOUT_S)) {
-    throw refusal(
+    throw synthesisError(
       scope,
       `the timeout of a heartbeater must be a literal of 1 to ${MAX_TIMEOUT_S} s, but is ${timeout}.`,
     );
@@ -95,7 +95,7 @@ export function checkTimeout(
   const endMs = Math.min(END_MARGIN_MS, timeoutMs / 4);
   const neededMs = waitMs(leaseMs, drift) + endMs;
   if (neededMs > timeoutMs) {
-    throw refusal(
+    throw synthesisError(
       scope,
       'a heartbeater must be able to observe a whole lease expire: leaseMs * (1 + drift) and its shutdown margin (10 s, at ' +
         `most a quarter of the timeout) must fit in its timeout, but ${leaseMs} * (1 + ${drift}) + ${endMs} = ` +
@@ -103,7 +103,7 @@ export function checkTimeout(
     );
   }
   if (mode === 'always' && seconds < MIN_RELAY_TIMEOUT_S) {
-    throw refusal(
+    throw synthesisError(
       scope,
       `a heartbeater in mode 'always' needs a timeout of at least ${MIN_RELAY_TIMEOUT_S} s, so that two minute ticks ` +
         `fall within its hand-over window, but it is ${seconds} s. Raise it, or choose mode 'scheduled'.`,

@@ -5,21 +5,21 @@
  */
 
 import type { Clock } from '../../base/clock.js';
-import type { Chance } from '../../base/random.js';
+import type { Random } from '../../base/random.js';
 import type { Message, PeerKey } from './message.js';
-import { SETTINGS, type Settings } from './settings.js';
+import { SWIM_DEFAULTS, type SwimSettings } from './settings.js';
 import { Suspicions } from './suspicions.js';
-import { MOST_RUMORS } from './wire.js';
+import { MAX_RUMORS } from './wire.js';
 
 /** Fractions of a period: when indirect probes start, and when a helper gives up. */
-const ASK_AFTER = 0.5;
+const INDIRECT_PROBE_AFTER = 0.5;
 const GIVE_UP_AFTER = 0.4;
 /** The maximum number of indirect pings in flight. */
-const MOST_INDIRECT = 64;
+const MAX_INDIRECT_PINGS = 64;
 
 export interface DetectorEffects {
   readonly clock: Clock;
-  readonly chance: Pick<Chance, 'unit'>;
+  readonly chance: Pick<Random, 'unit'>;
   readonly send: (to: PeerKey, address: string, message: Message) => void;
   /** Called when a member fails to refute a suspicion in time, and with `on: false` when it does so later. */
   readonly unreachable: (key: PeerKey, on: boolean) => void;
@@ -48,8 +48,8 @@ interface IndirectPing {
 
 export class Detector {
   readonly #suspicions: Suspicions;
-  #turns: PeerKey[] = [];
-  #turn = 0;
+  #probeOrder: PeerKey[] = [];
+  #nextProbe = 0;
   #probes = 0;
   #probe: Probe | undefined;
   /** By the number of the indirect ping. */
@@ -66,9 +66,9 @@ export class Detector {
   constructor(
     readonly me: PeerKey,
     private readonly effects: DetectorEffects,
-    private readonly settings: Settings = SETTINGS,
+    private readonly settings: SwimSettings = SWIM_DEFAULTS,
   ) {
-    const accused = () => this.#worsen(1);
+    const accused = () => this.#adjustHealth(1);
     this.#suspicions = new Suspicions(me, { ...effects, accused }, settings);
   }
 
@@ -85,15 +85,15 @@ export class Detector {
     const isNew = key !== this.me && this.#suspicions.addressOf(key) === undefined;
     this.#suspicions.add(key, address);
     // Insert at a random position, so that the members do not all probe the newcomer at once.
-    if (isNew) this.#turns.splice(Math.floor(this.effects.chance.unit() * (this.#turns.length + 1)), 0, key);
+    if (isNew) this.#probeOrder.splice(Math.floor(this.effects.chance.unit() * (this.#probeOrder.length + 1)), 0, key);
   }
 
   remove(key: PeerKey): void {
     this.#suspicions.remove(key);
-    const at = this.#turns.indexOf(key);
+    const at = this.#probeOrder.indexOf(key);
     if (at < 0) return;
-    this.#turns.splice(at, 1);
-    if (at < this.#turn) this.#turn -= 1;
+    this.#probeOrder.splice(at, 1);
+    if (at < this.#nextProbe) this.#nextProbe -= 1;
   }
 
   start(): void {
@@ -110,8 +110,8 @@ export class Detector {
   }
 
   /** @param address the datagram's source, since the membership log may not have shown the sender yet */
-  hear(from: PeerKey, address: string, { what, probe, target, rumors }: Message): void {
-    for (const rumor of rumors) this.#suspicions.hear(rumor);
+  receive(from: PeerKey, address: string, { what, probe, target, rumors }: Message): void {
+    for (const rumor of rumors) this.#suspicions.receive(rumor);
     if (what === 'ping') this.#send(from, address, { what: 'ack', probe });
     else if (what === 'ask') this.#pingFor({ asker: from, address, probe }, target!);
     else this.#answered(what, probe);
@@ -119,7 +119,7 @@ export class Detector {
 
   #answered(what: 'ack' | 'nack', number: number): void {
     this.#answeredAt = this.effects.clock.now().mono;
-    if (what === 'ack' && this.#indirect.has(number)) this.#answerAsker(number, 'ack');
+    if (what === 'ack' && this.#indirect.has(number)) this.#answerRequester(number, 'ack');
     const probe = this.#probe;
     if (probe?.number !== number) return; // for an indirect ping, or too late
     if (what === 'ack') probe.isAnswered = true;
@@ -133,9 +133,9 @@ export class Detector {
     const at = clock.now().mono;
     this.#timers.round = clock.after(periodMs, () => {
       const lateMs = clock.now().mono - at - periodMs;
-      const stoodStill = lateMs > this.settings.periodMs * ASK_AFTER;
-      this.#judge(stoodStill);
-      if (!stoodStill) this.#suspicions.report();
+      const wasPaused = lateMs > this.settings.periodMs * INDIRECT_PROBE_AFTER;
+      this.#finishProbe(wasPaused);
+      if (!wasPaused) this.#suspicions.report();
       this.#round();
     });
     if (target === undefined) return;
@@ -143,21 +143,21 @@ export class Detector {
     const probe = { number: this.#probes, target, at, isAnswered: false, silentHelpers: 0, hasHelpers: false };
     this.#probe = probe;
     this.#ping(target, probe.number);
-    this.#timers.ask = clock.after(periodMs * ASK_AFTER, () => this.#askOthers(probe));
+    this.#timers.ask = clock.after(periodMs * INDIRECT_PROBE_AFTER, () => this.#probeIndirectly(probe));
   }
 
   /** Round-robin in an order that is reshuffled on each pass, which bounds the time between two probes of a member. */
   #next(): PeerKey | undefined {
-    if (this.#turn >= this.#turns.length) {
-      this.#turn = 0;
-      const drawn = this.#turns.map((key) => ({ key, at: this.effects.chance.unit() }));
-      this.#turns = drawn.sort((a, b) => a.at - b.at).map(({ key }) => key);
+    if (this.#nextProbe >= this.#probeOrder.length) {
+      this.#nextProbe = 0;
+      const shuffled = this.#probeOrder.map((key) => ({ key, at: this.effects.chance.unit() }));
+      this.#probeOrder = shuffled.sort((a, b) => a.at - b.at).map(({ key }) => key);
     }
-    this.#turn += 1;
-    return this.#turns[this.#turn - 1];
+    this.#nextProbe += 1;
+    return this.#probeOrder[this.#nextProbe - 1];
   }
 
-  #askOthers(probe: Probe): void {
+  #probeIndirectly(probe: Probe): void {
     if (probe.isAnswered || this.#suspicions.addressOf(probe.target) === undefined) return;
     this.#ping(probe.target, probe.number); // the first ping may have been lost
     const helpers = this.#helpers(probe.target);
@@ -173,47 +173,47 @@ export class Detector {
   #helpers(target: PeerKey): PeerKey[] {
     const helpers = new Set<PeerKey>();
     for (let tries = 0; tries < 5 * this.settings.helpers && helpers.size < this.settings.helpers; tries += 1) {
-      const key = this.#turns[Math.floor(this.effects.chance.unit() * this.#turns.length)]!;
+      const key = this.#probeOrder[Math.floor(this.effects.chance.unit() * this.#probeOrder.length)]!;
       if (key !== target && !this.#suspicions.isSuspected(key)) helpers.add(key);
     }
     return [...helpers];
   }
 
   /** @param wasPaused whether this process was paused, so that responses may still be unread */
-  #judge(stoodStill: boolean): void {
+  #finishProbe(wasPaused: boolean): void {
     const probe = this.#probe;
     this.#probe = undefined;
     if (probe === undefined) return;
     if (probe.isAnswered) {
-      this.#worsen(-1);
+      this.#adjustHealth(-1);
       this.#suspicions.answered(probe.target);
       return;
     }
     // Helpers that did not even send a nack suggest that this member is the slow or isolated one.
-    this.#worsen(probe.hasHelpers ? probe.silentHelpers : 1);
+    this.#adjustHealth(probe.hasHelpers ? probe.silentHelpers : 1);
     // A member that gets no response from anyone is isolated itself, even if their pings reach it.
-    const isDeaf = probe.hasHelpers && this.#answeredAt < probe.at;
-    if (!stoodStill && !isDeaf) this.#suspicions.suspect(probe.target);
+    const isIsolated = probe.hasHelpers && this.#answeredAt < probe.at;
+    if (!wasPaused && !isIsolated) this.#suspicions.suspect(probe.target);
   }
 
-  #worsen(by: number): void {
+  #adjustHealth(by: number): void {
     this.#health = Math.min(this.settings.worstHealth, Math.max(0, this.#health + by));
   }
 
   #pingFor(request: Omit<IndirectPing, 'cancel'>, target: PeerKey): void {
-    if (this.#suspicions.addressOf(target) === undefined || this.#indirect.size >= MOST_INDIRECT) {
+    if (this.#suspicions.addressOf(target) === undefined || this.#indirect.size >= MAX_INDIRECT_PINGS) {
       this.#send(request.asker, request.address, { what: 'nack', probe: request.probe });
       return;
     }
     this.#probes += 1;
     const number = this.#probes;
     const giveUpMs = this.settings.periodMs * GIVE_UP_AFTER;
-    const cancel = this.effects.clock.after(giveUpMs, () => this.#answerAsker(number, 'nack'));
+    const cancel = this.effects.clock.after(giveUpMs, () => this.#answerRequester(number, 'nack'));
     this.#indirect.set(number, { ...request, cancel });
     this.#ping(target, number);
   }
 
-  #answerAsker(number: number, what: 'ack' | 'nack'): void {
+  #answerRequester(number: number, what: 'ack' | 'nack'): void {
     const { asker, address, probe, cancel } = this.#indirect.get(number)!;
     cancel();
     this.#indirect.delete(number);
@@ -225,6 +225,6 @@ export class Detector {
   }
 
   #send(to: PeerKey, address: string, message: Omit<Message, 'rumors'>): void {
-    this.effects.send(to, address, { ...message, rumors: this.#suspicions.rumorsFor(to, MOST_RUMORS) });
+    this.effects.send(to, address, { ...message, rumors: this.#suspicions.rumorsFor(to, MAX_RUMORS) });
   }
 }

@@ -31,4 +31,4 @@ export interface Message {
 }
 
 /** A member with this refutation count cannot be suspected, so a refutation can always increment the count. */
-export const MOST_REFUTED = 0xffff_ffff;
+export const MAX_REFUTATIONS = 0xffff_ffff;

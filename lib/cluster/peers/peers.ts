@@ -17,8 +17,8 @@ import type { Member } from '../member.js';
 import { Watcher } from '../watch.js';
 import { Detector } from './detector.js';
 import type { PeerKey } from './message.js';
-import { SETTINGS } from './settings.js';
-import { type DroppedDatagrams, Mail, peerKey } from './wire.js';
+import { SWIM_DEFAULTS } from './settings.js';
+import { DatagramCodec, type DroppedDatagrams, peerKey } from './wire.js';
 
 /** The state of a member's failure detector. */
 export interface PeersReport {
@@ -35,7 +35,7 @@ export interface PeersReport {
 }
 
 /** After how many periods without any datagram a network problem is reported. */
-const DEAF_PERIODS = 15;
+const NO_TRAFFIC_PERIODS = 15;
 
 export class Peers {
   readonly #socket: UdpSocket;
@@ -47,8 +47,8 @@ export class Peers {
   #incarnation = '';
   #secret: string | undefined;
   /** Belongs to the current registration. */
-  #now: { readonly mail: Mail; readonly detector: Detector } | undefined;
-  #heard = 0;
+  #current: { readonly codec: DatagramCodec; readonly detector: Detector } | undefined;
+  #received = 0;
   #isExpecting = false;
   readonly #dropped = { malformed: 0, foreign: 0, repeated: 0 };
 
@@ -58,7 +58,7 @@ export class Peers {
     try {
       const open = context.openSocket ?? openUdp;
       const socket = await open(options, (bytes, from) => {
-        if (peers !== undefined) peers.#hear(bytes, from);
+        if (peers !== undefined) peers.#receive(bytes, from);
       });
       peers = new Peers(context, socket);
     } catch (cause) {
@@ -82,9 +82,9 @@ export class Peers {
   }
 
   report(): PeersReport {
-    const { detector } = this.#now ?? {};
+    const { detector } = this.#current ?? {};
     const suspected = [...this.#members].filter(([key]) => detector?.isSuspected(key)).map(([, member]) => member);
-    const counts = { heard: this.#heard, dropped: { ...this.#dropped } };
+    const counts = { heard: this.#received, dropped: { ...this.#dropped } };
     return { address: this.address, suspected, health: detector?.health ?? 0, ...counts };
   }
 
@@ -93,62 +93,62 @@ export class Peers {
     const isFirst = this.#incarnation === '';
     this.#incarnation = incarnation;
     if (isFirst) {
-      this.context.suspicionChecks.add(this.#doubts);
+      this.context.suspicionChecks.add(this.#isSuspected);
       void this.#follow();
-    } else this.#begin();
+    } else this.#startDetector();
   }
 
   close(): void {
     this.#stop.set();
-    this.#now?.detector.stop();
-    this.context.suspicionChecks.delete(this.#doubts);
+    this.#current?.detector.stop();
+    this.context.suspicionChecks.delete(this.#isSuspected);
     this.#socket.close();
   }
 
-  readonly #doubts = (incarnation: string): boolean =>
-    this.#now?.detector.isSuspected(this.#keys.get(incarnation) ?? '') ?? false;
+  readonly #isSuspected = (incarnation: string): boolean =>
+    this.#current?.detector.isSuspected(this.#keys.get(incarnation) ?? '') ?? false;
 
-  #begin(): void {
+  #startDetector(): void {
     if (this.#secret === undefined || this.#stop.isSet) return;
-    this.#now?.detector.stop();
+    this.#current?.detector.stop();
     const { clock, chance, emitter } = this.context;
-    const mail = new Mail(peerKey(this.#incarnation), this.#secret, this.#dropped);
-    const detector = new Detector(mail.me, {
+    const codec = new DatagramCodec(peerKey(this.#incarnation), this.#secret, this.#dropped);
+    const detector = new Detector(codec.me, {
       clock,
       chance,
-      send: (to, address, message) => this.#socket.send(mail.seal(to, message), address),
+      send: (to, address, message) => this.#socket.send(codec.seal(to, message), address),
       unreachable: (key, on) => emitter.emit('unreachable', { on, member: this.#members.get(key)! }),
     });
-    this.#now = { mail, detector };
+    this.#current = { codec, detector };
     for (const [key, { peersAt }] of this.#members) detector.add(key, peersAt!);
     detector.start();
   }
 
-  #hear(bytes: Buffer, address: string): void {
-    if (this.#now === undefined) return;
-    const { mail, detector } = this.#now;
-    const opened = mail.open(bytes);
+  #receive(bytes: Buffer, address: string): void {
+    if (this.#current === undefined) return;
+    const { codec, detector } = this.#current;
+    const opened = codec.open(bytes);
     if (opened === undefined) return;
-    this.#heard += 1;
-    detector.hear(opened.from, address, opened.message);
+    this.#received += 1;
+    detector.receive(opened.from, address, opened.message);
   }
 
   /** Keeps the peer list in step with the membership log. */
   async #follow(): Promise<void> {
     this.#secret = await this.#readSecret();
-    this.#begin();
+    this.#startDetector();
     try {
       for await (const { what, member } of new Watcher(this.context, this.#stop).watch(undefined)) {
         const key = peerKey(member.incarnation);
         if (what === 'left' || member.peersAt === undefined) {
-          this.#now?.detector.remove(key);
+          this.#current?.detector.remove(key);
           this.#members.delete(key);
           this.#keys.delete(member.incarnation);
         } else {
           this.#members.set(key, member);
           this.#keys.set(member.incarnation, key);
-          this.#now?.detector.add(key, member.peersAt);
-          if (member.incarnation !== this.#incarnation) this.#expectToHear();
+          this.#current?.detector.add(key, member.peersAt);
+          if (member.incarnation !== this.#incarnation) this.#expectTraffic();
         }
       }
     } catch (error) {
@@ -170,12 +170,12 @@ export class Peers {
   }
 
   /** Reports a network problem if no datagram arrives although another member exists. */
-  #expectToHear(): void {
+  #expectTraffic(): void {
     if (this.#isExpecting) return;
     this.#isExpecting = true;
     const { clock, emitter, name } = this.context;
-    const cancel = clock.after(DEAF_PERIODS * SETTINGS.periodMs, () => {
-      if (this.#heard > 0) return;
+    const cancel = clock.after(NO_TRAFFIC_PERIODS * SWIM_DEFAULTS.periodMs, () => {
+      if (this.#received > 0) return;
       const message =
         `No peer of cluster ${show(name)} has reached this member at ${this.address} by UDP. Allow UDP on that port within the ` +
         "members' security group, and check that the others can reach the `advertise` address.";

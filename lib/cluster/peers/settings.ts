@@ -1,5 +1,5 @@
 /** The parameters of SWIM and Lifeguard. The defaults follow Consul's. */
-export interface Settings {
+export interface SwimSettings {
   /** The probe interval. Poor local health lengthens it. */
   readonly periodMs: number;
   /** The number of helpers asked to ping an unresponsive member. */
@@ -9,19 +9,19 @@ export interface Settings {
   /** The minimum suspicion timeout, in periods per power of ten of the cluster's size. */
   readonly suspicionPeriods: number;
   /** The multiplier of that timeout while a suspicion is unconfirmed. */
-  readonly patience: number;
+  readonly maxSuspicionFactor: number;
   /** The number of confirmations that reduce the timeout to its minimum. */
   readonly confirmations: number;
   /** How often each member retransmits a rumor, per power of ten of the cluster's size. */
   readonly repeats: number;
 }
 
-export const SETTINGS: Settings = {
+export const SWIM_DEFAULTS: SwimSettings = {
   periodMs: 1_000,
   helpers: 3,
   worstHealth: 8,
   suspicionPeriods: 4,
-  patience: 6,
+  maxSuspicionFactor: 6,
   confirmations: 3,
   repeats: 4,
 };
@@ -30,15 +30,15 @@ export const SETTINGS: Settings = {
  * The time that a suspect has to refute. It shrinks with each independent confirmation.
  * @param confirmations the number of members that suspect it, besides the first
  */
-export function suspicionMs(members: number, confirmations: number, settings: Settings): number {
-  const { periodMs, suspicionPeriods, patience } = settings;
-  const least = suspicionPeriods * Math.max(1, Math.log10(members)) * periodMs;
+export function suspicionMs(members: number, confirmations: number, settings: SwimSettings): number {
+  const { periodMs, suspicionPeriods, maxSuspicionFactor } = settings;
+  const minMs = suspicionPeriods * Math.max(1, Math.log10(members)) * periodMs;
   const wanted = Math.min(settings.confirmations, members - 2); // neither the suspect nor its first accuser can confirm
-  if (wanted < 1) return least;
+  if (wanted < 1) return minMs;
   const share = Math.log(confirmations + 1) / Math.log(wanted + 1);
-  return Math.max(least, least * (patience - (patience - 1) * share));
+  return Math.max(minMs, minMs * (maxSuspicionFactor - (maxSuspicionFactor - 1) * share));
 }
 
 /** How often each member retransmits a rumor. */
-export const repeatsOf = (members: number, { repeats }: Settings): number =>
+export const retransmissions = (members: number, { repeats }: SwimSettings): number =>
   repeats * Math.ceil(Math.log10(members + 1));

@@ -1,7 +1,7 @@
 /** One member's suspicions of its peers, from its own probes and from gossip. They are only hints; see `peers.ts`. */
 import type { Clock } from '../../base/clock.js';
-import { MOST_REFUTED, type PeerKey, type Rumor } from './message.js';
-import { repeatsOf, type Settings, suspicionMs } from './settings.js';
+import { MAX_REFUTATIONS, type PeerKey, type Rumor } from './message.js';
+import { retransmissions, type SwimSettings, suspicionMs } from './settings.js';
 
 interface Suspicion {
   /** The members whose own probes of it failed. */
@@ -20,7 +20,7 @@ interface Peer {
   suspicion: Suspicion | undefined;
 }
 
-interface Effects {
+interface SuspicionEffects {
   readonly clock: Pick<Clock, 'now'>;
   /** Called when others suspect this member, which suggests that it is slow. */
   readonly accused: () => void;
@@ -37,8 +37,8 @@ export class Suspicions {
 
   constructor(
     private readonly me: PeerKey,
-    private readonly effects: Effects,
-    private readonly settings: Settings,
+    private readonly effects: SuspicionEffects,
+    private readonly settings: SwimSettings,
   ) {}
 
   /** The number of members, including this one. */
@@ -76,8 +76,8 @@ export class Suspicions {
   /** Records a failed probe. */
   suspect(about: PeerKey): void {
     const peer = this.#peers.get(about);
-    if (peer === undefined || peer.refuted === MOST_REFUTED) return;
-    this.hear({ about, is: 'suspected', refuted: peer.refuted, by: this.me });
+    if (peer === undefined || peer.refuted === MAX_REFUTATIONS) return;
+    this.receive({ about, is: 'suspected', refuted: peer.refuted, by: this.me });
   }
 
   /**
@@ -86,7 +86,7 @@ export class Suspicions {
    */
   answered(about: PeerKey): void {
     const peer = this.#peers.get(about);
-    if (peer?.suspicion !== undefined) this.#say(this.#opinionOf(peer));
+    if (peer?.suspicion !== undefined) this.#spread(this.#rumorAbout(peer));
   }
 
   /** Ends all suspicions and withdraws their reports. */
@@ -94,10 +94,10 @@ export class Suspicions {
     for (const peer of this.#suspected) if (this.#end(peer)) this.effects.unreachable(peer.key, false);
   }
 
-  hear(rumor: Rumor): void {
+  receive(rumor: Rumor): void {
     const { about, is, refuted } = rumor;
     if (about === this.me) {
-      this.#hearOfMyself(rumor);
+      this.#receiveAboutSelf(rumor);
       return;
     }
     const peer = this.#peers.get(about);
@@ -109,9 +109,9 @@ export class Suspicions {
     if (refuted > peer.refuted) {
       peer.refuted = refuted;
       if (this.#end(peer)) this.effects.unreachable(about, false);
-      if (is === 'there') this.#say(rumor);
+      if (is === 'there') this.#spread(rumor);
     }
-    if (is === 'suspected') this.#doubt(peer, rumor);
+    if (is === 'suspected') this.#addSuspicion(peer, rumor);
   }
 
   /** Reports the members that have not refuted a suspicion in time. Called once per period. */
@@ -130,41 +130,41 @@ export class Suspicions {
    * The rumors for the next datagram to this member. A suspicion of the recipient goes first, so that it can refute at
    * once.
    */
-  rumorsFor(to: PeerKey, most: number): Rumor[] {
+  rumorsFor(to: PeerKey, max: number): Rumor[] {
     const peer = this.#peers.get(to);
-    const own = peer?.suspicion && this.#opinionOf(peer);
-    const rumors = this.#gossip.take(own === undefined ? most : most - 1);
+    const own = peer?.suspicion && this.#rumorAbout(peer);
+    const rumors = this.#gossip.take(own === undefined ? max : max - 1);
     return own === undefined ? rumors : [own, ...rumors.filter(({ about }) => about !== to)];
   }
 
   /** Refutes a suspicion by incrementing the count, which no other member can do, so the refutation is final. */
-  #hearOfMyself({ is, refuted }: Rumor): void {
+  #receiveAboutSelf({ is, refuted }: Rumor): void {
     if (refuted > this.#refuted) this.#refuted = refuted;
     if (is !== 'suspected') return;
     if (refuted === this.#refuted) {
-      this.#refuted = Math.min(this.#refuted + 1, MOST_REFUTED);
+      this.#refuted = Math.min(this.#refuted + 1, MAX_REFUTATIONS);
       this.effects.accused();
     }
-    this.#say({ about: this.me, is: 'there', refuted: this.#refuted, by: this.me });
+    this.#spread({ about: this.me, is: 'there', refuted: this.#refuted, by: this.me });
   }
 
   /** Queues the current state for a sender of stale gossip, who receives it with the response. */
   #correct(peer: Peer): void {
-    if (!this.#gossip.has(peer.key)) this.#gossip.say(this.#opinionOf(peer), 1);
+    if (!this.#gossip.has(peer.key)) this.#gossip.enqueue(this.#rumorAbout(peer), 1);
   }
 
-  #opinionOf({ key: about, refuted, suspicion }: Peer): Rumor {
+  #rumorAbout({ key: about, refuted, suspicion }: Peer): Rumor {
     const [by] = suspicion?.by ?? [about];
     return { about, is: suspicion === undefined ? 'there' : 'suspected', refuted, by: by! };
   }
 
-  #doubt(peer: Peer, rumor: Rumor): void {
+  #addSuspicion(peer: Peer, rumor: Rumor): void {
     peer.suspicion ??= { by: new Set(), since: this.effects.clock.now().mono, isReported: false };
     this.#suspected.add(peer);
     const { by } = peer.suspicion;
     if (by.has(rumor.by) || by.size > this.settings.confirmations) return;
     by.add(rumor.by);
-    this.#say(rumor);
+    this.#spread(rumor);
   }
 
   /** @returns whether the member was reported as unreachable */
@@ -175,12 +175,12 @@ export class Suspicions {
     return wasReported;
   }
 
-  #say(rumor: Rumor): void {
-    this.#gossip.say(rumor, repeatsOf(this.members, this.settings));
+  #spread(rumor: Rumor): void {
+    this.#gossip.enqueue(rumor, retransmissions(this.members, this.settings));
   }
 }
 
-interface Passed {
+interface QueuedRumor {
   readonly rumor: Rumor;
   /** The remaining number of transmissions. */
   readonly left: number;
@@ -189,12 +189,12 @@ interface Passed {
 /** The rumors waiting to be piggybacked on outgoing datagrams, with only the newest for each member. */
 class Gossip {
   /** Unsent rumors. They go first, so that news spreads quickly however long the queue is. */
-  readonly #fresh = new Map<PeerKey, Passed>();
+  readonly #fresh = new Map<PeerKey, QueuedRumor>();
   /** Least recently sent first. */
-  readonly #sent = new Map<PeerKey, Passed>();
+  readonly #sent = new Map<PeerKey, QueuedRumor>();
 
   /** @param times the number of transmissions */
-  say(rumor: Rumor, times: number): void {
+  enqueue(rumor: Rumor, times: number): void {
     this.forget(rumor.about);
     this.#fresh.set(rumor.about, { rumor, left: times });
   }
@@ -209,11 +209,11 @@ class Gossip {
   }
 
   /** Takes the next rumors to send. */
-  take(most: number): Rumor[] {
-    const taken: Passed[] = [];
+  take(max: number): Rumor[] {
+    const taken: QueuedRumor[] = [];
     for (const queue of [this.#fresh, this.#sent]) {
       for (const one of queue.values()) {
-        if (taken.length === most) break;
+        if (taken.length === max) break;
         taken.push(one);
       }
     }

@@ -7,18 +7,18 @@
  *     A rumor: 0 state  1 about (8)  9 refuted (4)  13 by (8)
  */
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
-import { type Message, MOST_REFUTED, type PeerKey, type Rumor } from './message.js';
+import { MAX_REFUTATIONS, type Message, type PeerKey, type Rumor } from './message.js';
 
-export const MOST_BYTES = 1_200;
-const HEAD_BYTES = 38;
+export const MAX_DATAGRAM_BYTES = 1_200;
+const HEADER_BYTES = 38;
 const RUMOR_BYTES = 21;
-const SEAL_BYTES = 32;
-export const MOST_RUMORS = Math.floor((MOST_BYTES - HEAD_BYTES - SEAL_BYTES) / RUMOR_BYTES);
+const MAC_BYTES = 32;
+export const MAX_RUMORS = Math.floor((MAX_DATAGRAM_BYTES - HEADER_BYTES - MAC_BYTES) / RUMOR_BYTES);
 
-const MARK = 0x5450;
+const MAGIC = 0x5450;
 const FORMAT = 1;
-const WHATS = ['ping', 'ack', 'ask', 'nack'] as const;
-const IS = ['there', 'suspected'] as const;
+const MESSAGE_TYPES = ['ping', 'ack', 'ask', 'nack'] as const;
+const RUMOR_STATES = ['there', 'suspected'] as const;
 const KEY_BYTES = 8;
 const NO_KEY = '0'.repeat(2 * KEY_BYTES);
 
@@ -33,25 +33,25 @@ interface Envelope {
 export const peerKey = (incarnation: string): PeerKey => hash('sha256', incarnation).slice(0, NO_KEY.length);
 
 function seal(secret: string, { to, from, number, message }: Envelope): Buffer {
-  const rumors = message.rumors.slice(0, MOST_RUMORS);
-  const bytes = Buffer.alloc(HEAD_BYTES + rumors.length * RUMOR_BYTES + SEAL_BYTES);
-  bytes.writeUInt16BE(MARK, 0);
+  const rumors = message.rumors.slice(0, MAX_RUMORS);
+  const bytes = Buffer.alloc(HEADER_BYTES + rumors.length * RUMOR_BYTES + MAC_BYTES);
+  bytes.writeUInt16BE(MAGIC, 0);
   bytes[2] = FORMAT;
-  bytes[3] = WHATS.indexOf(message.what);
+  bytes[3] = MESSAGE_TYPES.indexOf(message.what);
   bytes.write(to, 4, 'hex');
   bytes.write(from, 12, 'hex');
   bytes.writeUIntBE(number, 20, 6);
   bytes.writeUInt32BE(message.probe, 26);
   bytes.write(message.target ?? NO_KEY, 30, 'hex');
   for (const [n, { about, is, refuted, by }] of rumors.entries()) {
-    const at = HEAD_BYTES + n * RUMOR_BYTES;
-    bytes[at] = IS.indexOf(is);
+    const at = HEADER_BYTES + n * RUMOR_BYTES;
+    bytes[at] = RUMOR_STATES.indexOf(is);
     bytes.write(about, at + 1, 'hex');
     bytes.writeUInt32BE(refuted, at + 9);
     bytes.write(by, at + 13, 'hex');
   }
-  const end = bytes.length - SEAL_BYTES;
-  sealOf(secret, bytes.subarray(0, end)).copy(bytes, end);
+  const end = bytes.length - MAC_BYTES;
+  macOf(secret, bytes.subarray(0, end)).copy(bytes, end);
   return bytes;
 }
 
@@ -60,18 +60,19 @@ function seal(secret: string, { to, from, number, message }: Envelope): Buffer {
  * @returns `malformed` for another format; `foreign` for another recipient or secret
  */
 function open(secret: string, me: PeerKey, bytes: Buffer): Envelope | 'malformed' | 'foreign' {
-  const end = bytes.length - SEAL_BYTES;
-  if (bytes.length > MOST_BYTES || end < HEAD_BYTES || (end - HEAD_BYTES) % RUMOR_BYTES !== 0) return 'malformed';
-  if (bytes.readUInt16BE(0) !== MARK || bytes[2] !== FORMAT) return 'malformed';
+  const end = bytes.length - MAC_BYTES;
+  if (bytes.length > MAX_DATAGRAM_BYTES || end < HEADER_BYTES || (end - HEADER_BYTES) % RUMOR_BYTES !== 0)
+    return 'malformed';
+  if (bytes.readUInt16BE(0) !== MAGIC || bytes[2] !== FORMAT) return 'malformed';
   const key = (at: number): PeerKey => bytes.toString('hex', at, at + KEY_BYTES);
   const to = key(4);
-  if (to !== me || !timingSafeEqual(sealOf(secret, bytes.subarray(0, end)), bytes.subarray(end))) return 'foreign';
-  const what = WHATS[bytes[3]!];
+  if (to !== me || !timingSafeEqual(macOf(secret, bytes.subarray(0, end)), bytes.subarray(end))) return 'foreign';
+  const what = MESSAGE_TYPES[bytes[3]!];
   const rumors: Rumor[] = [];
-  for (let at = HEAD_BYTES; at < end; at += RUMOR_BYTES) {
-    const is = IS[bytes[at]!];
+  for (let at = HEADER_BYTES; at < end; at += RUMOR_BYTES) {
+    const is = RUMOR_STATES[bytes[at]!];
     const refuted = bytes.readUInt32BE(at + 9);
-    if (is === undefined || (is === 'suspected' && refuted === MOST_REFUTED)) return 'malformed';
+    if (is === undefined || (is === 'suspected' && refuted === MAX_REFUTATIONS)) return 'malformed';
     rumors.push({ is, about: key(at + 1), refuted, by: key(at + 13) });
   }
   if (what === undefined) return 'malformed';
@@ -79,7 +80,7 @@ function open(secret: string, me: PeerKey, bytes: Buffer): Envelope | 'malformed
   return { to, from: key(12), number: bytes.readUIntBE(20, 6), message };
 }
 
-const sealOf = (secret: string, bytes: Buffer): Buffer => createHmac('sha256', secret).update(bytes).digest();
+const macOf = (secret: string, bytes: Buffer): Buffer => createHmac('sha256', secret).update(bytes).digest();
 
 /** The numbers of dropped datagrams, by reason. */
 export interface DroppedDatagrams {
@@ -92,12 +93,12 @@ export interface DroppedDatagrams {
 }
 
 /** For how many senders the last sequence number is remembered. It exceeds the size of any cluster. */
-const MOST_SENDERS = 4_096;
+const MAX_SENDERS = 4_096;
 
 /** Signs and numbers one registration's datagrams, and accepts each incoming one once. The rest are counted and dropped. */
-export class Mail {
-  #number = 0;
-  readonly #heard = new Map<PeerKey, number>();
+export class DatagramCodec {
+  #sequence = 0;
+  readonly #lastSequence = new Map<PeerKey, number>();
 
   /**
    * @param secret known only to the members of this cluster
@@ -110,8 +111,8 @@ export class Mail {
   ) {}
 
   seal(to: PeerKey, message: Message): Buffer {
-    this.#number += 1;
-    return seal(this.secret, { to, from: this.me, number: this.#number, message });
+    this.#sequence += 1;
+    return seal(this.secret, { to, from: this.me, number: this.#sequence, message });
   }
 
   /** Undefined if the datagram is dropped. */
@@ -122,13 +123,13 @@ export class Mail {
       return undefined;
     }
     const { from, number, message } = envelope;
-    if (number <= (this.#heard.get(from) ?? 0)) {
+    if (number <= (this.#lastSequence.get(from) ?? 0)) {
       this.dropped.repeated += 1;
       return undefined;
     }
-    this.#heard.delete(from); // moves the sender to the end of the LRU order
-    this.#heard.set(from, number);
-    if (this.#heard.size > MOST_SENDERS) this.#heard.delete(this.#heard.keys().next().value!);
+    this.#lastSequence.delete(from); // moves the sender to the end of the LRU order
+    this.#lastSequence.set(from, number);
+    if (this.#lastSequence.size > MAX_SENDERS) this.#lastSequence.delete(this.#lastSequence.keys().next().value!);
     return { from, message };
   }
 }

@@ -1,7 +1,7 @@
 /** Follows a cell's log, to list the election's candidates and to count the sessions that opened, moved and expired. */
 
 import { type CellTable, type ObservedCell, observeCell } from '../../cell/options.js';
-import type { Ran } from '../../cell/replicated-state.js';
+import type { AppliedEntry } from '../../cell/replicated-state.js';
 import type { SessionHandle } from '../../cell/types.js';
 import { zookeeper } from '../../zookeeper/machine/machine.js';
 import type { Tree } from '../../zookeeper/machine/tree.js';
@@ -36,7 +36,7 @@ export class CellLogReader {
     // An observer holds no lease. A long one only lengthens its request timeouts, for a busy machine.
     this.#cell ??= await observeCell({ ...this.cell, leaseMs: 60_000 }, zookeeper, (ran) => this.#count(ran));
     if (this.#cell === undefined) return { nodes: [], gateways: [] };
-    const { state, sessions, gateways, slot } = await this.#cell.observer.look();
+    const { state, sessions, gateways, slot } = await this.#cell.observer.read();
     this.slots = slot;
     const nodes = [...(state.at(ELECTION)?.children ?? [])].sort().map((node) => {
       const { data, session } = state.at(`${ELECTION}/${node}`)!;
@@ -54,7 +54,7 @@ export class CellLogReader {
     this.#cell?.close();
   }
 
-  #count({ entry, outcome, gateway }: Ran<AnyCommand, TreeEvent>): void {
+  #count({ entry, outcome, gateway }: AppliedEntry<AnyCommand, TreeEvent>): void {
     if (!outcome.ok) return;
     if (entry.do === 'expire') this.expired += 1;
     if (entry.do !== 'open' && entry.do !== 'attach') return;

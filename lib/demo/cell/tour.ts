@@ -1,5 +1,5 @@
 /** The cell tour: stock ZooKeeper clients elect a leader through three gateways. Then its gateway is killed, and then the leader. */
-import { exactMs } from '../../base/durations.js';
+import { formatExactMs } from '../../base/durations.js';
 import type { Narrator, Tour } from '../tour.js';
 import type { CellGroup } from './cell-group.js';
 import type { CellLogReader, ElectionNode } from './log-reader.js';
@@ -55,7 +55,7 @@ async function killGateway(context: Context): Promise<void> {
   const [moved] = await untilNodes(context, 'the leader to reconnect', hasMoved);
   if (moved!.node !== node) throw new Error(`${name} lost its node ${node} when its gateway was killed.`);
   log(
-    `${name} is connected to ${group.gateways.get(moved!.gateway)?.id} after ${exactMs(performance.now() - killedAt)}: ` +
+    `${name} is connected to ${group.gateways.get(moved!.gateway)?.id} after ${formatExactMs(performance.now() - killedAt)}: ` +
       'the same session, the same node, and it still leads',
   );
   await showWatches(context);
@@ -70,7 +70,7 @@ async function killLeader(context: Context): Promise<void> {
   log(`${victim.id} (process ${victim.process.pid}) is killed`);
   await untilNodes(context, 'its session to expire', ([first]) => first?.node === next!.node);
   await untilLeads(context, next!);
-  log(`the failover took ${exactMs(performance.now() - killedAt)}, with a session timeout of 4,000 ms`);
+  log(`the failover took ${formatExactMs(performance.now() - killedAt)}, with a session timeout of 4,000 ms`);
   await showWatches(context);
 }
 

@@ -4,7 +4,7 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Election } from '../../election/election.js';
 import type { Timings } from '../../lease/timing.js';
-import { dealerOf } from '../../workforce/worker.js';
+import { assignerElectionOf } from '../../workforce/worker.js';
 import { ProcessGroup, type ProcessGroupOptions } from '../process-group.js';
 import type { MemberReport, MemberSettings } from './member-messages.js';
 import { MemberProcess } from './member-process.js';
@@ -31,7 +31,7 @@ export class MemberGroup extends ProcessGroup<MemberProcess, MemberReport, Membe
   constructor(options: MemberGroupOptions) {
     super(options);
     const { client, timings, work } = options;
-    const name = dealerOf(work.cluster, work.pool);
+    const name = assignerElectionOf(work.cluster, work.pool);
     this.#observer = new Election({ name, tableName: work.tableName, client, id: 'observer', ...timings });
     void this.#observe();
   }

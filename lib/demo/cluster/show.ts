@@ -13,7 +13,7 @@ const POOL = 'payments';
 /** Few enough to draw individually. */
 const LANES = 16;
 /** At this rate, a batch of 200 tasks takes about as long as detecting a crash. */
-const PACE = { concurrency: 5, workMs: 500, pollMs: 500 };
+const WORKLOAD = { concurrency: 5, workMs: 500, pollMs: 500 };
 
 /** @returns true, because every failure is thrown */
 export async function showCluster(stage: Stage): Promise<boolean> {
@@ -24,7 +24,7 @@ export async function showCluster(stage: Stage): Promise<boolean> {
   const { leaseMs, renewMs } = timings;
   const cluster = new Cluster({ name, tableName, client, leaseMs, renewMs });
   const pool = new Workforce({ cluster, name: POOL, tableName: workTable, lanes: LANES });
-  const work = { cluster: name, pool: POOL, lanes: LANES, tableName, workTable, ...PACE };
+  const work = { cluster: name, pool: POOL, lanes: LANES, tableName, workTable, ...WORKLOAD };
   const shared = { endpoint, client, timings, signal };
   const group = new MemberGroup({ ...shared, work, allowExternalKill: stage.isLive });
   const play = ({ log, print }: Narrator) =>

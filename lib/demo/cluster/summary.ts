@@ -23,10 +23,10 @@ export async function auditPayments(
     );
   }
   const killed = group.all.filter(({ process }) => process.exit?.signal === 'SIGKILL').length;
-  const again = [...group.started.values()].filter((times) => times > 1).length;
+  const retried = [...group.started.values()].filter((times) => times > 1).length;
   return (
     `${count(results.size)} tasks, ${count(results.size)} results, ${count(payments.size)} payments, each recorded once: ` +
-    `${killed} processes killed, ${again} ${again === 1 ? 'task' : 'tasks'} started more than once`
+    `${killed} processes killed, ${retried} ${retried === 1 ? 'task' : 'tasks'} started more than once`
   );
 }
 

@@ -1,6 +1,6 @@
 /** The cluster tour: members share a pool of tasks while workers and leaders are killed, paused and added. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { exactMs } from '../../base/durations.js';
+import { formatExactMs } from '../../base/durations.js';
 import { count } from '../terminal/layout.js';
 import type { Narrator, Tour } from '../tour.js';
 import type { MemberGroup } from './member-group.js';
@@ -118,7 +118,9 @@ async function killMidTask({ group, log }: Context, victim: MemberProcess, role 
 async function failover({ group, log }: Context, victim: MemberProcess, term: number): Promise<void> {
   const startedAt = performance.now();
   const next = await group.until('another leader', () => group.term > term && group.leader);
-  log(`${next.id} leads term ${group.term}, after ${exactMs(performance.now() - startedAt)}; the workers kept running`);
+  log(
+    `${next.id} leads term ${group.term}, after ${formatExactMs(performance.now() - startedAt)}; the workers kept running`,
+  );
   await lanesAssigned(group);
   log(`the lanes of ${victim.id} are reassigned: ${laneCounts(group)}`);
 }

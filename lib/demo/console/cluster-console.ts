@@ -3,7 +3,7 @@ import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { registrarOf } from '../../cluster/context.js';
 import { type Console, startConsole } from '../../console/console.js';
 import { tableSource } from '../../console/table-source.js';
-import { dealerOf } from '../../workforce/worker.js';
+import { assignerElectionOf } from '../../workforce/worker.js';
 
 /** Starts the console on a free port. `url` is the cluster page, which is read-only and needs no token. */
 export async function openClusterConsole(options: {
@@ -14,7 +14,7 @@ export async function openClusterConsole(options: {
   readonly title: string;
 }): Promise<Pick<Console, 'url' | 'close'>> {
   const { cluster, pool, ...table } = options;
-  const elections = [registrarOf(cluster), dealerOf(cluster, pool)];
+  const elections = [registrarOf(cluster), assignerElectionOf(cluster, pool)];
   const { viewUrl, close } = await startConsole({
     source: tableSource({ ...table, elections, oneClock: true }),
     port: 0,

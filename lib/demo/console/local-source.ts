@@ -130,7 +130,7 @@ class LocalSource implements ConsoleSource {
         const { term, holder, previous, reason, acquiredAt, vacatedAt } = report;
         const { leaseMs } = this.#group.options.timings;
         if (holder === undefined) tracker?.vacated({ term, previous, reason, at: vacatedAt ?? this.#now });
-        else tracker?.termBegan({ term, holder, previous, reason, leaseMs, at: acquiredAt ?? this.#now });
+        else tracker?.termStarted({ term, holder, previous, reason, leaseMs, at: acquiredAt ?? this.#now });
         break;
       }
       case 'heartbeat':

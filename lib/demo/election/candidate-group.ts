@@ -43,7 +43,7 @@ export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateRepo
     const settings = { id, priority, election, tableName, ...timings, ...(guarded && { guardian: true, wake: {} }) };
     const candidate: CandidateProcess = new CandidateProcess(settings, endpoint, {
       onReport: (report) => {
-        this.invariants.see(id, report);
+        this.invariants.check(id, report);
         this.reported(candidate, report);
       },
       onExit: () => this.ended(candidate),
@@ -55,7 +55,7 @@ export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateRepo
 
   /** Simulates the loss of a machine. The guardian is killed first, so that it cannot release the lease. */
   async loseMachine(candidate: CandidateProcess): Promise<void> {
-    if (candidate.guardian !== undefined) killIfThere(candidate.guardian);
+    if (candidate.guardian !== undefined) killIfAlive(candidate.guardian);
     await this.kill(candidate);
   }
 
@@ -115,7 +115,7 @@ export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateRepo
   }
 }
 
-function killIfThere(pid: number): void {
+function killIfAlive(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {

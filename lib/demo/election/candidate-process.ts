@@ -106,7 +106,7 @@ export class CandidateProcess {
   }
 
   rejoin(): void {
-    this.#proxy?.mend();
+    this.#proxy?.restore();
   }
 
   /** Closes its proxy. */

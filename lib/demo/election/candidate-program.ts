@@ -22,7 +22,7 @@ const RETRY_MS = 50;
 const { election: name, tableName, ...settings } = givenTask<CandidateSettings>();
 const { id, leaseMs, requestTimeoutMs } = settings;
 const channel = new SupervisorChannel<CandidateReport, CandidateCommand>();
-const { endpoint } = await channel.nextOrder<EngineAddress>();
+const { endpoint } = await channel.nextCommand<EngineAddress>();
 process.env[ENDPOINT_VARIABLE] = endpoint;
 const journal = new FencedJournal({ tableName, election: name, requestTimeoutMs });
 const election = new Election({ name, tableName, ...settings, value: `process ${process.pid}` });
@@ -139,10 +139,10 @@ election.on('office', ({ term, holder, previous, reason, acquiredAt, vacatedAt }
   report({ is: 'leadership', term, holder, previous, reason, acquiredAt, vacatedAt }),
 );
 election.on('error', reportError);
-channel.onOrder(execute);
+channel.onCommand(execute);
 
 const claiming = setInterval(claim, CHECK_HELD_EVERY_MS);
-channel.onEnd(() => stop.abort());
+channel.onTerminate(() => stop.abort());
 await election.run(work, { signal: stop.signal });
 await election.close();
 clearInterval(claiming);

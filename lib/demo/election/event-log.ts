@@ -1,5 +1,5 @@
 /** Describes the candidates' reports for the user, and tracks the gaps between terms. */
-import { exactMs } from '../../base/durations.js';
+import { formatExactMs } from '../../base/durations.js';
 import { LOST_REASONS } from '../../names/reasons.js';
 import type { CandidateReport } from './candidate-messages.js';
 import type { CandidateProcess } from './candidate-process.js';
@@ -78,11 +78,11 @@ export class EventLog {
     const { vacatedAt, heartbeatAt: lastHeartbeatAt = last.acquiredAt } = last;
     // An expired lease is released by the next leader itself, so measure from the last heartbeat instead.
     if (vacatedAt !== undefined && reason !== 'expired') {
-      return `, ${exactMs(acquiredAt - vacatedAt)} after the lease was released`;
+      return `, ${formatExactMs(acquiredAt - vacatedAt)} after the lease was released`;
     }
     const isFailover = reason === 'expired' || reason === 'crashed';
     if (!isFailover || lastHeartbeatAt === undefined) return '';
-    return `, ${exactMs(acquiredAt - lastHeartbeatAt)} after the last heartbeat of ${previous}`;
+    return `, ${formatExactMs(acquiredAt - lastHeartbeatAt)} after the last heartbeat of ${previous}`;
   }
 }
 

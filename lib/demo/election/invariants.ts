@@ -49,7 +49,7 @@ export class Invariants {
   constructor(private readonly timings: Timings) {}
 
   /** Checks a report of candidate `id`. */
-  see(id: string, report: CandidateReport): void {
+  check(id: string, report: CandidateReport): void {
     if (report.is === 'claim') this.#claim(id, report);
     else if (report.is === 'elected') this.#elect(id, report);
     else if (report.is === 'lost') this.#lose(id, report);
@@ -61,7 +61,7 @@ export class Invariants {
     this.counts.failovers += 1;
     const bound = failoverBoundMs(this.timings);
     if (tookMs <= bound + ALLOWANCE_MS) return;
-    this.#broken(
+    this.#addViolation(
       `L1: the failover after ${what} took ${Math.round(tookMs)} ms from the last heartbeat, but the bound is ` +
         `${bound} ms with ${ALLOWANCE_MS} ms allowed for a busy machine.`,
     );
@@ -75,13 +75,13 @@ export class Invariants {
     this.counts.claims += 1;
     const lostAt = this.#lostAt.get(term);
     if (lostAt !== undefined && before > lostAt) {
-      this.#broken(
+      this.#addViolation(
         `S9: assertHeld() of ${id} passed in term ${term} ${ms(before - lostAt)} after that term was reported lost.`,
       );
     }
     const held = this.#held.get(term) ?? { id, from: after, to: after };
     if (held.id !== id) {
-      this.#broken(`S3: both ${held.id} and ${id} passed assertHeld() in term ${term}.`);
+      this.#addViolation(`S3: both ${held.id} and ${id} passed assertHeld() in term ${term}.`);
       return;
     }
     held.from = Math.min(held.from, after);
@@ -90,7 +90,7 @@ export class Invariants {
     for (const [other, theirs] of this.#held) {
       const together = Math.min(held.to, theirs.to) - Math.max(held.from, theirs.from);
       if (other !== term && together > 0) {
-        this.#broken(
+        this.#addViolation(
           `S1: ${id} in term ${term} and ${theirs.id} in term ${other} both passed assertHeld() for ${ms(together)}.`,
         );
       }
@@ -101,23 +101,25 @@ export class Invariants {
   #elect(id: string, { term, at }: Of<'elected'>): void {
     this.counts.terms += 1;
     const twice = this.#elected.get(term);
-    if (twice !== undefined) this.#broken(`S3: term ${term} was reported elected by ${twice.id} and again by ${id}.`);
+    if (twice !== undefined)
+      this.#addViolation(`S3: term ${term} was reported elected by ${twice.id} and again by ${id}.`);
     for (const [other, theirs] of this.#elected) {
       if (other !== term && other > term !== theirs.at > at) {
-        this.#broken(`S3: ${id} was elected in term ${term} out of order with term ${other} of ${theirs.id}.`);
+        this.#addViolation(`S3: ${id} was elected in term ${term} out of order with term ${other} of ${theirs.id}.`);
       }
     }
     this.#elected.set(term, { id, at });
     const open = this.#leading.get(id);
     if (open !== undefined)
-      this.#broken(`S9: ${id} was elected in term ${term} before its term ${open} was reported lost.`);
+      this.#addViolation(`S9: ${id} was elected in term ${term} before its term ${open} was reported lost.`);
     this.#leading.set(id, term);
   }
 
   /** Checks that a candidate loses only the term that it leads. */
   #lose(id: string, { term, at }: Of<'lost'>): void {
     this.counts.ends += 1;
-    if (this.#leading.get(id) !== term) this.#broken(`S9: ${id} reported term ${term} lost, which it did not lead.`);
+    if (this.#leading.get(id) !== term)
+      this.#addViolation(`S9: ${id} reported term ${term} lost, which it did not lead.`);
     this.#leading.delete(id);
     this.#lostAt.set(term, at);
   }
@@ -134,14 +136,14 @@ export class Invariants {
       const wrong = other < term ? theirs.last >= written.first : other > term && theirs.first <= written.last;
       if (wrong) {
         const rule = by === 'check' ? 'S5' : 'S6';
-        this.#broken(
+        this.#addViolation(
           `${rule}: write ${seq} of ${id} in term ${term} is out of order with the writes of term ${other}.`,
         );
       }
     }
   }
 
-  #broken(sentence: string): void {
+  #addViolation(sentence: string): void {
     // Every later report of the same terms repeats a violation, so the list is capped.
     if (this.violations.length < 20) this.violations.push(sentence);
   }

@@ -1,5 +1,5 @@
 /** Renders the election's live view as lines of text. */
-import { showSeconds } from '../../base/durations.js';
+import { formatSeconds } from '../../base/durations.js';
 import {
   bar,
   barWidth,
@@ -128,4 +128,4 @@ function row(status: string, ...numbers: (string | number)[]): string {
   return `${status.padEnd(14)}${pid.padStart(8)}${priority.padStart(9)}${reads.padStart(7)}${writes.padStart(7)}`;
 }
 
-const seconds = (duration: number) => showSeconds(Math.max(0, duration));
+const seconds = (duration: number) => formatSeconds(Math.max(0, duration));

@@ -1,6 +1,6 @@
 /** `npm start`: candidates elect a leader. In a terminal the user injects the faults; otherwise the tour does. */
 import { Election } from '../../election/election.js';
-import { OUTSIDE } from '../../election/options.js';
+import { OBSERVER_TIMINGS } from '../../election/options.js';
 import type { Stage } from '../stage.js';
 import { runTour } from '../tour.js';
 import { CandidateGroup } from './candidate-group.js';
@@ -35,7 +35,7 @@ async function runInteractively({ client, title, options, signal, print }: Stage
 
 async function runNarrated(stage: Stage, group: CandidateGroup) {
   const { name, tableName, client, options, log, print } = stage;
-  const observer = new Election({ name, tableName, client, id: 'observer', ...OUTSIDE });
+  const observer = new Election({ name, tableName, client, id: 'observer', ...OBSERVER_TIMINGS });
   await runTour(ELECTION_TOUR, new ElectionTourContext(group, observer, options.candidates, log, print));
   await observer.close();
   print('');

@@ -1,5 +1,5 @@
 /** Formats the measurements of the election tour. */
-import { exactMs } from '../../base/durations.js';
+import { formatExactMs } from '../../base/durations.js';
 import { count } from '../terminal/layout.js';
 import type { CandidateGroup } from './candidate-group.js';
 import type { CandidateProcess } from './candidate-process.js';
@@ -23,15 +23,17 @@ export function tourSummary(
   const { leaseMs } = timings;
   const rows = failovers.map(({ cause, tookMs }) => [
     cause,
-    exactMs(tookMs),
-    exactMs(leaseMs),
-    `+${exactMs(tookMs - leaseMs)}`,
+    formatExactMs(tookMs),
+    formatExactMs(leaseMs),
+    `+${formatExactMs(tookMs - leaseMs)}`,
   ]);
   const lines = table([['failover', 'last heartbeat to next leader', 'lease', 'excess'], ...rows]);
   const bound = failoverBoundMs(timings);
-  lines.push(`  (the failover bound is ${exactMs(bound)}, plus ${exactMs(ALLOWANCE_MS)} allowed for a busy machine)`);
-  const facts = [['hand-over', `no leader for ${exactMs(handOverMs)}`]];
-  if (crashMs !== undefined) facts.unshift(['guarded crash', `the next leader after ${exactMs(crashMs)}`]);
+  lines.push(
+    `  (the failover bound is ${formatExactMs(bound)}, plus ${formatExactMs(ALLOWANCE_MS)} allowed for a busy machine)`,
+  );
+  const facts = [['hand-over', `no leader for ${formatExactMs(handOverMs)}`]];
+  if (crashMs !== undefined) facts.unshift(['guarded crash', `the next leader after ${formatExactMs(crashMs)}`]);
   if (traffic !== undefined) {
     const { heartbeats, standbys, reads, writes } = traffic;
     facts.push(

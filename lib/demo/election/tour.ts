@@ -1,5 +1,5 @@
 /** The election tour: the leader crashes, loses its machine, is paused and shuts down, and a standby takes over each time. */
-import { exactMs } from '../../base/durations.js';
+import { formatExactMs } from '../../base/durations.js';
 import type { Election } from '../../election/election.js';
 import type { Narrator, Tour } from '../tour.js';
 import type { CandidateGroup } from './candidate-group.js';
@@ -58,7 +58,9 @@ export class ElectionTourContext implements Narrator {
     if (report.is !== 'heartbeat' || this.heartbeatsToShow === 0) return;
     this.heartbeatsToShow -= 1;
     const { beat, latencyMs, leftMs } = report;
-    this.log(`heartbeat ${beat} of ${candidate.id} took ${exactMs(latencyMs)}, with ${exactMs(leftMs)} of lease left`);
+    this.log(
+      `heartbeat ${beat} of ${candidate.id} took ${formatExactMs(latencyMs)}, with ${formatExactMs(leftMs)} of lease left`,
+    );
   }
 }
 
@@ -70,7 +72,7 @@ async function elect(context: ElectionTourContext): Promise<void> {
   const { holder, term, value, leaseMs = 0, renewMs = 0 } = await observer.leader();
   log(
     `the lease record: ${holder} leads term ${term} and proclaims ${JSON.stringify(value)}; ` +
-      `the lease is ${exactMs(leaseMs)}, with a heartbeat every ${exactMs(renewMs)}`,
+      `the lease is ${formatExactMs(leaseMs)}, with a heartbeat every ${formatExactMs(renewMs)}`,
   );
   await group.until(`heartbeats of ${leader.id}`, () => context.heartbeatsToShow === 0 || !leader.isLeading);
 }
@@ -158,7 +160,9 @@ async function handOver(context: ElectionTourContext): Promise<void> {
   measurements.handOverMs = gapMs;
   const maxMs = group.options.timings.renewMs + ALLOWANCE_MS;
   if (gapMs > maxMs) {
-    throw new Error(`L2: the hand-over left ${exactMs(gapMs)} without a leader, but the limit is ${exactMs(maxMs)}.`);
+    throw new Error(
+      `L2: the hand-over left ${formatExactMs(gapMs)} without a leader, but the limit is ${formatExactMs(maxMs)}.`,
+    );
   }
 }
 
@@ -177,7 +181,7 @@ async function measureFailover(
   const { group, observer, measurements, log } = context;
   const last = await observer.leader();
   if (last.holder !== victim.id) throw new Error(`The leader changed during the ${cause}. Run the tour again.`);
-  log(`the record still names ${last.holder}, whose last heartbeat was ${exactMs(last.ageMs ?? 0)} ago`);
+  log(`the record still names ${last.holder}, whose last heartbeat was ${formatExactMs(last.ageMs ?? 0)} ago`);
   const { leader, acquiredAt } = await nextLeader(context, last.term);
   const tookMs = acquiredAt - (last.renewedAt ?? Number.NaN);
   measurements.failovers.push({ cause, tookMs });

@@ -1,5 +1,5 @@
 /** Lays out the live views for a terminal's size and colour support. `screen.ts` displays the result. */
-import { beginning, visible } from '../../base/plain-text.js';
+import { escapeInvisible, truncateText } from '../../base/plain-text.js';
 
 export interface TerminalTraits {
   readonly columns: number;
@@ -74,7 +74,7 @@ function draw(line: Line, { columns, colour }: TerminalTraits): string {
   let text = '';
   for (const piece of line) {
     const [style, words] = typeof piece === 'string' ? [undefined, piece] : piece;
-    const seen = beginning(visible(words), room);
+    const seen = truncateText(escapeInvisible(words), room);
     room -= seen.length;
     text += colour && style !== undefined && seen !== '' ? `\x1b[${SGR[style]}m${seen}\x1b[0m` : seen;
   }

@@ -5,12 +5,12 @@
 
 import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
-import { firstOf, Latch, type Once } from '../../base/latch.js';
+import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import type { LeaseRecord, Version } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
 import { MAX_LEASE_MS } from '../../lease/timing.js';
-import { freshId } from '../candidate-id.js';
+import { cloneId } from '../candidate-id.js';
 import type { Context } from '../context.js';
 import type { CandidateState } from '../events.js';
 import { Fence } from '../fence.js';
@@ -18,19 +18,19 @@ import { asTenureError } from '../request.js';
 import type { Roster } from '../roster/roster.js';
 import { raiseFence } from '../term/fence-raising.js';
 import { Leadership } from '../term/leadership.js';
-import { leavesToOthers } from '../term/release.js';
+import { startsHoldOff } from '../term/release.js';
 import { Term } from '../term/term.js';
-import { serve, type Work } from '../term/work.js';
-import { Acquisition, type Standing } from './acquisition.js';
+import { runWork, type Work } from '../term/work.js';
+import { Acquisition, type CampaignConditions } from './acquisition.js';
 import { RELAY_RANK } from './challenge-rules.js';
-import type { Won } from './claims.js';
+import type { WonTerm } from './claims.js';
 import { HoldOff } from './hold-off.js';
-import { type Considered, patienceMs, type Trying, type Woken } from './try-run.js';
+import { type Preflight, type ResolvedTryOptions, type TryCaller, tryTimeoutMs } from './try-run.js';
 
 /** The outcome of `tryRun`: the term that was led, or why none was, with the last failed request as `cause`. */
-export type Tried = { readonly term: Term } | { readonly why: string; readonly cause?: TenureError | undefined };
+export type TryOutcome = { readonly term: Term } | { readonly why: string; readonly cause?: TenureError | undefined };
 
-const FIRST_LOOKS = 3;
+const MAX_FIRST_READS = 3;
 
 export class Candidate {
   readonly #acquisition: Acquisition;
@@ -50,7 +50,7 @@ export class Candidate {
       roster,
       this.#holdOff,
       (state) => this.#setState(state),
-      () => this.becomeAnother(),
+      () => this.takeNewIdentity(),
     );
   }
 
@@ -74,35 +74,39 @@ export class Candidate {
 
   /** @param to the intended successor. Default: this candidate if it is campaigning, otherwise any */
   challenge(seen: LeaseRecord, rank: number, why: string, to?: string): Promise<Reply> {
-    const mayStand = to === undefined || to === this.context.id;
-    const stands = mayStand && (this.#state === 'standby' || this.#state === 'contending');
+    const isForSelf = to === undefined || to === this.context.id;
+    const stands = isForSelf && (this.#state === 'standby' || this.#state === 'contending');
     return this.#acquisition.challenges.ask(seen, rank, { why, stands, ...(!stands && to !== undefined && { to }) });
   }
 
   /** Campaigns until `stop` is set, and runs `work` once for each term that is won. Runs of `work` never overlap. */
-  async run(work: Work, stop: Once): Promise<void> {
+  async run(work: Work, stop: ReadonlyLatch): Promise<void> {
     while (!stop.isSet) {
       // 1. Wait as a standby until we are elected.
       const led = await this.elect({ stop, keepTrying: true });
       if (led === undefined) break;
       // 2. Run the work until it returns or the term ends, then release the lease.
-      await serve(this.context, led.term, led.leadership, work, stop, { reason: 'closed', timed: true });
+      await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', timed: true });
     }
     this.idle();
   }
 
   /** Leads one term, unless another candidate appears to be leading. */
-  async tryRun(work: Work, stop: Once, { successor, keepTrying, ...trying }: Trying): Promise<Tried> {
-    const found = await this.#consider(trying, stop, keepTrying);
-    if (found === undefined) throw this.#nothingSeen();
+  async tryRun(
+    work: Work,
+    stop: ReadonlyLatch,
+    { successor, keepTrying, ...limits }: ResolvedTryOptions,
+  ): Promise<TryOutcome> {
+    const found = await this.#preflight(limits, stop, keepTrying);
+    if (found === undefined) throw this.#readFailure();
     const { verdict } = found;
     if (verdict.do === 'leave') return { why: verdict.why };
-    if (stop.isSet) return { why: this.#whoLeads() };
-    if (verdict.do === 'relay') await this.#askToHandOver(found.sighting.record!, verdict.why);
+    if (stop.isSet) return { why: this.#whyNotElected() };
+    if (verdict.do === 'relay') await this.#askToHandOver(found.observation.record!, verdict.why);
     else await sleep(this.context.clock, verdict.pauseMs, stop);
-    const led = await this.#electUnlessTaken(stop, found, trying.reservedMs, keepTrying);
-    if (led === undefined) return { why: this.#whoLeads(), cause: this.failure };
-    await serve(this.context, led.term, led.leadership, work, stop, { reason: 'closed', to: successor });
+    const led = await this.#electUnlessTaken(stop, found, limits.reservedMs, keepTrying);
+    if (led === undefined) return { why: this.#whyNotElected(), cause: this.failure };
+    await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', to: successor });
     this.idle();
     return { term: led.term };
   }
@@ -113,19 +117,19 @@ export class Candidate {
    * @throws TenureError a permanent failure, unless `keepTrying` is set
    */
   async elect(
-    standing: Standing,
-    enough: Once = new Latch(),
+    conditions: CampaignConditions,
+    deadline: ReadonlyLatch = new Latch(),
   ): Promise<{ term: Term; leadership: Leadership } | undefined> {
-    const until = firstOf(standing.stop, enough);
+    const until = firstOf(conditions.stop, deadline);
     this.#fenceFailure = undefined;
-    this.#acquisition.forgetFailure();
+    this.#acquisition.clearFailure();
     try {
       for (;;) {
         // 1. Win the record.
-        const won = await this.#acquisition.win({ ...standing, stop: until });
+        const won = await this.#acquisition.win({ ...conditions, stop: until });
         if (won === undefined) break;
         // 2. Raise the fence and start leading. If that fails, go back to being a standby.
-        const leadership = await this.#begin(won, standing);
+        const leadership = await this.#startTerm(won, conditions);
         if (leadership !== undefined) return { term: this.#term!, leadership };
         this.#term = undefined;
       }
@@ -151,15 +155,15 @@ export class Candidate {
   }
 
   /** Takes a new id because this process is, or may be, a clone. Its term and its claims belong to the original. */
-  becomeAnother(): void {
-    this.context.id = freshId(this.context.id, this.context.chance);
+  takeNewIdentity(): void {
+    this.context.id = cloneId(this.context.id, this.context.chance);
     this.#term?.end('cloned');
-    this.#acquisition.forget();
-    this.roster?.enterAnew();
+    this.#acquisition.reset();
+    this.roster?.joinWithNewId();
   }
 
   /** Prepares a term that was just won. Returns undefined, with the term ended, if the work cannot start. */
-  async #begin(won: Won, { stop, keepTrying }: Standing): Promise<Leadership | undefined> {
+  async #startTerm(won: WonTerm, { stop, keepTrying }: CampaignConditions): Promise<Leadership | undefined> {
     const { context } = this;
     const term = new Term(context, won);
     this.#term = term;
@@ -168,10 +172,10 @@ export class Candidate {
     if (!stop.isSet) {
       const raised = await raiseFence(context, term, stop);
       this.#fenceFailure = raised.is === 'given up' ? raised.failure : undefined;
-      if (raised.is === 'ahead') await this.#fenceIsAhead(term, raised.term);
-      else if (raised.is === 'cloned') this.#isCloned(term);
+      if (raised.is === 'ahead') await this.#onFenceAhead(term, raised.term);
+      else if (raised.is === 'cloned') this.#onCloned(term);
       else if (raised.is === 'given up' && !stop.isSet && term.over === undefined) {
-        this.#holdOff.begin(term.term);
+        this.#holdOff.start(term.term);
         await term.quit({ reason: 'resigned' });
         if (raised.failure?.permanent && !keepTrying) throw raised.failure;
       }
@@ -180,22 +184,22 @@ export class Candidate {
     if (term.over === undefined && !stop.isSet && (await term.secured(stop)) && !stop.isSet) {
       const announce = () => {
         this.#setState('leading');
-        context.emitter.emit('elected', { term: term.term, id: term.office.holder });
+        context.emitter.emit('elected', { term: term.term, id: term.ownership.holder });
       };
-      if (term.begin(announce)) return this.#leadershipOf(term);
+      if (term.start(announce)) return this.#leadershipOf(term);
     }
     // 3. We cannot lead. Release the lease if we still hold it.
     if (term.over === undefined) await term.quit({ reason: 'resigned' });
-    else if (term.over === 'cloned') this.#isCloned(term);
+    else if (term.over === 'cloned') this.#onCloned(term);
     return undefined;
   }
 
   #leadershipOf(term: Term): Leadership {
     const { election, tableName, multiRegion, emitter } = this.context;
-    const { attempt } = term.office;
+    const { attempt } = term.ownership;
     const onRefused = (laterTerm: number) => emitter.emit('fenced', { term: term.term, laterTerm });
     const fence = new Fence({ tableName, election, term: term.term, attempt, multiRegion, onRefused });
-    this.#follow(term);
+    this.#monitor(term);
     return new Leadership(term, fence);
   }
 
@@ -203,7 +207,7 @@ export class Candidate {
    * Handles a fence that is at a later term, or at this term under another owner token. If we still hold the record, it
    * was restored without the fence, and we acquire again above the fence. Otherwise we have been superseded.
    */
-  async #fenceIsAhead(term: Term, fenceTerm: number): Promise<void> {
+  async #onFenceAhead(term: Term, fenceTerm: number): Promise<void> {
     this.#acquisition.fenceSeenAt(fenceTerm);
     const { emitter, election } = this.context;
     try {
@@ -220,51 +224,51 @@ export class Candidate {
   }
 
   /** Starts the health check and subscribes to the end of the term. */
-  #follow(term: Term): void {
+  #monitor(term: Term): void {
     const { clock } = this.context;
-    const began = clock.now().mono;
+    const startedAt = clock.now().mono;
     void this.#acquisition.challenges.health.watch(term.stopped, () => void term.quit({ reason: 'resigned' }));
     term.stopped.onceSet(() => this.#setState('stepping down'));
     term.ended.onceSet(() => {
-      this.#holdOff.led(clock.now().mono - began);
-      if (leavesToOthers(term.quitting) && term.over !== 'expired') this.#holdOff.begin(term.term);
-      if (term.over === 'cloned') this.#isCloned(term);
+      this.#holdOff.recordTerm(clock.now().mono - startedAt);
+      if (startsHoldOff(term.quitting) && term.over !== 'expired') this.#holdOff.start(term.term);
+      if (term.over === 'cloned') this.#onCloned(term);
       else this.roster?.rejoin();
     });
   }
 
   /** A clone of this process wrote first, so this process continues under a new id. */
-  #isCloned(term: Term): void {
-    if (term.office.holder === this.context.id) this.becomeAnother();
+  #onCloned(term: Term): void {
+    if (term.ownership.holder === this.context.id) this.takeNewIdentity();
   }
 
   /**
    * The first read of `tryRun`. It is retried because cold starts are slow: a few times, or with `keepTrying` until the
    * campaign would time out.
    */
-  async #consider(me: Pick<Woken, 'relayAfterMs' | 'reservedMs'>, stop: Once, keepTrying: boolean) {
+  async #preflight(me: Pick<TryCaller, 'relayAfterMs' | 'reservedMs'>, stop: ReadonlyLatch, keepTrying: boolean) {
     const { clock, timings, chance } = this.context;
-    const until = clock.now().mono + patienceMs(timings.leaseMs, timings);
-    for (let looks = 1; ; looks += 1) {
-      const found = await this.#acquisition.consider(me);
-      const isEnough = !keepTrying && (looks === FIRST_LOOKS || this.failure?.permanent);
-      if (found !== undefined || isEnough || stop.isSet || clock.now().mono >= until) return found;
-      await sleep(clock, backoffMs(looks, timings.renewMs, chance.unit()), stop);
+    const until = clock.now().mono + tryTimeoutMs(timings.leaseMs, timings);
+    for (let reads = 1; ; reads += 1) {
+      const found = await this.#acquisition.preflight(me);
+      const shouldGiveUp = !keepTrying && (reads === MAX_FIRST_READS || this.failure?.permanent);
+      if (found !== undefined || shouldGiveUp || stop.isSet || clock.now().mono >= until) return found;
+      await sleep(clock, backoffMs(reads, timings.renewMs, chance.unit()), stop);
     }
   }
 
   async #electUnlessTaken(
-    stop: Once,
-    { key, sighting }: Considered,
+    stop: ReadonlyLatch,
+    { key, observation }: Preflight,
     reservedMs: number | undefined,
     keepTrying: boolean,
   ) {
     const { clock, timings } = this.context;
-    const leaseMs = Math.min(MAX_LEASE_MS, Math.max(timings.leaseMs, sighting.record?.leaseMs ?? 0));
-    const enough = new Latch();
-    const cancel = clock.after(patienceMs(leaseMs, timings), () => enough.set());
+    const leaseMs = Math.min(MAX_LEASE_MS, Math.max(timings.leaseMs, observation.record?.leaseMs ?? 0));
+    const deadline = new Latch();
+    const cancel = clock.after(tryTimeoutMs(leaseMs, timings), () => deadline.set());
     try {
-      return await this.elect({ stop, keepTrying, since: { key, reservedMs } }, enough);
+      return await this.elect({ stop, keepTrying, since: { key, reservedMs } }, deadline);
     } finally {
       cancel();
     }
@@ -279,7 +283,7 @@ export class Candidate {
     }
   }
 
-  #nothingSeen(): TenureError {
+  #readFailure(): TenureError {
     const { failure } = this.#acquisition;
     if (failure?.permanent) return failure;
     const { election } = this.context;
@@ -287,7 +291,7 @@ export class Candidate {
     return new TenureError('RequestFailed', message, { cause: failure });
   }
 
-  #whoLeads(): string {
+  #whyNotElected(): string {
     const record = this.context.view.latest;
     if (record?.holder !== undefined) return `${record.holder} leads term ${record.term}`;
     if (record?.successor !== undefined && record.successor !== this.context.id)

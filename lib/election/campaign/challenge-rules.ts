@@ -7,12 +7,15 @@ export const OPERATOR_RANK = 1_000_000_000;
 /** The rank of a relay: a newer process with the same candidate id. It is above every priority. */
 export const RELAY_RANK = 100_000_000;
 /** The poll interval of a candidate whose challenge is pending. */
-export const STANDING_MS = 100;
+export const CHALLENGER_POLL_MS = 100;
 /** A challenge counts as refused after this many heartbeats without a hand-over. */
 export const REFUSED_AFTER_BEATS = 2;
 
 /** Whether the leader hands over to this challenger. */
-export function judge(challenger: Challenger, leader: { id: string; priority: number; yieldTo: YieldTo }): boolean {
+export function shouldYield(
+  challenger: Challenger,
+  leader: { id: string; priority: number; yieldTo: YieldTo },
+): boolean {
   if (challenger.rank >= OPERATOR_RANK) return true;
   if (challenger.rank >= RELAY_RANK) return challenger.id === leader.id;
   return leader.yieldTo === 'priority' && challenger.rank > leader.priority;

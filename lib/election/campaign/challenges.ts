@@ -4,19 +4,19 @@ import type { Challenger, LeaseRecord } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
 import { checkFits } from '../../lease/value.js';
 import type { Context } from '../context.js';
-import { asTenureError, call } from '../request.js';
+import { asTenureError, sendRequest } from '../request.js';
 import { Health } from '../term/health.js';
-import { OPERATOR_RANK, STANDING_MS } from './challenge-rules.js';
-import { type Claims, newAttempt } from './claims.js';
+import { CHALLENGER_POLL_MS, OPERATOR_RANK } from './challenge-rules.js';
+import { type Claims, newOwnerToken } from './claims.js';
 
 /** The fields of a challenge that the caller chooses. */
-export type Asking = Pick<Challenger, 'why' | 'stands' | 'to'>;
+export type ChallengeDetails = Pick<Challenger, 'why' | 'stands' | 'to'>;
 
 export class Challenges {
   readonly health: Health;
   /** The term that was last challenged, and the heartbeat from which the challenge may be repeated. */
   #challenged = { term: 0, againAt: 0 };
-  readonly #underWay = new Set<Promise<unknown>>();
+  readonly #inFlight = new Set<Promise<unknown>>();
 
   /** @param wake makes the candidate poll now */
   constructor(
@@ -28,24 +28,24 @@ export class Challenges {
   }
 
   /** When to poll for the result of a pending challenge, in monotonic ms. */
-  get nextLookAt(): number {
-    return this.claims.isPending ? this.context.clock.now().mono + STANDING_MS : Number.POSITIVE_INFINITY;
+  get nextPollAt(): number {
+    return this.claims.isPending ? this.context.clock.now().mono + CHALLENGER_POLL_MS : Number.POSITIVE_INFINITY;
   }
 
   /** Asks the leader to hand over. Only operators and relays pass a `rank` above the candidate's priority. */
-  ask(seen: LeaseRecord, rank: number, asking: Asking): Promise<Reply> {
-    const asked = this.#ask(seen, rank, asking);
-    const settled: Promise<unknown> = asked.then(
-      () => this.#underWay.delete(settled),
-      () => this.#underWay.delete(settled),
+  ask(seen: LeaseRecord, rank: number, details: ChallengeDetails): Promise<Reply> {
+    const sending = this.#ask(seen, rank, details);
+    const settled: Promise<unknown> = sending.then(
+      () => this.#inFlight.delete(settled),
+      () => this.#inFlight.delete(settled),
     );
-    this.#underWay.add(settled);
-    return asked;
+    this.#inFlight.add(settled);
+    return sending;
   }
 
-  async #ask(seen: LeaseRecord, rank: number, { why, stands, to }: Asking): Promise<Reply> {
+  async #ask(seen: LeaseRecord, rank: number, { why, stands, to }: ChallengeDetails): Promise<Reply> {
     const { context } = this;
-    const attempt = newAttempt(context);
+    const attempt = newOwnerToken(context);
     const challenger: Challenger = { id: context.id, attempt, rank, why, stands, ...(to !== undefined && { to }) };
     checkFits(context.place, { ...seen, challenger });
     const { term, beat } = seen;
@@ -54,13 +54,13 @@ export class Challenges {
     if (stands) this.#challenged = { term, againAt: Number.POSITIVE_INFINITY };
     const overEqual = rank >= OPERATOR_RANK;
     let tries = 0;
-    const reply = await call(context, 'challenge', (options) => {
+    const reply = await sendRequest(context, 'challenge', (options) => {
       tries += 1;
       return context.store.challenge({ term, holder, challenger, overEqual }, options);
     });
     if (reply.record !== undefined) context.view.see(reply.record);
     const applied = reply.applied || reply.record?.challenger?.attempt === attempt;
-    if (claim !== undefined) claim.unsure = tries > 1;
+    if (claim !== undefined) claim.mayLandLate = tries > 1;
     if (claim !== undefined && applied) {
       claim.beat = reply.record!.beat; // heartbeats before the challenge do not count as refusals
       this.wake();
@@ -77,7 +77,7 @@ export class Challenges {
     if (record.holder === undefined || (record.term === term && record.beat < againAt)) return;
     if (!mayChallenge || this.claims.isPending) return;
     if (record.challenger !== undefined && record.challenger.rank >= priority) return;
-    if (!this.health.isWell(this.wake)) return;
+    if (!this.health.isHealthy(this.wake)) return;
     try {
       await this.ask(record, priority, { why: 'priority', stands: true });
     } catch (cause) {
@@ -94,7 +94,7 @@ export class Challenges {
   async withdraw(): Promise<void> {
     const { context } = this;
     const withdraw = context.store.withdraw?.bind(context.store);
-    await Promise.all(this.#underWay);
+    await Promise.all(this.#inFlight);
     for (const claim of this.claims.challenges) {
       const { attempt } = claim;
       if (withdraw === undefined) {
@@ -102,10 +102,10 @@ export class Challenges {
         continue;
       }
       try {
-        const { applied, record } = await call(context, 'withdraw', (options) => withdraw({ attempt }, options));
+        const { applied, record } = await sendRequest(context, 'withdraw', (options) => withdraw({ attempt }, options));
         const granted = record?.attempt === attempt;
         // Every try got a reply, and the challenge is withdrawn, replaced or of an old term. It cannot land later.
-        if (!claim.unsure && (applied || !granted)) this.claims.drop(claim);
+        if (!claim.mayLandLate && (applied || !granted)) this.claims.drop(claim);
       } catch (cause) {
         if (isTenureError(cause) && cause.permanent) this.claims.drop(claim);
         context.emitter.emit('error', asTenureError(cause, 'Withdrawing a challenge'));

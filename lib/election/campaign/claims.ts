@@ -4,57 +4,57 @@
  * a record proves that it can no longer win, or until the candidate leaves. A new claim never replaces an earlier one.
  */
 import type { Instant } from '../../base/clock.js';
-import type { Chance } from '../../base/random.js';
-import { showsMine } from '../../lease/outcome.js';
+import type { Random } from '../../base/random.js';
+import { showsOwnAcquisition } from '../../lease/outcome.js';
 import { type LeaseRecord, type Version, versionKey } from '../../lease/record.js';
 import { REFUSED_AFTER_BEATS } from './challenge-rules.js';
 
 /** One or two bids are normal. The limit guards against forged datagrams that keep naming versions that never come. */
-const MOST_BIDS = 50;
+const MAX_BIDS = 50;
 
 /** A claim to the term after `term`. */
-export interface Claim {
+export interface LeaseClaim {
   readonly attempt: string;
   /** The term in the record when the claim was made. */
   readonly term: number;
   /** When the write that may win was first sent: the acquisition, or the first renewal after a hand-over. */
-  stamp: Instant | undefined;
+  sentAt: Instant | undefined;
   /** The write nonce of each try. Any of the tries may be the one that lands. */
-  readonly marks: string[];
+  readonly nonces: string[];
 }
 
 /** An acquisition of one version. Retries keep its owner token. */
-export interface Bid extends Claim {
+export interface Bid extends LeaseClaim {
   readonly kind: 'bid';
   readonly key: string;
   readonly beat: number;
 }
 
 /** A challenge to the leader of one term. */
-export interface Challenge extends Claim {
+export interface Challenge extends LeaseClaim {
   readonly kind: 'challenge';
   readonly holder: string;
   readonly rank: number;
   /** The leader's heartbeat counter when the challenge landed, as far as is known. */
   beat: number;
   /** A try got no reply, so it may land late, even after the challenge was withdrawn. */
-  unsure: boolean;
+  mayLandLate: boolean;
   /** The challenge may still be granted, so the candidate polls more often. */
   pending: boolean;
 }
 
 /** How a term was won. */
-export interface Won {
+export interface WonTerm {
   readonly record: LeaseRecord;
   /**
    * When the winning write was sent. Undefined if the win was only discovered in the record, after a lost reply or a
    * hand-over. Such a win grants no lease time: the lease starts with the first renewal.
    */
-  readonly stamp: Instant | undefined;
+  readonly sentAt: Instant | undefined;
   /** The term was handed over, so the record still has the timings and priority of the previous leader. */
   readonly handedOver: boolean;
   /** The nonces of writes for this term that may still land. */
-  readonly marks?: readonly string[];
+  readonly nonces?: readonly string[];
 }
 
 export class Claims {
@@ -79,20 +79,20 @@ export class Claims {
     const known = this.#claims.find((claim) => claim.kind === 'bid' && claim.key === key) as Bid | undefined;
     if (known !== undefined) return known;
     const { term, beat } = seen ?? { term: 0, beat: 0 };
-    const bid: Bid = { kind: 'bid', key, term, beat, attempt: attempt(), stamp: undefined, marks: [] };
+    const bid: Bid = { kind: 'bid', key, term, beat, attempt: attempt(), sentAt: undefined, nonces: [] };
     this.#claims.push(bid);
     const bids = this.#claims.filter(({ kind }) => kind === 'bid') as Bid[];
-    if (bids.length > MOST_BIDS) this.drop(bids[0]!);
+    if (bids.length > MAX_BIDS) this.drop(bids[0]!);
     return bid;
   }
 
-  challenge(made: Pick<Challenge, 'term' | 'holder' | 'attempt' | 'rank' | 'beat'>): Challenge {
+  challenge(fields: Pick<Challenge, 'term' | 'holder' | 'attempt' | 'rank' | 'beat'>): Challenge {
     const challenge: Challenge = {
       kind: 'challenge',
-      ...made,
-      stamp: undefined,
-      marks: [],
-      unsure: true,
+      ...fields,
+      sentAt: undefined,
+      nonces: [],
+      mayLandLate: true,
       pending: true,
     };
     this.#claims.push(challenge);
@@ -106,7 +106,7 @@ export class Claims {
 
   /** The claim that has won according to the record. The id alone proves nothing; the owner token must match too. */
   wonBy(record: LeaseRecord | undefined, id: string): Bid | Challenge | undefined {
-    return this.#claims.find(({ attempt }) => showsMine(record, id, attempt));
+    return this.#claims.find(({ attempt }) => showsOwnAcquisition(record, id, attempt));
   }
 
   /** Drops the claims that can no longer win: those to terms up to the record's. */
@@ -129,7 +129,7 @@ export class Claims {
   }
 
   /** Updates which challenges are worth polling for. A hand-over that comes later is still accepted. */
-  judgePending(record: LeaseRecord | undefined): void {
+  updatePending(record: LeaseRecord | undefined): void {
     for (const claim of this.#claims) {
       if (claim.kind === 'challenge' && claim.pending) claim.pending = mayBeGranted(claim, record);
     }
@@ -155,19 +155,19 @@ function mayBeGranted(mine: Challenge, record: LeaseRecord | undefined): boolean
 }
 
 /** Separates an owner token from its build suffix. It does not occur in base64url. */
-const MARK = '.';
+const BUILD_SEPARATOR = '.';
 
 /** Appends the program's build to an owner token, which saves an attribute in the record. */
 export function withBuild(attempt: string, build: string | undefined): string {
-  return build === undefined ? attempt : `${attempt}${MARK}${build}`;
+  return build === undefined ? attempt : `${attempt}${BUILD_SEPARATOR}${build}`;
 }
 
 /** A new owner token for this candidate. */
-export const newAttempt = ({ chance, build }: { chance: Chance; build: string | undefined }): string =>
+export const newOwnerToken = ({ chance, build }: { chance: Random; build: string | undefined }): string =>
   withBuild(chance.attempt(), build);
 
 /** The build suffix of an owner token, if it has one. */
 export function buildOf(attempt: string): string | undefined {
-  const at = attempt.lastIndexOf(MARK);
+  const at = attempt.lastIndexOf(BUILD_SEPARATOR);
   return at < 0 ? undefined : attempt.slice(at + 1);
 }

@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.js';
 import type { LeaseRecord } from '../../lease/record.js';
 
 /** The longest hold-off, in leases. Leading for as long resets the hold-off to one lease. */
-const MOST_LEASES = 10;
+const MAX_LEASES = 10;
 
 export class HoldOff {
   #leases = 1;
@@ -20,11 +20,11 @@ export class HoldOff {
    * Starts a hold-off after `term`. It blocks challenges until it ends, and acquisitions only until a later term is
    * seen.
    */
-  begin(term: number): void {
+  start(term: number): void {
     this.#until = this.clock.now().mono + this.#leases * this.leaseMs;
     this.#challengesFrom = this.#until;
     this.#term = term;
-    this.#leases = Math.min(MOST_LEASES, this.#leases * 2);
+    this.#leases = Math.min(MAX_LEASES, this.#leases * 2);
   }
 
   /** The time before which this candidate does not acquire, in monotonic ms. */
@@ -43,7 +43,7 @@ export class HoldOff {
   }
 
   /** Records the length of a term that has ended. */
-  led(ms: number): void {
-    if (ms >= MOST_LEASES * this.leaseMs) this.#leases = 1;
+  recordTerm(ms: number): void {
+    if (ms >= MAX_LEASES * this.leaseMs) this.#leases = 1;
   }
 }

@@ -5,13 +5,13 @@
  */
 
 import type { TenureError } from '../../base/errors.js';
-import { checkFlag, warnOfUnknownKeys, wholeMs } from '../../base/option-checks.js';
+import { checkFlag, checkMs, warnOfUnknownKeys } from '../../base/option-checks.js';
 import type { LostReason } from '../../lease/outcome.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import { MAX_LEASE_MS, type Timings, waitMs } from '../../lease/timing.js';
 import { checkId } from '../candidate-id.js';
 import type { LeaderStatus } from '../leader-status.js';
-import type { Sighting } from '../record-watcher.js';
+import type { Observation } from '../record-watcher.js';
 import { buildOf } from './claims.js';
 
 /** The upper bound of `reservedMs` and `relayAfterMs`: one day. */
@@ -55,26 +55,26 @@ export type TryResult =
     };
 
 /** The options of `Election.tryRun`. */
-export interface Trying extends Pick<Woken, 'relayAfterMs' | 'reservedMs'> {
+export interface ResolvedTryOptions extends Pick<TryCaller, 'relayAfterMs' | 'reservedMs'> {
   /** The candidate to reserve the lease for on release. */
   readonly successor: string | undefined;
   readonly keepTrying: boolean;
 }
 
 /** Validates the options of `tryRun`. */
-export function resolveTrying(options: TryOptions): Trying {
+export function resolveTryOptions(options: TryOptions): ResolvedTryOptions {
   warnOfUnknownKeys('tryRun()', options, ['signal', 'successor', 'reservedMs', 'relayAfterMs', 'keepTrying']);
   const { successor, reservedMs, relayAfterMs, keepTrying } = options;
   return {
     keepTrying: checkFlag('keepTrying', keepTrying),
     successor: successor === undefined ? undefined : checkId('successor', successor),
-    reservedMs: reservedMs === undefined ? undefined : wholeMs('reservedMs', reservedMs, 0, MAX_HINT_MS),
-    relayAfterMs: relayAfterMs === undefined ? undefined : wholeMs('relayAfterMs', relayAfterMs, 0, MAX_HINT_MS),
+    reservedMs: reservedMs === undefined ? undefined : checkMs('reservedMs', reservedMs, 0, MAX_HINT_MS),
+    relayAfterMs: relayAfterMs === undefined ? undefined : checkMs('relayAfterMs', relayAfterMs, 0, MAX_HINT_MS),
   };
 }
 
 /** The caller of `tryRun`, as far as it affects the decision. */
-export interface Woken {
+export interface TryCaller {
   readonly id: string;
   /** See the option `build`. */
   readonly build: string | undefined;
@@ -87,25 +87,25 @@ export interface Woken {
 }
 
 /** Campaign after `pauseMs`; ask the earlier process to hand over, then campaign; or give up. */
-export type Verdict =
+export type TryDecision =
   | { readonly do: 'stand'; readonly pauseMs: number }
   | { readonly do: 'relay'; readonly why: string }
   | { readonly do: 'leave'; readonly why: string };
 
 /** The first read of `tryRun`, and the decision based on it. */
-export interface Considered {
+export interface Preflight {
   readonly key: string;
-  readonly verdict: Verdict;
-  readonly sighting: Sighting;
+  readonly verdict: TryDecision;
+  readonly observation: Observation;
 }
 
 /** How long `tryRun` campaigns. Two leases outlast any expiry, and the caller's schedule will start it again anyway. */
-export const patienceMs = (leaseMs: number, { drift, renewMs }: Pick<Timings, 'drift' | 'renewMs'>): number =>
+export const tryTimeoutMs = (leaseMs: number, { drift, renewMs }: Pick<Timings, 'drift' | 'renewMs'>): number =>
   2 * waitMs(leaseMs, drift) + 2 * renewMs;
 
-export function judgeWoken(record: LeaseRecord | undefined, wall: number, me: Woken): Verdict {
+export function decideTry(record: LeaseRecord | undefined, wall: number, me: TryCaller): TryDecision {
   if (record === undefined) return { do: 'stand', pauseMs: 0 };
-  if (record.holder === undefined) return judgeVacancy(record, wall, me);
+  if (record.holder === undefined) return decideWithoutHolder(record, wall, me);
   const leads = `${record.holder} leads term ${record.term}`;
   const isRelay = me.relayAfterMs !== undefined && record.holder === me.id;
   if (isRelay && buildOf(record.attempt) !== me.build) return { do: 'relay', why: 'newer code' };
@@ -115,7 +115,7 @@ export function judgeWoken(record: LeaseRecord | undefined, wall: number, me: Wo
   return { do: 'leave', why: isRelay ? `${leads} in an earlier invocation` : leads };
 }
 
-function judgeVacancy(record: LeaseRecord, wall: number, me: Woken): Verdict {
+function decideWithoutHolder(record: LeaseRecord, wall: number, me: TryCaller): TryDecision {
   const { successor, vacatedAt = record.renewedAt, reason } = record;
   if (successor === me.id) return { do: 'stand', pauseMs: 0 };
   if (isReserved(record, wall, me)) return { do: 'leave', why: `the lease is reserved for ${successor}` };
@@ -131,12 +131,17 @@ function judgeVacancy(record: LeaseRecord, wall: number, me: Woken): Verdict {
  * Whether another candidate has taken the lease since `tryRun` started to campaign: it leads and we have not challenged
  * it, or it has already released the lease with a reservation. A short term can fall between two polls.
  */
-export function isTaken(record: LeaseRecord, wall: number, me: Pick<Woken, 'id' | 'reservedMs'>, hasAsked: boolean) {
-  return record.holder === undefined ? isReserved(record, wall, me) : !hasAsked;
+export function isTaken(
+  record: LeaseRecord,
+  wall: number,
+  me: Pick<TryCaller, 'id' | 'reservedMs'>,
+  hasChallenged: boolean,
+) {
+  return record.holder === undefined ? isReserved(record, wall, me) : !hasChallenged;
 }
 
 /** Whether the lease is reserved for another candidate and `reservedMs` has not yet elapsed. */
-function isReserved(record: LeaseRecord, wall: number, me: Pick<Woken, 'id' | 'reservedMs'>): boolean {
+function isReserved(record: LeaseRecord, wall: number, me: Pick<TryCaller, 'id' | 'reservedMs'>): boolean {
   const { holder, successor, vacatedAt = record.renewedAt } = record;
   if (holder !== undefined || successor === undefined || successor === me.id) return false;
   return me.reservedMs !== undefined && Math.abs(wall - vacatedAt) <= me.reservedMs;

@@ -6,12 +6,12 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { SignedRequest } from '../../dynamo/signed-request.js';
-import { GUARDIAN_PROGRAM, SEES_NO_PARENT } from './guardian-program.js';
+import { EXIT_PARENT_INVISIBLE, GUARDIAN_PROGRAM } from './guardian-program.js';
 
 /**
  * The guardian's instructions for one election: the request to send if this process dies, and how long it stays useful.
  */
-interface LastWill {
+interface CrashOrders {
   readonly request: SignedRequest;
   readonly leaseMs: number;
   /** The candidates to wake after sending the request. */
@@ -22,7 +22,7 @@ interface LastWill {
 }
 
 /** Why a guardian cannot work here, as far as is known before starting one. */
-function whyNone(): string | undefined {
+function whyUnsupported(): string | undefined {
   if (process.platform === 'win32') return 'Windows does not report when a parent process has ended';
   if (process.pid === 1) return 'this process is PID 1 of its container, so all others end with it';
   if (process.env.AWS_LAMBDA_FUNCTION_NAME) return 'a Lambda function is frozen with all of its processes';
@@ -31,11 +31,11 @@ function whyNone(): string | undefined {
 }
 
 class GuardianProcess {
-  readonly #wills = new Map<number, string>();
+  readonly #orders = new Map<number, string>();
   readonly #onFailure = new Map<number, (why: string) => void>();
   #child: ChildProcess | undefined;
   #failure: string | undefined;
-  #offices = 0;
+  #lastKey = 0;
   #group = '{}\n';
 
   /** The guardian's process id; undefined while it is not running. */
@@ -47,17 +47,17 @@ class GuardianProcess {
    * Registers an election and returns its key.
    * @param failed called once if a guardian cannot run
    */
-  enter(failed: (why: string) => void): number {
-    this.#offices += 1;
-    this.#onFailure.set(this.#offices, failed);
+  register(failed: (why: string) => void): number {
+    this.#lastKey += 1;
+    this.#onFailure.set(this.#lastKey, failed);
     if (this.#failure !== undefined) failed(this.#failure);
     else this.#start();
-    return this.#offices;
+    return this.#lastKey;
   }
 
   /** Unregisters an election. The guardian exits after the last one. */
-  leave(key: number): void {
-    this.bequeath(key, undefined);
+  unregister(key: number): void {
+    this.setOrders(key, undefined);
     this.#onFailure.delete(key);
     if (this.#onFailure.size > 0) return;
     this.#child?.stdin?.end();
@@ -65,12 +65,12 @@ class GuardianProcess {
   }
 
   /** Sets the request to send for this election if this process dies. Undefined clears it. */
-  bequeath(key: number, will: LastWill | undefined): void {
-    const line = `${JSON.stringify({ key, ...will })}\n`;
-    if (will === undefined) this.#wills.delete(key);
-    else this.#wills.set(key, line);
+  setOrders(key: number, orders: CrashOrders | undefined): void {
+    const line = `${JSON.stringify({ key, ...orders })}\n`;
+    if (orders === undefined) this.#orders.delete(key);
+    else this.#orders.set(key, line);
     if (this.#child !== undefined) this.#child.stdin?.write(line);
-    else if (will !== undefined) this.#start();
+    else if (orders !== undefined) this.#start();
   }
 
   /** Sets a process group that the guardian must kill before it releases any lease. Undefined clears it. */
@@ -81,13 +81,13 @@ class GuardianProcess {
 
   #start(): void {
     if (this.#failure !== undefined || this.#child !== undefined || this.#onFailure.size === 0) return;
-    const why = whyNone();
+    const why = whyUnsupported();
     if (why !== undefined) {
       this.#fail(why);
       return;
     }
     try {
-      const child = spawn(process.execPath, ['-e', GUARDIAN_PROGRAM, `${process.pid}`, namespaceOfPids()], {
+      const child = spawn(process.execPath, ['-e', GUARDIAN_PROGRAM, `${process.pid}`, pidNamespace()], {
         detached: true, // its own session, so that signals to our process group do not reach it
         cwd: '/',
         stdio: ['pipe', 'ignore', 'ignore'],
@@ -96,19 +96,19 @@ class GuardianProcess {
       });
       this.#child = child;
       // The next heartbeat starts a new guardian, unless that would fail in the same way.
-      const isGone = () => {
+      const onGone = () => {
         if (this.#child === child) this.#child = undefined;
       };
       const failed = (reason: string | undefined) => {
-        isGone();
+        onGone();
         if (reason !== undefined) this.#fail(reason);
       };
       child.on('error', ({ message }) => failed(message));
       child.on('exit', (code) => failed(whyEnded(code)));
-      child.stdin.on('error', isGone).on('close', isGone);
+      child.stdin.on('error', onGone).on('close', onGone);
       child.unref();
       (child.stdin as unknown as { unref(): void }).unref();
-      for (const line of [this.#group, ...this.#wills.values()]) child.stdin.write(line);
+      for (const line of [this.#group, ...this.#orders.values()]) child.stdin.write(line);
     } catch (error) {
       this.#fail((error as Error).message); // for example, Node's permission model forbids child processes
     }
@@ -121,7 +121,7 @@ class GuardianProcess {
 }
 
 /** The PID namespace of this process; empty on systems without namespaces. */
-function namespaceOfPids(): string {
+function pidNamespace(): string {
   try {
     return readlinkSync('/proc/self/ns/pid');
   } catch {
@@ -132,7 +132,7 @@ function namespaceOfPids(): string {
 /** Why the guardian failed. Undefined if a restart may help, because it was killed or its input was closed. */
 function whyEnded(code: number | null): string | undefined {
   if (code === null || code === 0) return undefined;
-  if (code === SEES_NO_PARENT) return 'it was started in another PID namespace, and cannot see this process';
+  if (code === EXIT_PARENT_INVISIBLE) return 'it was started in another PID namespace, and cannot see this process';
   return `it ended with exit code ${code}`;
 }
 

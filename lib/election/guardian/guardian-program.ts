@@ -8,7 +8,7 @@
  */
 
 /** The exit code of a guardian that was started in another PID namespace and cannot see its parent. */
-export const SEES_NO_PARENT = 3;
+export const EXIT_PARENT_INVISIBLE = 3;
 
 /**
  * The arguments are the parent's pid and PID namespace. Each input line is one of:
@@ -39,7 +39,7 @@ if (process.ppid !== parent && process.platform === 'linux') {
   try {
     namespace = require('node:fs').readlinkSync('/proc/self/ns/pid');
   } catch {}
-  if (namespace === undefined || namespace !== process.argv[2]) process.exit(${SEES_NO_PARENT});
+  if (namespace === undefined || namespace !== process.argv[2]) process.exit(${EXIT_PARENT_INVISIBLE});
 }
 // Survive the signals that kill the parent. The guardian cannot linger, because it keeps checking the parent.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, () => {});

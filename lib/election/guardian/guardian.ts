@@ -8,10 +8,10 @@ import { TenureError } from '../../base/errors.js';
 import { parseAddress } from '../../base/udp.js';
 import { type SignedRequest, signedRequest } from '../../dynamo/signed-request.js';
 import { DynamoLeaseStore } from '../../lease/dynamodb.js';
-import { electionPlace } from '../../lease/key.js';
-import type { BuryWrite } from '../../lease/store.js';
+import { electionKeys } from '../../lease/key.js';
+import type { CrashReleaseWrite } from '../../lease/store.js';
 import type { Emitter } from '../events.js';
-import type { Listener } from '../wake/datagrams.js';
+import type { WakeTarget } from '../wake/datagrams.js';
 import { guardianProcess as ofThisProcess } from './guardian-process.js';
 
 /**
@@ -25,9 +25,9 @@ export interface Guardian {
   /** Called when a campaign starts, so that the guardian is running before it is needed. */
   start(): void;
   /** Replaces the write to send if the process dies. */
-  keep(write: BuryWrite): void;
+  keep(write: CrashReleaseWrite): void;
   /** Replaces the standbys to wake after that write, in order. */
-  regroup(standbys: readonly Listener[]): void;
+  regroup(standbys: readonly WakeTarget[]): void;
   /** Clears the write, because the term is over. */
   forget(): void;
   /** Called when the election closes. */
@@ -35,7 +35,7 @@ export interface Guardian {
 }
 
 /** The election to guard, and how to reach its table. */
-interface Place {
+interface GuardedElection {
   readonly election: string;
   readonly tableName: string;
   readonly leaseMs: number;
@@ -45,82 +45,82 @@ interface Place {
 }
 
 export class ProcessGuardian implements Guardian {
-  #office: number | undefined;
-  #kept = 0;
+  #key: number | undefined;
+  #requested = 0;
   /** The number of the latest write that was signed or has become obsolete. */
   #settled = 0;
   #failed = false;
-  #standbys: readonly Listener[] = [];
+  #standbys: readonly WakeTarget[] = [];
   /** The latest signed request; undefined outside a term. */
   #request: SignedRequest | undefined;
 
-  constructor(private readonly place: Place) {}
+  constructor(private readonly target: GuardedElection) {}
 
   start(): void {
-    if (this.place.client === undefined) this.#fail('`client` is not an AWS SDK client');
+    if (this.target.client === undefined) this.#fail('`client` is not an AWS SDK client');
     else if (guardianProcess === undefined) this.#fail('a Lambda function is frozen with all of its processes');
-    else this.#office ??= guardianProcess.enter((why) => this.#fail(why));
+    else this.#key ??= guardianProcess.register((why) => this.#fail(why));
   }
 
-  keep(write: BuryWrite): void {
-    if (this.#failed || this.#office === undefined) return;
-    this.#kept += 1;
-    void this.#sign(write, this.#kept);
+  keep(write: CrashReleaseWrite): void {
+    if (this.#failed || this.#key === undefined) return;
+    this.#requested += 1;
+    void this.#sign(write, this.#requested);
   }
 
-  regroup(standbys: readonly Listener[]): void {
+  regroup(standbys: readonly WakeTarget[]): void {
     this.#standbys = standbys;
-    if (this.#request !== undefined) this.#bequeath(this.#request);
+    if (this.#request !== undefined) this.#sendOrders(this.#request);
   }
 
   forget(): void {
-    this.#settled = this.#kept;
+    this.#settled = this.#requested;
     this.#request = undefined;
-    if (this.#office !== undefined && !this.#failed) guardianProcess?.bequeath(this.#office, undefined);
+    if (this.#key !== undefined && !this.#failed) guardianProcess?.setOrders(this.#key, undefined);
   }
 
   close(): void {
-    this.#settled = this.#kept;
+    this.#settled = this.#requested;
     this.#request = undefined;
-    if (this.#office !== undefined) guardianProcess?.leave(this.#office);
-    this.#office = undefined;
+    if (this.#key !== undefined) guardianProcess?.unregister(this.#key);
+    this.#key = undefined;
   }
 
-  async #sign(write: BuryWrite, number: number): Promise<void> {
-    const { client, tableName, election } = this.place;
+  async #sign(write: CrashReleaseWrite, number: number): Promise<void> {
+    const { client, tableName, election } = this.target;
     // Let the electing write go out before signing: nobody leads until it lands. For heartbeats, sign at once, so that
     // the guardian knows the nonce before the write lands.
     if (this.#request === undefined) await new Promise(setImmediate);
     try {
-      const request = await signedRequest(client!, (by) =>
-        new DynamoLeaseStore(by, tableName, electionPlace(election)).bury(write),
+      const request = await signedRequest(client!, (sender) =>
+        new DynamoLeaseStore(sender, tableName, electionKeys(election)).bury(write),
       );
       if (number <= this.#settled) return;
       this.#settled = number;
       this.#request = request;
-      this.#bequeath(request);
+      this.#sendOrders(request);
     } catch (error) {
       // Other failures, such as missing credentials, may be transient, and the heartbeat reports them.
       if (error instanceof TenureError && error.code === 'BadOption') this.#fail(error.message);
     }
   }
 
-  #bequeath(request: SignedRequest): void {
-    const { election, leaseMs } = this.place;
-    if (this.#office === undefined) return;
+  #sendOrders(request: SignedRequest): void {
+    const { election, leaseMs } = this.target;
+    if (this.#key === undefined) return;
     const to = this.#standbys.flatMap(({ wakeAt }) => parseAddress(wakeAt) ?? []);
-    guardianProcess?.bequeath(this.#office, { request, leaseMs, wake: { election, to } });
+    guardianProcess?.setOrders(this.#key, { request, leaseMs, wake: { election, to } });
   }
 
   #fail(why: string): void {
     if (this.#failed) return;
     this.#failed = true;
-    const { emitter, election } = this.place;
+    const { emitter, election } = this.target;
     const message =
       `Election "${election}" has no guardian: ${why}. If this process dies, its lease must expire before another ` +
       'candidate leads.';
     const error = new TenureError('GuardianFailed', message);
     emitter.emit('error', error);
-    emitter.warnUnheard(error);
+    emitter.warnIfNoListener(error);
   }
 }

@@ -7,11 +7,11 @@ import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
 import type { CallOptions } from '../../base/call-options.js';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
 import type { Sender } from '../../dynamo/client.js';
-import { rendered } from '../../dynamo/expression.js';
-import { explained } from '../../dynamo/failure.js';
+import { renderUpdate } from '../../dynamo/expression.js';
+import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { type Item, toItem } from '../../dynamo/item.js';
 import { pages } from '../../dynamo/paging.js';
-import { type Attributes, malformed, may, must, parse, text, time, whole } from '../../dynamo/schema.js';
+import { type Attributes, integer, malformed, optional, parse, required, text, time } from '../../dynamo/schema.js';
 import { any } from '../../lease/attributes.js';
 import { FORMAT, MAX_ID_BYTES } from '../../lease/record.js';
 import { ORDERS, type Order } from '../../names/succession.js';
@@ -73,14 +73,14 @@ export class DynamoRosterStore implements RosterStore {
       ExpressionAttributeValues: { ':one': { N: '1' } },
       ReturnValues: 'UPDATED_NEW',
     });
-    const { Attributes = {} } = await this.#sent(() => this.client.send(command, { abortSignal: signal }));
+    const { Attributes = {} } = await this.#send(() => this.client.send(command, { abortSignal: signal }));
     const what = `seniority counter of election ${show(this.election)}`;
-    return parse(what, { last: must(whole(1)) }, Attributes).last as number;
+    return parse(what, { last: required(integer(1)) }, Attributes).last as number;
   }
 
   async keep({ id, ...rest }: Member, { signal }: CallOptions = {}): Promise<void> {
     const remove = (['value', 'order', 'wakeAt'] as const).filter((name) => rest[name] === undefined);
-    const { update, names, values } = rendered({ when: [], set: { format: FORMAT, ...rest }, remove });
+    const { update, names, values } = renderUpdate({ when: [], set: { format: FORMAT, ...rest }, remove });
     const command = new UpdateItemCommand({
       TableName: this.tableName,
       Key: this.#key(CANDIDATE + id),
@@ -88,7 +88,7 @@ export class DynamoRosterStore implements RosterStore {
       ExpressionAttributeNames: names,
       ExpressionAttributeValues: toItem(values),
     });
-    await this.#sent(() => this.client.send(command, { abortSignal: signal }));
+    await this.#send(() => this.client.send(command, { abortSignal: signal }));
   }
 
   async list({ signal }: CallOptions = {}) {
@@ -103,7 +103,7 @@ export class DynamoRosterStore implements RosterStore {
         ConsistentRead: true,
         ExclusiveStartKey: from,
       });
-      return this.#sent(() => this.client.send(command, { abortSignal: signal }));
+      return this.#send(() => this.client.send(command, { abortSignal: signal }));
     });
     for await (const page of roster) {
       for (const item of page.Items ?? []) {
@@ -126,7 +126,7 @@ export class DynamoRosterStore implements RosterStore {
       ExpressionAttributeNames: { '#seq': 'seq', ...(!left && { '#beat': 'beat' }) },
       ExpressionAttributeValues: { ':seq': { N: `${seq}` }, ...(!left && { ':beat': { N: `${beat}` } }) },
     });
-    await this.#sent(() =>
+    await this.#send(() =>
       this.client.send(command, { abortSignal: signal }).catch((error) => {
         if (!(error instanceof Error && error.name === 'ConditionalCheckFailedException')) throw error;
       }),
@@ -137,23 +137,23 @@ export class DynamoRosterStore implements RosterStore {
     return { pk: { S: rosterKey(this.election) }, sk: { S: sk } };
   }
 
-  #sent<T>(send: () => Promise<T>): Promise<T> {
+  #send<T>(send: () => Promise<T>): Promise<T> {
     const what = () => `The request to the roster of election ${show(this.election)} in table ${show(this.tableName)}`;
-    return explained(what, send);
+    return withClassifiedErrors(what, send);
   }
 }
 
 const MEMBER: Attributes = {
-  sk: must(text(1, CANDIDATE.length + MAX_ID_BYTES)),
-  order: may(text(1, 32)),
-  wakeAt: may(text(1, 256)),
-  seq: must(whole(0)),
-  beat: must(whole(0)),
-  priority: must(whole(Number.MIN_SAFE_INTEGER)),
-  everyMs: must(whole(1)),
-  joinedAt: must(time),
-  aliveAt: must(time),
-  value: may(any),
+  sk: required(text(1, CANDIDATE.length + MAX_ID_BYTES)),
+  order: optional(text(1, 32)),
+  wakeAt: optional(text(1, 256)),
+  seq: required(integer(0)),
+  beat: required(integer(0)),
+  priority: required(integer(Number.MIN_SAFE_INTEGER)),
+  everyMs: required(integer(1)),
+  joinedAt: required(time),
+  aliveAt: required(time),
+  value: optional(any),
 };
 
 /** @throws TenureError `MalformedRecord`, with the item in `details.item` */

@@ -4,49 +4,49 @@
  */
 import type { CallOptions } from '../../base/call-options.js';
 import { sleep } from '../../base/clock.js';
-import { Latch, type Once } from '../../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import { endingOf } from '../../names/reasons.js';
 import type { Order } from '../../names/succession.js';
 import type { Context } from '../context.js';
-import { asTenureError, call, readNow } from '../request.js';
-import { MOST_STEPS } from '../takeover-plan.js';
+import { asTenureError, readNow, sendRequest } from '../request.js';
+import { MAX_STAGGER_STEPS } from '../takeover-plan.js';
 import type { Member, RosterStore } from './roster-store.js';
 import {
   goneAfterMs,
   isPresent,
   lastLeader,
-  look,
   type RosterMember,
   rosterOf,
-  type Seen,
   succession,
+  type TrackedMember,
+  trackMembers,
 } from './succession.js';
 
 /** The leader deletes an entry that has been silent for this multiple of its timeout. */
-const STRUCK_OFF_AFTER = 3;
+const EVICT_AFTER = 3;
 
 /** The delay before a former leader rejoins, so that its requests do not compete with the next leader's. */
 const REJOIN_MS = 200;
 
 /** The longest delay before a requested refresh, and so before a new candidate is noticed. */
-const MOST_REFRESH_PAUSE_MS = 1_000;
+const MAX_REFRESH_DELAY_MS = 1_000;
 
 export class Roster {
   #self: Member | undefined;
   /** Whether the next heartbeat must get a new seniority number. */
-  #anew = false;
-  #seen = new Map<string, Seen>();
+  #needsNewSeq = false;
+  #seen = new Map<string, TrackedMember>();
   /** The roster entry of the last other leader, as it was during that leader's term. */
   #predecessor: Member | undefined;
   #announced: ReadonlySet<string> = new Set();
-  #again = new Latch();
-  #kept: Promise<void> = Promise.resolve();
+  #refreshRequested = new Latch();
+  #loop: Promise<void> = Promise.resolve();
   #leads = false;
-  #lookedAt = Number.NEGATIVE_INFINITY;
+  #polledAt = Number.NEGATIVE_INFINITY;
   /** Cancels the scheduled refresh; undefined if there is none. */
-  #callOff: (() => void) | undefined;
+  #cancelRefresh: (() => void) | undefined;
   /** Starts listening for datagrams. Set only with the option `wake`. */
   listen: (() => () => void) | undefined;
 
@@ -64,14 +64,14 @@ export class Roster {
   }
 
   /** Joins the roster. Returns a function that leaves it. */
-  enter(): () => void {
+  join(): () => void {
     const stop = new Latch();
-    const listenNoMore = this.listen?.();
-    this.#kept = this.#kept.then(() => this.#keep(stop));
+    const stopListening = this.listen?.();
+    this.#loop = this.#loop.then(() => this.#run(stop));
     return () => {
-      listenNoMore?.();
-      this.#callOff?.();
-      this.#callOff = undefined;
+      stopListening?.();
+      this.#cancelRefresh?.();
+      this.#cancelRefresh = undefined;
       stop.set();
     };
   }
@@ -82,39 +82,39 @@ export class Roster {
 
   /** Sends a heartbeat and reads the roster now. */
   refresh(): void {
-    this.#again.set();
+    this.#refreshRequested.set();
   }
 
   /** Publishes the wake-up address once the socket is bound, unless the first heartbeat is still to come. */
-  reachable(): void {
+  publishAddress(): void {
     if (this.#self !== undefined && this.#self.wakeAt !== this.context.datagrams.address) this.refresh();
   }
 
   /** A rate-limited {@link refresh}, because anyone can send the datagram that triggers it. */
-  refreshSoon(leastMs = 0): void {
-    if (this.#callOff !== undefined) return;
+  refreshSoon(minMs = 0): void {
+    if (this.#cancelRefresh !== undefined) return;
     const { clock, timings } = this.context;
-    const pauseMs = Math.min(timings.renewMs, MOST_REFRESH_PAUSE_MS);
-    this.#callOff = clock.after(Math.max(leastMs, this.#lookedAt + pauseMs - clock.now().mono), () => {
-      this.#callOff = undefined;
+    const pauseMs = Math.min(timings.renewMs, MAX_REFRESH_DELAY_MS);
+    this.#cancelRefresh = clock.after(Math.max(minMs, this.#polledAt + pauseMs - clock.now().mono), () => {
+      this.#cancelRefresh = undefined;
       this.refresh();
     });
   }
 
   /** Joins again under a new id. The old entry belongs to the process that this one was cloned from. */
-  enterAnew(): void {
+  joinWithNewId(): void {
     this.#self = undefined;
     this.rejoin();
   }
 
   /** Resolves when the candidate has finished leaving the roster. */
   left(): Promise<void> {
-    return this.#kept;
+    return this.#loop;
   }
 
   /** Moves to the back of the order after a term has ended. */
   rejoin(): void {
-    this.#anew = true;
+    this.#needsNewSeq = true;
     this.refreshSoon(REJOIN_MS);
   }
 
@@ -122,20 +122,20 @@ export class Roster {
    * The number of candidates ahead of this one as successors of the record's leader. It is the maximum until this
    * candidate has seen itself on the roster, and undefined without `succession`.
    */
-  placeAfter(record: LeaseRecord | undefined): number | undefined {
+  positionAfter(record: LeaseRecord | undefined): number | undefined {
     if (this.order === undefined) return undefined;
-    const found = this.#line(record).findIndex(({ id }) => id === this.context.id);
-    return found < 0 ? MOST_STEPS : found;
+    const found = this.#successionOrder(record).findIndex(({ id }) => id === this.context.id);
+    return found < 0 ? MAX_STAGGER_STEPS : found;
   }
 
-  async #keep(stop: Once): Promise<void> {
+  async #run(stop: ReadonlyLatch): Promise<void> {
     let failures = 0;
     while (!stop.isSet) {
       const { clock, chance, emitter, election, rosterMs } = this.context;
       const unit = chance.unit();
-      this.#lookedAt = clock.now().mono;
+      this.#polledAt = clock.now().mono;
       try {
-        await this.#signOfLife(stop);
+        await this.#heartbeat(stop);
         failures = 0;
       } catch (cause) {
         failures += 1;
@@ -143,31 +143,31 @@ export class Roster {
       }
       // Jitter keeps the candidates from staying synchronized.
       const pause = failures > 0 ? backoffMs(failures, rosterMs, unit) : rosterMs * (0.9 + unit / 10);
-      await sleep(clock, pause, stop, this.#again);
-      if (this.#again.isSet) this.#again = new Latch();
+      await sleep(clock, pause, stop, this.#refreshRequested);
+      if (this.#refreshRequested.isSet) this.#refreshRequested = new Latch();
     }
     await this.#leave();
   }
 
-  async #signOfLife(stop: Once): Promise<void> {
+  async #heartbeat(stop: ReadonlyLatch): Promise<void> {
     const { clock } = this.context;
-    const stays = this.#anew ? undefined : this.#self;
-    const was = stays ?? this.#newcomer(await this.#call((o) => this.store.draw(o)));
+    const current = this.#needsNewSeq ? undefined : this.#self;
+    const was = current ?? this.#newEntry(await this.#call((o) => this.store.draw(o)));
     if (stop.isSet) return;
-    this.#anew = false;
+    this.#needsNewSeq = false;
     const wakeAt = this.context.datagrams.address;
     const self = { ...was, wakeAt, beat: was.beat + 1, aliveAt: Math.round(clock.now().wall) };
     this.#self = self;
     await this.#call((o) => this.store.keep(self, o));
-    if (this.#leads) await this.#strikeOffPredecessor();
+    if (this.#leads) await this.#evictPredecessor();
     const { members, malformed } = await this.#call((o) => this.store.list(o), 'readRoster');
     for (const error of malformed) this.context.emitter.emit('error', error);
     const now = clock.now().mono;
-    this.#seen = look(this.#seen, members, now);
+    this.#seen = trackMembers(this.#seen, members, now);
     this.#noteLeader();
-    this.#noteStandbys(stays === undefined);
-    this.#tell();
-    if (this.#leads) await this.#strikeOff(now);
+    this.#noteStandbys(current === undefined);
+    this.#emitChanges();
+    if (this.#leads) await this.#evictStale(now);
   }
 
   #noteLeader(): void {
@@ -177,7 +177,7 @@ export class Roster {
 
   #noteStandbys(isNew: boolean): void {
     const { standbys, datagrams, guardian, id, view, election } = this.context;
-    const others = this.#line(view.latest).filter((member) => member.id !== id);
+    const others = this.#successionOrder(view.latest).filter((member) => member.id !== id);
     const before = JSON.stringify(standbys.listening);
     standbys.listening = others.flatMap(({ id, wakeAt }) => (wakeAt === undefined ? [] : [{ id, wakeAt }]));
     standbys.allListen = others.length > 0 && standbys.listening.length === others.length;
@@ -189,7 +189,7 @@ export class Roster {
     }
   }
 
-  #newcomer(seq: number): Member {
+  #newEntry(seq: number): Member {
     const { clock, id, priority, rosterMs, value } = this.context;
     const at = Math.round(clock.now().wall);
     return { id, seq, beat: 0, priority, order: this.order, everyMs: rosterMs, joinedAt: at, aliveAt: at, value };
@@ -199,7 +199,7 @@ export class Roster {
    * Removes the entry of a leader that was lost. Otherwise it would stay at the front and delay every later takeover.
    * If that candidate is alive or has restarted, it gets a new `seq`, and its new entry is not removed.
    */
-  async #strikeOffPredecessor(): Promise<void> {
+  async #evictPredecessor(): Promise<void> {
     const predecessor = this.#predecessor;
     this.#predecessor = undefined;
     if (predecessor !== undefined && endingOf(this.context.view.latest ?? {}).isLoss) await this.#remove(predecessor);
@@ -210,9 +210,9 @@ export class Roster {
     return this.#call((o) => this.store.remove(member, Object.assign(o, { left: true })));
   }
 
-  async #strikeOff(now: number): Promise<void> {
+  async #evictStale(now: number): Promise<void> {
     for (const { member, since } of this.#seen.values()) {
-      if (now - since > STRUCK_OFF_AFTER * goneAfterMs(member)) await this.#call((o) => this.store.remove(member, o));
+      if (now - since > EVICT_AFTER * goneAfterMs(member)) await this.#call((o) => this.store.remove(member, o));
     }
   }
 
@@ -229,15 +229,15 @@ export class Roster {
     }
   }
 
-  #line(record: LeaseRecord | undefined): Member[] {
+  #successionOrder(record: LeaseRecord | undefined): Member[] {
     const now = this.context.clock.now().mono;
     const present = [...this.#seen.values()].filter((one) => isPresent(one, now)).map(({ member }) => member);
     return succession(present, this.order, lastLeader(record));
   }
 
-  #tell(): void {
+  #emitChanges(): void {
     const { emitter, view } = this.context;
-    const line = this.#line(view.latest).map(({ id }) => id);
+    const line = this.#successionOrder(view.latest).map(({ id }) => id);
     const now = new Set(line);
     const joined = line.filter((id) => !this.#announced.has(id));
     const left = [...this.#announced].filter((id) => !now.has(id));
@@ -246,7 +246,7 @@ export class Roster {
   }
 
   #call<T>(send: (options: CallOptions) => Promise<T>, operation: 'roster' | 'readRoster' = 'roster'): Promise<T> {
-    return call(this.context, operation, send);
+    return sendRequest(this.context, operation, send);
   }
 }
 
@@ -255,7 +255,7 @@ export async function listRoster(context: Context): Promise<RosterMember[]> {
   const { rosterStore: store, emitter, clock } = context;
   if (store === undefined) return [];
   const record = await readNow(context);
-  const { members, malformed } = await call(context, 'readRoster', (options) => store.list(options));
+  const { members, malformed } = await sendRequest(context, 'readRoster', (options) => store.list(options));
   for (const error of malformed) emitter.emit('error', error);
   return rosterOf(members, record, clock.now().wall);
 }

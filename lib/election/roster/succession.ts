@@ -6,12 +6,12 @@ import type { Order } from '../../names/succession.js';
 import type { Member } from './roster-store.js';
 
 /** A candidate that misses this many roster heartbeats is considered gone. */
-const MISSED = 3;
+const MISSED_HEARTBEATS = 3;
 /** The cap on the heartbeat interval that an entry declares. */
 const MAX_PERIOD_MS = 900_000;
 
 /** A roster entry, and since when (monotonic ms) it has been unchanged. */
-export interface Seen {
+export interface TrackedMember {
   readonly member: Member;
   readonly since: number;
   /** The entry already looked abandoned when it was first read. */
@@ -19,13 +19,17 @@ export interface Seen {
 }
 
 /** How long an entry may stay unchanged before its candidate is considered gone. */
-export const goneAfterMs = ({ everyMs }: Member): number => MISSED * Math.min(everyMs, MAX_PERIOD_MS);
+export const goneAfterMs = ({ everyMs }: Member): number => MISSED_HEARTBEATS * Math.min(everyMs, MAX_PERIOD_MS);
 
 /**
  * Merges a new read of the roster. A candidate is alive if this process has seen its entry change recently. A newly
  * seen entry whose `aliveAt` is far behind the newest one is considered gone until it changes.
  */
-export function look(known: ReadonlyMap<string, Seen>, members: readonly Member[], now: number): Map<string, Seen> {
+export function trackMembers(
+  known: ReadonlyMap<string, TrackedMember>,
+  members: readonly Member[],
+  now: number,
+): Map<string, TrackedMember> {
   const newest = Math.max(0, ...members.map(({ aliveAt }) => aliveAt));
   return new Map(
     members.map((member) => {
@@ -39,7 +43,7 @@ export function look(known: ReadonlyMap<string, Seen>, members: readonly Member[
   );
 }
 
-export function isPresent({ member, since, stale }: Seen, now: number): boolean {
+export function isPresent({ member, since, stale }: TrackedMember, now: number): boolean {
   return !stale && now - since <= goneAfterMs(member);
 }
 
@@ -48,12 +52,12 @@ export function isPresent({ member, since, stale }: Seen, now: number): boolean 
  * @param order undefined sorts by priority, which approximates the race between candidates without `succession`
  */
 export function succession(members: readonly Member[], order: Order | undefined, last: string | undefined): Member[] {
-  const inLine = [...members].sort(COMPARE[order ?? 'priority']);
+  const sorted = [...members].sort(COMPARE[order ?? 'priority']);
   if (order === 'ring' && last !== undefined) {
-    const next = inLine.findIndex(({ id }) => id > last);
-    if (next > 0) inLine.push(...inLine.splice(0, next));
+    const next = sorted.findIndex(({ id }) => id > last);
+    if (next > 0) sorted.push(...sorted.splice(0, next));
   }
-  return [...inLine.filter(({ id }) => id !== last), ...inLine.filter(({ id }) => id === last)];
+  return [...sorted.filter(({ id }) => id !== last), ...sorted.filter(({ id }) => id === last)];
 }
 
 /** The current holder, or else the previous one. */
@@ -96,9 +100,9 @@ export function rosterOf(members: readonly Member[], record: LeaseRecord | undef
     (a, b) => (a !== undefined && a.aliveAt > b.aliveAt ? a : b),
     undefined,
   );
-  const inLine = succession(members, newest?.order, lastLeader(record)).map(shown);
+  const sorted = succession(members, newest?.order, lastLeader(record)).map(shown);
   const rank = ({ leads, present }: RosterMember) => (present ? (leads ? 0 : 1) : 2);
-  return inLine.sort((a, b) => rank(a) - rank(b));
+  return sorted.sort((a, b) => rank(a) - rank(b));
 }
 
 const byId = (a: Member, b: Member) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);

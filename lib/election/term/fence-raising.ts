@@ -1,10 +1,10 @@
 /** Raises the fence item to a new term before the term's work starts. */
 import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
-import type { Once } from '../../base/latch.js';
+import type { ReadonlyLatch } from '../../base/latch.js';
 import type { FenceRecord } from '../../lease/record.js';
 import type { Context } from '../context.js';
-import { asTenureError, call } from '../request.js';
+import { asTenureError, sendRequest } from '../request.js';
 import type { Term } from './term.js';
 
 /** The first delay between tries. It doubles. */
@@ -16,27 +16,31 @@ const FIRST_PAUSE_MS = 25;
  * - `cloned`: a clone of this process has raised it to this term.
  * - `given up`: the candidate stopped, the term ended, the failure is permanent, or one lease has passed.
  */
-export type Raised =
+export type RaiseResult =
   | { readonly is: 'raised' }
   | { readonly is: 'ahead'; readonly term: number }
   | { readonly is: 'cloned' }
   | { readonly is: 'given up'; readonly failure: TenureError | undefined };
 
-export async function raiseFence(context: Context, { office, ended }: Term, stop: Once): Promise<Raised> {
+export async function raiseFence(
+  context: Context,
+  { ownership, ended }: Term,
+  stop: ReadonlyLatch,
+): Promise<RaiseResult> {
   const { store, clock, timings, emitter, chance } = context;
-  const { term, attempt } = office;
+  const { term, attempt } = ownership;
   const until = clock.now().mono + timings.leaseMs;
-  const marks = new Set<string>();
+  const nonces = new Set<string>();
   let failure: TenureError | undefined;
   for (let pause = FIRST_PAUSE_MS; !ended.isSet && !stop.isSet && clock.now().mono < until; ) {
     const mark = chance.attempt();
-    marks.add(mark);
+    nonces.add(mark);
     try {
-      const { applied, record } = await call(context, 'raise', (options) =>
+      const { applied, record } = await sendRequest(context, 'raise', (options) =>
         store.raise({ term, attempt, mark }, options),
       );
       if (applied) return { is: 'raised' };
-      const found = record && judge(record, office, marks);
+      const found = record && interpretRefusal(record, ownership, nonces);
       if (found !== undefined) return found;
     } catch (cause) {
       failure = asTenureError(cause, `Raising the fence to term ${term}`);
@@ -55,8 +59,12 @@ export async function raiseFence(context: Context, { office, ended }: Term, stop
 }
 
 /** Interprets the fence that a refused write returned. */
-function judge(fence: FenceRecord, { term, attempt }: Term['office'], marks: ReadonlySet<string>): Raised {
+function interpretRefusal(
+  fence: FenceRecord,
+  { term, attempt }: Term['ownership'],
+  nonces: ReadonlySet<string>,
+): RaiseResult {
   if (fence.term !== term || fence.attempt !== attempt) return { is: 'ahead', term: fence.term };
   // The fence is ours. The nonce tells an earlier try of this process from a clone's write.
-  return fence.mark === undefined || marks.has(fence.mark) ? { is: 'raised' } : { is: 'cloned' };
+  return fence.mark === undefined || nonces.has(fence.mark) ? { is: 'raised' } : { is: 'cloned' };
 }

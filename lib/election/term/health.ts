@@ -4,11 +4,11 @@
  */
 import { sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
-import type { Once } from '../../base/latch.js';
+import type { ReadonlyLatch } from '../../base/latch.js';
 import type { Context } from '../context.js';
 
 export class Health {
-  #latest: { readonly well: boolean; readonly at: number } | undefined;
+  #latest: { readonly healthy: boolean; readonly at: number } | undefined;
   #running = false;
 
   constructor(private readonly context: Context) {}
@@ -17,36 +17,36 @@ export class Health {
    * Returns the result of a recent check. Without one, starts a check in the background and returns false.
    * @param onHealthy called if that check passes
    */
-  isWell(whenWell: () => void): boolean {
+  isHealthy(onHealthy: () => void): boolean {
     const { healthCheck, clock, timings } = this.context;
     if (healthCheck === undefined) return true;
     // A result must stay fresh during the read between `onHealthy` and the next call.
     const freshMs = Math.max(healthCheck.periodMs, timings.requestTimeoutMs);
     const isFresh = this.#latest !== undefined && clock.now().mono - this.#latest.at < freshMs;
-    if (isFresh) return this.#latest!.well;
+    if (isFresh) return this.#latest!.healthy;
     if (!this.#running) {
       this.#running = true;
       void this.#check().then((error) => {
         this.#running = false;
-        this.#latest = { well: error === undefined, at: clock.now().mono };
-        if (error === undefined) whenWell();
+        this.#latest = { healthy: error === undefined, at: clock.now().mono };
+        if (error === undefined) onHealthy();
       });
     }
     return false;
   }
 
   /** Checks periodically until `until` is set. The first failure emits `error` and ends the loop. */
-  async watch(until: Once, sick: () => void): Promise<void> {
+  async watch(until: ReadonlyLatch, onFailure: () => void): Promise<void> {
     const { healthCheck, clock, emitter } = this.context;
     if (healthCheck === undefined) return;
     while (!until.isSet) {
       await sleep(clock, healthCheck.periodMs, until);
       if (until.isSet) return;
       const error = await this.#check();
-      this.#latest = { well: error === undefined, at: clock.now().mono };
+      this.#latest = { healthy: error === undefined, at: clock.now().mono };
       if (error === undefined || until.isSet) continue;
       emitter.emit('error', error);
-      sick();
+      onFailure();
       return;
     }
   }
@@ -66,9 +66,9 @@ export class Health {
       });
     });
     try {
-      const verdict = await Promise.race([(async () => check(timeout.signal))(), late]);
-      if (verdict === 'late') return failed(`took longer than its ${timeoutMs} ms`);
-      return verdict === false ? failed('returned false') : undefined;
+      const result = await Promise.race([(async () => check(timeout.signal))(), late]);
+      if (result === 'late') return failed(`took longer than its ${timeoutMs} ms`);
+      return result === false ? failed('returned false') : undefined;
     } catch (cause) {
       return failed(`threw: ${cause instanceof Error ? cause.message : show(cause)}`, cause);
     } finally {

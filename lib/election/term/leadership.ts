@@ -31,7 +31,7 @@ export class Leadership implements AsyncDisposable {
   constructor(term: Term, fence: Fence) {
     this.#term = term;
     this.term = term.term;
-    this.id = term.office.holder;
+    this.id = term.ownership.holder;
     this.fence = fence;
   }
 

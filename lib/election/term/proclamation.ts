@@ -3,43 +3,43 @@
  * So an older value never overwrites a newer one, and an invalid value does not stop the heartbeats.
  */
 
-interface Waiting {
+interface PendingCall {
   readonly serial: number;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
 
 /** A value that is not yet stored. */
-export interface Wanted {
+export interface PendingValue {
   readonly serial: number;
   readonly value: unknown;
 }
 
 export class Proclamation {
   #serial = 0;
-  #wanted: Wanted | undefined;
-  #waiting: Waiting[] = [];
+  #wanted: PendingValue | undefined;
+  #waiting: PendingCall[] = [];
 
   /** The value for the next heartbeat; undefined if the record already has the latest one. */
-  get wanted(): Wanted | undefined {
+  get wanted(): PendingValue | undefined {
     return this.#wanted;
   }
 
   /** Sets the desired value. Resolves when it, or a later one, is stored. */
-  want(value: unknown): Promise<void> {
+  set(value: unknown): Promise<void> {
     this.#serial += 1;
     const serial = this.#serial;
     this.#wanted = { serial, value };
     return new Promise((resolve, reject) => this.#waiting.push({ serial, resolve, reject }));
   }
 
-  landed({ serial }: Wanted): void {
+  landed({ serial }: PendingValue): void {
     if (this.#wanted?.serial === serial) this.#wanted = undefined;
     this.#settle(serial, ({ resolve }) => resolve());
   }
 
   /** Drops a value that the table rejected as invalid. A later value stays pending. */
-  refused({ serial }: Wanted, error: unknown): void {
+  refused({ serial }: PendingValue, error: unknown): void {
     if (this.#wanted?.serial === serial) this.#wanted = undefined;
     this.#settle(serial, ({ reject }) => reject(error));
   }
@@ -52,7 +52,7 @@ export class Proclamation {
     this.#settle(this.#serial, ({ reject }) => reject(why));
   }
 
-  #settle(upTo: number, how: (waiting: Waiting) => void): void {
+  #settle(upTo: number, how: (waiting: PendingCall) => void): void {
     const settled = this.#waiting.filter(({ serial }) => serial <= upTo);
     this.#waiting = this.#waiting.filter(({ serial }) => serial > upTo);
     for (const waiting of settled) how(waiting);

@@ -1,16 +1,16 @@
 /** Releases a lease: to any candidate, to a named successor, or directly to a challenger. */
 
 import { sleep } from '../../base/clock.js';
-import type { Once } from '../../base/latch.js';
+import type { ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
-import { tryLimitMs } from '../../dynamo/client.js';
-import type { Fate } from '../../lease/outcome.js';
+import { attemptTimeoutMs } from '../../dynamo/client.js';
+import type { HolderOutcome } from '../../lease/outcome.js';
 import type { Challenger, Version } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import type { TermWrites } from './term-writes.js';
 
 /** Why and how a term is released. */
-export interface Quit {
+export interface ReleaseRequest {
   readonly reason: 'resigned' | 'yielded' | 'closed';
   /** Reserve the lease for this candidate. */
   readonly to?: string | undefined;
@@ -40,35 +40,35 @@ function wakeNext({ datagrams, standbys, election }: Context, version: Version, 
  * @param until the end of the lease, in monotonic ms
  * @param ended stops the retries; set when this process turns out to be a clone
  */
-export async function releaseOffice(
+export async function releaseLease(
   context: Context,
   writes: TermWrites,
-  quit: () => Quit,
+  quit: () => ReleaseRequest,
   until: number,
-  ended: Once,
-): Promise<Fate> {
+  ended: ReadonlyLatch,
+): Promise<HolderOutcome> {
   const { clock, timings, view, chance } = context;
   let { challenger } = quit();
   for (let tries = 1; ; tries += 1) {
-    const limitMs = Math.min(tryLimitMs(timings.requestTimeoutMs), until - clock.now().mono);
+    const limitMs = Math.min(attemptTimeoutMs(timings.requestTimeoutMs), until - clock.now().mono);
     const yields = quit().reason === 'yielded';
     const asked = yields ? challenger : undefined;
-    const heir = asked?.stands ? asked : undefined;
-    const vacated = heir === undefined ? asked : undefined;
+    const recipient = asked?.stands ? asked : undefined;
+    const vacated = recipient === undefined ? asked : undefined;
     const successor = quit().to ?? vacated?.to;
     const expired = quit().expired === true;
-    const released = writes.release(limitMs, heir, { successor, expired, answers: vacated?.attempt });
-    if (tries === 1) wakeNext(context, writes.released(heir), heir?.id ?? successor);
-    const { fate, record } = await released;
+    const released = writes.release(limitMs, recipient, { successor, expired, answers: vacated?.attempt });
+    if (tries === 1) wakeNext(context, writes.released(recipient), recipient?.id ?? successor);
+    const { outcome, record } = await released;
     if (record !== undefined) {
       view.see(record);
       challenger = record.challenger; // a stronger or corrected challenge takes precedence
     }
-    if (fate.is !== 'unclear' || clock.now().mono >= until || ended.isSet) return fate;
+    if (outcome.is !== 'unclear' || clock.now().mono >= until || ended.isSet) return outcome;
     if (record === undefined || !yields || challenger?.attempt === asked?.attempt) {
       const pauseMs = backoffMs(tries, timings.renewMs, chance.unit());
       await sleep(clock, Math.min(pauseMs, until - clock.now().mono), ended);
-      if (ended.isSet) return fate;
+      if (ended.isSet) return outcome;
     }
   }
 }
@@ -77,7 +77,7 @@ export async function releaseOffice(
  * Whether the release starts a hold-off. A close or a hand-over does not. A reservation for oneself overrides the
  * hold-off in `planTakeover`.
  */
-export function leavesToOthers(quit: Quit | undefined): boolean {
+export function startsHoldOff(quit: ReleaseRequest | undefined): boolean {
   if (quit === undefined || quit.reason === 'closed') return false;
   return quit.reason === 'resigned' || !quit.challenger?.stands;
 }

@@ -6,8 +6,8 @@
 import type { Instant } from '../../base/clock.js';
 import { sleep } from '../../base/clock.js';
 import { isTenureError, isUnreadable } from '../../base/errors.js';
-import { Latch, type Once } from '../../base/latch.js';
-import { tryLimitMs } from '../../dynamo/client.js';
+import { Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { attemptTimeoutMs } from '../../dynamo/client.js';
 import type { LostReason } from '../../lease/outcome.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { Context } from '../context.js';
@@ -17,17 +17,17 @@ import type { TermWrites } from './term-writes.js';
 /** The first retry is immediate. The second waits this long, and later delays double. */
 const FIRST_PAUSE_MS = 50;
 /** The lower bound on the maximum retry delay, for leases under a second. */
-const LEAST_PAUSE_MS = 25;
+const MIN_PAUSE_MS = 25;
 /** A timer that fires at most this early counts as on time. */
 const TIMER_ERROR_MS = 1;
 
 /** The term, as the heartbeat loop sees it. */
-export interface Renewed {
+export interface RenewalTarget {
   /** Set when heartbeats should stop. */
-  readonly stopped: Once;
+  readonly stopped: ReadonlyLatch;
   /** Checks the clock, and returns whether a heartbeat may still be sent. */
   mayRenew(): boolean;
-  readonly begun: boolean;
+  readonly started: boolean;
   /** The time left on the lease, in ms. */
   leftMs(): number;
   /** Reports a successful heartbeat. Returns false if the reply came too late. */
@@ -37,10 +37,10 @@ export interface Renewed {
 
 export class Renewals {
   /** When the next scheduled heartbeat is due, in monotonic ms. */
-  #place: number;
+  #dueAt: number;
   #failures = 0;
   #retryAt = 0;
-  #asked = new Latch();
+  #requested = new Latch();
   #settled = new Latch();
   /** Resolves when the loop has stopped and no heartbeat is in flight. */
   readonly ended: Promise<void>;
@@ -50,33 +50,33 @@ export class Renewals {
     private readonly context: Context,
     private readonly writes: TermWrites,
     private readonly proclamation: Proclamation,
-    private readonly term: Renewed,
+    private readonly term: RenewalTarget,
     firstAt: number,
   ) {
-    this.#place = firstAt;
+    this.#dueAt = firstAt;
     this.ended = this.#run();
   }
 
   /** When the next heartbeat is due, in monotonic ms. */
-  get place(): number {
-    return this.#place;
+  get dueAt(): number {
+    return this.#dueAt;
   }
 
   /** Sends an extra heartbeat now, unless one is being retried. The result is set when the next try has finished. */
-  ask(): Once {
-    this.#asked.set();
+  renewNow(): ReadonlyLatch {
+    this.#requested.set();
     return this.#settled;
   }
 
   async #run(): Promise<void> {
     const { clock } = this.context;
     while (!this.term.stopped.isSet) {
-      const asked = this.#asked;
+      const requested = this.#requested;
       const isRetry = this.#failures > 0;
-      const at = isRetry ? Math.min(this.#retryAt, this.#place) : this.#place;
-      await sleep(clock, at - clock.now().mono, this.term.stopped, ...(isRetry ? [] : [asked]));
+      const at = isRetry ? Math.min(this.#retryAt, this.#dueAt) : this.#dueAt;
+      await sleep(clock, at - clock.now().mono, this.term.stopped, ...(isRetry ? [] : [requested]));
       if (!this.term.mayRenew()) break;
-      if (asked.isSet) this.#asked = new Latch();
+      if (requested.isSet) this.#requested = new Latch();
       await this.#beat();
     }
     this.#settled.set();
@@ -84,17 +84,17 @@ export class Renewals {
 
   async #beat(): Promise<void> {
     const { clock, timings } = this.context;
-    this.#passPlaces();
+    this.#advanceSchedule();
     const leftMs = this.term.leftMs();
-    const tryMs = tryLimitMs(timings.requestTimeoutMs);
-    const limitMs = this.term.begun ? Math.min(tryMs, leftMs) : tryMs;
+    const tryMs = attemptTimeoutMs(timings.requestTimeoutMs);
+    const limitMs = this.term.started ? Math.min(tryMs, leftMs) : tryMs;
     const { wanted } = this.proclamation;
-    const { fate, sent, record, failure } = await this.writes.renew(limitMs, wanted);
-    if (fate.is === 'landed') {
+    const { outcome, sent, record, failure } = await this.writes.renew(limitMs, wanted);
+    if (outcome.is === 'landed') {
       this.#failures = 0;
-      if (this.term.landed(fate.record, sent, leftMs) && wanted !== undefined) this.proclamation.landed(wanted);
-    } else if (fate.is === 'over') {
-      this.term.refused(fate.reason, record);
+      if (this.term.landed(outcome.record, sent, leftMs) && wanted !== undefined) this.proclamation.landed(wanted);
+    } else if (outcome.is === 'over') {
+      this.term.refused(outcome.reason, record);
     } else if (
       wanted !== undefined &&
       (isTenureError(failure, 'RequestInvalid') || isTenureError(failure, 'WrongKey'))
@@ -105,7 +105,7 @@ export class Renewals {
     } else {
       this.#failures += 1;
       // An unreadable record needs a manual fix, so fast retries would not help.
-      this.#retryAt = isUnreadable(failure) ? this.#place : clock.now().mono + this.#pauseMs();
+      this.#retryAt = isUnreadable(failure) ? this.#dueAt : clock.now().mono + this.#pauseMs();
     }
     const settled = this.#settled;
     this.#settled = new Latch();
@@ -115,18 +115,18 @@ export class Renewals {
   /**
    * Skips the scheduled times that have passed. Extra heartbeats never shift the schedule, which standbys have learned.
    */
-  #passPlaces(): void {
+  #advanceSchedule(): void {
     const { clock, timings } = this.context;
-    const late = clock.now().mono - this.#place;
+    const late = clock.now().mono - this.#dueAt;
     if (late < -TIMER_ERROR_MS) return;
-    this.#place += timings.renewMs * (Math.floor(Math.max(0, late) / timings.renewMs) + 1);
+    this.#dueAt += timings.renewMs * (Math.floor(Math.max(0, late) / timings.renewMs) + 1);
   }
 
   /** Exponential backoff with a low cap, so that the leader renews soon after an outage ends. */
   #pauseMs(): number {
     if (this.#failures === 1) return 0;
     const { timings, chance } = this.context;
-    const most = Math.max(LEAST_PAUSE_MS, timings.requestTimeoutMs / 4);
-    return Math.min(most, FIRST_PAUSE_MS * 2 ** Math.min(10, this.#failures - 2)) * (0.75 + chance.unit() / 4);
+    const maxMs = Math.max(MIN_PAUSE_MS, timings.requestTimeoutMs / 4);
+    return Math.min(maxMs, FIRST_PAUSE_MS * 2 ** Math.min(10, this.#failures - 2)) * (0.75 + chance.unit() / 4);
   }
 }

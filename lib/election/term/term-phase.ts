@@ -1,5 +1,5 @@
 /** The state machine of one term, from the holder's point of view. */
-import { Latch, type Once } from '../../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 
 /**
  * - `acquired`: the record names this candidate, and the fence is being raised.
@@ -41,7 +41,7 @@ export class TermPhase {
   }
 
   /** Set once this phase or a later one has been entered. */
-  reached(phase: Phase): Once {
+  reached(phase: Phase): ReadonlyLatch {
     return this.#reached.get(phase)!;
   }
 }

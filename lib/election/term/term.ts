@@ -6,20 +6,20 @@
 import { setMaxListeners } from 'node:events';
 import { type Instant, sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
-import { anySet, Latch, type Once } from '../../base/latch.js';
+import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { LostReason } from '../../lease/outcome.js';
 import type { Challenger, LeaseRecord } from '../../lease/record.js';
-import type { Tenancy } from '../../lease/store.js';
-import { leftOfLease } from '../../lease/timing.js';
+import type { TermOwnership } from '../../lease/store.js';
+import { remainingLeaseMs } from '../../lease/timing.js';
 import { checkFits, copyValue } from '../../lease/value.js';
 import { LOST_REASONS, type ReasonText } from '../../names/reasons.js';
-import { judge } from '../campaign/challenge-rules.js';
-import type { Won } from '../campaign/claims.js';
+import { shouldYield } from '../campaign/challenge-rules.js';
+import type { WonTerm } from '../campaign/claims.js';
 import type { Context } from '../context.js';
-import { shownChallenger } from '../leader-status.js';
+import { publicChallenger } from '../leader-status.js';
 import { Proclamation } from './proclamation.js';
-import { type Quit, type Released, releaseOffice } from './release.js';
-import { Renewals, type Renewed } from './renewals.js';
+import { type Released, type ReleaseRequest, releaseLease } from './release.js';
+import { Renewals, type RenewalTarget } from './renewals.js';
 import { TermPhase } from './term-phase.js';
 import { TermWrites } from './term-writes.js';
 
@@ -28,60 +28,60 @@ const TIMED_CLOSE_MS = 250;
 
 const REASONS: Readonly<Record<LostReason, ReasonText>> = LOST_REASONS;
 
-export class Term implements Renewed {
-  readonly office: Tenancy;
+export class Term implements RenewalTarget {
+  readonly ownership: TermOwnership;
   readonly #phase = new TermPhase();
   readonly #writes: TermWrites;
   readonly #renewals: Renewals;
   readonly #proclamation = new Proclamation();
   readonly #workEnded = new Latch();
-  readonly #hurry = new Latch();
-  readonly #judged = new Set<string>();
+  readonly #releaseNow = new Latch();
+  readonly #evaluated = new Set<string>();
   /** Created on first use: many work functions never read the signal. */
   #abort: AbortController | undefined;
-  #stamp: Instant | undefined;
+  #renewedAt: Instant | undefined;
   #latest: LeaseRecord;
-  #begun = false;
+  #started = false;
   /**
    * Defers the end of the term while `elected` is being emitted, so that every listener sees `elected` before `lost`.
    */
   #announcing = false;
   #endedMeanwhile: LostReason | undefined;
-  #quit: Quit | undefined;
+  #quit: ReleaseRequest | undefined;
   #released: Promise<Released> | undefined;
   /** Why the term ended, or why it is ending. */
   #reason: LostReason | undefined;
   /** The record has confirmed the end, so there is nothing left to release. */
   #endSeen = false;
-  #cancelAlarm = () => {};
+  #cancelTimer = () => {};
 
   constructor(
     private readonly context: Context,
-    { record, stamp, handedOver, marks }: Won,
+    { record, sentAt, handedOver, nonces }: WonTerm,
   ) {
     const { id, priority, value } = context;
     const { leaseMs, renewMs } = context.timings;
-    this.office = { term: record.term, attempt: record.attempt, holder: id };
+    this.ownership = { term: record.term, attempt: record.attempt, holder: id };
     const declare = handedOver ? { leaseMs, renewMs, priority, value } : undefined;
-    this.#writes = new TermWrites(context, this.office, record, declare, marks);
+    this.#writes = new TermWrites(context, this.ownership, record, declare, nonces);
     this.#latest = record;
-    this.#stamp = stamp;
-    const firstAt = stamp ? stamp.mono + renewMs : this.#now().mono;
+    this.#renewedAt = sentAt;
+    const firstAt = sentAt ? sentAt.mono + renewMs : this.#now().mono;
     this.#renewals = new Renewals(context, this.#writes, this.#proclamation, this, firstAt);
   }
 
   get term(): number {
-    return this.office.term;
+    return this.ownership.term;
   }
 
   /** Why the term ended; undefined while it lasts. */
   get over(): LostReason | undefined {
-    this.#look();
+    this.#checkDeadline();
     return this.#phase.is('over') ? this.#reason : undefined;
   }
 
   /** The request to release, if there was one. */
-  get quitting(): Quit | undefined {
+  get quitting(): ReleaseRequest | undefined {
     return this.#quit;
   }
 
@@ -90,7 +90,7 @@ export class Term implements Renewed {
    * step-down).
    */
   get signal(): AbortSignal {
-    this.#look();
+    this.#checkDeadline();
     if (this.#abort === undefined) {
       const abort = new AbortController();
       setMaxListeners(0, abort.signal); // the work may pass it to any number of requests
@@ -101,18 +101,18 @@ export class Term implements Renewed {
   }
 
   /** Set when the work must stop and heartbeats have ceased. */
-  get stopped(): Once {
+  get stopped(): ReadonlyLatch {
     return this.#phase.reached('stopping');
   }
 
   /** Set when the term is over for this holder, whatever the reason. */
-  get ended(): Once {
+  get ended(): ReadonlyLatch {
     return this.#phase.reached('over');
   }
 
   /** The time left on the lease, in ms. It is 0 once the lease has expired or a release is about to be sent. */
   remainingMs(): number {
-    this.#look();
+    this.#checkDeadline();
     return this.#phase.is('leading', 'stopping') ? Math.max(0, this.leftMs()) : 0;
   }
 
@@ -120,25 +120,25 @@ export class Term implements Renewed {
    * Resolves true once enough of the lease is left to start the work. A term that was discovered in the record must
    * renew first. Resolves false if that takes longer than a lease, or if the term ends.
    */
-  async secured(stop: Once): Promise<boolean> {
+  async secured(stop: ReadonlyLatch): Promise<boolean> {
     const until = this.#now().mono + this.context.timings.leaseMs;
     while (!this.#phase.is('over') && !stop.isSet && this.#now().mono < until) {
-      if (this.#isEnough()) return true;
-      await anySet(this.#renewals.ask(), stop, this.ended);
+      if (this.#hasTimeToWork()) return true;
+      await anySet(this.#renewals.renewNow(), stop, this.ended);
     }
     return false;
   }
 
   /** Starts leading, if enough of the lease is left. Calls `announce` before any end is reported (timely step-down). */
-  begin(announce: () => void): boolean {
-    if (!this.#phase.is('acquired') || !this.#isEnough()) return false;
-    this.#begun = this.#phase.enter('leading');
+  start(announce: () => void): boolean {
+    if (!this.#phase.is('acquired') || !this.#hasTimeToWork()) return false;
+    this.#started = this.#phase.enter('leading');
     this.#announcing = true;
     announce();
     this.#announcing = false;
     if (this.#endedMeanwhile !== undefined) this.end(this.#endedMeanwhile);
-    this.#look();
-    this.#armAlarm();
+    this.#checkDeadline();
+    this.#armTimer();
     return true;
   }
 
@@ -150,8 +150,8 @@ export class Term implements Renewed {
     const copy = copyValue(value);
     checkFits(this.context.place, { ...this.#latest, value: copy });
     if (!this.mayRenew()) throw this.lostError('proclaim() failed');
-    const landed = this.#proclamation.want(copy);
-    this.#renewals.ask();
+    const landed = this.#proclamation.set(copy);
+    this.#renewals.renewNow();
     await landed;
   }
 
@@ -163,15 +163,15 @@ export class Term implements Renewed {
   /** Releases the term now, without waiting until the next heartbeat is due. */
   resign(to?: string): Promise<Released> {
     this.#workEnded.set();
-    this.#hurry.set();
+    this.#releaseNow.set();
     return this.quit({ reason: 'resigned', to });
   }
 
   /** Stops the work, then releases the term. A second call joins the first, and may name a successor. */
-  quit(why: Quit): Promise<Released> {
+  quit(why: ReleaseRequest): Promise<Released> {
     const first = this.#quit;
     this.#quit = first === undefined ? why : { ...first, to: why.to ?? first.to };
-    if (first === undefined) this.#released = this.#giveBack(why);
+    if (first === undefined) this.#released = this.#stopAndRelease(why);
     return this.#released ?? Promise.resolve().then(() => this.#released!); // a listener re-entered the first call
   }
 
@@ -206,22 +206,22 @@ export class Term implements Renewed {
 
   /** Whether a heartbeat may be sent, which is until the work is asked to stop. */
   mayRenew(): boolean {
-    this.#look();
+    this.#checkDeadline();
     return this.#phase.is('acquired', 'leading');
   }
 
   /** Whether the work has started. From then on, a reply that comes after the deadline is useless. */
-  get begun(): boolean {
-    return this.#begun;
+  get started(): boolean {
+    return this.#started;
   }
 
   landed(record: LeaseRecord, sent: Instant, leftMs: number): boolean {
-    this.#look(); // a reply after the deadline must not restore the lease
+    this.#checkDeadline(); // a reply after the deadline must not restore the lease
     if (this.#phase.is('releasing', 'over')) return false;
     const { view, emitter } = this.context;
-    this.#stamp = sent;
+    this.#renewedAt = sent;
     this.#latest = record;
-    this.#armAlarm();
+    this.#armTimer();
     view.see(record);
     const latencyMs = this.#now().mono - sent.mono;
     emitter.emit('heartbeat', { term: this.term, beat: record.beat, sentAt: sent.wall, latencyMs, leftMs });
@@ -241,15 +241,15 @@ export class Term implements Renewed {
   }
 
   leftMs(): number {
-    return this.#stamp === undefined ? 0 : leftOfLease(this.#stamp, this.#now(), this.context.timings);
+    return this.#renewedAt === undefined ? 0 : remainingLeaseMs(this.#renewedAt, this.#now(), this.context.timings);
   }
 
-  #isEnough(): boolean {
+  #hasTimeToWork(): boolean {
     return this.leftMs() > this.context.timings.stepDownMs;
   }
 
   /** Advances the phase if a deadline has passed. Every use of the leadership calls this first. */
-  #look(): void {
+  #checkDeadline(): void {
     if (this.#announcing || !this.#phase.is('leading', 'stopping')) return;
     const leftMs = this.leftMs();
     if (leftMs <= 0) this.end('expired');
@@ -258,35 +258,35 @@ export class Term implements Renewed {
 
   /** Changes the phase before notifying listeners, so that they cannot delay the demotion. */
   #enter(next: 'stopping' | 'releasing' | 'over', reason: LostReason): void {
-    const wasSaid = !this.#begun || this.#phase.is('releasing', 'over');
+    const wasReported = !this.#started || this.#phase.is('releasing', 'over');
     this.#reason = next === 'over' || this.#reason === undefined ? reason : this.#reason;
     this.#phase.enter(next);
     if (next === 'over') this.context.guardian?.forget();
-    this.#armAlarm();
+    this.#armTimer();
     this.#proclamation.end(() => this.lostError('proclaim() failed'));
-    if (!wasSaid && next !== 'stopping') {
-      this.context.emitter.emit('lost', { term: this.term, id: this.office.holder, reason });
+    if (!wasReported && next !== 'stopping') {
+      this.context.emitter.emit('lost', { term: this.term, id: this.ownership.holder, reason });
     }
   }
 
-  #armAlarm(): void {
-    this.#cancelAlarm();
+  #armTimer(): void {
+    this.#cancelTimer();
     if (!this.#phase.is('leading', 'stopping')) return;
     const until = this.#phase.is('stopping') ? 0 : this.context.timings.stepDownMs;
     // Round up, or a leftover fraction of a millisecond would make the timer fire in a tight loop.
-    this.#cancelAlarm = this.context.clock.after(Math.ceil(this.leftMs() - until), () => {
-      this.#look();
-      this.#armAlarm();
+    this.#cancelTimer = this.context.clock.after(Math.ceil(this.leftMs() - until), () => {
+      this.#checkDeadline();
+      this.#armTimer();
     });
   }
 
   /** Evaluates each challenge once, and yields if the rules require it. */
   #considerChallenge(challenger: Challenger | undefined): void {
-    if (challenger === undefined || !this.#begun || this.#judged.has(challenger.attempt)) return;
-    this.#judged.add(challenger.attempt);
+    if (challenger === undefined || !this.#started || this.#evaluated.has(challenger.attempt)) return;
+    this.#evaluated.add(challenger.attempt);
     const { id, priority, yieldTo, emitter } = this.context;
-    const yields = judge(challenger, { id, priority, yieldTo });
-    emitter.emit('challenged', { term: this.term, challenger: shownChallenger(challenger), yields });
+    const yields = shouldYield(challenger, { id, priority, yieldTo });
+    emitter.emit('challenged', { term: this.term, challenger: publicChallenger(challenger), yields });
     if (!yields) return;
     if (this.#quit?.reason === 'yielded')
       this.#quit = { ...this.#quit, challenger }; // a later challenge corrects the first
@@ -294,20 +294,21 @@ export class Term implements Renewed {
     else void this.quit({ reason: 'yielded', challenger, timed: !challenger.stands });
   }
 
-  async #giveBack({ timed = false, reason }: Quit): Promise<Released> {
+  async #stopAndRelease({ timed = false, reason }: ReleaseRequest): Promise<Released> {
     const { clock, standbys } = this.context;
     // No need to wait for the next heartbeat if all standbys can be woken by datagram.
-    const place = timed && this.#begun && !standbys.allListen ? this.#renewals.place : undefined;
-    const reach = (at: number, ...or: Once[]) => sleep(clock, at - clock.now().mono, this.#hurry, this.ended, ...or);
+    const dueAt = timed && this.#started && !standbys.allListen ? this.#renewals.dueAt : undefined;
+    const sleepUntil = (at: number, ...or: ReadonlyLatch[]) =>
+      sleep(clock, at - clock.now().mono, this.#releaseNow, this.ended, ...or);
     // 1. Tell the work to stop: now, or for a timed close just before the next heartbeat is due.
-    if (place !== undefined) await reach(place - TIMED_CLOSE_MS, this.stopped);
-    this.#look();
+    if (dueAt !== undefined) await sleepUntil(dueAt - TIMED_CLOSE_MS, this.stopped);
+    this.#checkDeadline();
     const expiring = this.#phase.is('stopping');
     if (this.#phase.is('leading')) this.#enter('stopping', reason);
     // 2. Wait until it has stopped. If it never does, the lease expires instead.
-    if (this.#begun) await anySet(this.#workEnded, this.ended);
-    if (place !== undefined) await reach(place);
-    this.#look();
+    if (this.#started) await anySet(this.#workEnded, this.ended);
+    if (dueAt !== undefined) await sleepUntil(dueAt);
+    this.#checkDeadline();
     // 3. Stop using the lease, let any heartbeat in flight finish, and write the release.
     if (!this.#phase.is('over')) this.#enter('releasing', expiring ? 'expired' : reason);
     if (!this.#phase.is('over')) await this.#renewals.ended;
@@ -318,10 +319,10 @@ export class Term implements Renewed {
   }
 
   async #release(reason: LostReason): Promise<void> {
-    const until = this.#now().mono + (this.#begun ? this.leftMs() : this.context.timings.leaseMs);
+    const until = this.#now().mono + (this.#started ? this.leftMs() : this.context.timings.leaseMs);
     const quit = () => ({ ...this.#quit!, expired: reason === 'expired' });
-    const fate = await releaseOffice(this.context, this.#writes, quit, until, this.ended);
-    this.end(fate.is === 'over' ? fate.reason : reason, fate.is !== 'unclear');
+    const outcome = await releaseLease(this.context, this.#writes, quit, until, this.ended);
+    this.end(outcome.is === 'over' ? outcome.reason : reason, outcome.is !== 'unclear');
   }
 }
 

@@ -1,10 +1,10 @@
 /** Runs the user's work for one term. */
 import { sleep } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
-import { anySet, Latch, type Once } from '../../base/latch.js';
+import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { Context } from '../context.js';
 import type { Leadership } from './leadership.js';
-import type { Quit } from './release.js';
+import type { ReleaseRequest } from './release.js';
 import type { Term } from './term.js';
 
 /**
@@ -17,32 +17,32 @@ export type Work = (leadership: Leadership) => unknown;
  * Runs the work to completion, then releases the term.
  * @param stopped how to release if the candidate is stopped. Its successor also applies when the work ends by itself
  */
-export async function serve(
+export async function runWork(
   context: Context,
   term: Term,
   leadership: Leadership,
   work: Work,
-  stop: Once,
-  stopped: Quit,
+  stop: ReadonlyLatch,
+  stopped: ReleaseRequest,
 ): Promise<void> {
-  const letGo = stop.onceSet(() => void term.quit(stopped));
+  const unsubscribe = stop.onceSet(() => void term.quit(stopped));
   const done = new Latch();
   const working = (async () => work(leadership))()
-    .catch((cause) => workThrew(context, term, cause))
+    .catch((cause) => reportWorkFailure(context, term, cause))
     .finally(() => {
       done.set();
       term.workEnded();
     });
-  await Promise.race([working, overrun(context, term, stop, done)]);
+  await Promise.race([working, watchOverrun(context, term, stop, done)]);
   await term.quit({ reason: 'resigned', to: stopped.to });
-  letGo();
+  unsubscribe();
 }
 
 /**
  * Reports work that outlives its lease. Resolves when the work ends, or when the term is over and the candidate is
  * stopped.
  */
-async function overrun(context: Context, term: Term, stop: Once, done: Once): Promise<void> {
+async function watchOverrun(context: Context, term: Term, stop: ReadonlyLatch, done: ReadonlyLatch): Promise<void> {
   const { clock, timings, emitter, election } = context;
   await anySet(term.ended, done);
   await sleep(clock, timings.stepDownMs, done);
@@ -55,7 +55,7 @@ async function overrun(context: Context, term: Term, stop: Once, done: Once): Pr
   await anySet(stop, done);
 }
 
-function workThrew({ emitter, election }: Context, term: Term, cause: unknown): void {
+function reportWorkFailure({ emitter, election }: Context, term: Term, cause: unknown): void {
   const aborts = isTenureError(cause, 'LeadershipLost') || (cause instanceof Error && cause.name === 'AbortError');
   if (aborts && term.signal.aborted) return; // the work stopped as asked
   const message = `The work of term ${term.term} of election "${election}" failed, so the leader resigns: `;

@@ -8,11 +8,11 @@
  */
 import { hash } from 'node:crypto';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
-import type { Chance } from '../../base/random.js';
+import type { Random } from '../../base/random.js';
 import type { LeaseRecord, Version } from '../../lease/record.js';
 import type { Timings } from '../../lease/timing.js';
 import { waitMs } from '../../lease/timing.js';
-import { MAX_NOTICE_DELAY_S, MAX_NOTICED_LEASE_MS } from '../../names/limits.js';
+import { MAX_LEASE_WITH_TIMERS_MS, MAX_TIMER_DELAY_S } from '../../names/limits.js';
 import type { Emitter } from '../events.js';
 
 /** A delayed message that tells the watchdog to check whether one version of a lease has expired. */
@@ -33,10 +33,10 @@ export interface ExpiryTimer {
 }
 
 /** The version that a timer is for. */
-type NoticedVersion = Pick<LeaseRecord, 'term' | 'beat' | 'attempt'>;
+type TimerVersion = Pick<LeaseRecord, 'term' | 'beat' | 'attempt'>;
 
 /** The deprecated members are not enumerable, so that serializing or logging a timer does not leak the owner token. */
-function noticeOf(election: string, key: string, { term, beat, attempt }: NoticedVersion): ExpiryTimer {
+function timerOf(election: string, key: string, { term, beat, attempt }: TimerVersion): ExpiryTimer {
   const deprecated = { term: { value: term }, beat: { value: beat }, attempt: { value: attempt } };
   return Object.defineProperties({ election, key }, deprecated) as ExpiryTimer;
 }
@@ -49,54 +49,54 @@ export const sealOf = (key: string, { term, beat }: Version): string =>
 export type ExpiryTimerSender = (notice: ExpiryTimer, delayS: number) => Promise<void>;
 
 /** The queue delay in whole seconds, rounded down. The watchdog waits out the remainder. */
-export function noticeDelayS(leaseMs: number, drift: number): number {
-  return Math.min(MAX_NOTICE_DELAY_S, Math.floor(waitMs(leaseMs, drift) / 1000));
+export function timerDelayS(leaseMs: number, drift: number): number {
+  return Math.min(MAX_TIMER_DELAY_S, Math.floor(waitMs(leaseMs, drift) / 1000));
 }
 
 /** Sends one candidate's timers. If one is lost, a running standby or the minute tick detects the expiry. */
-export class Notices {
-  readonly #underWay = new Set<Promise<void>>();
-  #toldTooLong = false;
+export class ExpiryTimers {
+  readonly #inFlight = new Set<Promise<void>>();
+  #reportedTooLong = false;
 
   constructor(
     private readonly election: string,
     private readonly timings: Timings,
     private readonly emitter: Emitter,
-    private readonly chance: Chance,
-    private readonly post: ExpiryTimerSender | undefined,
+    private readonly chance: Random,
+    private readonly sender: ExpiryTimerSender | undefined,
   ) {}
 
   /**
    * Sends the timer for the version that is about to be written, without waiting.
    * @returns the nonce for that write: the timer's seal, or a random value if timers are off
    */
-  mail(version: NoticedVersion): string {
+  send(version: TimerVersion): string {
     const key = this.chance.attempt();
-    if (this.post === undefined || this.#isTooLong()) return key;
-    const notice = noticeOf(this.election, key, version);
+    if (this.sender === undefined || this.#isTooLong()) return key;
+    const timer = timerOf(this.election, key, version);
     const { leaseMs, drift } = this.timings;
-    const { post } = this;
+    const { sender } = this;
     // Turn a synchronous throw into a rejection, so that it cannot fail the heartbeat.
-    const mailing = (async () => post(notice, noticeDelayS(leaseMs, drift)))()
+    const sending = (async () => sender(timer, timerDelayS(leaseMs, drift)))()
       .catch((cause) => this.#failed(version, cause))
-      .finally(() => this.#underWay.delete(mailing));
-    this.#underWay.add(mailing);
+      .finally(() => this.#inFlight.delete(sending));
+    this.#inFlight.add(sending);
     return sealOf(key, version);
   }
 
   /** Resolves when no timer is in flight. Lambda freezes pending requests once the handler returns. */
   async settled(): Promise<void> {
-    await Promise.all(this.#underWay);
+    await Promise.all(this.#inFlight);
   }
 
   #isTooLong(): boolean {
     const { leaseMs } = this.timings;
-    if (leaseMs < MAX_NOTICED_LEASE_MS) return false;
-    if (!this.#toldTooLong) {
-      this.#toldTooLong = true;
+    if (leaseMs < MAX_LEASE_WITH_TIMERS_MS) return false;
+    if (!this.#reportedTooLong) {
+      this.#reportedTooLong = true;
       const message =
-        `A lease of ${leaseMs} ms gets no expiry timers: a message can be delayed by ${MAX_NOTICE_DELAY_S} s at most. Standbys ` +
-        `and the minute tick still detect expiry. To use timers, choose a lease under ${MAX_NOTICED_LEASE_MS} ms.`;
+        `A lease of ${leaseMs} ms gets no expiry timers: a message can be delayed by ${MAX_TIMER_DELAY_S} s at most. Standbys ` +
+        `and the minute tick still detect expiry. To use timers, choose a lease under ${MAX_LEASE_WITH_TIMERS_MS} ms.`;
       this.emitter.emit('error', new TenureError('NoticeFailed', message, { details: { leaseMs } }));
     }
     return true;

@@ -11,12 +11,12 @@ type Sqs = typeof import('@aws-sdk/client-sqs');
 let shared: Promise<{ sqs: Sqs; client: SQSClient }> | undefined;
 
 /** Returns a sender for this queue. All elections in a process share one client. */
-export function sqsPost(queueUrl: string): ExpiryTimerSender {
-  return async (notice: ExpiryTimer, delayS: number) => {
+export function sqsTimerSender(queueUrl: string): ExpiryTimerSender {
+  return async (timer: ExpiryTimer, delayS: number) => {
     shared ??= load();
     const { sqs, client } = await shared;
     await client.send(
-      new sqs.SendMessageCommand({ QueueUrl: queueUrl, MessageBody: JSON.stringify(notice), DelaySeconds: delayS }),
+      new sqs.SendMessageCommand({ QueueUrl: queueUrl, MessageBody: JSON.stringify(timer), DelaySeconds: delayS }),
     );
   };
 }

@@ -7,7 +7,7 @@ import type { WakeOptions } from '../options.js';
 import { type Hint, hintText, parseHint } from './hint.js';
 
 /** A candidate that listens for hints, and its address. */
-export interface Listener {
+export interface WakeTarget {
   readonly id: string;
   readonly wakeAt: string;
 }

@@ -2,7 +2,7 @@
  * The agent: the lease API as a sidecar. In addition to the Lambda function's routes, it serves event streams and
  * clusters, and campaigns on behalf of clients that only ask whether they may work.
  */
-import { bad, checkFlag, checkKeys, wholeNumber } from '../../base/option-checks.js';
+import { badOption, checkFlag, checkInteger, checkKeys } from '../../base/option-checks.js';
 import { leaseApi, type Report } from '../api/app.js';
 import { Problem } from '../api/problem.js';
 import type { LeaseApiOptions } from '../api/table.js';
@@ -142,21 +142,21 @@ function resolveAgentOptions(options: AgentOptions) {
   const { port = 7654, host = '127.0.0.1', beyondThisMachine = false, allowedHosts = [] } = options;
   checkFlag('multiRegion', options.multiRegion);
   if (options.report !== undefined && typeof options.report !== 'function') {
-    throw bad('`report`', 'a function', options.report);
+    throw badOption('`report`', 'a function', options.report);
   }
   checkAddress(host, beyondThisMachine, 'any program that reaches it can act as any candidate');
   if (!LOOPBACK.has(host) && options.token === false) {
-    throw bad('`token`', 'omitted or a string when other machines can reach the agent', options.token);
+    throw badOption('`token`', 'omitted or a string when other machines can reach the agent', options.token);
   }
   if (options.clusters !== undefined && !Array.isArray(options.clusters)) {
-    throw bad('`clusters`', 'an array of cluster names', options.clusters);
+    throw badOption('`clusters`', 'an array of cluster names', options.clusters);
   }
   if (!Array.isArray(allowedHosts) || allowedHosts.some((name) => typeof name !== 'string' || name === '')) {
-    throw bad('`allowedHosts`', 'an array of host names without ports', allowedHosts);
+    throw badOption('`allowedHosts`', 'an array of host names without ports', allowedHosts);
   }
   return {
     host,
-    port: wholeNumber('port', port, 0, 65_535),
+    port: checkInteger('port', port, 0, 65_535),
     beyondThisMachine,
     names: [...LOOPBACK, host, ...allowedHosts],
     token: agentToken(options),

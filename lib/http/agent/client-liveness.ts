@@ -1,9 +1,9 @@
 /** Tracks a client's liveness: a client that sends no request within its timeout is considered dead. */
 import { type Clock, type Instant, sleep } from '../../base/clock.js';
-import { isSet, type Once } from '../../base/latch.js';
+import { isSet, type ReadonlyLatch } from '../../base/latch.js';
 import { elapsedForHolder } from '../../lease/timing.js';
 
-export class Contact {
+export class ClientLiveness {
   #at: Instant;
 
   /** @param ms the timeout */
@@ -24,7 +24,7 @@ export class Contact {
   }
 
   /** Resolves with true when the client times out, or with false when `stop` is set. */
-  async silence(stop: Once | AbortSignal): Promise<boolean> {
+  async untilTimeout(stop: ReadonlyLatch | AbortSignal): Promise<boolean> {
     for (let leftMs = this.ms; leftMs > 0; leftMs = this.leftMs()) {
       await sleep(this.clock, leftMs, stop);
       if (isSet(stop)) return false;

@@ -2,31 +2,31 @@
 import type { SSEStreamingApi } from 'hono/streaming';
 import { type Clock, realClock } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
-import { firstOf, Latch, type Once } from '../../base/latch.js';
+import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { MemberChange } from '../../cluster/index.js';
-import type { Answer, Asked } from '../api/routes.js';
-import { pulse } from '../server/keep-alive.js';
+import type { RequestOf, ResponseOf } from '../api/routes.js';
+import { keepAlive } from '../server/keep-alive.js';
 import type { ServedCluster } from './served-clusters.js';
 
-type Change = Answer<'Changes'>['changes'][number];
+type Change = ResponseOf<'Changes'>['changes'][number];
 
 /** A response ends at the first change with a cursor after this many. */
-const MOST_CHANGES = 1_000;
+const MAX_CHANGES = 1_000;
 /** The time allowed for table reads, on top of `waitMs`. */
-const PATIENCE_MS = 6_000;
+const READ_TIMEOUT_MS = 6_000;
 
 /** Returns the changes after `after` as soon as there are any, or none after `waitMs`. */
 export async function nextChanges(
   served: ServedCluster,
-  { after, waitMs = 0 }: Asked<'ChangesQuery'>,
-  ...until: readonly (Once | AbortSignal)[]
-): Promise<Answer<'Changes'>> {
+  { after, waitMs = 0 }: RequestOf<'ChangesQuery'>,
+  ...until: readonly (ReadonlyLatch | AbortSignal)[]
+): Promise<ResponseOf<'Changes'>> {
   const { cluster, reads } = served;
   const changes: Change[] = [];
   let cursor = after;
   let [isAtEnd, isLate] = [false, waitMs === 0];
-  const enough = new Latch();
-  const check = () => isAtEnd && (isLate || changes.length > 0) && enough.set();
+  const done = new Latch();
+  const check = () => isAtEnd && (isLate || changes.length > 0) && done.set();
   const onCaughtUp = () => {
     isAtEnd = true;
     check();
@@ -36,14 +36,14 @@ export async function nextChanges(
       isLate = true;
       check();
     }),
-    realClock.after(waitMs + PATIENCE_MS, () => enough.set()),
+    realClock.after(waitMs + READ_TIMEOUT_MS, () => done.set()),
   ];
-  const stop = firstOf(enough, ...until);
+  const stop = firstOf(done, ...until);
   try {
     for await (const change of reads.watch(after, stop, onCaughtUp)) {
-      changes.push(changeAnswer(change));
+      changes.push(changeBody(change));
       cursor = change.cursor ?? cursor;
-      if (changes.length >= MOST_CHANGES && change.cursor !== undefined) break;
+      if (changes.length >= MAX_CHANGES && change.cursor !== undefined) break;
     }
   } finally {
     for (const cancel of timers) cancel();
@@ -58,7 +58,7 @@ export async function nextChanges(
   return { cluster: cluster.name, changes, ...(cursor !== undefined && { after: cursor }) };
 }
 
-const changeAnswer = ({ what, member, why, gap }: MemberChange): Change => ({
+const changeBody = ({ what, member, why, gap }: MemberChange): Change => ({
   what,
   member: { ...member, metadata: { ...member.metadata } },
   ...(why !== undefined && { why }),
@@ -71,20 +71,20 @@ export async function streamChanges(
   clock: Clock,
   served: ServedCluster,
   after: number | undefined,
-  closing: Once,
+  closing: ReadonlyLatch,
 ): Promise<void> {
   const over = new Latch();
   stream.onAbort(() => over.set());
   const stop = firstOf(over, closing);
-  const beating = pulse(clock, stream, stop);
+  const keepAliveLoop = keepAlive(clock, stream, stop);
   try {
     for await (const change of served.reads.watch(after, stop)) {
       const id = change.cursor === undefined ? undefined : String(change.cursor);
-      await stream.writeSSE({ event: change.what, id, data: JSON.stringify(changeAnswer(change)) });
+      await stream.writeSSE({ event: change.what, id, data: JSON.stringify(changeBody(change)) });
     }
   } finally {
     over.set();
     stop.release();
-    await beating;
+    await keepAliveLoop;
   }
 }

@@ -2,13 +2,13 @@
 import type { Context } from 'hono';
 import { streamSSE } from 'hono/streaming';
 import { show } from '../../base/errors.js';
-import { anySignal, type Once } from '../../base/latch.js';
+import { anySignal, type ReadonlyLatch } from '../../base/latch.js';
 import type { SubmitOptions, Workforce } from '../../workforce/index.js';
 import { parsed } from '../../workforce/overview.js';
 import type { TaskRecord } from '../../workforce/tasks/store.js';
-import { Problem, unfit } from '../api/problem.js';
-import { bodyOf, fitting, queryOf } from '../api/request-parsing.js';
-import type { Answer, Asked } from '../api/routes.js';
+import { invalid, Problem } from '../api/problem.js';
+import { bodyOf, queryOf, validate } from '../api/request-parsing.js';
+import type { RequestOf, ResponseOf } from '../api/routes.js';
 import type { ApiTable } from '../api/table.js';
 import { nextChanges, streamChanges } from './cluster-changes.js';
 import { CLUSTER_ROUTES as ROUTES } from './cluster-routes.js';
@@ -24,12 +24,12 @@ export interface AgentClusters {
   close(): Promise<void>;
 }
 
-const clusterOf = (c: Context) => fitting(CLUSTER_PATH.cluster, c.req.param('cluster'), "The cluster's name");
-const poolOf = (c: Context) => fitting(CLUSTER_PATH.pool, c.req.param('pool'), "The pool's name");
-const keyOf = (c: Context) => fitting(CLUSTER_PATH.key, c.req.param('key'), "The task's key");
+const clusterOf = (c: Context) => validate(CLUSTER_PATH.cluster, c.req.param('cluster'), "The cluster's name");
+const poolOf = (c: Context) => validate(CLUSTER_PATH.pool, c.req.param('pool'), "The pool's name");
+const keyOf = (c: Context) => validate(CLUSTER_PATH.key, c.req.param('key'), "The task's key");
 
 /** @param closing ends all long polls and streams */
-export function agentClusters(table: ApiTable, settings: ClusterSettings, closing: Once): AgentClusters {
+export function agentClusters(table: ApiTable, settings: ClusterSettings, closing: ReadonlyLatch): AgentClusters {
   const clusters = new ServedClusters(table, settings);
   const members = new AgentMembers(table, clusters, settings.report);
   const inPool = <T>(c: Context, run: (pool: Workforce) => Promise<T>) =>
@@ -38,20 +38,22 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
   return {
     handlers: {
       members: async (c) => {
-        const filter: Asked<'MembersQuery'> = queryOf(c, ROUTES.members.query);
+        const filter: RequestOf<'MembersQuery'> = queryOf(c, ROUTES.members.query);
         const cluster = clusterOf(c);
         const found = await clusters.use(cluster, (served) => served.cluster.members(filter));
         return c.json({ cluster, members: found });
       },
       changes: async (c) => {
-        const asked: Asked<'ChangesQuery'> = queryOf(c, ROUTES.changes.query);
+        const request: RequestOf<'ChangesQuery'> = queryOf(c, ROUTES.changes.query);
         const cluster = clusterOf(c);
         if (!c.req.header('accept')?.includes('text/event-stream')) {
-          return c.json(await clusters.use(cluster, (served) => nextChanges(served, asked, c.req.raw.signal, closing)));
+          return c.json(
+            await clusters.use(cluster, (served) => nextChanges(served, request, c.req.raw.signal, closing)),
+          );
         }
-        if (asked.waitMs !== undefined) throw unfit('`waitMs`', 'omitted for an event stream', asked.waitMs);
+        if (request.waitMs !== undefined) throw invalid('`waitMs`', 'omitted for an event stream', request.waitMs);
         const last = c.req.header('last-event-id');
-        const after = last === undefined ? asked.after : queryAfter(last);
+        const after = last === undefined ? request.after : queryAfter(last);
         await clusters.use(cluster, (served) => served.reads.check());
         return streamSSE(
           c,
@@ -60,7 +62,7 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         );
       },
       discover: async (c) => {
-        const { zone, failed }: Asked<'DiscoverQuery'> = queryOf(c, ROUTES.discover.query);
+        const { zone, failed }: RequestOf<'DiscoverQuery'> = queryOf(c, ROUTES.discover.query);
         const cluster = clusterOf(c);
         const target = await clusters.use(cluster, (served) => served.discover(zone, failed));
         return c.json({ cluster, member: target?.member });
@@ -71,19 +73,19 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         return c.json(await members.of(clusterOf(c), program).state());
       },
       membershipSet: async (c) => {
-        const asked: Asked<'MemberSet'> = await bodyOf(c, ROUTES.membershipSet.body);
-        return c.json(await members.of(clusterOf(c), asked.program).set(asked));
+        const request: RequestOf<'MemberSet'> = await bodyOf(c, ROUTES.membershipSet.body);
+        return c.json(await members.of(clusterOf(c), request.program).set(request));
       },
       membershipLeave: async (c) => {
         const { program } = await bodyOf(c, ROUTES.membershipLeave.body);
         return c.json(await members.of(clusterOf(c), program).leave());
       },
       submit: async (c) => {
-        const { payload, ...options }: Asked<'Submit'> = await bodyOf(c, ROUTES.submit.body);
+        const { payload, ...options }: RequestOf<'Submit'> = await bodyOf(c, ROUTES.submit.body);
         return c.json(await inPool(c, (pool) => pool.submit(payload, options as SubmitOptions)));
       },
       task: async (c) => {
-        const { waitMs = 0 }: Asked<'TaskQuery'> = queryOf(c, ROUTES.task.query);
+        const { waitMs = 0 }: RequestOf<'TaskQuery'> = queryOf(c, ROUTES.task.query);
         const late = new AbortController();
         const cancel = table.clock.after(waitMs, () => late.abort());
         const { signal, release } = anySignal(late.signal, c.req.raw.signal, closing);
@@ -100,21 +102,21 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         return c.json({ key, cancelled: await inPool(c, (pool) => pool.cancel(key)) });
       },
       claim: async (c) => {
-        const { program, waitMs = 0 }: Asked<'ClaimRequest'> = await bodyOf(c, ROUTES.claim.body);
+        const { program, waitMs = 0 }: RequestOf<'ClaimRequest'> = await bodyOf(c, ROUTES.claim.body);
         const claims = await members.of(clusterOf(c), program).claims(poolOf(c));
         return c.json(await claims.claim(waitMs, c.req.raw.signal, closing));
       },
       claimed: async (c) => {
-        const asked: Asked<'ClaimQuery'> = queryOf(c, ROUTES.claimed.query);
-        return c.json((await working(c, asked.program)).state(keyOf(c), asked));
+        const request: RequestOf<'ClaimQuery'> = queryOf(c, ROUTES.claimed.query);
+        return c.json((await working(c, request.program)).state(keyOf(c), request));
       },
       complete: async (c) => {
-        const asked: Asked<'Complete'> = await bodyOf(c, ROUTES.complete.body);
-        return c.json(await (await working(c, asked.program)).complete(keyOf(c), asked));
+        const request: RequestOf<'Complete'> = await bodyOf(c, ROUTES.complete.body);
+        return c.json(await (await working(c, request.program)).complete(keyOf(c), request));
       },
       fail: async (c) => {
-        const asked: Asked<'Fail'> = await bodyOf(c, ROUTES.fail.body);
-        return c.json((await working(c, asked.program)).fail(keyOf(c), asked));
+        const request: RequestOf<'Fail'> = await bodyOf(c, ROUTES.fail.body);
+        return c.json((await working(c, request.program)).fail(keyOf(c), request));
       },
     },
     async close() {
@@ -125,26 +127,26 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
 }
 
 const queryAfter = (last: string): number | undefined =>
-  fitting(ROUTES.changes.query.shape.after, last, 'The Last-Event-ID header');
+  validate(ROUTES.changes.query.shape.after, last, 'The Last-Event-ID header');
 
 /** Returns a task's current state. With `until`, first waits for the task to finish or the signal to abort. */
-async function taskOf(pool: Workforce, key: string, until: AbortSignal | undefined): Promise<Answer<'TaskState'>> {
-  const look = async () => {
+async function taskOf(pool: Workforce, key: string, until: AbortSignal | undefined): Promise<ResponseOf<'TaskState'>> {
+  const read = async () => {
     const task = await pool.context.tasks.read(key);
-    if (task !== undefined) return taskAnswer(task);
+    if (task !== undefined) return taskBody(task);
     throw new Problem(404, 'NoTask', `There is no task ${show(key)}. Finished tasks are kept for a week.`);
   };
-  const task = await look();
+  const task = await read();
   if (task.state !== 'open' || until === undefined) return task;
   try {
     return { ...(await pool.result(key, { signal: until })) };
   } catch (error) {
     if (!until.aborted) throw error;
-    return look();
+    return read();
   }
 }
 
-const taskAnswer = ({ key, state, result, error, tries }: TaskRecord): Answer<'TaskState'> => ({
+const taskBody = ({ key, state, result, error, tries }: TaskRecord): ResponseOf<'TaskState'> => ({
   key,
   state,
   ...(result !== undefined && { value: parsed(result) }),

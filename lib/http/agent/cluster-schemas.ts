@@ -1,6 +1,6 @@
 /** Request and response schemas for clusters and task pools. Those for elections are in `api/schemas.ts`. */
 import * as z from 'zod';
-import { isPlain, PLAINLY } from '../../base/plain-text.js';
+import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
 import {
   candidateId,
   inQuery,
@@ -14,9 +14,9 @@ import {
   whole,
 } from '../api/schemas.js';
 
-const textOf = (most: number, what: string) => {
-  const error = `a string of 1 to ${most} bytes ${PLAINLY}`;
-  const fits = (text: string) => text !== '' && Buffer.byteLength(text) <= most && isPlain(text);
+const textOf = (max: number, what: string) => {
+  const error = `a string of 1 to ${max} bytes ${PLAIN_TEXT_RULE}`;
+  const fits = (text: string) => text !== '' && Buffer.byteLength(text) <= max && isPlain(text);
   return z.string({ error }).refine(fits, { error }).describe(what);
 };
 

@@ -9,16 +9,16 @@ import { Latch, onceSet } from '../../base/latch.js';
 import { Cluster, type Membership } from '../../cluster/index.js';
 import { MAX_REQUEST_WAIT_MS } from '../../names/limits.js';
 import { Problem } from '../api/problem.js';
-import type { Answer, Asked } from '../api/routes.js';
+import type { RequestOf, ResponseOf } from '../api/routes.js';
 import type { ApiTable } from '../api/table.js';
-import { Contact } from './client-liveness.js';
+import { ClientLiveness } from './client-liveness.js';
 import type { ServedClusters } from './served-clusters.js';
-import { AgentClaims, type WhyOver } from './tasks.js';
+import { AgentClaims, type StopReason } from './tasks.js';
 
-type Wishes = Asked<'Join'>;
-type State = Answer<'MembershipState'>;
+type JoinRequest = RequestOf<'Join'>;
+type State = ResponseOf<'MembershipState'>;
 
-const MOST_MEMBERS = 512;
+const MAX_MEMBERS = 512;
 /** The default of `Cluster`. */
 const DEFAULT_LEASE_MS = 30_000;
 
@@ -33,26 +33,26 @@ export class AgentMembers {
   ) {}
 
   /** Joins the cluster. Idempotent for the same client and options. */
-  async join(cluster: string, wishes: Wishes): Promise<State> {
+  async join(cluster: string, request: JoinRequest): Promise<State> {
     this.clusters.check(cluster);
-    const place = placeOf(cluster, wishes.program);
-    const present = this.#members.get(place);
-    if (present !== undefined && !present.isOver) {
-      if (isDeepStrictEqual(present.wishes, wishes)) return present.state();
+    const key = keyOf(cluster, request.program);
+    const existing = this.#members.get(key);
+    if (existing !== undefined && !existing.isOver) {
+      if (isDeepStrictEqual(existing.request, request)) return existing.state();
       const detail =
-        `The program is already a member of cluster "${cluster}", with ${show(present.wishes)}. Leave first, or ` +
+        `The program is already a member of cluster "${cluster}", with ${show(existing.request)}. Leave first, or ` +
         'use the same options.';
       throw new Problem(409, 'Busy', detail);
     }
-    this.#makeRoom();
-    const member = new AgentMember(this.table, cluster, wishes, this.report);
-    this.#members.set(place, member);
+    this.#evict();
+    const member = new AgentMember(this.table, cluster, request, this.report);
+    this.#members.set(key, member);
     return member.state();
   }
 
   /** @throws Problem `NoMember` if the client has not joined */
   of(cluster: string, program: string): AgentMember {
-    const member = this.#members.get(placeOf(cluster, program));
+    const member = this.#members.get(keyOf(cluster, program));
     if (member !== undefined && (member.hasJoined || !member.isOver)) return member;
     const detail =
       `The agent has no membership in cluster ${show(cluster)} for this program: POST ` +
@@ -65,16 +65,16 @@ export class AgentMembers {
   }
 
   /** Ended memberships are kept to report why they ended, and evicted when the limit is reached. */
-  #makeRoom(): void {
-    if (this.#members.size < MOST_MEMBERS) return;
+  #evict(): void {
+    if (this.#members.size < MAX_MEMBERS) return;
     const [ended] = [...this.#members].find(([, { isOver }]) => isOver) ?? [];
-    const detail = `The agent already has ${MOST_MEMBERS} memberships: leave a cluster, or start another agent.`;
+    const detail = `The agent already has ${MAX_MEMBERS} memberships: leave a cluster, or start another agent.`;
     if (ended === undefined) throw new Problem(503, 'Overloaded', detail);
     this.#members.delete(ended);
   }
 }
 
-const placeOf = (cluster: string, program: string): string => `${cluster} ${program}`;
+const keyOf = (cluster: string, program: string): string => `${cluster} ${program}`;
 
 export class AgentMember {
   hasJoined = false;
@@ -82,25 +82,25 @@ export class AgentMember {
   isOver = false;
   readonly #over: Promise<void>;
   readonly #cluster: Cluster;
-  readonly #contact: Contact;
+  readonly #liveness: ClientLiveness;
   readonly #joining: Promise<Membership>;
   /** Set once joining has succeeded or failed. */
   readonly #decided = new Latch();
   readonly #stop = new Latch();
   /** The client's claims, by pool. */
   readonly #claims = new Map<string, Promise<AgentClaims>>();
-  #why: WhyOver = 'left';
+  #why: StopReason = 'left';
 
   constructor(
     { tableName, client, drift, clock }: ApiTable,
     cluster: string,
-    readonly wishes: Wishes,
+    readonly request: JoinRequest,
     report: (error: unknown) => void,
   ) {
-    const { program: _, contactMs, leaseMs = DEFAULT_LEASE_MS, renewMs, ...joining } = wishes;
+    const { program: _, contactMs, leaseMs = DEFAULT_LEASE_MS, renewMs, ...joining } = request;
     this.#cluster = new Cluster({ name: cluster, tableName, client, drift, leaseMs, renewMs });
     this.#cluster.on('error', report);
-    this.#contact = new Contact(clock, contactMs ?? leaseMs);
+    this.#liveness = new ClientLiveness(clock, contactMs ?? leaseMs);
     this.#joining = this.#cluster.join(joining);
     this.#over = this.#untilOver();
   }
@@ -114,10 +114,10 @@ export class AgentMember {
     membership.signal.throwIfAborted();
     const { id, incarnation } = membership;
     const remainingMs = Math.floor(membership.remainingMs());
-    return { cluster: this.#cluster.name, id, incarnation, remainingMs, contactMs: this.#contact.ms };
+    return { cluster: this.#cluster.name, id, incarnation, remainingMs, contactMs: this.#liveness.ms };
   }
 
-  async set({ program: _, ...details }: Asked<'MemberSet'>): Promise<State> {
+  async set({ program: _, ...details }: RequestOf<'MemberSet'>): Promise<State> {
     await (await this.#joined()).set(details);
     return this.state();
   }
@@ -126,9 +126,9 @@ export class AgentMember {
   async claims(pool: string): Promise<AgentClaims> {
     const membership = await this.#joined();
     membership.signal.throwIfAborted();
-    const present = this.#claims.get(pool);
-    if (present !== undefined) return present;
-    const opened = AgentClaims.open(this.#cluster, pool, membership, this.#contact);
+    const existing = this.#claims.get(pool);
+    if (existing !== undefined) return existing;
+    const opened = AgentClaims.open(this.#cluster, pool, membership, this.#liveness);
     this.#claims.set(pool, opened);
     opened.catch(() => this.#claims.delete(pool));
     return opened;
@@ -136,13 +136,13 @@ export class AgentMember {
 
   /** The claims in a pool that is already open. Works during shutdown too, so that the client can finish its task. */
   async working(pool: string): Promise<AgentClaims> {
-    this.#contact.touch();
-    const present = await this.#claims.get(pool);
-    if (present !== undefined) return present;
+    this.#liveness.touch();
+    const existing = await this.#claims.get(pool);
+    if (existing !== undefined) return existing;
     throw new Problem(404, 'NoTask', `The program has claimed no task of pool ${show(pool)}.`);
   }
 
-  async leave(why: WhyOver = 'left'): Promise<Answer<'Left'>> {
+  async leave(why: StopReason = 'left'): Promise<ResponseOf<'Left'>> {
     this.#why = why;
     this.#stop.set();
     await this.#over;
@@ -152,10 +152,10 @@ export class AgentMember {
   /** Waits for the join. During a table outage the request times out while joining continues. */
   async #joined(): Promise<Membership> {
     const { mono } = realClock.now();
-    this.#contact.touch();
+    this.#liveness.touch();
     while (!this.#decided.isSet && realClock.now().mono - mono < MAX_REQUEST_WAIT_MS) {
-      await sleep(realClock, Math.min(this.#contact.ms / 2, 1_000), this.#decided);
-      this.#contact.touch(); // a pending request counts as contact
+      await sleep(realClock, Math.min(this.#liveness.ms / 2, 1_000), this.#decided);
+      this.#liveness.touch(); // a pending request counts as contact
     }
     if (this.#decided.isSet) return this.#joining;
     throw new TenureError(
@@ -173,7 +173,7 @@ export class AgentMember {
       () => this.#stop.set(),
     );
     void joining.then(() => this.#decided.set());
-    if (await this.#contact.silence(this.#stop)) this.#why = 'silent';
+    if (await this.#liveness.untilTimeout(this.#stop)) this.#why = 'silent';
     const working = await Promise.allSettled(this.#claims.values());
     await Promise.all(working.map((claims) => claims.status === 'fulfilled' && claims.value.close(this.#why)));
     await this.#cluster.close(); // also cancels a pending join

@@ -4,7 +4,7 @@
  */
 
 import { isTenureError, show } from '../../base/errors.js';
-import type { Once } from '../../base/latch.js';
+import type { ReadonlyLatch } from '../../base/latch.js';
 import { checkName } from '../../base/option-checks.js';
 import type { ClusterContext } from '../../cluster/context.js';
 import { Cluster, type Target } from '../../cluster/index.js';
@@ -14,9 +14,9 @@ import { Problem } from '../api/problem.js';
 import type { ApiTable } from '../api/table.js';
 
 /** Beyond this many open clusters, the least recently used idle one is closed. */
-const MOST_OPEN = 64;
+const MAX_OPEN = 64;
 /** How many recently picked members are remembered, so that a client can report one as failed. */
-const MOST_TARGETS = 1_024;
+const MAX_TARGETS = 1_024;
 
 export interface ClusterSettings {
   /** Default: all. */
@@ -49,7 +49,7 @@ export class ServedCluster {
     this.#targets.delete(target.member.incarnation);
     this.#targets.set(target.member.incarnation, target);
     const [oldest] = this.#targets.keys();
-    if (this.#targets.size > MOST_TARGETS) this.#targets.delete(oldest!);
+    if (this.#targets.size > MAX_TARGETS) this.#targets.delete(oldest!);
     return target;
   }
 
@@ -108,7 +108,7 @@ export class ServedClusters {
       return await run(served);
     } finally {
       served.users -= 1;
-      this.#makeRoom();
+      this.#evict();
     }
   }
 
@@ -116,8 +116,8 @@ export class ServedClusters {
     await Promise.all([...this.#open.values()].map((served) => served.close()));
   }
 
-  #makeRoom(): void {
-    if (this.#open.size <= MOST_OPEN) return;
+  #evict(): void {
+    if (this.#open.size <= MAX_OPEN) return;
     const [name, idle] = [...this.#open].find(([, { users }]) => users === 0) ?? [];
     if (name === undefined) return;
     this.#open.delete(name);
@@ -126,7 +126,7 @@ export class ServedClusters {
 }
 
 /** How long new watchers share one initial snapshot. Each catches up from the log. */
-const BEGINNING_MS = 10_000;
+const INITIAL_READS_MS = 10_000;
 
 type Reads = Map<unknown, Promise<unknown>>;
 
@@ -135,14 +135,14 @@ class SharedReads {
   /** The log reads of the current poll interval, by slot. */
   readonly #log: Reads = new Map();
   /** The initial reads that new watchers share. */
-  #beginning = { at: Number.NEGATIVE_INFINITY, reads: new Map() as Reads };
+  #initial = { at: Number.NEGATIVE_INFINITY, reads: new Map() as Reads };
 
   constructor(private readonly context: ClusterContext) {}
 
   /** Throws on a permanent error in reading the log. Transient errors are left to the watcher's retries. */
   async check(): Promise<void> {
     try {
-      await this.#toBegin('check', () => this.context.log.read(1));
+      await this.#initialRead('check', () => this.context.log.read(1));
     } catch (error) {
       if (!isTenureError(error, 'RequestFailed')) throw error;
     }
@@ -153,7 +153,7 @@ class SharedReads {
    * @param after the cursor to resume from, or undefined to start with the current members
    * @param onCaughtUp called when the watcher reaches the end of the log
    */
-  watch(after: number | undefined, stop: Once, onCaughtUp = () => {}) {
+  watch(after: number | undefined, stop: ReadonlyLatch, onCaughtUp = () => {}) {
     const { log, clock, pollMs } = this.context;
     const shared: typeof log = {
       ring: log.ring,
@@ -168,21 +168,21 @@ class SharedReads {
       },
     };
     const own = () => snapshotOf(this.context);
-    const snapshot = after === undefined ? () => this.#toBegin('members', own) : own;
+    const snapshot = after === undefined ? () => this.#initialRead('members', own) : own;
     return new Watcher({ ...this.context, log: shared }, stop, snapshot).watch(after);
   }
 
-  #toBegin<T>(what: string, read: () => Promise<T>): Promise<T> {
+  #initialRead<T>(what: string, read: () => Promise<T>): Promise<T> {
     const now = this.context.clock.now().mono;
-    if (now - this.#beginning.at >= BEGINNING_MS) this.#beginning = { at: now, reads: new Map() };
-    return once(this.#beginning.reads, what, read);
+    if (now - this.#initial.at >= INITIAL_READS_MS) this.#initial = { at: now, reads: new Map() };
+    return once(this.#initial.reads, what, read);
   }
 }
 
 /** Memoises a read. Failures are not cached. */
 function once<T>(reads: Reads, what: unknown, read: () => Promise<T>): Promise<T> {
-  const present = reads.get(what) as Promise<T> | undefined;
-  if (present !== undefined) return present;
+  const cached = reads.get(what) as Promise<T> | undefined;
+  if (cached !== undefined) return cached;
   const reading = read();
   reads.set(what, reading);
   reading.catch(() => reads.delete(what));

@@ -9,13 +9,13 @@ import { isTenureError, show, TenureError } from '../../base/errors.js';
 import { anySet } from '../../base/latch.js';
 import { Election } from '../../election/election.js';
 import type { Leadership } from '../../election/term/leadership.js';
-import { Problem, unfit } from '../api/problem.js';
-import type { Answer, Asked } from '../api/routes.js';
+import { invalid, Problem } from '../api/problem.js';
+import type { RequestOf, ResponseOf } from '../api/routes.js';
 import type { ApiTable } from '../api/table.js';
-import { Contact } from './client-liveness.js';
+import { ClientLiveness } from './client-liveness.js';
 
-type Wishes = Asked<'Campaign'>;
-type State = Answer<'AgentLeadership'>;
+type CampaignRequest = RequestOf<'Campaign'>;
+type State = ResponseOf<'AgentLeadership'>;
 
 /** Options for all candidates of an agent. */
 export interface SessionSettings {
@@ -26,7 +26,7 @@ export interface SessionSettings {
   readonly report: (error: unknown) => void;
 }
 
-const MOST_SESSIONS = 512; // includes ended sessions until they are evicted
+const MAX_SESSIONS = 512; // includes ended sessions until they are evicted
 
 /** One candidate per election. */
 export class Sessions {
@@ -38,20 +38,20 @@ export class Sessions {
   ) {}
 
   /** Starts campaigning. Idempotent for the same client and options. */
-  campaign(election: string, wishes: Wishes): State {
-    const present = this.#sessions.get(election);
-    if (present !== undefined && present.ended === undefined) {
-      if (present.wishes.program !== wishes.program) throw present.notYours();
-      if (isDeepStrictEqual(present.wishes, wishes)) return present.contact();
+  campaign(election: string, request: CampaignRequest): State {
+    const existing = this.#sessions.get(election);
+    if (existing !== undefined && existing.ended === undefined) {
+      if (existing.request.program !== request.program) throw existing.busyProblem();
+      if (isDeepStrictEqual(existing.request, request)) return existing.contact();
       throw new TenureError(
         'Busy',
-        `The agent is already campaigning for election "${election}", with ${show(present.wishes)}. Resign ` +
+        `The agent is already campaigning for election "${election}", with ${show(existing.request)}. Resign ` +
           'first, or use the same options.',
       );
     }
-    if (present !== undefined && !present.isOver) throw present.notYours();
-    this.#makeRoom();
-    this.#sessions.set(election, new Session(this.table, election, wishes, this.settings));
+    if (existing !== undefined && !existing.isOver) throw existing.busyProblem();
+    this.#evict();
+    this.#sessions.set(election, new Session(this.table, election, request, this.settings));
     return this.#sessions.get(election)!.contact();
   }
 
@@ -69,7 +69,7 @@ export class Sessions {
     return this.#of(election, program).proclaim(term, value);
   }
 
-  resign(election: string, program: string, to: string | undefined): Promise<Answer<'LeadershipEnded'>> {
+  resign(election: string, program: string, to: string | undefined): Promise<ResponseOf<'LeadershipEnded'>> {
     return this.#of(election, program).resign(to);
   }
 
@@ -79,10 +79,10 @@ export class Sessions {
   }
 
   /** Ended sessions are kept to report why they ended, and evicted when the limit is reached. */
-  #makeRoom(): void {
-    if (this.#sessions.size < MOST_SESSIONS) return;
+  #evict(): void {
+    if (this.#sessions.size < MAX_SESSIONS) return;
     const [ended] = [...this.#sessions].find(([, session]) => session.isOver) ?? [];
-    const detail = `The agent is already campaigning in ${MOST_SESSIONS} elections: resign from one, or start another agent.`;
+    const detail = `The agent is already campaigning in ${MAX_SESSIONS} elections: resign from one, or start another agent.`;
     if (ended === undefined) throw new Problem(503, 'Overloaded', detail);
     this.#sessions.delete(ended);
   }
@@ -93,7 +93,7 @@ export class Sessions {
       const detail = `The agent has no candidate in election ${show(election)}: POST /elections/${election}/campaign first.`;
       throw new Problem(404, 'NoCandidate', detail);
     }
-    if (session.wishes.program !== program) throw session.notYours();
+    if (session.request.program !== program) throw session.busyProblem();
     return session;
   }
 }
@@ -108,9 +108,9 @@ class Session {
   #leadership: Leadership | undefined;
   #released = true;
   #successor: string | undefined;
-  readonly #contact: Contact;
+  readonly #liveness: ClientLiveness;
   /** The grant that expires last. */
-  #promise: { from: Instant; ms: number } | undefined;
+  #grant: { from: Instant; ms: number } | undefined;
   #changed = new AbortController();
   ended: string | undefined;
   /** No lease or grant is outstanding. */
@@ -119,12 +119,12 @@ class Session {
   constructor(
     private readonly table: ApiTable,
     election: string,
-    readonly wishes: Wishes,
+    readonly request: CampaignRequest,
     { noticeQueueUrl, multiRegion, report }: SessionSettings,
   ) {
-    const { program: _, contactMs, healthUrl, stepDownMs, ...options } = wishes;
-    const { leaseMs = 10_000 } = wishes;
-    this.#contact = new Contact(table.clock, contactMs ?? leaseMs);
+    const { program: _, contactMs, healthUrl, stepDownMs, ...options } = request;
+    const { leaseMs = 10_000 } = request;
+    this.#liveness = new ClientLiveness(table.clock, contactMs ?? leaseMs);
     this.#stepDownMs = stepDownMs ?? Math.floor(leaseMs * 0.1);
     const { tableName, client, drift } = table;
     this.#election = new Election({
@@ -139,19 +139,19 @@ class Session {
       healthCheck: healthUrl === undefined ? undefined : (signal) => isHealthy(healthUrl, signal),
     });
     this.#election.on('error', report);
-    this.#election.on('state', () => this.#tell());
-    this.#done = this.#stand().catch(report);
-    void this.#contact.silence(this.#stop.signal).then((isSilent) => {
-      if (isSilent) void this.end(`the program did not ask for ${this.#contact.ms} ms`);
+    this.#election.on('state', () => this.#notify());
+    this.#done = this.#campaignLoop().catch(report);
+    void this.#liveness.untilTimeout(this.#stop.signal).then((timedOut) => {
+      if (timedOut) void this.end(`the program did not ask for ${this.#liveness.ms} ms`);
     });
   }
 
   /** Another process of the same program may still be working, so two processes never share a session. */
-  notYours(): Problem {
+  busyProblem(): Problem {
     const detail =
       `Another client holds candidate ${this.#election.id} of election "${this.#election.name}". Retry after ` +
       `it has resigned or its \`contactMs\` has elapsed.`;
-    return new Problem(409, 'Busy', detail, { retryAfterMs: Math.max(0, Math.ceil(this.#contact.leftMs())) });
+    return new Problem(409, 'Busy', detail, { retryAfterMs: Math.max(0, Math.ceil(this.#liveness.leftMs())) });
   }
 
   /** The current state, without recording a grant. */
@@ -166,7 +166,7 @@ class Session {
       held,
       term: held ? this.#leadership!.term : undefined,
       remainingMs,
-      contactMs: this.#contact.ms,
+      contactMs: this.#liveness.ms,
       ended: this.ended,
     };
   }
@@ -174,21 +174,21 @@ class Session {
   /** Records a request from the client, and the grant that the response makes. */
   contact(): State {
     const now = this.table.clock.now();
-    if (this.ended === undefined) this.#contact.touch();
+    if (this.ended === undefined) this.#liveness.touch();
     const state = this.state();
-    if (state.held) this.#promise = { from: now, ms: Math.max(state.remainingMs, this.#promisedMs(now)) };
+    if (state.held) this.#grant = { from: now, ms: Math.max(state.remainingMs, this.#grantedMs(now)) };
     return state;
   }
 
-  async wait(mostMs: number, gone: AbortSignal): Promise<State> {
+  async wait(maxWaitMs: number, gone: AbortSignal): Promise<State> {
     const { clock } = this.table;
-    const began = clock.now().mono;
+    const startedAt = clock.now().mono;
     for (;;) {
       const state = this.contact();
-      const leftMs = mostMs - (clock.now().mono - began);
+      const leftMs = maxWaitMs - (clock.now().mono - startedAt);
       if (state.held || leftMs <= 0 || this.ended !== undefined || gone.aborted) return state;
       // A pending request counts as contact.
-      await sleep(clock, Math.min(leftMs, this.#contact.ms / 2), this.#changed.signal, gone);
+      await sleep(clock, Math.min(leftMs, this.#liveness.ms / 2), this.#changed.signal, gone);
     }
   }
 
@@ -205,9 +205,9 @@ class Session {
     return this.contact();
   }
 
-  async resign(to: string | undefined): Promise<Answer<'LeadershipEnded'>> {
+  async resign(to: string | undefined): Promise<ResponseOf<'LeadershipEnded'>> {
     const { id, name } = this.#election;
-    if (to === id) throw unfit('`to`', 'another candidate', to);
+    if (to === id) throw invalid('`to`', 'another candidate', to);
     this.#successor = to;
     this.#stopped.abort();
     await this.end('the program resigned');
@@ -218,19 +218,19 @@ class Session {
   async end(why: string): Promise<void> {
     this.ended ??= why;
     this.#stop.abort();
-    this.#tell();
+    this.#notify();
     await this.#done;
   }
 
   /** Campaigns again after each term, until the session ends. */
-  async #stand(): Promise<void> {
+  async #campaignLoop(): Promise<void> {
     try {
       while (!this.#stop.signal.aborted) await this.#lead();
     } finally {
       await this.#election.close();
       this.ended ??= 'the candidate failed';
       this.isOver = true;
-      this.#tell();
+      this.#notify();
     }
   }
 
@@ -244,21 +244,21 @@ class Session {
       throw error;
     }
     this.#leadership = leadership;
-    this.#tell();
+    this.#notify();
     await anySet(leadership.signal, stop);
-    this.#tell();
+    this.#notify();
     await this.#untilFree();
     const { released } = await leadership.resign({ to: this.#successor });
     this.#released = released;
     this.#leadership = undefined;
-    this.#promise = undefined;
+    this.#grant = undefined;
   }
 
   /** Waits until the client has resigned or all grants have expired. */
   async #untilFree(): Promise<void> {
     const { clock } = this.table;
     for (;;) {
-      const leftMs = this.#promisedMs(clock.now());
+      const leftMs = this.#grantedMs(clock.now());
       if (leftMs <= 0 || this.#stopped.signal.aborted) return;
       await sleep(clock, leftMs, this.#stopped.signal);
     }
@@ -268,15 +268,15 @@ class Session {
   #mayWorkMs(): number {
     const leadership = this.#leadership;
     if (leadership === undefined || this.ended !== undefined || leadership.signal.aborted) return 0;
-    return Math.max(0, Math.min(this.#contact.ms, leadership.remainingMs() - this.#stepDownMs));
+    return Math.max(0, Math.min(this.#liveness.ms, leadership.remainingMs() - this.#stepDownMs));
   }
 
   /** Uses only the monotonic clock, so that a forward jump of the wall clock cannot end a grant early. */
-  #promisedMs(now: Instant): number {
-    return this.#promise === undefined ? 0 : this.#promise.ms - (now.mono - this.#promise.from.mono);
+  #grantedMs(now: Instant): number {
+    return this.#grant === undefined ? 0 : this.#grant.ms - (now.mono - this.#grant.from.mono);
   }
 
-  #tell(): void {
+  #notify(): void {
     this.#changed.abort();
     this.#changed = new AbortController();
   }

@@ -6,34 +6,34 @@
 
 import { realClock as clock, sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
-import { anySet, isSet, Latch, type Once } from '../../base/latch.js';
-import { realChance } from '../../base/random.js';
+import { anySet, isSet, Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { systemRandom } from '../../base/random.js';
 import type { Cluster, Membership } from '../../cluster/index.js';
 import { MAX_REQUEST_WAIT_MS } from '../../names/limits.js';
 import type { Worker, Workforce } from '../../workforce/index.js';
-import { GiveBack, type Task } from '../../workforce/tasks/claim.js';
+import { ReleaseTask, type Task } from '../../workforce/tasks/claim.js';
 import { jsonText } from '../../workforce/tasks/dynamodb.js';
 import { Problem } from '../api/problem.js';
-import type { Answer, Asked } from '../api/routes.js';
-import type { Contact } from './client-liveness.js';
+import type { RequestOf, ResponseOf } from '../api/routes.js';
+import type { ClientLiveness } from './client-liveness.js';
 import { openPool } from './served-clusters.js';
 
 /** A task that the client does not take within this time is given back, and claiming stops until its next request. */
 const OFFERED_MS = 5_000;
 /** The interval for polling whether a result has been recorded. */
-const LOOK_EVERY_MS = 50;
+const POLL_EVERY_MS = 50;
 
 /** Why the agent stopped working for a client: it left, it timed out, or the agent is shutting down. */
-export type WhyOver = 'left' | 'silent' | 'closing';
+export type StopReason = 'left' | 'silent' | 'closing';
 
 /** One task, first offered to the client and then held by it. */
-class Claimed {
-  readonly id = realChance.attempt();
+class TaskClaim {
+  readonly id = systemRandom.attempt();
   readonly taken = new Latch();
   readonly ended = new Latch();
   outcome: { readonly value: unknown } | { readonly error: string } | undefined;
   /** When the last grant expires, in monotonic ms. */
-  #promisedUntil = 0;
+  #grantedUntil = 0;
 
   constructor(
     readonly task: Task,
@@ -41,18 +41,18 @@ class Claimed {
   ) {}
 
   /** Records a grant and returns its duration. */
-  promise(): number {
+  grant(): number {
     if (this.ended.isSet || this.task.signal.aborted) return 0;
     const ms = Math.floor(Math.min(this.contactMs, this.task.remainingMs()));
-    this.#promisedUntil = Math.max(this.#promisedUntil, clock.now().mono + ms);
+    this.#grantedUntil = Math.max(this.#grantedUntil, clock.now().mono + ms);
     return ms;
   }
 
-  promisedMs(): number {
-    return Math.max(0, this.#promisedUntil - clock.now().mono);
+  grantedMs(): number {
+    return Math.max(0, this.#grantedUntil - clock.now().mono);
   }
 
-  end(outcome: NonNullable<Claimed['outcome']>): void {
+  end(outcome: NonNullable<TaskClaim['outcome']>): void {
     this.outcome ??= outcome;
     this.ended.set();
   }
@@ -61,34 +61,34 @@ class Claimed {
 /** One client's claims in one pool. */
 export class AgentClaims {
   /** The current claim, and the previous one, whose completion the client may retry. */
-  #claimed: Claimed | undefined;
-  #before: Claimed | undefined;
-  #news = new Latch();
+  #claimed: TaskClaim | undefined;
+  #previous: TaskClaim | undefined;
+  #offered = new Latch();
   readonly #over = new Latch();
-  #why: WhyOver | undefined;
+  #why: StopReason | undefined;
   /** Runs while the client is asking for tasks. */
   #worker: Worker | undefined;
 
   private constructor(
     private readonly pool: Workforce,
     private readonly member: Membership,
-    private readonly contact: Contact,
+    private readonly contact: ClientLiveness,
   ) {}
 
   /** @throws Problem `NoTask` if the pool does not exist */
-  static async open(cluster: Cluster, pool: string, member: Membership, contact: Contact): Promise<AgentClaims> {
+  static async open(cluster: Cluster, pool: string, member: Membership, contact: ClientLiveness): Promise<AgentClaims> {
     return new AgentClaims(await openPool(cluster, pool), member, contact);
   }
 
   /** Returns the client's current task, or waits for the next one. */
-  async claim(waitMs: number, ...until: readonly (Once | AbortSignal)[]): Promise<Answer<'Claimed'>> {
+  async claim(waitMs: number, ...until: readonly (ReadonlyLatch | AbortSignal)[]): Promise<ResponseOf<'Claimed'>> {
     this.#worker ??= this.pool.work(this.member, (task) => this.#handle(task), { concurrency: 1 });
     const late = new Latch();
     const cancel = clock.after(waitMs, () => late.set());
     const stop = [...until, late, this.#over];
     const isOpen = () => this.#claimed !== undefined && !this.#claimed.ended.isSet;
     while (!isOpen() && !stop.some(isSet)) {
-      await sleep(clock, this.contact.ms / 2, this.#news, ...stop);
+      await sleep(clock, this.contact.ms / 2, this.#offered, ...stop);
       this.contact.touch(); // a pending request counts as contact
     }
     cancel();
@@ -96,30 +96,30 @@ export class AgentClaims {
     const claimed = this.#claimed!;
     claimed.taken.set();
     const { key, payload, tries, fence } = claimed.task;
-    return { task: { key, claim: claimed.id, payload, tries, token: fence.token, remainingMs: claimed.promise() } };
+    return { task: { key, claim: claimed.id, payload, tries, token: fence.token, remainingMs: claimed.grant() } };
   }
 
-  state(key: string, { claim }: Asked<'ClaimQuery'>): Answer<'ClaimState'> {
-    return { key, remainingMs: this.#of(key, claim).promise() };
+  state(key: string, { claim }: RequestOf<'ClaimQuery'>): ResponseOf<'ClaimState'> {
+    return { key, remainingMs: this.#of(key, claim).grant() };
   }
 
   /** Resolves when the result has been recorded or rejected. */
-  async complete(key: string, { claim, value }: Asked<'Complete'>): Promise<Answer<'Ended'>> {
+  async complete(key: string, { claim, value }: RequestOf<'Complete'>): Promise<ResponseOf<'Ended'>> {
     const claimed = this.#of(key, claim);
     jsonText('The result', value); // an invalid result is a client error, not a failed try
     claimed.end({ value });
     const { token } = claimed.task.fence;
-    for (const began = clock.now().mono; clock.now().mono - began < MAX_REQUEST_WAIT_MS; ) {
+    for (const startedAt = clock.now().mono; clock.now().mono - startedAt < MAX_REQUEST_WAIT_MS; ) {
       const task = await this.pool.context.tasks.read(key);
       const isOurs = task?.token === token && 'value' in claimed.outcome!;
       if (!isOurs || task?.state !== 'open') return { key, accepted: isOurs && task?.state === 'done' };
       if (claimed.task.signal.aborted) return { key, accepted: false };
-      await sleep(clock, LOOK_EVERY_MS);
+      await sleep(clock, POLL_EVERY_MS);
     }
     throw new TenureError('RequestFailed', 'The result has not been recorded yet. Retry the request.');
   }
 
-  fail(key: string, { claim, error = 'The program gave no reason.' }: Asked<'Fail'>): Answer<'Ended'> {
+  fail(key: string, { claim, error = 'The program gave no reason.' }: RequestOf<'Fail'>): ResponseOf<'Ended'> {
     const claimed = this.#of(key, claim);
     const accepted = !claimed.task.signal.aborted;
     claimed.end({ error });
@@ -127,41 +127,41 @@ export class AgentClaims {
   }
 
   /** Gives all tasks back. Resolves when no grant is outstanding. */
-  async close(why: WhyOver): Promise<void> {
+  async close(why: StopReason): Promise<void> {
     this.#why = why;
     this.#over.set();
     await this.pool.close();
   }
 
   async #handle(task: Task): Promise<unknown> {
-    const claimed = new Claimed(task, this.contact.ms);
-    this.#before = this.#claimed;
+    const claimed = new TaskClaim(task, this.contact.ms);
+    this.#previous = this.#claimed;
     this.#claimed = claimed;
-    const news = this.#news;
-    this.#news = new Latch();
-    news.set();
+    const offered = this.#offered;
+    this.#offered = new Latch();
+    offered.set();
     await sleep(clock, OFFERED_MS, claimed.taken, this.#over, task.signal);
     if (!claimed.taken.isSet) {
       claimed.ended.set(); // the offer has expired
       void this.#worker?.close();
       this.#worker = undefined;
-      throw new GiveBack();
+      throw new ReleaseTask();
     }
     await anySet(claimed.ended, this.#over, task.signal);
-    if (this.#why !== 'left') await sleep(clock, claimed.promisedMs(), claimed.ended);
+    if (this.#why !== 'left') await sleep(clock, claimed.grantedMs(), claimed.ended);
     const { outcome } = claimed;
     claimed.ended.set();
     if (outcome === undefined) {
       throw this.#why === 'silent'
         ? new Error(`The program sent no request for ${this.contact.ms} ms.`)
-        : new GiveBack();
+        : new ReleaseTask();
     }
     if ('error' in outcome) throw new Error(outcome.error);
     return outcome.value;
   }
 
-  #of(key: string, claim: string): Claimed {
-    const claimed = [this.#claimed, this.#before].find((one) => one?.id === claim && one.task.key === key);
+  #of(key: string, claim: string): TaskClaim {
+    const claimed = [this.#claimed, this.#previous].find((one) => one?.id === claim && one.task.key === key);
     if (claimed !== undefined) return claimed;
     throw new Problem(
       404,

@@ -7,8 +7,8 @@ import { linkSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } fr
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { show, TenureError } from '../../base/errors.js';
-import { bad } from '../../base/option-checks.js';
-import { LEAST_TOKEN_LENGTH } from '../server/guard.js';
+import { badOption } from '../../base/option-checks.js';
+import { MIN_TOKEN_LENGTH } from '../server/guard.js';
 
 export interface AgentToken {
   /** Undefined if authentication is disabled. */
@@ -24,19 +24,19 @@ interface TokenOptions {
 /** @throws TenureError `BadOption` if the token is too short or its file is accessible to other users */
 export function agentToken({ token, tokenFile }: TokenOptions): AgentToken {
   if (token !== undefined && tokenFile !== undefined)
-    throw bad('`tokenFile`', 'omitted when `token` is set', tokenFile);
+    throw badOption('`tokenFile`', 'omitted when `token` is set', tokenFile);
   if (token === false) return { text: undefined, file: undefined };
   if (token !== undefined) return { text: checked(token), file: undefined };
-  const file = tokenFile ?? ownFile();
+  const file = tokenFile ?? defaultTokenFile();
   return { text: checked(readToken(file)), file };
 }
 
 function checked(given: unknown): string {
   // The value is not echoed, because it may be a mistyped secret.
-  if (typeof given === 'string' && given.length >= LEAST_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(given)) return given;
+  if (typeof given === 'string' && given.length >= MIN_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(given)) return given;
   throw new TenureError(
     'BadOption',
-    `The token must have ${LEAST_TOKEN_LENGTH} or more visible ASCII characters. Generate one with: openssl rand ` +
+    `The token must have ${MIN_TOKEN_LENGTH} or more visible ASCII characters. Generate one with: openssl rand ` +
       '-hex 32',
   );
 }
@@ -45,7 +45,7 @@ function readToken(file: string): string {
   try {
     const { mode } = statSync(file);
     // Windows has no POSIX file modes.
-    if (process.platform !== 'win32' && (mode & OTHERS) !== 0) {
+    if (process.platform !== 'win32' && (mode & FORBIDDEN_MODE) !== 0) {
       const found = (mode & 0o777).toString(8).padStart(4, '0');
       throw new TenureError(
         'BadOption',
@@ -62,12 +62,12 @@ function readToken(file: string): string {
 }
 
 /** Group read is allowed, because orchestrators mount secrets that way for non-root processes. */
-const OTHERS = 0o027;
+const FORBIDDEN_MODE = 0o027;
 
 /**
  * Creates the default token file if it is missing. Creation is atomic, so agents that start together share one token.
  */
-function ownFile(): string {
+function defaultTokenFile(): string {
   const file = join(homedir(), '.tenure', 'agent-token');
   const draft = `${file}.${randomBytes(6).toString('hex')}`;
   try {

@@ -7,27 +7,27 @@
  */
 
 import { type Instant, sleep } from '../../base/clock.js';
-import { firstOf, Latch, type Once } from '../../base/latch.js';
-import { realChance } from '../../base/random.js';
+import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { systemRandom } from '../../base/random.js';
 import { Acquisition } from '../../election/campaign/acquisition.js';
 import { HoldOff } from '../../election/campaign/hold-off.js';
 import { type Context, contextOf } from '../../election/context.js';
-import { plan } from '../../election/takeover-plan.js';
-import { showsMine } from '../../lease/outcome.js';
+import { planTakeover } from '../../election/takeover-plan.js';
+import { showsOwnAcquisition } from '../../lease/outcome.js';
 import { type LeaseRecord, versionKey } from '../../lease/record.js';
 import type { LeaseStore } from '../../lease/store.js';
 import { waitMs } from '../../lease/timing.js';
 import { lost, writeAsHolder } from './holder-requests.js';
 import { versionOf } from './leader-response.js';
 import { Problem } from './problem.js';
-import type { Answer, Asked } from './routes.js';
+import type { RequestOf, ResponseOf } from './routes.js';
 import type { ApiTable } from './table.js';
 
 /** The client's own observation of an unchanged version. */
-type Seen = NonNullable<Asked<'Acquire'>['seen']>;
+type Seen = NonNullable<RequestOf<'Acquire'>['seen']>;
 
 /** The result of one try. */
-type Looked =
+type TryResult =
   | { readonly taken: LeaseRecord }
   | { readonly record: LeaseRecord | undefined; readonly retryAfterMs: number };
 
@@ -40,62 +40,62 @@ type Looked =
 export async function acquire(
   table: ApiTable,
   election: string,
-  asked: Asked<'Acquire'>,
-  gone: Once,
-): Promise<Answer<'Acquired'> | undefined> {
-  return new Bid(table, election, asked).win(gone);
+  request: RequestOf<'Acquire'>,
+  gone: ReadonlyLatch,
+): Promise<ResponseOf<'Acquired'> | undefined> {
+  return new HttpAcquisition(table, election, request).win(gone);
 }
 
-class Bid {
+class HttpAcquisition {
   readonly #context: Context;
   readonly #store: LeaseStore;
 
   constructor(
     private readonly table: ApiTable,
     private readonly election: string,
-    private readonly asked: Asked<'Acquire'>,
+    private readonly request: RequestOf<'Acquire'>,
   ) {
     this.#store = table.store(election);
-    const { id, attempt, leaseMs, renewMs, value } = asked;
+    const { id, attempt, leaseMs, renewMs, value } = request;
     const { tableName, client, drift } = table;
     // Every write uses the client's owner token. There is no priority, and so no challenge, which would need its own
     // token.
-    const chance = { unit: realChance.unit, attempt: () => attempt };
+    const chance = { unit: systemRandom.unit, attempt: () => attempt };
     const options = { name: election, tableName, client, drift, id, leaseMs, renewMs, value };
     this.#context = contextOf(options, { chance });
   }
 
-  async win(gone: Once): Promise<Answer<'Acquired'> | undefined> {
+  async win(gone: ReadonlyLatch): Promise<ResponseOf<'Acquired'> | undefined> {
     const taken = await this.#take(gone);
     if (taken === undefined) return undefined;
-    const entered = await this.#enter(taken);
+    const entered = await this.#raiseFence(taken);
     if (!gone.isSet) return entered;
-    await this.#giveBack(taken);
+    await this.#resign(taken);
     return undefined;
   }
 
   /** Returns the record that names this candidate as holder. */
-  async #take(gone: Once): Promise<LeaseRecord | undefined> {
-    const { waitMs: mostMs = 0, seen } = this.asked;
-    const began = this.table.clock.now();
-    const first = await this.#look(seen);
+  async #take(gone: ReadonlyLatch): Promise<LeaseRecord | undefined> {
+    const { waitMs: maxWaitMs = 0, seen } = this.request;
+    const startedAt = this.table.clock.now();
+    const first = await this.#tryOnce(seen);
     if ('taken' in first) return first.taken;
-    if (mostMs === 0) throw this.#held(first);
+    if (maxWaitMs === 0) throw this.#held(first);
     // Counting the client's observation, the version may expire sooner than this request alone could establish.
-    const dueMs = seen?.version === versionOf(first.record) ? first.retryAfterMs : mostMs;
-    const taken = await this.#stand(Math.min(mostMs, dueMs), gone);
+    const dueMs = seen?.version === versionOf(first.record) ? first.retryAfterMs : maxWaitMs;
+    const taken = await this.#campaign(Math.min(maxWaitMs, dueMs), gone);
     if (taken !== undefined || gone.isSet) return taken;
-    const last = await this.#look(seen && { ...seen, unchangedMs: seen.unchangedMs + this.#since(began) });
+    const last = await this.#tryOnce(seen && { ...seen, unchangedMs: seen.unchangedMs + this.#since(startedAt) });
     if ('taken' in last) return last.taken;
     throw this.#held(last);
   }
 
   /** Reads the record, and tries one write if the lease is available. */
-  async #look(seen: Seen | undefined): Promise<Looked> {
+  async #tryOnce(seen: Seen | undefined): Promise<TryResult> {
     const { table } = this;
-    const { id, attempt } = this.asked;
+    const { id, attempt } = this.request;
     const record = await this.#read();
-    if (showsMine(record, id, attempt)) return { taken: record! };
+    if (showsOwnAcquisition(record, id, attempt)) return { taken: record! };
     if (record?.attempt === attempt) throw this.#used(record);
     const now = table.clock.now();
     const verdict = this.#plan(record, seen, now);
@@ -104,7 +104,7 @@ class Bid {
     await sleep(table.clock, verdict.delayMs);
     const again = await this.#read();
     if (versionKey(again) !== versionKey(record)) {
-      return showsMine(again, id, attempt) ? { taken: again! } : { record: again, retryAfterMs: 0 };
+      return showsOwnAcquisition(again, id, attempt) ? { taken: again! } : { record: again, retryAfterMs: 0 };
     }
     return this.#write(again);
   }
@@ -118,23 +118,23 @@ class Bid {
     const unchangedMs = seen?.version === versionOf(record) ? seen.unchangedMs : 0;
     const since = { mono: now.mono - unchangedMs, wall: now.wall - unchangedMs };
     const me = { id, priority, staggerMs, position: undefined, drift: this.table.drift, holdOffUntil: 0 };
-    return plan(record, since, now, me, chance.unit());
+    return planTakeover(record, since, now, me, chance.unit());
   }
 
-  async #write(seen: LeaseRecord | undefined): Promise<Looked> {
+  async #write(seen: LeaseRecord | undefined): Promise<TryResult> {
     const { table } = this;
-    const { id, attempt } = this.asked;
+    const { id, attempt } = this.request;
     const { timings, priority, value } = this.#context;
     const fence = await table.send((o) => this.#store.readFence(o));
-    const office = { term: Math.max(seen?.term ?? 0, fence?.term ?? 0) + 1, attempt, holder: id };
+    const tenancy = { term: Math.max(seen?.term ?? 0, fence?.term ?? 0) + 1, attempt, holder: id };
     const declare = { leaseMs: timings.leaseMs, renewMs: timings.renewMs, priority, value };
     const at = table.at();
     const { applied, record } = await table.send((o) =>
       seen === undefined
-        ? this.#store.create({ office, declare, at }, o)
-        : this.#store.acquire({ seen, office, declare, at }, o),
+        ? this.#store.create({ office: tenancy, declare, at }, o)
+        : this.#store.acquire({ seen, office: tenancy, declare, at }, o),
     );
-    if (record !== undefined && (applied || showsMine(record, id, attempt))) return { taken: record };
+    if (record !== undefined && (applied || showsOwnAcquisition(record, id, attempt))) return { taken: record };
     return { record, retryAfterMs: record === undefined ? 0 : waitMs(record.leaseMs, table.drift) };
   }
 
@@ -142,11 +142,11 @@ class Bid {
    * Campaigns like any standby: polls at the leader's heartbeat period, and times expiry on this host's monotonic
    * clock.
    */
-  async #stand(mostMs: number, gone: Once): Promise<LeaseRecord | undefined> {
+  async #campaign(maxWaitMs: number, gone: ReadonlyLatch): Promise<LeaseRecord | undefined> {
     const { clock } = this.table;
-    const enough = new Latch();
-    const cancel = clock.after(mostMs, () => enough.set());
-    const stop = firstOf(gone, enough);
+    const timedOut = new Latch();
+    const cancel = clock.after(maxWaitMs, () => timedOut.set());
+    const stop = firstOf(gone, timedOut);
     try {
       const holdOff = new HoldOff(clock, this.#context.timings.leaseMs);
       const acquisition = new Acquisition(
@@ -166,30 +166,30 @@ class Bid {
   }
 
   /** Raises the fence before the client learns of its term ("no late write"). */
-  async #enter(record: LeaseRecord): Promise<Answer<'Acquired'>> {
-    const { id, attempt } = this.asked;
+  async #raiseFence(record: LeaseRecord): Promise<ResponseOf<'Acquired'>> {
+    const { id, attempt } = this.request;
     const { term, beat, leaseMs, renewMs } = record;
     const { applied, record: fence } = await this.table.send((o) =>
       this.#store.raise({ term, attempt, mark: attempt }, o),
     );
     if (!applied && !(fence?.term === term && fence.attempt === attempt)) {
       // The record was restored or edited, or a later leader exists, so this term is unusable.
-      await this.#giveBack(record, id);
+      await this.#resign(record, id);
       throw lost(this.table, this.election, { term, attempt, holder: id }, 'superseded', await this.#read());
     }
     return { election: this.election, id, term, attempt, beat, leaseMs, renewMs };
   }
 
   /** Resigns a term that no client will use, so that standbys need not wait for it to expire. */
-  async #giveBack({ term, beat }: LeaseRecord, successor?: string): Promise<void> {
-    const { table, asked } = this;
-    const office = { term, attempt: asked.attempt, holder: asked.id };
-    const write = { office, beat: beat + 1, at: table.at(), successor };
+  async #resign({ term, beat }: LeaseRecord, successor?: string): Promise<void> {
+    const { table, request } = this;
+    const tenancy = { term, attempt: request.attempt, holder: request.id };
+    const write = { office: tenancy, beat: beat + 1, at: table.at(), successor };
     await writeAsHolder(table, write, (marked, o) => this.#store.resign(marked, o));
   }
 
-  #since(began: Instant): number {
-    return Math.floor(this.table.clock.now().mono - began.mono);
+  #since(startedAt: Instant): number {
+    return Math.floor(this.table.clock.now().mono - startedAt.mono);
   }
 
   #held({ record, retryAfterMs }: { record: LeaseRecord | undefined; retryAfterMs: number }): Problem {

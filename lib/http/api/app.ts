@@ -5,7 +5,7 @@
 import { type Context, Hono, type MiddlewareHandler } from 'hono';
 import { streamSSE } from 'hono/streaming';
 import { show } from '../../base/errors.js';
-import { firstOf, Latch, type Once } from '../../base/latch.js';
+import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { Sessions } from '../agent/sessions.js';
 import { REFUSAL_STATUS } from '../server/guard.js';
 import { limitBody } from '../server/limits.js';
@@ -13,9 +13,9 @@ import { acquire } from './acquire.js';
 import { fenceCheck, heartbeat, proclaim, resign } from './holder-requests.js';
 import { Observers } from './observers.js';
 import { documentOf } from './openapi.js';
-import { asProblem, Problem, problemResponse, unfit } from './problem.js';
-import { bodyOf, fitting, queryOf } from './request-parsing.js';
-import { type Answer, type Asked, ROUTES, type Route, type RouteName } from './routes.js';
+import { asProblem, invalid, Problem, problemResponse } from './problem.js';
+import { bodyOf, queryOf, validate } from './request-parsing.js';
+import { type RequestOf, type ResponseOf, ROUTES, type Route, type RouteName } from './routes.js';
 import { electionName, NAMED } from './schemas.js';
 import { ApiTable, type LeaseApiOptions } from './table.js';
 
@@ -52,7 +52,7 @@ export interface LeaseApi {
 
 export interface LeaseApiParts {
   /** Adds the agent's parts: managed candidates, clusters and event streams. */
-  readonly agent?: ((table: ApiTable, closing: Once) => AgentParts) | undefined;
+  readonly agent?: ((table: ApiTable, closing: ReadonlyLatch) => AgentParts) | undefined;
   /** Middleware that runs first for every request, in this order. Default: none. */
   readonly guards?: readonly MiddlewareHandler[] | undefined;
   /** @deprecated Use `guards`. It runs before them. */
@@ -104,7 +104,7 @@ export function leaseApi(
     const handler = handlers[name];
     if (handler === undefined) continue;
     app.on(route.method, pathOf(route), (c) => {
-      if (closing.isSet && route.begins) throw isClosing();
+      if (closing.isSet && route.begins) throw closingProblem();
       return handler(c);
     });
   }
@@ -130,7 +130,7 @@ export function leaseApi(
   };
 }
 
-const isClosing = (): Problem =>
+const closingProblem = (): Problem =>
   new Problem(503, 'Closed', 'This server is shutting down. Retry later, or use another server.');
 
 type Handler = (c: Context) => Promise<Response>;
@@ -139,20 +139,20 @@ type Handlers = Partial<Record<RouteName, Handler>>;
 const pathOf = ({ path }: Route): string => path.replace(/{(\w+)}/g, ':$1');
 
 function electionOf(c: Context): string {
-  return fitting(electionName, c.req.param('name'), "The election's name");
+  return validate(electionName, c.req.param('name'), "The election's name");
 }
 
 /** The stateless handlers, which both the agent and the function serve. */
-function stateless(table: ApiTable, observers: Observers, closing: Once): Handlers {
+function stateless(table: ApiTable, observers: Observers, closing: ReadonlyLatch): Handlers {
   return {
     acquire: async (c) => {
       const election = electionOf(c);
-      const asked: Asked<'Acquire'> = await bodyOf(c, ROUTES.acquire.body);
+      const request: RequestOf<'Acquire'> = await bodyOf(c, ROUTES.acquire.body);
       const gone = firstOf(c.req.raw.signal, closing);
       try {
-        const inOffice = await acquire(table, election, asked, gone);
-        if (inOffice === undefined) throw isClosing();
-        return c.json(inOffice);
+        const acquired = await acquire(table, election, request, gone);
+        if (acquired === undefined) throw closingProblem();
+        return c.json(acquired);
       } finally {
         gone.release();
       }
@@ -170,17 +170,17 @@ function stateless(table: ApiTable, observers: Observers, closing: Once): Handle
 
 async function observe(c: Context, observers: Observers, streams: boolean, report: Report): Promise<Response> {
   const election = electionOf(c);
-  const asked: Asked<'ObserveQuery'> = queryOf(c, ROUTES.observe.query);
+  const request: RequestOf<'ObserveQuery'> = queryOf(c, ROUTES.observe.query);
   if (!c.req.header('accept')?.includes('text/event-stream')) {
-    return c.json(await observers.next(election, asked, c.req.raw.signal));
+    return c.json(await observers.next(election, request, c.req.raw.signal));
   }
   if (!streams) {
     const detail = 'This server has no event streams: long-poll with `after` and `waitMs`, or run an agent.';
     throw new Problem(406, 'NotAcceptable', detail);
   }
-  if (asked.waitMs !== undefined) throw unfit('`waitMs`', 'omitted for an event stream', asked.waitMs);
+  if (request.waitMs !== undefined) throw invalid('`waitMs`', 'omitted for an event stream', request.waitMs);
   await observers.now(election); // fail before the stream starts if the election cannot be read
-  const last = c.req.header('last-event-id') ?? asked.after;
+  const last = c.req.header('last-event-id') ?? request.after;
   return streamSSE(
     c,
     (stream) => observers.stream(stream, election, last),
@@ -194,12 +194,12 @@ async function health(c: Context, observers: Observers, sessions: Sessions | und
   if (id === undefined && sessions !== undefined) {
     const own = sessions.peek(election);
     if (own?.term === undefined) throw notLeading(`This agent does not lead "${election}".`);
-    return c.json({ election, id: own.id, term: own.term } satisfies Answer<'Leads'>);
+    return c.json({ election, id: own.id, term: own.term } satisfies ResponseOf<'Leads'>);
   }
-  if (id === undefined) throw unfit('`id`', 'the id of the candidate to check (optional only on an agent)', id);
-  const office = await observers.now(election);
-  if (office.holder !== id) throw notLeading(`${office.holder ?? 'Nobody'} leads "${election}", not ${id}.`);
-  return c.json({ election, id, term: office.term } satisfies Answer<'Leads'>);
+  if (id === undefined) throw invalid('`id`', 'the id of the candidate to check (optional only on an agent)', id);
+  const status = await observers.now(election);
+  if (status.holder !== id) throw notLeading(`${status.holder ?? 'Nobody'} leads "${election}", not ${id}.`);
+  return c.json({ election, id, term: status.term } satisfies ResponseOf<'Leads'>);
 }
 
 const notLeading = (detail: string): Problem => new Problem(503, 'NotLeading', detail);
@@ -210,19 +210,19 @@ function session(table: ApiTable, sessions: Sessions): Handlers {
     campaign: async (c) => {
       const election = electionOf(c);
       table.checkServed(election);
-      const wishes: Asked<'Campaign'> = await bodyOf(c, ROUTES.campaign.body);
-      return c.json(sessions.campaign(election, wishes));
+      const request: RequestOf<'Campaign'> = await bodyOf(c, ROUTES.campaign.body);
+      return c.json(sessions.campaign(election, request));
     },
     leadership: async (c) => {
-      const { program, waitMs = 0 }: Asked<'LeadershipQuery'> = queryOf(c, ROUTES.leadership.query);
+      const { program, waitMs = 0 }: RequestOf<'LeadershipQuery'> = queryOf(c, ROUTES.leadership.query);
       return c.json(await sessions.leadership(electionOf(c), program, waitMs, c.req.raw.signal));
     },
     leadershipProclaim: async (c) => {
-      const { program, term, value }: Asked<'LeadershipProclaim'> = await bodyOf(c, ROUTES.leadershipProclaim.body);
+      const { program, term, value }: RequestOf<'LeadershipProclaim'> = await bodyOf(c, ROUTES.leadershipProclaim.body);
       return c.json(await sessions.proclaim(electionOf(c), program, term, value));
     },
     leadershipResign: async (c) => {
-      const { program, to }: Asked<'LeadershipResign'> = await bodyOf(c, ROUTES.leadershipResign.body);
+      const { program, to }: RequestOf<'LeadershipResign'> = await bodyOf(c, ROUTES.leadershipResign.body);
       return c.json(await sessions.resign(electionOf(c), program, to));
     },
   };

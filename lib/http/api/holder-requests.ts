@@ -8,51 +8,55 @@
  */
 
 import type { CallOptions } from '../../base/call-options.js';
-import { judge } from '../../election/campaign/challenge-rules.js';
-import { electionPlace } from '../../lease/key.js';
-import { endOf, fateOfRelease, type LostReason } from '../../lease/outcome.js';
+import { shouldYield } from '../../election/campaign/challenge-rules.js';
+import { electionKeys } from '../../lease/key.js';
+import { endReasonOf, type LostReason, outcomeOfRelease } from '../../lease/outcome.js';
 import type { LeaseRecord } from '../../lease/record.js';
-import type { Marks, Reply, Tenancy } from '../../lease/store.js';
+import type { Reply, TermOwnership, WriteNonces } from '../../lease/store.js';
 import { holdMs } from '../../lease/timing.js';
 import { checkFits, copyValue } from '../../lease/value.js';
-import { challengerAnswer } from './leader-response.js';
+import { challengerBody } from './leader-response.js';
 import { Problem } from './problem.js';
-import type { Answer, Asked } from './routes.js';
+import type { RequestOf, ResponseOf } from './routes.js';
 import type { ApiTable } from './table.js';
 
-export async function heartbeat(table: ApiTable, election: string, asked: Asked<'Heartbeat'>) {
+export async function heartbeat(table: ApiTable, election: string, request: RequestOf<'Heartbeat'>) {
   const store = table.store(election);
-  const office = holderOf(asked);
-  const { beat } = asked;
+  const office = tenancyOf(request);
+  const { beat } = request;
   const write = { office, beat, at: table.at() };
   const reply = await writeAsHolder(table, write, (marked, o) => store.renew(marked, o));
   return extended(table, election, office, reply);
 }
 
-export async function proclaim(table: ApiTable, election: string, asked: Asked<'Proclaim'>) {
-  const { beat, value } = asked;
+export async function proclaim(table: ApiTable, election: string, request: RequestOf<'Proclaim'>) {
+  const { beat, value } = request;
   copyValue(value); // throws if the value cannot be stored
   const store = table.store(election);
-  const office = holderOf(asked);
+  const office = tenancyOf(request);
   const seen = await table.send((o) => store.read(o));
-  const ended = seen === undefined ? 'superseded' : endOf(office, seen);
+  const ended = seen === undefined ? 'superseded' : endReasonOf(office, seen);
   if (ended !== undefined) throw lost(table, election, office, ended, seen);
-  checkFits(electionPlace(election), { ...seen!, beat, value });
+  checkFits(electionKeys(election), { ...seen!, beat, value });
   const write = { office, beat, at: table.at(), proclaim: { value } };
   const reply = await writeAsHolder(table, write, (marked, o) => store.renew(marked, o));
   return extended(table, election, office, reply);
 }
 
-export async function resign(table: ApiTable, election: string, asked: Asked<'Resign'>): Promise<Answer<'Released'>> {
+export async function resign(
+  table: ApiTable,
+  election: string,
+  request: RequestOf<'Resign'>,
+): Promise<ResponseOf<'Released'>> {
   const store = table.store(election);
-  const office = holderOf(asked);
-  const write = { office, beat: asked.beat, at: table.at(), successor: asked.to };
+  const office = tenancyOf(request);
+  const write = { office, beat: request.beat, at: table.at(), successor: request.to };
   const reply = await writeAsHolder(table, write, (marked, o) => store.resign(marked, o));
-  if (fateOfRelease(office, reply, () => true).is === 'unclear') throw beatTaken(reply.record!);
+  if (outcomeOfRelease(office, reply, () => true).is === 'unclear') throw beatTaken(reply.record!);
   return { election, term: office.term, released: true };
 }
 
-function holderOf({ id, term, attempt }: { id: string; term: number; attempt: string }): Tenancy {
+function tenancyOf({ id, term, attempt }: { id: string; term: number; attempt: string }): TermOwnership {
   return { term, attempt, holder: id };
 }
 
@@ -64,24 +68,29 @@ function holderOf({ id, term, attempt }: { id: string; term: number; attempt: st
  * second write still compares term, owner token, holder and heartbeat counter, which fully identify an HTTP holder's
  * request.
  */
-export async function writeAsHolder<W extends { readonly office: Tenancy; readonly beat: number }>(
+export async function writeAsHolder<W extends { readonly office: TermOwnership; readonly beat: number }>(
   table: ApiTable,
   write: W,
-  send: (marked: W & { readonly marks: Marks }, options: CallOptions) => Promise<Reply>,
+  send: (marked: W & { readonly marks: WriteNonces }, options: CallOptions) => Promise<Reply>,
 ): Promise<Reply> {
   const { office, beat } = write;
   const known = [office.attempt, undefined];
-  const sendOver = (marks: Marks['known']): Promise<Reply> =>
+  const sendOver = (marks: WriteNonces['known']): Promise<Reply> =>
     table.send((options) => send({ ...write, marks: { known: marks, next: office.attempt } }, options));
   const reply = await sendOver(known);
   const { applied, record } = reply;
   if (applied || record === undefined || known.includes(record.mark)) return reply;
-  return endOf(office, record) === undefined && record.beat < beat ? sendOver([...known, record.mark]) : reply;
+  return endReasonOf(office, record) === undefined && record.beat < beat ? sendOver([...known, record.mark]) : reply;
 }
 
-function extended(table: ApiTable, election: string, office: Tenancy, { applied, record }: Reply): Answer<'Extended'> {
+function extended(
+  table: ApiTable,
+  election: string,
+  office: TermOwnership,
+  { applied, record }: Reply,
+): ResponseOf<'Extended'> {
   if (!applied || record === undefined) {
-    const ended = record === undefined ? 'superseded' : endOf(office, record);
+    const ended = record === undefined ? 'superseded' : endReasonOf(office, record);
     throw ended === undefined ? beatTaken(record!) : lost(table, election, office, ended, record);
   }
   const { term, beat, leaseMs, renewMs, priority, challenger } = record;
@@ -92,8 +101,8 @@ function extended(table: ApiTable, election: string, office: Tenancy, { applied,
     leaseMs,
     renewMs,
     holdMs: holdMs(leaseMs, table.drift),
-    challenger: challengerAnswer(challenger),
-    yields: challenger !== undefined && judge(challenger, { id: office.holder, priority, yieldTo: 'operator' }),
+    challenger: challengerBody(challenger),
+    yields: challenger !== undefined && shouldYield(challenger, { id: office.holder, priority, yieldTo: 'operator' }),
   };
 }
 
@@ -101,7 +110,7 @@ function extended(table: ApiTable, election: string, office: Tenancy, { applied,
 export function lost(
   table: ApiTable,
   election: string,
-  office: Tenancy,
+  office: TermOwnership,
   reason: LostReason,
   record: LeaseRecord | undefined,
 ): Problem {
@@ -125,8 +134,8 @@ function beatTaken({ term, beat }: LeaseRecord): Problem {
 export async function fenceCheck(
   table: ApiTable,
   election: string,
-  { term, attempt }: Asked<'FenceCheck'>,
-): Promise<Answer<'Passed'>> {
+  { term, attempt }: RequestOf<'FenceCheck'>,
+): Promise<ResponseOf<'Passed'>> {
   const store = table.store(election);
   const fence = await table.send((o) => store.readFence(o));
   const passes = fence?.term === term && (attempt === undefined || fence.attempt === attempt);

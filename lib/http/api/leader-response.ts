@@ -1,27 +1,27 @@
 /** The leader's status in API responses, with two tags that let a stateless client detect changes. */
 import { hash } from 'node:crypto';
-import { type Challenger, officeOf } from '../../election/leader-status.js';
+import { type Challenger, leaderStatusOf } from '../../election/leader-status.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import { waitMs } from '../../lease/timing.js';
-import type { Answer } from './routes.js';
+import type { ResponseOf } from './routes.js';
 
 /** @param wall this host's wall clock, in epoch ms */
-export function officeAnswer(
+export function leaderBody(
   election: string,
   record: LeaseRecord | undefined,
   { wall, drift }: { readonly wall: number; readonly drift: number },
-): Answer<'LeaderState'> {
-  const { challenger, ...office } = officeOf(election, record, wall);
+): ResponseOf<'LeaderState'> {
+  const { challenger, ...status } = leaderStatusOf(election, record, wall);
   return {
-    ...office,
+    ...status,
     version: versionOf(record),
     change: changeOf(record),
-    challenger: challengerAnswer(challenger),
+    challenger: challengerBody(challenger),
     takeoverMs: record && waitMs(record.leaseMs, drift),
   };
 }
 
-export function challengerAnswer(challenger: Challenger | undefined): Answer<'LeaderState'>['challenger'] {
+export function challengerBody(challenger: Challenger | undefined): ResponseOf<'LeaderState'>['challenger'] {
   return challenger && { id: challenger.id, rank: challenger.rank, why: challenger.why, to: challenger.to };
 }
 

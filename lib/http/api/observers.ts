@@ -1,39 +1,39 @@
 /** Leadership changes over HTTP, by long polling or server-sent events. */
 import type { SSEStreamingApi } from 'hono/streaming';
-import { anySet, firstOf, isSet, Latch, type Once } from '../../base/latch.js';
+import { anySet, firstOf, isSet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { Election } from '../../election/election.js';
-import { pulse } from '../server/keep-alive.js';
-import type { Answer, Asked } from './routes.js';
+import { keepAlive } from '../server/keep-alive.js';
+import type { RequestOf, ResponseOf } from './routes.js';
 import type { ApiTable } from './table.js';
 
 export class Observers {
   /** Only the elections with a request in flight. */
-  readonly #offices = new Map<string, SharedOffice>();
+  readonly #observers = new Map<string, SharedObserver>();
 
   /** @param closing ends all long polls and streams */
   constructor(
     private readonly table: ApiTable,
-    private readonly closing: Once,
+    private readonly closing: ReadonlyLatch,
   ) {}
 
   /** The current status. */
-  now(election: string): Promise<Answer<'LeaderState'>> {
-    return this.#share(election, (office) => office.now());
+  now(election: string): Promise<ResponseOf<'LeaderState'>> {
+    return this.#share(election, (observer) => observer.now());
   }
 
   /** Returns the status as soon as its `change` differs from `after`, or the current status after `waitMs`. */
-  next(election: string, { after, waitMs = 0 }: Asked<'ObserveQuery'>, gone: AbortSignal) {
-    return this.#share(election, async (office) => {
-      const present = await office.now();
-      if (present.change !== after || waitMs === 0) return present;
-      const enough = new Latch();
-      const cancel = this.table.clock.after(waitMs, () => enough.set());
-      const until = firstOf(gone, enough, this.closing);
+  next(election: string, { after, waitMs = 0 }: RequestOf<'ObserveQuery'>, gone: AbortSignal) {
+    return this.#share(election, async (observer) => {
+      const current = await observer.now();
+      if (current.change !== after || waitMs === 0) return current;
+      const timedOut = new Latch();
+      const cancel = this.table.clock.after(waitMs, () => timedOut.set());
+      const until = firstOf(gone, timedOut, this.closing);
       try {
-        for await (const state of office.states(until)) {
+        for await (const state of observer.states(until)) {
           if (state.change !== after) return state;
         }
-        return await office.now();
+        return await observer.now();
       } finally {
         cancel();
         until.release();
@@ -43,14 +43,14 @@ export class Observers {
 
   /** Writes an event for the current status, unless the client has seen it, and then one for each change. */
   stream(stream: SSEStreamingApi, election: string, after: string | undefined): Promise<void> {
-    return this.#share(election, async (office) => {
+    return this.#share(election, async (observer) => {
       const over = new Latch();
       stream.onAbort(() => over.set());
       const stop = firstOf(over, this.closing);
-      const beating = pulse(this.table.clock, stream, stop);
+      const keepAliveLoop = keepAlive(this.table.clock, stream, stop);
       let last = after;
       try {
-        for await (const state of office.states(stop)) {
+        for await (const state of observer.states(stop)) {
           if (state.change === last) continue;
           last = state.change;
           await stream.writeSSE({ event: 'office', id: state.change, data: JSON.stringify(state) });
@@ -58,40 +58,40 @@ export class Observers {
       } finally {
         over.set();
         stop.release();
-        await beating;
+        await keepAliveLoop;
       }
     });
   }
 
-  async #share<T>(election: string, use: (office: SharedOffice) => Promise<T>): Promise<T> {
+  async #share<T>(election: string, use: (observer: SharedObserver) => Promise<T>): Promise<T> {
     this.table.checkServed(election);
-    const office = this.#offices.get(election) ?? new SharedOffice(this.table, election);
-    this.#offices.set(election, office);
-    office.users += 1;
+    const observer = this.#observers.get(election) ?? new SharedObserver(this.table, election);
+    this.#observers.set(election, observer);
+    observer.users += 1;
     try {
-      return await use(office);
+      return await use(observer);
     } finally {
-      office.users -= 1;
-      if (office.users === 0) {
-        this.#offices.delete(election);
-        await office.close();
+      observer.users -= 1;
+      if (observer.users === 0) {
+        this.#observers.delete(election);
+        await observer.close();
       }
     }
   }
 }
 
-type State = Answer<'LeaderState'>;
+type State = ResponseOf<'LeaderState'>;
 
 /**
  * One election, shared by all clients that observe it. Table reads do not grow with clients: there is one poller, and
  * at most one strongly consistent read in flight.
  */
-class SharedOffice {
+class SharedObserver {
   /** The reference count. The observer is closed when it reaches 0. */
   users = 0;
   #latest: State | undefined;
   #failure: unknown;
-  #news = new Latch();
+  #changed = new Latch();
   /** The latest read that was sent, and the one queued behind it. */
   #sent: Promise<unknown> = Promise.resolve();
   #next: Promise<State> | undefined;
@@ -109,7 +109,7 @@ class SharedOffice {
   }
 
   /** Yields the latest status, and then each change. */
-  async *states(stop: Once | AbortSignal): AsyncGenerator<State, void, undefined> {
+  async *states(stop: ReadonlyLatch | AbortSignal): AsyncGenerator<State, void, undefined> {
     if (this.#election === undefined) {
       const { tableName, client, drift } = this.table;
       this.#election = new Election({ name: this.name, tableName, client, drift });
@@ -119,7 +119,7 @@ class SharedOffice {
     while (!isSet(stop)) {
       if (this.#failure !== undefined) throw this.#failure;
       const latest = this.#latest;
-      if (latest === undefined || latest.change === seen) await anySet(this.#news, stop);
+      if (latest === undefined || latest.change === seen) await anySet(this.#changed, stop);
       else {
         seen = latest.change;
         yield latest;
@@ -136,7 +136,7 @@ class SharedOffice {
       for await (const _ of election.observe()) await this.now();
     } catch (error) {
       this.#failure = error;
-      this.#tell();
+      this.#notify();
     }
   }
 
@@ -148,13 +148,13 @@ class SharedOffice {
     const store = this.table.store(this.name);
     const state = this.table.state(this.name, await this.table.send((o) => store.read(o)));
     this.#latest = state;
-    this.#tell();
+    this.#notify();
     return state;
   }
 
-  #tell(): void {
-    const news = this.#news;
-    this.#news = new Latch();
-    news.set();
+  #notify(): void {
+    const changed = this.#changed;
+    this.#changed = new Latch();
+    changed.set();
   }
 }

@@ -49,7 +49,7 @@ export function documentOf({ routes: all, named, agent }: DocumentParts): Json {
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     paths,
-    components: { schemas: components(named), responses: refusals() },
+    components: { schemas: components(named), responses: errorResponses() },
   };
 }
 
@@ -84,7 +84,7 @@ function operation(operationId: string, route: Route, agent: boolean): Json {
 const nameOf = (status: number): string => `Refused${status}`;
 
 /** The shared error responses. */
-function refusals(): Json {
+function errorResponses(): Json {
   const content = { 'application/problem+json': { schema: { $ref: '#/components/schemas/Problem' } } };
   const entries = Object.entries(MEANING).map(([status, description]) => [
     nameOf(Number(status)),
@@ -110,12 +110,12 @@ function queryParameters({ query }: Route): Json[] {
 /** An inline schema, without the `$schema` keyword. */
 function plain(schema: z.ZodType): Json {
   const io = schema instanceof z.ZodObject ? 'input' : 'output';
-  const { $schema: _, ...rest } = z.toJSONSchema(schema, { io, override: withoutVainBounds });
+  const { $schema: _, ...rest } = z.toJSONSchema(schema, { io, override: dropSafeIntegerBounds });
   return rest;
 }
 
 /** Drops the safe-integer bounds that zod adds to every integer. */
-function withoutVainBounds({ jsonSchema }: { jsonSchema: { minimum?: number; maximum?: number } }): void {
+function dropSafeIntegerBounds({ jsonSchema }: { jsonSchema: { minimum?: number; maximum?: number } }): void {
   if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum;
   if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;
 }
@@ -129,7 +129,7 @@ function components(named: DocumentParts['named']): Json {
   for (const schema of Object.values(named)) registry.add(schema, { id: String(schema.meta()?.id) });
   const { schemas } = z.toJSONSchema(registry, {
     uri: (id) => `#/components/schemas/${id}`,
-    override: withoutVainBounds,
+    override: dropSafeIntegerBounds,
   });
   const entries = Object.entries(schemas).map(([id, { $schema: _, $id: __, id: ___, ...schema }]) => [id, schema]);
   return Object.fromEntries(entries);

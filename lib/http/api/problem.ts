@@ -1,6 +1,6 @@
 /** Error responses as problem details (RFC 9457), with a `code` to branch on. */
 import { isTenureError, show, type TenureError, type TenureErrorCode } from '../../base/errors.js';
-import { failureInWords } from './table-errors.js';
+import { describeTableError } from './table-errors.js';
 
 /** Codes specific to the API. All other codes are those of `TenureError`. */
 const API_CODES = [
@@ -88,7 +88,7 @@ export function asProblem(error: unknown): Problem {
 
 /** Replaces AWS's messages, which name roles and accounts. Those go only to the server log. */
 function detailOf(error: TenureError): string {
-  const words = failureInWords(error);
+  const words = describeTableError(error);
   if (words === undefined) return error.message;
   const remedy =
     error.code === 'RequestFailed'
@@ -114,5 +114,5 @@ export function problemResponse({ status, code, detail, extensions, headers }: P
 const titleOf = (code: ProblemCode): string => code.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
 /** The problem for an invalid value. */
-export const unfit = (what: string, expected: string, found: unknown): Problem =>
+export const invalid = (what: string, expected: string, found: unknown): Problem =>
   new Problem(400, 'BadOption', `${what} must be ${expected}, but is ${show(found)}.`);

@@ -2,7 +2,7 @@
 import type { Context } from 'hono';
 import type * as z from 'zod';
 import { show } from '../../base/errors.js';
-import { Problem, unfit } from './problem.js';
+import { invalid, Problem } from './problem.js';
 
 /** Parses the JSON body. Requiring the JSON content type stops HTML forms from sending requests. */
 export async function bodyOf<S extends z.ZodObject>(c: Context, schema: S): Promise<z.output<S>> {
@@ -17,19 +17,19 @@ export async function bodyOf<S extends z.ZodObject>(c: Context, schema: S): Prom
   } catch (error) {
     throw new Problem(400, 'BadOption', `The body must be JSON, but is ${show(text)}: ${(error as Error).message}.`);
   }
-  return fitting(schema, body, 'The body');
+  return validate(schema, body, 'The body');
 }
 
 /** Parses the query. Repeated parameters are rejected. */
 export function queryOf<S extends z.ZodObject>(c: Context, schema: S): z.output<S> {
   const given = Object.entries(c.req.queries());
   const [twice] = given.find(([, values]) => values.length > 1) ?? [];
-  if (twice !== undefined) throw unfit(`\`${twice}\``, 'given once', c.req.queries(twice));
-  return fitting(schema, Object.fromEntries(given.map(([name, [value]]) => [name, value])), 'The query');
+  if (twice !== undefined) throw invalid(`\`${twice}\``, 'given once', c.req.queries(twice));
+  return validate(schema, Object.fromEntries(given.map(([name, [value]]) => [name, value])), 'The query');
 }
 
 /** Validates a value against a schema. */
-export function fitting<S extends z.ZodType>(schema: S, value: unknown, what: string): z.output<S> {
+export function validate<S extends z.ZodType>(schema: S, value: unknown, what: string): z.output<S> {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const issue = parsed.error.issues[0]!;
@@ -40,7 +40,7 @@ export function fitting<S extends z.ZodType>(schema: S, value: unknown, what: st
     throw new Problem(400, 'BadOption', `Unknown field ${fields}. ${there}.`);
   }
   if (issue.path.length === 0)
-    throw unfit(what, issue.code === 'invalid_type' ? 'a JSON object' : issue.message, value);
+    throw invalid(what, issue.code === 'invalid_type' ? 'a JSON object' : issue.message, value);
   const found = issue.path.reduce<unknown>((at, key) => (at as Record<PropertyKey, unknown> | undefined)?.[key], value);
-  throw unfit(`\`${issue.path.join('.')}\``, issue.message, found);
+  throw invalid(`\`${issue.path.join('.')}\``, issue.message, found);
 }

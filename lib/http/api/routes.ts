@@ -28,9 +28,9 @@ export interface Route {
 type Schemas = typeof schemas & typeof clusterSchemas;
 type SchemaName = { [K in keyof Schemas]: Schemas[K] extends z.ZodType ? K : never }[keyof Schemas];
 /** A validated request. */
-export type Asked<N extends SchemaName> = z.output<Extract<Schemas[N], z.ZodType>>;
+export type RequestOf<N extends SchemaName> = z.output<Extract<Schemas[N], z.ZodType>>;
 /** A response body. */
-export type Answer<N extends SchemaName> = z.output<Extract<Schemas[N], z.ZodType>>;
+export type ResponseOf<N extends SchemaName> = z.output<Extract<Schemas[N], z.ZodType>>;
 
 export const ROUTES = {
   acquire: {

@@ -3,19 +3,19 @@
  * `error` describes the expected value, and the problem adds the actual one.
  */
 import * as z from 'zod';
-import { isPlain, PLAINLY } from '../../base/plain-text.js';
+import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
 import { MAX_ID_BYTES } from '../../lease/record.js';
 import { MAX_LEASE_MS } from '../../lease/timing.js';
 import { MAX_REQUEST_WAIT_MS } from '../../names/limits.js';
 import { PROBLEM_CODES } from './problem.js';
 
-export const whole = (least: number, most: number = Number.MAX_SAFE_INTEGER) => {
-  const error = `a whole number from ${least} to ${most}`;
-  return z.int({ error }).min(least, { error }).max(most, { error });
+export const whole = (min: number, max: number = Number.MAX_SAFE_INTEGER) => {
+  const error = `a whole number from ${min} to ${max}`;
+  return z.int({ error }).min(min, { error }).max(max, { error });
 };
-export const ms = (least: number, most: number = MAX_LEASE_MS) => {
-  const error = `a whole number of milliseconds from ${least} to ${most}`;
-  return z.int({ error }).min(least, { error }).max(most, { error });
+export const ms = (min: number, max: number = MAX_LEASE_MS) => {
+  const error = `a whole number of milliseconds from ${min} to ${max}`;
+  return z.int({ error }).min(min, { error }).max(max, { error });
 };
 export const matching = (pattern: RegExp, error: string) => z.string({ error }).regex(pattern, { error });
 
@@ -32,7 +32,7 @@ const storedId = z
   .max(MAX_ID_BYTES, { error: candidateIdText })
   .refine((id) => Buffer.byteLength(id) <= MAX_ID_BYTES, { error: candidateIdText })
   .describe(candidateIdAbout);
-export const candidateId = storedId.refine(isPlain, { error: `text ${PLAINLY}` }).describe(candidateIdAbout);
+export const candidateId = storedId.refine(isPlain, { error: `text ${PLAIN_TEXT_RULE}` }).describe(candidateIdAbout);
 
 export const electionName = matching(/^[A-Za-z0-9._-]{1,64}$/, '1 to 64 letters, digits, `.`, `_` or `-`').describe(
   'The election name',
@@ -71,11 +71,11 @@ export const Acquire = z.strictObject({
   seen: seen.optional(),
 });
 
-const Office = { id: storedId, term, attempt, beat };
-export const Heartbeat = z.strictObject(Office);
-export const Proclaim = z.strictObject({ ...Office, value: value.optional() });
+const HolderFields = { id: storedId, term, attempt, beat };
+export const Heartbeat = z.strictObject(HolderFields);
+export const Proclaim = z.strictObject({ ...HolderFields, value: value.optional() });
 export const Resign = z.strictObject({
-  ...Office,
+  ...HolderFields,
   to: candidateId.optional().describe('Reserve the lease for this candidate, for two heartbeats'),
 });
 export const FenceCheck = z.strictObject({ term, attempt: attempt.optional() });

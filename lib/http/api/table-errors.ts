@@ -1,10 +1,10 @@
 /** Descriptions of table errors for clients. They replace AWS's messages, which name roles, accounts and tables. */
 import type { TenureError, TenureErrorCode } from '../../base/errors.js';
 
-export const TABLE_SILENT = 'the table does not answer';
+export const TABLE_UNRESPONSIVE = 'the table does not answer';
 
-const WORDS: Partial<Record<TenureErrorCode, string>> = {
-  RequestFailed: TABLE_SILENT,
+const DESCRIPTIONS: Partial<Record<TenureErrorCode, string>> = {
+  RequestFailed: TABLE_UNRESPONSIVE,
   RequestInvalid: 'the table rejected the request as invalid',
   TableMissing: 'there is no such table',
   WrongKey: "the table's keys are not pk and sk",
@@ -14,4 +14,4 @@ const WORDS: Partial<Record<TenureErrorCode, string>> = {
 };
 
 /** Undefined for errors that do not come from AWS, whose own messages are safe to show. */
-export const failureInWords = ({ code }: TenureError): string | undefined => WORDS[code];
+export const describeTableError = ({ code }: TenureError): string | undefined => DESCRIPTIONS[code];

@@ -4,16 +4,16 @@ import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../../base/call-options.js';
 import { type Clock, realClock } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
-import { bad, checkName, warnOfUnknownKeys, wholeMs } from '../../base/option-checks.js';
-import { type AnyDynamoDBClient, lendClient, tryLimitMs } from '../../dynamo/client.js';
+import { badOption, checkMs, checkName, warnOfUnknownKeys } from '../../base/option-checks.js';
+import { type AnyDynamoDBClient, acquireClient, attemptTimeoutMs } from '../../dynamo/client.js';
 import { DynamoLeaseStore } from '../../lease/dynamodb.js';
-import { electionPlace } from '../../lease/key.js';
+import { electionKeys } from '../../lease/key.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { LeaseStore } from '../../lease/store.js';
 import { MAX_LEASE_MS, resolveTimings } from '../../lease/timing.js';
-import { officeAnswer } from './leader-response.js';
+import { leaderBody } from './leader-response.js';
 import { Problem } from './problem.js';
-import type { Answer } from './routes.js';
+import type { ResponseOf } from './routes.js';
 
 /** Options of {@link leaseApi}. Only `tableName` is required. */
 export interface LeaseApiOptions {
@@ -50,19 +50,19 @@ export class ApiTable {
     warnOfUnknownKeys('A lease API', options, KNOWN);
     const { tableName, client, elections, drift, requestTimeoutMs = 1_500 } = options;
     if (typeof tableName !== 'string' || tableName === '') {
-      throw bad('`tableName`', 'the name or ARN of a DynamoDB table', tableName);
+      throw badOption('`tableName`', 'the name or ARN of a DynamoDB table', tableName);
     }
     if (client !== undefined && typeof (client as { send?: unknown } | null)?.send !== 'function') {
-      throw bad('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
+      throw badOption('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
     }
     if (elections !== undefined && (!Array.isArray(elections) || elections.length === 0)) {
-      throw bad('`elections`', 'the names of one or more elections', elections);
+      throw badOption('`elections`', 'the names of one or more elections', elections);
     }
     this.tableName = tableName;
     this.#elections = elections && new Set(elections.map(checkName));
     this.drift = resolveTimings({ drift }).drift;
-    this.requestTimeoutMs = wholeMs('requestTimeoutMs', requestTimeoutMs, 5, MAX_LEASE_MS);
-    const lent = lendClient({ tableName, requestTimeoutMs: this.requestTimeoutMs, client });
+    this.requestTimeoutMs = checkMs('requestTimeoutMs', requestTimeoutMs, 5, MAX_LEASE_MS);
+    const lent = acquireClient({ tableName, requestTimeoutMs: this.requestTimeoutMs, client });
     this.client = lent.client as DynamoDBClient;
     this.#release = () => lent.release();
   }
@@ -70,7 +70,7 @@ export class ApiTable {
   /** @throws Problem `NotFound` for an election that is not served */
   store(election: string): LeaseStore {
     this.checkServed(election);
-    return new DynamoLeaseStore(this.client, this.tableName, electionPlace(election));
+    return new DynamoLeaseStore(this.client, this.tableName, electionKeys(election));
   }
 
   checkServed(election: string): void {
@@ -92,7 +92,7 @@ export class ApiTable {
 
   async #try<T>(request: (options: CallOptions) => Promise<T>): Promise<T> {
     const controller = new AbortController();
-    const limitMs = tryLimitMs(this.requestTimeoutMs);
+    const limitMs = attemptTimeoutMs(this.requestTimeoutMs);
     const cancel = this.clock.after(limitMs, () => controller.abort());
     try {
       return await request({ signal: controller.signal });
@@ -111,8 +111,8 @@ export class ApiTable {
   }
 
   /** The leader's status, as sent to clients. */
-  state(election: string, record: LeaseRecord | undefined): Answer<'LeaderState'> {
-    return officeAnswer(election, record, { wall: this.at(), drift: this.drift });
+  state(election: string, record: LeaseRecord | undefined): ResponseOf<'LeaderState'> {
+    return leaderBody(election, record, { wall: this.at(), drift: this.drift });
   }
 
   /** Closes the client, if the API created it. */

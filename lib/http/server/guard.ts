@@ -8,7 +8,7 @@ import { isIP } from 'node:net';
 import type { Context, MiddlewareHandler } from 'hono';
 import { show } from '../../base/errors.js';
 
-export const LEAST_TOKEN_LENGTH = 16;
+export const MIN_TOKEN_LENGTH = 16;
 
 /** The status of each rejection that happens before routing. */
 export const REFUSAL_STATUS = {

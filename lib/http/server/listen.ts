@@ -6,7 +6,7 @@ import type { Hono } from 'hono';
 import { realClock, sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { Latch } from '../../base/latch.js';
-import { bad } from '../../base/option-checks.js';
+import { badOption } from '../../base/option-checks.js';
 
 export const LOOPBACK: ReadonlySet<string> = new Set(['127.0.0.1', 'localhost', '::1']);
 
@@ -15,9 +15,9 @@ export const LOOPBACK: ReadonlySet<string> = new Set(['127.0.0.1', 'localhost', 
  * @throws TenureError `BadOption` for a non-loopback address without `beyondThisMachine`
  */
 export function checkAddress(host: unknown, beyondThisMachine: unknown, danger: string): void {
-  if (typeof host !== 'string' || host === '') throw bad('`host`', 'an address to listen on', host);
+  if (typeof host !== 'string' || host === '') throw badOption('`host`', 'an address to listen on', host);
   if (LOOPBACK.has(host) || beyondThisMachine === true) return;
-  throw bad('`host`', `127.0.0.1, localhost or ::1, unless \`beyondThisMachine\` is true: ${danger}`, host);
+  throw badOption('`host`', `127.0.0.1, localhost or ::1, unless \`beyondThisMachine\` is true: ${danger}`, host);
 }
 
 /**
@@ -26,7 +26,7 @@ export function checkAddress(host: unknown, beyondThisMachine: unknown, danger: 
  */
 const KEEP_ALIVE_MS = 620_000;
 /** Includes idle connections. */
-const MOST_CONNECTIONS = 4_096;
+const MAX_CONNECTIONS = 4_096;
 /** How long `drain` waits for responses to finish. */
 const GRACE_MS = 1_000;
 
@@ -49,7 +49,7 @@ export function listen(title: string, app: Hono, host: string, port: number): Pr
       resolve({ server, url: `http://${host.includes(':') ? `[${host}]` : host}:${bound}`, port: bound });
     }) as Server;
     server.keepAliveTimeout = KEEP_ALIVE_MS;
-    server.maxConnections = MOST_CONNECTIONS;
+    server.maxConnections = MAX_CONNECTIONS;
     server.once('error', (cause: NodeJS.ErrnoException) => {
       const why = cause.code === 'EADDRINUSE' ? 'it is in use: choose another, or 0 for a free port' : cause.message;
       reject(new TenureError('BadOption', `${title} cannot listen on ${host}, port ${port}: ${why}.`, { cause }));

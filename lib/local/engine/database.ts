@@ -30,12 +30,12 @@ export interface Database {
   stop(): Promise<void>;
 }
 
-const HOW_TO_GET: Record<StartableName, string> = {
+const INSTALL_ADVICE: Record<StartableName, string> = {
   dynoxide:
     'dynoxide is an optional dependency on Linux and macOS (x64, arm64) and Windows (x64): run `npm install --include=optional`.',
   'dynamodb-local': 'For DynamoDB Local, put Java 17+ and Maven on the PATH and run this command again.',
 };
-const HOW_TO_DO_WITHOUT =
+const EXTERNAL_ENGINE_ADVICE =
   'Or start any DynamoDB yourself, such as `docker run -p 127.0.0.1:8000:8000 amazon/dynamodb-local`, run ' +
   '`tenure table create --endpoint http://127.0.0.1:8000` (also with --tasks and --cells), and pass the same --endpoint to other commands.';
 
@@ -46,9 +46,9 @@ export async function startDatabase({ engine: wanted, port, file, note }: Databa
       `Port ${port} of 127.0.0.1 is in use or not permitted. Stop the program that uses it, or choose another with --port.`,
     );
   }
-  const { path, engine = wanted, unlock } = file === undefined ? NO_FILE : await claim(file, wanted);
+  const { path, engine = wanted, unlock } = file === undefined ? NO_FILE : await lockDataFile(file, wanted);
   try {
-    const server = await launchEngine({ engine, prefer: 'dynoxide', port, file: path, say: note });
+    const server = await launchEngine({ engine, prefer: 'dynoxide', port, file: path, onProgress: note });
     const { name, title, endpoint, pid, untilExit } = server;
     if (engine === undefined && name !== 'dynoxide') note(`dynoxide is not installed, so ${title} is used.`);
     const credentials = { accessKeyId: 'local', secretAccessKey: 'local' };
@@ -62,20 +62,21 @@ export async function startDatabase({ engine: wanted, port, file, note }: Databa
   } catch (error) {
     unlock();
     if (!(error instanceof NoEngine)) throw error;
-    const advice = engine === undefined ? [...Object.values(HOW_TO_GET), HOW_TO_DO_WITHOUT] : [HOW_TO_GET[engine]];
+    const advice =
+      engine === undefined ? [...Object.values(INSTALL_ADVICE), EXTERNAL_ENGINE_ADVICE] : [INSTALL_ADVICE[engine]];
     throw new Error([`Cannot start a local DynamoDB: ${error.missing.join('; ')}.`, ...advice].join(' '));
   }
 }
 
-interface Claim {
+interface LockedDataFile {
   readonly path?: string;
   readonly engine?: StartableName;
   readonly unlock: () => void;
 }
 
-const NO_FILE: Claim = { unlock: () => {} };
+const NO_FILE: LockedDataFile = { unlock: () => {} };
 
-async function claim(file: string, wanted: StartableName | undefined): Promise<Claim> {
+async function lockDataFile(file: string, wanted: StartableName | undefined): Promise<LockedDataFile> {
   const refusal = (reason: string, advice: string) => new Error(`Cannot keep data in ${file}: ${reason}. ${advice}`);
   const { path, engine } = await inspectDataFile(file).catch((error: Error) => {
     throw refusal(error.message, 'Name a new file in a writable folder, or one that --file has created.');

@@ -14,9 +14,9 @@ import { endWithParent } from '../process/end-with-parent.js';
 import { tailOf } from '../process/subprocess.js';
 import type { EngineProbe } from './server.js';
 
-const JAVA_NEEDED = 17;
-const JAVA_LIMIT_MS = 30_000;
-const MAVEN_LIMIT_MS = 10 * 60_000;
+const MIN_JAVA_VERSION = 17;
+const JAVA_TIMEOUT_MS = 30_000;
+const MAVEN_TIMEOUT_MS = 10 * 60_000;
 const UNFINISHED = '.unfinished-';
 /** The engine runs in Jetty, which builds the server from an XML file. */
 const MAIN_CLASS = 'org.eclipse.jetty.xml.XmlConfiguration';
@@ -40,8 +40,10 @@ export async function findDynamoDbLocal(): Promise<EngineProbe> {
   const folder = join(downloadsFolder(), `dynamodb-local-${version}-${pinnedFiles().id}`);
 
   const java = await javaVersion();
-  if (java === undefined) return { title, missing: `there is no java on the PATH (it needs Java ${JAVA_NEEDED}+)` };
-  if (java < JAVA_NEEDED) return { title, missing: `java on the PATH is Java ${java} (it needs ${JAVA_NEEDED}+)` };
+  if (java === undefined)
+    return { title, missing: `there is no java on the PATH (it needs Java ${MIN_JAVA_VERSION}+)` };
+  if (java < MIN_JAVA_VERSION)
+    return { title, missing: `java on the PATH is Java ${java} (it needs ${MIN_JAVA_VERSION}+)` };
   const fetched = existsSync(folder);
   if (!fetched && !isOnPath('mvn')) return { title, missing: 'there is no mvn on the PATH to download it with' };
 
@@ -49,8 +51,8 @@ export async function findDynamoDbLocal(): Promise<EngineProbe> {
     title,
     traits: "AWS's own engine; in memory",
     found: `Java ${java} is installed, and ${fetched ? 'the engine is downloaded' : 'Maven can download the engine'}`,
-    prepare: async (say, dataFolder) => {
-      if (!fetched) await fetchDynamoDbLocal(folder, say);
+    prepare: async (onProgress, dataFolder) => {
+      if (!fetched) await fetchDynamoDbLocal(folder, onProgress);
       if (dataFolder !== undefined) await mkdir(dataFolder, { recursive: true });
       return (port, host) => ({ file: 'java', args: javaArguments(folder, port, host, dataFolder) });
     },
@@ -63,16 +65,18 @@ export async function findDynamoDbLocal(): Promise<EngineProbe> {
  */
 export async function fetchDynamoDbLocal(
   folder: string,
-  say: (line: string) => void,
+  onProgress: (line: string) => void,
   { sums }: PinnedFiles = pinnedFiles(),
 ): Promise<void> {
-  say(`downloading DynamoDB Local ${pinnedVersion()} with Maven into ${folder} (48 MB, once; about half a minute) ...`);
+  onProgress(
+    `downloading DynamoDB Local ${pinnedVersion()} with Maven into ${folder} (48 MB, once; about half a minute) ...`,
+  );
   await mkdir(dirname(folder), { recursive: true });
   const unfinished = await mkdtemp(`${folder}${UNFINISHED}`);
   try {
     // mkdtemp creates the folder with mode 0700.
     await chmod(unfinished, 0o755);
-    await sweep(folder, unfinished);
+    await removeStaleDownloads(folder, unfinished);
     await copyWithMaven(unfinished);
     await checkSums(unfinished, sums);
     if (!existsSync(folder)) await rename(unfinished, folder);
@@ -85,13 +89,13 @@ export async function fetchDynamoDbLocal(
 }
 
 /** Removes the temporary folders of killed downloads. They are older than Maven's timeout allows. */
-async function sweep(folder: string, mine: string): Promise<void> {
-  const { mtimeMs: now } = await stat(mine);
+async function removeStaleDownloads(folder: string, ownFolder: string): Promise<void> {
+  const { mtimeMs: now } = await stat(ownFolder);
   for (const name of await readdir(dirname(folder))) {
     if (!name.startsWith(`${basename(folder)}${UNFINISHED}`)) continue;
     const left = join(dirname(folder), name);
     const age = now - (await stat(left).catch(() => ({ mtimeMs: now }))).mtimeMs;
-    if (age > 2 * MAVEN_LIMIT_MS) await rm(left, { recursive: true, force: true });
+    if (age > 2 * MAVEN_TIMEOUT_MS) await rm(left, { recursive: true, force: true });
   }
 }
 
@@ -99,13 +103,13 @@ async function copyWithMaven(folder: string): Promise<void> {
   const pom = join(assetsFolder(), 'pom.xml');
   // `-C` makes a checksum mismatch an error instead of a warning.
   const goal = ['-C', 'dependency:copy-dependencies', `-DoutputDirectory=${folder}`, '-DincludeScope=runtime'];
-  const maven = run('mvn', ['-q', '-B', '-f', pom, ...goal], { timeout: MAVEN_LIMIT_MS, killSignal: 'SIGKILL' });
+  const maven = run('mvn', ['-q', '-B', '-f', pom, ...goal], { timeout: MAVEN_TIMEOUT_MS, killSignal: 'SIGKILL' });
   endWithParent(maven.child);
   try {
     await maven;
   } catch (error) {
     const { stdout = '', stderr = '', code, killed } = error as ExecFailure;
-    const how = killed ? `timed out after ${MAVEN_LIMIT_MS / 60_000} minutes` : `failed (${code})`;
+    const how = killed ? `timed out after ${MAVEN_TIMEOUT_MS / 60_000} minutes` : `failed (${code})`;
     throw new Error(
       `Maven ${how} while downloading DynamoDB Local ${pinnedVersion()}. It needs the network once, or a mirror in ` +
         `~/.m2/settings.xml. To reproduce: mvn -B -f ${pom} dependency:resolve. ` +
@@ -158,13 +162,13 @@ interface ExecFailure {
  * Uses only the C1 compiler and the serial collector. A local engine lives for minutes, and the optimising compiler
  * would use a third of a core at first (measured: 27 s of CPU instead of 41 s under the same load).
  */
-const FOR_A_SHORT_LIFE = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
+const SHORT_LIVED_JVM_FLAGS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 
 function javaArguments(folder: string, port: number, host: string, dataFolder?: string): string[] {
   const storage = dataFolder === undefined ? [] : ['-DinMemory=false', `-DdbPath=${dataFolder}`];
   const settings = [`-Djava.library.path=${folder}`, `-Dhost=${host}`, `-Dport=${port}`, ...storage];
   const server = join(assetsFolder(), 'dynamodb-local.xml');
-  return [...FOR_A_SHORT_LIFE, ...settings, '-cp', join(folder, '*'), MAIN_CLASS, server];
+  return [...SHORT_LIVED_JVM_FLAGS, ...settings, '-cp', join(folder, '*'), MAIN_CLASS, server];
 }
 
 /** Reads the version from pom.xml, the only place that pins it. */
@@ -178,7 +182,7 @@ function pinnedVersion(): string {
 /** The major version of `java` on the PATH. Java 8 and older report themselves as 1.8 and so on. */
 async function javaVersion(): Promise<number | undefined> {
   try {
-    const { stdout, stderr } = await run('java', ['-version'], { timeout: JAVA_LIMIT_MS });
+    const { stdout, stderr } = await run('java', ['-version'], { timeout: JAVA_TIMEOUT_MS });
     const major = /version "(?:1\.)?(\d+)/.exec(stderr + stdout)?.[1];
     return major === undefined ? undefined : Number(major);
   } catch {

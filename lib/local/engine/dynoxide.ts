@@ -15,13 +15,13 @@ export async function findDynoxide(): Promise<EngineProbe> {
   return {
     title: `dynoxide ${version}`,
     traits: 'in memory; starts in milliseconds',
-    answersPages: true,
+    allowsAnyOrigin: true,
     found: `npm installed the binary for ${platform}`,
-    prepare: async (_say, file) => {
+    prepare: async (_onProgress, file) => {
       makeExecutable(binary);
       // Without a path it keeps everything in memory.
-      const kept = file === undefined ? [] : ['--db-path', file];
-      return (port, host) => ({ file: binary, args: ['--host', host, '--port', String(port), ...kept] });
+      const storage = file === undefined ? [] : ['--db-path', file];
+      return (port, host) => ({ file: binary, args: ['--host', host, '--port', String(port), ...storage] });
     },
   };
 }

@@ -5,7 +5,7 @@
 import { ENDPOINT_VARIABLE } from './client.js';
 import { findDynamoDbLocal } from './dynamodb-local.js';
 import { findDynoxide } from './dynoxide.js';
-import { startBehindDoor } from './origin-guard.js';
+import { startBehindOriginGuard } from './origin-guard.js';
 import { type EngineProbe, type Server, startServer, untilAnswers } from './server.js';
 
 export { engineClient, engineEnv, quietSdk } from './client.js';
@@ -33,7 +33,7 @@ export interface EngineOptions {
   /** The engine to try first. Default: `dynamodb-local`, which is closest to DynamoDB. */
   readonly prefer?: StartableName;
   /** Reports slow steps, such as a download. Default: silent. */
-  readonly say?: (line: string) => void;
+  readonly onProgress?: (line: string) => void;
   /** The port to listen on. Default: a free one. */
   readonly port?: number;
   /** Where to keep the data: a file for dynoxide, a folder for DynamoDB Local. Default: in memory. */
@@ -45,7 +45,7 @@ const FINDERS: Record<StartableName, () => Promise<EngineProbe>> = {
   dynoxide: findDynoxide,
 };
 
-const WHAT_TO_DO = `Put Java 17+ and Maven on the PATH, or set ${ENDPOINT_VARIABLE} to a DynamoDB that is already running.`;
+const ADVICE = `Put Java 17+ and Maven on the PATH, or set ${ENDPOINT_VARIABLE} to a DynamoDB that is already running.`;
 
 /**
  * Starts an engine and waits until it responds. The engine is killed when this process exits, for any reason.
@@ -67,7 +67,7 @@ export async function startEngine(options: EngineOptions = {}): Promise<Engine> 
 export class NoEngine extends Error {
   /** @param missing for each engine, why it cannot run */
   constructor(readonly missing: readonly string[]) {
-    super(`There is no DynamoDB to start on this machine: ${missing.join('; ')}. ${WHAT_TO_DO}`);
+    super(`There is no DynamoDB to start on this machine: ${missing.join('; ')}. ${ADVICE}`);
   }
 }
 
@@ -75,7 +75,7 @@ export class NoEngine extends Error {
 export async function launchEngine(
   options: EngineOptions & { readonly engine?: StartableName },
 ): Promise<Engine & Server & { readonly name: StartableName; readonly title: string }> {
-  const { engine, prefer, say = () => {}, port, file } = options;
+  const { engine, prefer, onProgress = () => {}, port, file } = options;
   const order: StartableName[] =
     engine !== undefined
       ? [engine]
@@ -89,8 +89,8 @@ export async function launchEngine(
       missing.push(`no ${probe.title}: ${probe.missing}`);
       continue;
     }
-    const command = await probe.prepare(say, file);
-    const start = probe.answersPages ? startBehindDoor : startServer;
+    const command = await probe.prepare(onProgress, file);
+    const start = probe.allowsAnyOrigin ? startBehindOriginGuard : startServer;
     const server = await start({ title: probe.title, command, port, isPersistent: file !== undefined });
     const why = reason({ asked: engine === name, preferred: prefer === name, missing, found: probe.found });
     const line = `engine: ${probe.title} on ${server.endpoint} (${probe.traits}; ${why})`;

@@ -10,10 +10,10 @@ import { createServer } from 'node:net';
 import { scheduler } from 'node:timers/promises';
 import { describeExit, Subprocess, tailOf } from '../process/subprocess.js';
 
-const ANSWER_LIMIT_MS = 60_000;
-const PROBE_LIMIT_MS = 2_000;
+const START_TIMEOUT_MS = 60_000;
+const PROBE_TIMEOUT_MS = 2_000;
 const PROBE_EVERY_MS = 20;
-const SHUTDOWN_LIMIT_MS = 5_000;
+const SHUTDOWN_TIMEOUT_MS = 5_000;
 const PORT_ATTEMPTS = 5;
 const MAX_OUTPUT_CHARS = 4_000;
 
@@ -33,9 +33,9 @@ export type EngineProbe =
       /** Why it is available, for the user. */
       readonly found: string;
       /** Downloads anything that is missing, and returns the start command. */
-      readonly prepare: (say: (line: string) => void, file?: string) => Promise<CommandAt>;
+      readonly prepare: (onProgress: (line: string) => void, file?: string) => Promise<CommandAt>;
       /** It allows requests from any web origin, so it has to run behind the origin guard. */
-      readonly answersPages?: boolean;
+      readonly allowsAnyOrigin?: boolean;
     }
   | { readonly title: string; readonly missing: string };
 
@@ -82,13 +82,13 @@ export async function startServer(options: ServerOptions): Promise<Server> {
 
 /** Waits for any HTTP response from `endpoint`. `check` runs before each attempt, and may throw to give up early. */
 export async function untilAnswers(endpoint: string, check: () => void = () => {}): Promise<void> {
-  const limit = AbortSignal.timeout(ANSWER_LIMIT_MS);
+  const limit = AbortSignal.timeout(START_TIMEOUT_MS);
   for (;;) {
     check();
     const failure = await probe(endpoint);
     if (failure === undefined) return check();
     if (limit.aborted)
-      throw new Error(`nothing answered at ${endpoint} within ${ANSWER_LIMIT_MS / 1000} s (${failure})`);
+      throw new Error(`nothing answered at ${endpoint} within ${START_TIMEOUT_MS / 1000} s (${failure})`);
     await scheduler.wait(PROBE_EVERY_MS);
   }
 }
@@ -140,7 +140,7 @@ async function kill(server: Subprocess, gracefully: boolean): Promise<void> {
   server.child.ref();
   if (gracefully) {
     // On SIGTERM SQLite moves its write-ahead log into the database file, so a copy of that file alone is complete.
-    await Promise.race([server.end('SIGTERM'), once(AbortSignal.timeout(SHUTDOWN_LIMIT_MS), 'abort')]);
+    await Promise.race([server.end('SIGTERM'), once(AbortSignal.timeout(SHUTDOWN_TIMEOUT_MS), 'abort')]);
   }
   // SIGKILL also ends a process that is stopped or stuck.
   await server.end('SIGKILL');
@@ -150,7 +150,7 @@ async function kill(server: Subprocess, gracefully: boolean): Promise<void> {
 function probe(endpoint: string): Promise<string | undefined> {
   const request = endpoint.startsWith('https:') ? httpsRequest : httpRequest;
   return new Promise((resolve) => {
-    request(endpoint, { agent: false, signal: AbortSignal.timeout(PROBE_LIMIT_MS) }, (response) => {
+    request(endpoint, { agent: false, signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) }, (response) => {
       response.on('error', () => {}).resume();
       resolve(undefined);
     })

@@ -23,18 +23,18 @@ export function parseArguments<O extends NonNullable<ParseArgsConfig['options']>
 }
 
 /** Parses an integer from `min` to `max`. @throws BadArguments */
-export function wholeNumber(option: string, text: string, least: number, most: number): number {
-  if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
-  throw unusable(option, text, `a whole number from ${least} to ${most}`);
+export function parseInteger(option: string, text: string, min: number, max: number): number {
+  if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+  throw invalidArgument(option, text, `a whole number from ${min} to ${max}`);
 }
 
 /** Parses one of a list of values. Returns undefined if the option is absent. @throws BadArguments */
 export function oneOf<T extends string>(option: string, text: string | undefined, all: readonly T[]): T | undefined {
   const found = all.find((name) => name === text);
   if (text === undefined || found !== undefined) return found;
-  throw unusable(option, text, `one of ${all.join(', ')}`);
+  throw invalidArgument(option, text, `one of ${all.join(', ')}`);
 }
 
-export function unusable(option: string, found: string | undefined, expected: string): BadArguments {
+export function invalidArgument(option: string, found: string | undefined, expected: string): BadArguments {
   return new BadArguments(`${option} must be ${expected}, but is ${JSON.stringify(found)}.`);
 }

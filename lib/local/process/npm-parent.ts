@@ -4,28 +4,28 @@
  */
 import { readFileSync } from 'node:fs';
 
-const LOOK_EVERY_MS = 250;
+const POLL_MS = 250;
 
 /**
  * Calls `onExit` once, when npm or its shell has exited. It does nothing outside npm, because a background program
  * should outlive its shell. It does not keep the event loop alive.
  * @returns a function that stops watching
  */
-export function watchNpmParent(gone: () => void, env: NodeJS.ProcessEnv = process.env): () => void {
+export function watchNpmParent(onExit: () => void, env: NodeJS.ProcessEnv = process.env): () => void {
   if (env.npm_lifecycle_event === undefined) return () => {};
   const parent = process.ppid;
-  const npm = npmAbove(parent);
-  const looking = setInterval(() => {
-    if (process.ppid === parent && (npm === undefined || isThere(npm))) return;
-    clearInterval(looking);
-    gone();
-  }, LOOK_EVERY_MS);
-  looking.unref();
-  return () => clearInterval(looking);
+  const npm = findNpmPid(parent);
+  const timer = setInterval(() => {
+    if (process.ppid === parent && (npm === undefined || isRunning(npm))) return;
+    clearInterval(timer);
+    onExit();
+  }, POLL_MS);
+  timer.unref();
+  return () => clearInterval(timer);
 }
 
 /** The pid of npm, if the parent is a shell that npm started. Needs /proc. */
-function npmAbove(parent: number): number | undefined {
+function findNpmPid(parent: number): number | undefined {
   try {
     // The parenthesised name may contain any character, so fields are counted from its end.
     const [, name, fields] = /^\d+ \((.*)\) (.*)$/s.exec(readFileSync(`/proc/${parent}/stat`, 'utf8')) ?? [];
@@ -35,7 +35,7 @@ function npmAbove(parent: number): number | undefined {
   }
 }
 
-function isThere(pid: number): boolean {
+function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { packageRoot } from '../../base/package-root.js';
 
-const made = new Map<string, string>();
+const bundles = new Map<string, string>();
 
 /**
  * Returns the path of a JavaScript file that runs `program`. TypeScript is bundled, with separate chunks for dynamic
@@ -13,8 +13,8 @@ const made = new Map<string, string>();
  */
 export function runnable(program: string): string {
   if (!program.endsWith('.ts')) return program;
-  const file = made.get(program) ?? bundle(program);
-  made.set(program, file);
+  const file = bundles.get(program) ?? bundle(program);
+  bundles.set(program, file);
   return file;
 }
 

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 /** The task that the parent passed as the only argument. */
 export const givenTask = <Task>(): Task => JSON.parse(process.argv[2] as string) as Task;
 
-export class SupervisorChannel<Report, Order> {
+export class SupervisorChannel<Report, Command> {
   constructor() {
     process.on('disconnect', () => process.exit());
   }
@@ -18,17 +18,17 @@ export class SupervisorChannel<Report, Order> {
   }
 
   /** Waits for the next command. */
-  async nextOrder<Expected extends Order>(): Promise<Expected> {
-    const [order] = await once(process, 'message');
-    return order as Expected;
+  async nextCommand<Expected extends Command>(): Promise<Expected> {
+    const [command] = await once(process, 'message');
+    return command as Expected;
   }
 
-  onOrder(obey: (order: Order) => void): void {
-    process.on('message', (order) => obey(order as Order));
+  onCommand(handle: (command: Command) => void): void {
+    process.on('message', (command) => handle(command as Command));
   }
 
   /** Calls `end` on the first SIGTERM. */
-  onEnd(end: () => void): void {
+  onTerminate(end: () => void): void {
     process.once('SIGTERM', end);
   }
 

@@ -11,7 +11,7 @@ export interface TcpProxy {
   readonly endpoint: string;
   readonly isCut: boolean;
   cut(): void;
-  mend(): void;
+  restore(): void;
   /** Closes all connections. */
   close(): void;
 }
@@ -30,7 +30,7 @@ export function canProxy(endpoint: string): boolean {
 /** Opens a proxy to the engine at `endpoint`, on a free loopback port. */
 export async function openTcpProxy(endpoint: string): Promise<TcpProxy> {
   const { hostname, port } = new URL(endpoint);
-  const far = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) };
+  const target = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) };
   const directions = new Set<Direction>();
   let isCut = false;
 
@@ -45,10 +45,10 @@ export async function openTcpProxy(endpoint: string): Promise<TcpProxy> {
       to.destroy();
     });
   };
-  const server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (near) => {
-    const engine = connect({ ...far, allowHalfOpen: true, noDelay: true });
-    open(near, engine);
-    open(engine, near);
+  const server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (client) => {
+    const engine = connect({ ...target, allowHalfOpen: true, noDelay: true });
+    open(client, engine);
+    open(engine, client);
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -64,7 +64,7 @@ export async function openTcpProxy(endpoint: string): Promise<TcpProxy> {
       isCut = true;
       for (const { from, to } of directions) from.unpipe(to).pause();
     },
-    mend() {
+    restore() {
       if (!isCut) return;
       isCut = false;
       for (const { from, to } of directions) from.pipe(to);

@@ -15,10 +15,10 @@ import type { Node } from './node.js';
 import type { Settings } from './settings.js';
 import type { Simulation } from './simulation.js';
 import { SimulatedStore } from './store.js';
-import { Courtesy } from './succession-checker.js';
+import { SuccessionChecker } from './succession-checker.js';
 import { steadyWork, work } from './work.js';
 
-interface Parts {
+interface NodeParts {
   readonly id: string;
   readonly index: number;
   readonly build?: string | undefined;
@@ -35,37 +35,40 @@ export function makeNode(simulation: Simulation, id: string, index: number, buil
   const { random } = world;
   const rate = rateOf(settings, random);
   // Lambda's wall clocks usually agree. A few seeds skew them anyway, because timestamps must only be hints.
-  const skewMs = build !== undefined && random.chance(0.8) ? 50 : 3_600_000;
+  const skewMs = build !== undefined && random.withProbability(0.8) ? 50 : 3_600_000;
   const machine = new Machine(world, rate, random.between(-skewMs, skewMs));
   const mixed = settings.faults['mixed leases'] > 0 ? random.pick([0.5, 1, 2]) : 1;
-  return assembled(simulation, { id, index, build, machine, leaseMs: settings.leaseMs * mixed, lockstep });
+  return assemble(simulation, { id, index, build, machine, leaseMs: settings.leaseMs * mixed, lockstep });
 }
 
 /** Creates the clone of a new node, running in lockstep with it. */
 export function copyOf(simulation: Simulation, { id, machine, leaseMs, lockstep }: Node, index: number): Node {
-  return assembled(simulation, { id, index, machine: machine.copy(), leaseMs, lockstep, isCopy: true });
+  return assemble(simulation, { id, index, machine: machine.copy(), leaseMs, lockstep, isCopy: true });
 }
 
 /** Ends the lockstep of a clone and its original. Until now, both have had the same history. */
 export function release({ checker }: Simulation, original: Node, copy: Node): void {
-  const { lead, observed, courtesy, lockstep } = original;
+  const { lead, observed, succession, lockstep } = original;
   Object.assign(copy, { lead, observed });
-  copy.courtesy.takeOver(courtesy);
+  copy.succession.takeOver(succession);
   checker.cloned(original.machine, lockstep!.raised);
   lockstep!.release();
 }
 
-function assembled(simulation: Simulation, parts: Parts): Node {
+function assemble(simulation: Simulation, parts: NodeParts): Node {
   const { id, index, build, machine, leaseMs, lockstep, isCopy = false } = parts;
   const { world, settings, table, checker, traffic, log } = simulation;
   const link: Link = { sends: true, hears: true };
-  const courtesy = new Courtesy(() => node, {
+  const succession = new SuccessionChecker(() => node, {
     timings: resolveTimings({ leaseMs, renewMs: settings.renewMs, drift: settings.drift }),
     now: () => world.now,
     all: simulation.all,
-    wrong: (what) => checker.wrong(what),
+    wrong: (what) => checker.violated(what),
   });
-  const store = new SimulatedStore(simulation, machine, link, { asked: (kind) => traffic.asked(node, kind), courtesy });
+  const store = new SimulatedStore(simulation, machine, link, {
+    requested: (kind) => traffic.requested(node, kind),
+    succession,
+  });
   const guardian = new SimulatedGuardian(simulation, machine, link);
   const datagrams = new SimulatedDatagrams(simulation, machine, link);
   const post = simulation.post?.(machine);
@@ -83,7 +86,7 @@ function assembled(simulation: Simulation, parts: Parts): Node {
       succession: settings.succession,
       wake: settings.wakes && build === undefined ? {} : undefined,
       value: id,
-      healthCheck: settings.faults['failing health'] > 0 ? () => node.sickSince === undefined : undefined,
+      healthCheck: settings.faults['failing health'] > 0 ? () => node.unhealthySince === undefined : undefined,
     },
     { clock: machine.clock, guardian, datagrams, ...effectsOf({ store, machine, post, lockstep, isCopy }) },
   );
@@ -98,13 +101,13 @@ function assembled(simulation: Simulation, parts: Parts): Node {
     link,
     store,
     guardian,
-    courtesy,
+    succession,
     election,
     stop: new AbortController(),
-    sickSince: undefined,
+    unhealthySince: undefined,
     setBackAt: Number.NEGATIVE_INFINITY,
     suspendedAt: Number.NEGATIVE_INFINITY,
-    setForthAt: Number.NEGATIVE_INFINITY,
+    setForwardAt: Number.NEGATIVE_INFINITY,
     aheadAt: Number.NEGATIVE_INFINITY,
     rewindReported: false,
     lead: undefined,
@@ -112,14 +115,14 @@ function assembled(simulation: Simulation, parts: Parts): Node {
   };
   election.on('elected', ({ term, id }) => {
     if (!isSeen()) return;
-    courtesy.elected();
+    succession.elected();
     checker.elected(node, term, table);
     log('elected', () => `${id} leads term ${term}`);
   });
   election.on('lost', ({ term, id, reason }) => {
     if (!isSeen()) return;
     // A clone's term can end through the other process's resignation.
-    courtesy.lost(term, lockstep === undefined && reason === 'resigned');
+    succession.lost(term, lockstep === undefined && reason === 'resigned');
     checker.lost(node, { term, id, reason }, table);
     log('lost', () => `${id} has lost term ${term}: ${reason}`);
   });
@@ -142,7 +145,7 @@ function rateOf({ bias, drift, faults }: Settings, random: SeededRandom): number
  */
 export function run(simulation: Simulation, node: Node): void {
   const observe = async () => {
-    for await (const office of node.election.observe()) simulation.checker.observed(node, office);
+    for await (const status of node.election.observe()) simulation.checker.observed(node, status);
   };
   if (node.lockstep === undefined) void observe();
   else node.lockstep.onceReleased(() => void observe());

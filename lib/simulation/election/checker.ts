@@ -8,7 +8,7 @@ import type { Leadership } from '../../election/term/leadership.js';
 import { compareVersions, type FenceRecord, type LeaseRecord } from '../../lease/record.js';
 import type { Log } from '../kernel/event-log.js';
 import type { Machine } from '../kernel/machine.js';
-import type { World } from '../kernel/scheduler.js';
+import type { Scheduler } from '../kernel/scheduler.js';
 import { Clones } from './clones.js';
 import { Failovers } from './failovers.js';
 import { REWINDS } from './faults.js';
@@ -32,7 +32,7 @@ interface Loss {
   readonly reason: string;
 }
 
-const MOST_KEPT = 5;
+const MAX_VIOLATIONS = 5;
 
 export class Checker {
   readonly violations: string[] = [];
@@ -51,7 +51,7 @@ export class Checker {
   readonly clones: Clones;
 
   constructor(
-    private readonly world: World,
+    private readonly world: Scheduler,
     private readonly settings: Pick<Settings, 'leaseMs' | 'drift' | 'faults' | 'functions'>,
     private readonly log: Log,
   ) {
@@ -60,29 +60,30 @@ export class Checker {
     this.rewinds = new Rewinds(world, settings.leaseMs * (settings.faults['mixed leases'] > 0 ? 2 : 1));
   }
 
-  wrong(what: string): void {
-    if (this.violations.length < MOST_KEPT) this.violations.push(`at ${this.world.now.toFixed(1)} ms: ${what}`);
+  violated(what: string): void {
+    if (this.violations.length < MAX_VIOLATIONS) this.violations.push(`at ${this.world.now.toFixed(1)} ms: ${what}`);
     this.log('violation', () => `VIOLATION ${what}`);
   }
 
   /** Called for every write that the table applies. */
   changed(was: LeaseRecord | undefined, is: LeaseRecord): void {
     if (was !== undefined && is.challenger === was.challenger && compareVersions(is, was) <= 0) {
-      this.wrong(`S3/S7: version ${was.term}.${was.beat} was followed by ${is.term}.${is.beat}`);
+      this.violated(`S3/S7: version ${was.term}.${was.beat} was followed by ${is.term}.${is.beat}`);
     }
-    if (this.#newest !== undefined && compareVersions(is, this.#newest) < 0) this.wrong('S4: an old version came back');
-    if (was === undefined && this.#newest !== undefined) this.wrong('S4: the record had disappeared');
+    if (this.#newest !== undefined && compareVersions(is, this.#newest) < 0)
+      this.violated('S4: an old version came back');
+    if (was === undefined && this.#newest !== undefined) this.violated('S4: the record had disappeared');
     if (was?.term !== is.term && is.challenger !== undefined) {
-      this.wrong(`S4: term ${is.term} began with a challenger of the last one`);
+      this.violated(`S4: term ${is.term} began with a challenger of the last one`);
     }
-    this.#askWork(was, is);
+    this.#checkRelease(was, is);
     this.#newest = is;
     const known = this.#attempts.get(is.term);
-    if (known !== undefined && known !== is.attempt) this.wrong(`S3: term ${is.term} has two owner tokens`);
+    if (known !== undefined && known !== is.attempt) this.violated(`S3: term ${is.term} has two owner tokens`);
     this.#attempts.set(is.term, is.attempt);
     if (was?.attempt !== is.attempt) this.rewinds.acquired(is.term, is.attempt);
     if (was !== undefined && is.term === was.term && is.holder !== was.holder && is.holder !== undefined) {
-      this.wrong(`S3: term ${is.term} went from ${was.holder ?? 'nobody'} to ${is.holder}`);
+      this.violated(`S3: term ${is.term} went from ${was.holder ?? 'nobody'} to ${is.holder}`);
     }
     if (is.holder !== undefined && was?.term !== is.term) {
       if (is.previous === is.holder && is.reason === 'yielded') this.relays += 1;
@@ -108,7 +109,7 @@ export class Checker {
 
   /** A candidate emitted `TermFell` or `RecordVanished`. */
   rewindReported(node: CandidateHistory, code: string): void {
-    if (this.rewinds.count === 0) this.wrong(`S8: ${node.id} reported ${code}, but the table never went back`);
+    if (this.rewinds.count === 0) this.violated(`S8: ${node.id} reported ${code}, but the table never went back`);
     node.rewindReported = true;
     this.rewinds.reported();
   }
@@ -117,29 +118,29 @@ export class Checker {
   end(): void {
     if (!hasOnly(this.settings, REWINDS) || this.settings.functions > 0) return;
     for (const at of this.rewinds.unreported()) {
-      this.wrong(`S8: nobody reported that the table had gone back at ${at.toFixed(1)} ms`);
+      this.violated(`S8: nobody reported that the table had gone back at ${at.toFixed(1)} ms`);
     }
   }
 
   /** A leader may release its lease only after its work has ended or has asked to resign. */
-  #askWork(was: LeaseRecord | undefined, is: LeaseRecord): void {
+  #checkRelease(was: LeaseRecord | undefined, is: LeaseRecord): void {
     // Only the holder changes the write nonce. An expiry by another process says nothing about the holder's work.
     const byHolder = is.transition === 'expired' && is.holder === undefined && is.mark !== was?.mark;
-    const givenBack = is.transition === 'resigned' || byHolder || (is.reason === 'yielded' && was?.term !== is.term);
-    if (!givenBack || was === undefined) return;
+    const isReleased = is.transition === 'resigned' || byHolder || (is.reason === 'yielded' && was?.term !== is.term);
+    if (!isReleased || was === undefined) return;
     for (const entry of this.#led) {
       const { id, attempt, working } = entry;
       if (working && attempt === was.attempt && id === was.holder && !this.clones.excuses(entry)) {
-        this.wrong(`${id} released term ${was.term} while its work went on`);
+        this.violated(`${id} released term ${was.term} while its work went on`);
       }
     }
   }
 
   elected(node: CandidateHistory, term: number, table: Table): void {
-    if (node.lead === 'elected') this.wrong(`S9: ${node.id} elected twice without lost`);
+    if (node.lead === 'elected') this.violated(`S9: ${node.id} elected twice without lost`);
     node.lead = 'elected';
     if (!this.rewinds.tookFence && (table.fence === undefined || table.fence.term < term)) {
-      this.wrong(`S9: ${node.id} began term ${term} before its fence was raised`);
+      this.violated(`S9: ${node.id} began term ${term} before its fence was raised`);
     }
   }
 
@@ -147,14 +148,14 @@ export class Checker {
     // A rejected write that shows the candidate's own term must not end that term.
     const holds = record?.term === term && record.holder === id;
     if (reason === 'superseded' && holds && !this.rewinds.isRecent) {
-      this.wrong(`L4: ${node.id} gave up term ${term}, which the record says it holds`);
+      this.violated(`L4: ${node.id} gave up term ${term}, which the record says it holds`);
     }
     if (reason === 'expired' && hasOnly(this.settings, ['short outage']) && !this.#wasGivingUp(term, id)) {
-      this.wrong(`L4: ${node.id} lost term ${term} (${reason}) to an outage that a term must survive`);
+      this.violated(`L4: ${node.id} lost term ${term} (${reason}) to an outage that a term must survive`);
     }
     if (reason === 'cloned' && this.rewinds.count + this.clones.count === 0)
-      this.wrong(`L4: ${id} reported a clone, but none exists`);
-    if (node.lead !== 'elected') this.wrong(`S9: ${node.id} lost without elected`);
+      this.violated(`L4: ${id} reported a clone, but none exists`);
+    if (node.lead !== 'elected') this.violated(`S9: ${node.id} lost without elected`);
     node.lead = 'lost';
   }
 
@@ -165,23 +166,23 @@ export class Checker {
     return isTenureError(why) && why.details.reason !== 'expired';
   }
 
-  observed(node: CandidateHistory, office: { term: number; beat: number }): void {
-    const fell = compareVersions(office, node.observed) < 0;
+  observed(node: CandidateHistory, version: { term: number; beat: number }): void {
+    const fell = compareVersions(version, node.observed) < 0;
     if (fell && !node.rewindReported) {
       const { term, beat } = node.observed;
-      this.wrong(`S8: ${node.id} observed ${office.term}.${office.beat} after ${term}.${beat}`);
+      this.violated(`S8: ${node.id} observed ${version.term}.${version.beat} after ${term}.${beat}`);
     }
     if (fell) node.rewindReported = false;
-    node.observed = { term: office.term, beat: office.beat };
+    node.observed = { term: version.term, beat: version.beat };
   }
 
   /** A term's work starts. */
   led(entry: ObservedLeadership, table: Table): void {
     const { term } = entry.leadership;
     if (!table.raised.has(raisedTo({ term, attempt: entry.attempt }))) {
-      this.wrong(`${entry.id} began the work of term ${term}, to which it never raised the fence`);
+      this.violated(`${entry.id} began the work of term ${term}, to which it never raised the fence`);
     }
-    if (this.clones.beganBefore(entry)) this.wrong(`${entry.id} began the work of term ${term} a second time`);
+    if (this.clones.beganBefore(entry)) this.violated(`${entry.id} began the work of term ${term} a second time`);
     // If the fence was rewound after it was raised, it no longer rejects earlier terms.
     if ((table.fence?.term ?? 0) >= term) this.begunTerm = Math.max(this.begunTerm, term);
     this.#led.push(entry);
@@ -198,8 +199,8 @@ export class Checker {
   }
 
   /** Checks that there is one leader, that it is on record, and that no resigned term has revived. */
-  ask(table: Table): void {
-    this.clones.lookInStep();
+  check(table: Table): void {
+    this.clones.queryInStep();
     let passing: ObservedLeadership | undefined;
     let stale = false;
     for (const entry of this.#led) {
@@ -216,10 +217,10 @@ export class Checker {
       }
       if (passing !== undefined && !this.#excuses(passing, entry)) {
         const both = [passing, entry].map((one) => `${one.id} in term ${one.leadership.term}`);
-        this.wrong(`S1: ${both.join(' and ')} at once`);
+        this.violated(`S1: ${both.join(' and ')} at once`);
       }
       passing = entry;
-      this.#askHolder(entry, table.record);
+      this.#checkHolder(entry, table.record);
     }
     this.failovers.seen(passing, this.world.now);
     if (stale) this.#led = this.#led.filter((entry) => entry.machine.alive && !this.#isPast(entry));
@@ -228,12 +229,12 @@ export class Checker {
   /** Two leaders are excused after a clone, or across a rewind while the older lease can still be running. */
   #excuses(one: ObservedLeadership, other: ObservedLeadership): boolean {
     if (this.clones.excuses(one) || this.clones.excuses(other)) return true;
-    const [a, b] = [this.#ageOf(one), this.#ageOf(other)];
+    const [a, b] = [this.#epochOf(one), this.#epochOf(other)];
     return a !== b && this.rewinds.excuses(Math.min(a, b));
   }
 
-  #ageOf({ leadership, attempt }: ObservedLeadership): number {
-    return this.rewinds.ageOf(leadership.term, attempt);
+  #epochOf({ leadership, attempt }: ObservedLeadership): number {
+    return this.rewinds.epochOf(leadership.term, attempt);
   }
 
   /**
@@ -250,7 +251,7 @@ export class Checker {
     if (holds || now >= entry.throwsUntil) {
       entry.throwsUntil = now + (holds ? 0 : this.settings.leaseMs / 2);
       if (passes(leadership) !== holds) {
-        this.wrong(`S9: assertHeld() and remainingMs() of ${id} in term ${leadership.term} disagree`);
+        this.violated(`S9: assertHeld() and remainingMs() of ${id} in term ${leadership.term} disagree`);
       }
     }
     if (holds) {
@@ -258,7 +259,7 @@ export class Checker {
       entry.heldUntil = now + (leftMs > this.settings.leaseMs / 2 ? leftMs / 4 : 0);
       return true;
     }
-    if (!aborted) this.wrong(`S9: the signal of ${id} in term ${leadership.term} lets work go on without a lease`);
+    if (!aborted) this.violated(`S9: the signal of ${id} in term ${leadership.term} lets work go on without a lease`);
     entry.overAt ??= now;
     entry.overTurns = machine.turns;
     return false;
@@ -269,14 +270,14 @@ export class Checker {
     return this.world.now - overAt > 6 * this.settings.leaseMs;
   }
 
-  #askHolder(entry: ObservedLeadership, record: LeaseRecord | undefined): void {
+  #checkHolder(entry: ObservedLeadership, record: LeaseRecord | undefined): void {
     const { id, leadership, settled } = entry;
     const { term } = leadership;
-    if (settled) this.wrong(`S10: ${id} leads term ${term} again after resign() settled`);
+    if (settled) this.violated(`S10: ${id} leads term ${term} again after resign() settled`);
     const holds = record?.term === term && record.holder === id;
     if (holds || (record?.term === term && this.#revoked.get(term) === id)) return;
-    if (this.rewinds.excuses(this.#ageOf(entry)) || this.clones.excuses(entry)) return;
-    this.wrong(
+    if (this.rewinds.excuses(this.#epochOf(entry)) || this.clones.excuses(entry)) return;
+    this.violated(
       `S2: ${id} leads term ${term}, but the record has term ${record?.term} and holder ${record?.holder ?? 'none'}`,
     );
   }

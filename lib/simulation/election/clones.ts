@@ -9,7 +9,7 @@
  */
 import type { FenceRecord } from '../../lease/record.js';
 import type { Machine } from '../kernel/machine.js';
-import type { World } from '../kernel/scheduler.js';
+import type { Scheduler } from '../kernel/scheduler.js';
 import type { ObservedLeadership } from './observed-leadership.js';
 import { raisedTo } from './table.js';
 
@@ -27,7 +27,7 @@ export class Clones {
 
   /** @param drift the maximum error of a clock's rate */
   constructor(
-    private readonly world: World,
+    private readonly world: Scheduler,
     private readonly drift: number,
   ) {}
 
@@ -37,7 +37,7 @@ export class Clones {
   }
 
   /** Queries the clones' leaderships, as the checker queries the originals'. */
-  lookInStep(): void {
+  queryInStep(): void {
     for (const { machine, leadership } of this.#inStep) {
       // A shared timer fires on the original first. A query must not end the clone's term before its own timer has
       // fired.

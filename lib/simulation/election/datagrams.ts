@@ -59,7 +59,7 @@ export class SimulatedDatagrams implements Datagrams {
   #happens(fault: DatagramFault): boolean {
     const { settings, ceased, injected, world } = this.network;
     const rate = settings.faults[fault];
-    if (rate === 0 || ceased.faults || !world.random.chance(rate)) return false;
+    if (rate === 0 || ceased.faults || !world.random.withProbability(rate)) return false;
     count(injected, fault);
     return true;
   }

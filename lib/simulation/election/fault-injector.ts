@@ -1,11 +1,11 @@
 /** Chooses the time, kind and victim of each incident, until faults stop. */
 import { count, type Fault, INCIDENTS, type Incident } from './faults.js';
-import { INCIDENT, type Population, SENTENCES, survivableMs } from './incidents.js';
+import { DESCRIPTIONS, INCIDENT, type Population, survivableMs } from './incidents.js';
 import type { Node } from './node.js';
 import type { Simulation } from './simulation.js';
 
 /** The incidents that affect a single process. */
-const STRIKES_ONE: ReadonlySet<Incident> = new Set(
+const AFFECTS_ONE_PROCESS: ReadonlySet<Incident> = new Set(
   INCIDENTS.filter((kind) => !['outage', 'short outage', 'table restored', 'record deleted', 'clone'].includes(kind)),
 );
 
@@ -40,13 +40,17 @@ export class FaultInjector {
     const alive = this.population.all().filter((node) => node.machine.alive);
     const leading = alive.find((node) => node.election.state === 'leading');
     const victim =
-      leading !== undefined && random.chance(0.6) ? leading : alive.length > 0 ? random.pick(alive) : undefined;
+      leading !== undefined && random.withProbability(0.6)
+        ? leading
+        : alive.length > 0
+          ? random.pick(alive)
+          : undefined;
     const kind = victim && this.#pick(victim);
     if (victim !== undefined && kind !== undefined) {
       count(injected, kind);
       const name = victim === leading ? `${victim.id}, the leader,` : victim.id;
-      this.#note(kind, SENTENCES[kind](name));
-      this.#strike(kind, victim);
+      this.#note(kind, DESCRIPTIONS[kind](name));
+      this.#inject(kind, victim);
     }
     world.after(this.#pauseMs() + this.#recoveryMs(kind), () => this.#next());
   }
@@ -56,7 +60,7 @@ export class FaultInjector {
     const { bias } = this.simulation.settings;
     const drawn = this.simulation.world.random.pick(this.#on);
     const isInStep = lockstep !== undefined && !lockstep.released;
-    if (isInStep) return STRIKES_ONE.has(drawn) ? undefined : drawn;
+    if (isInStep) return AFFECTS_ONE_PROCESS.has(drawn) ? undefined : drawn;
     if (bias === 'one-way partitions of the leader') return 'one-way partition';
     return bias === 'clocks at the margin' ? 'partition' : drawn;
   }
@@ -67,17 +71,17 @@ export class FaultInjector {
     return kind === 'short outage' ? survivableMs(settings) + settings.leaseMs : 0;
   }
 
-  #note(fault: Fault, sentence: string): void {
-    this.simulation.log('fault', () => `${fault}: ${sentence}`);
+  #note(fault: Fault, description: string): void {
+    this.simulation.log('fault', () => `${fault}: ${description}`);
   }
 
-  #strike(kind: Incident, node: Node): void {
+  #inject(kind: Incident, node: Node): void {
     const { world, settings, injected } = this.simulation;
-    const least = settings.bias === 'clocks at the margin' ? 1.1 : 0.05;
-    const backMs = world.random.between(least, 2.5) * settings.leaseMs;
+    const minLeases = settings.bias === 'clocks at the margin' ? 1.1 : 0.05;
+    const durationMs = world.random.between(minLeases, 2.5) * settings.leaseMs;
     if (settings.bias === 'clocks at the margin') count(injected, settings.bias);
     node.machine.touch();
-    INCIDENT[kind]({ simulation: this.simulation, population: this.population, node, backMs });
-    node.guardian.look();
+    INCIDENT[kind]({ simulation: this.simulation, population: this.population, node, durationMs });
+    node.guardian.checkParent();
   }
 }

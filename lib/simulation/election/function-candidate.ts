@@ -22,10 +22,10 @@ export class FunctionCandidate {
     const { random } = world;
     const { leaseMs, faults } = settings;
     world.after(TICK_LEASES * leaseMs, () => this.tick());
-    if (!ceased.faults && random.chance(faults['tick lost'])) return;
-    if (!ceased.faults && random.chance(0.05)) this.#deploys += 1;
+    if (!ceased.faults && random.withProbability(faults['tick lost'])) return;
+    if (!ceased.faults && random.withProbability(0.05)) this.#deploys += 1;
     const warm = this.environments.filter((one) => one.machine.alive && !this.#busy.has(one));
-    const node = warm.length > 0 && random.chance(0.8) ? random.pick(warm) : this.#environment();
+    const node = warm.length > 0 && random.withProbability(0.8) ? random.pick(warm) : this.#environment();
     this.#busy.add(node);
     node.machine.thaw();
     node.machine.touch();
@@ -36,7 +36,7 @@ export class FunctionCandidate {
       cutOff();
       this.#busy.delete(node);
       // A frozen environment's monotonic clock may stop too.
-      node.machine.freeze(world.now - node.setBackAt > 3 * leaseMs && random.chance(0.5));
+      node.machine.freeze(world.now - node.setBackAt > 3 * leaseMs && random.withProbability(0.5));
       node.suspendedAt = Number.POSITIVE_INFINITY;
     });
   }

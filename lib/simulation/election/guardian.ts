@@ -5,8 +5,8 @@
 
 import { sleep } from '../../base/clock.js';
 import type { Guardian } from '../../election/guardian/guardian.js';
-import type { Listener } from '../../election/wake/datagrams.js';
-import type { BuryWrite } from '../../lease/store.js';
+import type { WakeTarget } from '../../election/wake/datagrams.js';
+import type { CrashReleaseWrite } from '../../lease/store.js';
 import { Machine } from '../kernel/machine.js';
 import type { Link, Networked } from '../kernel/network.js';
 import { SimulatedDatagrams } from './datagrams.js';
@@ -16,7 +16,7 @@ const GIVE_UP_MS = 5_000;
 const FIRST_PAUSE_MS = 25;
 
 export class SimulatedGuardian implements Guardian {
-  #will: BuryWrite | undefined;
+  #pendingRelease: CrashReleaseWrite | undefined;
   /** The standbys' addresses. */
   #standbys: readonly string[] = [];
 
@@ -29,32 +29,32 @@ export class SimulatedGuardian implements Guardian {
 
   start(): void {}
 
-  keep(write: BuryWrite): void {
-    this.#will = write;
+  keep(write: CrashReleaseWrite): void {
+    this.#pendingRelease = write;
   }
 
-  regroup(standbys: readonly Listener[]): void {
+  regroup(standbys: readonly WakeTarget[]): void {
     this.#standbys = standbys.map(({ wakeAt }) => wakeAt);
   }
 
   forget(): void {
-    this.#will = undefined;
+    this.#pendingRelease = undefined;
   }
 
   /** The guardian was killed, or the election closed. The next heartbeat starts a new one. */
   close(): void {
-    this.#will = undefined;
+    this.#pendingRelease = undefined;
   }
 
   /** Called when its pipe closes or its timer fires. It writes only if the parent is dead. */
-  look(): void {
+  checkParent(): void {
     if (this.parent.alive) return;
-    const will = this.#will;
-    this.#will = undefined;
-    if (will !== undefined) void this.#bury(will);
+    const release = this.#pendingRelease;
+    this.#pendingRelease = undefined;
+    if (release !== undefined) void this.#release(release);
   }
 
-  async #bury(will: BuryWrite): Promise<void> {
+  async #release(release: CrashReleaseWrite): Promise<void> {
     const { world } = this.network;
     const machine = new Machine(world, 1, 0);
     const store = new SimulatedStore(this.network, machine, this.link);
@@ -62,7 +62,7 @@ export class SimulatedGuardian implements Guardian {
     const until = world.now + GIVE_UP_MS;
     for (let pauseMs = FIRST_PAUSE_MS; world.now < until; pauseMs *= 2) {
       try {
-        const { applied, record } = await store.bury(will);
+        const { applied, record } = await store.bury(release);
         if (applied) datagrams.send({ election: 'sim', ...record! }, this.#standbys);
         return;
       } catch {

@@ -19,42 +19,42 @@ export interface Population {
 }
 
 /** One incident: its victim and its duration. */
-export interface Strike {
+export interface Injection {
   readonly simulation: Simulation;
   readonly population: Population;
   readonly node: Node;
-  readonly backMs: number;
+  readonly durationMs: number;
 }
 
 /** A machine's two clocks never both fail within this many leases. The guarantees need one of them to be correct. */
 const APART_LEASES = 3;
 const FAR_APART_LEASES = 6;
 
-export const INCIDENT: Readonly<Record<Incident, (strike: Strike) => void>> = {
-  kill({ simulation, population, node, backMs }) {
+export const INCIDENT: Readonly<Record<Incident, (strike: Injection) => void>> = {
+  kill({ simulation, population, node, durationMs }) {
     node.guardian.close();
     node.machine.alive = false;
-    simulation.world.after(backMs, () => population.restart(node));
+    simulation.world.after(durationMs, () => population.restart(node));
   },
-  freeze: (strike) => standStill(strike, false),
+  freeze: (strike) => pause(strike, false),
   suspend(strike) {
     const { world, settings } = strike.simulation;
-    standStill(strike, world.now - strike.node.setBackAt > APART_LEASES * settings.leaseMs);
+    pause(strike, world.now - strike.node.setBackAt > APART_LEASES * settings.leaseMs);
   },
   partition: (strike) => cutOff(strike, false),
-  'one-way partition': (strike) => cutOff(strike, strike.simulation.world.random.chance(0.8)),
-  outage: ({ simulation, backMs }) => outage(simulation, backMs),
-  close({ simulation, population, node, backMs }) {
+  'one-way partition': (strike) => cutOff(strike, strike.simulation.world.random.withProbability(0.8)),
+  outage: ({ simulation, durationMs }) => outage(simulation, durationMs),
+  close({ simulation, population, node, durationMs }) {
     node.stop.abort();
     void node.election.close().then(() => {
       // A function whose election is closed cannot serve another tick.
       if (!population.isProcess(node)) node.machine.alive = false;
-      simulation.world.after(backMs, () => population.restart(node));
+      simulation.world.after(durationMs, () => population.restart(node));
     });
   },
   challenge({ simulation, population, node }) {
     const { random } = simulation.world;
-    const to = random.chance(0.3) ? random.pick(population.all()).id : undefined;
+    const to = random.withProbability(0.3) ? random.pick(population.all()).id : undefined;
     void node.election.challenge({ why: 'sim', ...(to !== undefined && { to }) }).catch(() => {});
   },
   revoke({ simulation, population, node }) {
@@ -69,15 +69,15 @@ export const INCIDENT: Readonly<Record<Incident, (strike: Strike) => void>> = {
     // The protocol assumes that a stopped monotonic clock never coincides with a wall clock that is set back, nor one
     // that ran ahead with a wall clock that is set forward.
     const mayGoBack = !machine.frozen && world.now - node.suspendedAt > APART_LEASES * settings.leaseMs;
-    const mayGoForth = world.now - node.aheadAt > FAR_APART_LEASES * settings.leaseMs;
-    const step = world.random.between(mayGoBack ? -2 : 0, mayGoForth ? 2 : 0) * settings.leaseMs;
+    const mayGoForward = world.now - node.aheadAt > FAR_APART_LEASES * settings.leaseMs;
+    const step = world.random.between(mayGoBack ? -2 : 0, mayGoForward ? 2 : 0) * settings.leaseMs;
     if (step < 0) node.setBackAt = world.now;
-    if (step > 0) node.setForthAt = world.now;
+    if (step > 0) node.setForwardAt = world.now;
     machine.stepWall(step);
   },
   wake({ simulation, node }) {
-    const turnsSick = simulation.settings.faults['failing health'] > 0 && node.sickSince === undefined;
-    node.sickSince = turnsSick ? simulation.world.now : undefined;
+    const turnsUnhealthy = simulation.settings.faults['failing health'] > 0 && node.unhealthySince === undefined;
+    node.unhealthySince = turnsUnhealthy ? simulation.world.now : undefined;
     node.election.wake();
   },
   twin,
@@ -85,7 +85,7 @@ export const INCIDENT: Readonly<Record<Incident, (strike: Strike) => void>> = {
     const { table, checker, world } = simulation;
     if (table.restorable === 0) return;
     const was = table.record;
-    const withFence = world.random.chance(0.4);
+    const withFence = world.random.withProbability(0.4);
     table.restore(1 + Math.floor(world.random.unit() * table.restorable), withFence);
     checker.rewound(was, table, withFence);
   },
@@ -98,14 +98,14 @@ export const INCIDENT: Readonly<Record<Incident, (strike: Strike) => void>> = {
   },
   'monotonic ahead'({ simulation, node }) {
     const { world, settings } = simulation;
-    if (world.now - node.setForthAt <= FAR_APART_LEASES * settings.leaseMs) return;
+    if (world.now - node.setForwardAt <= FAR_APART_LEASES * settings.leaseMs) return;
     node.aheadAt = world.now;
     node.machine.stepMono(world.random.between(0.1, 2) * settings.leaseMs);
   },
   clone: ({ population }) => population.clone(),
-  crash({ simulation, population, node, backMs }) {
+  crash({ simulation, population, node, durationMs }) {
     node.machine.alive = false;
-    simulation.world.after(backMs, () => population.restart(node));
+    simulation.world.after(durationMs, () => population.restart(node));
   },
   'guardian killed': ({ node }) => node.guardian.close(),
   'pipe closed': () => {}, // the guardian checks its parent after every incident
@@ -128,23 +128,23 @@ function outage({ world, table, log }: Simulation, ms: number): void {
   });
 }
 
-function standStill({ simulation, node, backMs }: Strike, suspended: boolean): void {
+function pause({ simulation, node, durationMs }: Injection, suspended: boolean): void {
   const { world, log } = simulation;
   const { machine } = node;
   machine.freeze(suspended);
-  world.after(backMs, () => {
+  world.after(durationMs, () => {
     if (machine.alive) log('relief', () => `${node.id} resumes`);
     machine.thaw();
     if (suspended) node.suspendedAt = world.now;
   });
 }
 
-function cutOff({ simulation, node, backMs }: Strike, sends: boolean): void {
+function cutOff({ simulation, node, durationMs }: Injection, sends: boolean): void {
   const { world, log } = simulation;
   const { machine, link } = node;
   link.hears = false;
   link.sends = sends;
-  world.after(backMs, () => {
+  world.after(durationMs, () => {
     if (machine.alive) log('relief', () => `${node.id} is connected again`);
     link.hears = true;
     link.sends = true;
@@ -152,13 +152,13 @@ function cutOff({ simulation, node, backMs }: Strike, sends: boolean): void {
 }
 
 /** Pauses a process, starts another with the same id, and then lets the first one run for one more lease. */
-function twin({ simulation, population, node, backMs }: Strike): void {
+function twin({ simulation, population, node, durationMs }: Injection): void {
   const { world, settings, ceased, log } = simulation;
   const { machine } = node;
   if (!population.isProcess(node)) return;
   machine.freeze(false);
   population.restart(node);
-  world.after(backMs, () => {
+  world.after(durationMs, () => {
     if (ceased.faults) machine.alive = false;
     if (!machine.alive) return;
     log('relief', () => `the first ${node.id} resumes`);
@@ -170,7 +170,7 @@ function twin({ simulation, population, node, backMs }: Strike): void {
   });
 }
 
-export const SENTENCES: Readonly<Record<Incident, (name: string) => string>> = {
+export const DESCRIPTIONS: Readonly<Record<Incident, (name: string) => string>> = {
   kill: (name) => `the machine of ${name} is lost`,
   freeze: (name) => `${name} is paused`,
   suspend: (name) => `the machine of ${name} is suspended`,

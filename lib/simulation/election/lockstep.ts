@@ -8,7 +8,7 @@
  */
 
 import { TenureError } from '../../base/errors.js';
-import type { Chance } from '../../base/random.js';
+import type { Random } from '../../base/random.js';
 import type { RaiseWrite } from '../../lease/store.js';
 import type { Machine } from '../kernel/machine.js';
 
@@ -94,7 +94,7 @@ export class Lockstep {
   }
 
   /** Wraps the original's random source, and records its values. */
-  drawing(chance: Chance): Chance {
+  drawing(chance: Random): Random {
     const drawn = <T extends number | string>(value: T): T => {
       if (!this.#released) this.#draws.push(value);
       return value;
@@ -103,7 +103,7 @@ export class Lockstep {
   }
 
   /** Wraps the clone's random source: replays the original's values until the lockstep ends. */
-  redrawing(chance: Chance): Chance {
+  redrawing(chance: Random): Random {
     const again = <T extends number | string>(kind: 'number' | 'string', draw: () => T): T => {
       if (this.#released) return draw();
       const value = this.#draws[this.#redrawn];

@@ -5,7 +5,7 @@ import type { CandidateHistory } from './checker.js';
 import type { SimulatedGuardian } from './guardian.js';
 import type { Lockstep } from './lockstep.js';
 import type { SimulatedStore } from './store.js';
-import type { Courtesy } from './succession-checker.js';
+import type { SuccessionChecker } from './succession-checker.js';
 
 /** A simulated machine, the candidate that it runs, and the checker's knowledge of both. */
 export interface Node extends CandidateHistory {
@@ -16,11 +16,11 @@ export interface Node extends CandidateHistory {
   readonly link: Link;
   readonly store: SimulatedStore;
   readonly guardian: SimulatedGuardian;
-  readonly courtesy: Courtesy;
+  readonly succession: SuccessionChecker;
   readonly election: Election;
   readonly stop: AbortController;
   /** When its health check started to fail. */
-  sickSince: number | undefined;
+  unhealthySince: number | undefined;
   /**
    * When its wall clock was last set back, and when its monotonic clock last stopped. These never happen within one
    * lease.
@@ -30,6 +30,6 @@ export interface Node extends CandidateHistory {
   /**
    * When its wall clock was last set forward, and when its monotonic clock last jumped ahead. These are kept apart too.
    */
-  setForthAt: number;
+  setForwardAt: number;
   aheadAt: number;
 }

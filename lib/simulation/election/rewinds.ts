@@ -15,7 +15,7 @@
  * - Without other faults, a rewind that removes a term older than one lease is reported within two leases.
  */
 
-import type { World } from '../kernel/scheduler.js';
+import type { Scheduler } from '../kernel/scheduler.js';
 import { raisedTo } from './table.js';
 
 const REPORTED_WITHIN_LEASES = 2;
@@ -31,12 +31,12 @@ export class Rewinds {
   readonly #all: Rewind[] = [];
   readonly #reports: number[] = [];
   /** The epoch of each term: the number of rewinds before it was acquired. */
-  readonly #ages = new Map<string, number>();
+  readonly #epochs = new Map<string, number>();
   #acquiredAt = 0;
 
   /** @param longestLeaseMs the longest lease of any candidate */
   constructor(
-    private readonly world: World,
+    private readonly world: Scheduler,
     private readonly longestLeaseMs: number,
   ) {}
 
@@ -46,14 +46,14 @@ export class Rewinds {
   }
 
   happened(fell: boolean, withFence: boolean): void {
-    const hadStood = this.world.now - this.#acquiredAt > this.longestLeaseMs;
-    this.#all.push({ at: this.world.now, fell: fell && hadStood, withFence });
+    const wasSeenByAll = this.world.now - this.#acquiredAt > this.longestLeaseMs;
+    this.#all.push({ at: this.world.now, fell: fell && wasSeenByAll, withFence });
   }
 
   /** A duplicated acquisition that is applied again after a rewind keeps its first epoch. */
   acquired(term: number, attempt: string): void {
     const key = raisedTo({ term, attempt });
-    this.#ages.set(key, this.#ages.get(key) ?? this.count);
+    this.#epochs.set(key, this.#epochs.get(key) ?? this.count);
     this.#acquiredAt = this.world.now;
   }
 
@@ -61,8 +61,8 @@ export class Rewinds {
     this.#reports.push(this.world.now);
   }
 
-  ageOf(term: number, attempt: string): number {
-    return this.#ages.get(raisedTo({ term, attempt })) ?? 0;
+  epochOf(term: number, attempt: string): number {
+    return this.#epochs.get(raisedTo({ term, attempt })) ?? 0;
   }
 
   /** Whether a lease from before the last rewind can still be running. */
@@ -77,8 +77,8 @@ export class Rewinds {
   }
 
   /** Whether a term of this epoch may still disagree with the record. */
-  excuses(age: number): boolean {
-    return age < this.count && this.isRecent;
+  excuses(epoch: number): boolean {
+    return epoch < this.count && this.isRecent;
   }
 
   /** The times of rewinds that no candidate reported in time. */

@@ -5,7 +5,7 @@
 
 import { SeededRandom } from '../../base/seeded-random.js';
 import { type LogEntry, logTo } from '../kernel/event-log.js';
-import { World } from '../kernel/scheduler.js';
+import { Scheduler } from '../kernel/scheduler.js';
 import { copyOf, makeNode, release, run } from './candidates.js';
 import { Checker } from './checker.js';
 import type { Failover } from './failovers.js';
@@ -17,7 +17,7 @@ import { type Constraints, type Settings, settingsOf } from './settings.js';
 import type { Simulation } from './simulation.js';
 import { Table } from './table.js';
 import { queueOf } from './timer-queue.js';
-import { type Rest, Traffic } from './traffic.js';
+import { type IdleTraffic, Traffic } from './traffic.js';
 
 export interface Outcome {
   readonly seed: number;
@@ -33,7 +33,7 @@ export interface Outcome {
   readonly failovers: readonly Failover[];
   readonly refusedStamps: number;
   /** The requests during the idle phase. Zero in a run with faults. */
-  readonly rest: Rest;
+  readonly rest: IdleTraffic;
 }
 
 export interface SimulationOptions extends Constraints {
@@ -42,9 +42,9 @@ export interface SimulationOptions extends Constraints {
 }
 
 /** How long faults are injected, in leases. */
-const STORMY_LEASES = 14;
+const FAULTY_LEASES = 14;
 /** With a fixed interval between incidents, faults last for at least this many intervals. */
-const STORMY_PACES = 5;
+const FAULTY_INTERVALS = 5;
 
 export async function simulate(
   seed: number,
@@ -53,13 +53,13 @@ export async function simulate(
   const random = new SeededRandom(seed);
   const settings = settingsOf(random, asked);
   const { leaseMs, paceMs = 0 } = settings;
-  const world = new World(random);
+  const world = new Scheduler(random);
   const timeline: LogEntry[] = [];
   const log = logTo(wanted ? timeline : undefined, world);
   const checker = new Checker(world, settings, log);
   const table = new Table(world, (was, is) => checker.changed(was, is));
   const standbys = settings.quiet && settings.functions === 0 ? settings.processes - 1 : undefined;
-  const traffic = new Traffic(world, settings, standbys, (what) => checker.wrong(what));
+  const traffic = new Traffic(world, settings, standbys, (what) => checker.violated(what));
   const injected: Record<string, number> = {};
   const ceased = { faults: false };
   const journal = { stamped: 0, refused: 0 };
@@ -126,18 +126,18 @@ export async function simulate(
       start(index);
     },
   });
-  const ask = () => checker.ask(table);
+  const check = () => checker.check(table);
   injector.begin();
-  await world.runUntil(Math.max(STORMY_LEASES * leaseMs, STORMY_PACES * paceMs), ask);
+  await world.runUntil(Math.max(FAULTY_LEASES * leaseMs, FAULTY_INTERVALS * paceMs), check);
   const { rest } = traffic;
 
   // Faults stop. A leader must now emerge.
   ceased.faults = true;
   log('relief', () => 'faults stop');
   table.outage = false;
-  await world.runUntil(world.now + 3 * leaseMs, ask);
+  await world.runUntil(world.now + 3 * leaseMs, check);
   for (const node of all()) {
-    node.sickSince = undefined;
+    node.unhealthySince = undefined;
     node.link.sends = true;
     node.link.hears = true;
     node.machine.thaw();
@@ -147,8 +147,8 @@ export async function simulate(
   }
   // The longest hold-off after repeated resignations, plus two of the longest leases.
   const led = () => all().some(({ machine, election }) => machine.alive && election.state === 'leading');
-  await untilLed(world, led, 26 * leaseMs, ask);
-  if (!led()) checker.wrong('L1: there is no leader although faults have stopped');
+  await untilLed(world, led, 26 * leaseMs, check);
+  if (!led()) checker.violated('L1: there is no leader although faults have stopped');
   checker.end();
   for (const node of all()) node.machine.alive = false;
   return {
@@ -167,8 +167,8 @@ export async function simulate(
   };
 }
 
-async function untilLed(world: World, led: () => boolean, limitMs: number, ask: () => void): Promise<void> {
+async function untilLed(world: Scheduler, led: () => boolean, limitMs: number, check: () => void): Promise<void> {
   const until = world.now + limitMs;
   const step = limitMs / 50;
-  while (world.now < until && !led()) await world.runUntil(world.now + step, ask);
+  while (world.now < until && !led()) await world.runUntil(world.now + step, check);
 }

@@ -3,10 +3,10 @@ import { setFlagsFromString } from 'node:v8';
 import { noSums } from '../sums.js';
 import type { Failover } from './failovers.js';
 import { type Outcome, type SimulationOptions, simulate } from './run.js';
-import { added, type Rest } from './traffic.js';
+import { added, type IdleTraffic } from './traffic.js';
 
 /** The seeds `from`, `from + step`, ... below `end`. */
-export interface Task {
+export interface SeedRange {
   readonly from: number;
   readonly end: number;
   readonly step: number;
@@ -29,7 +29,7 @@ export interface Progress {
   simulatedMs: number;
   events: number;
   refusedStamps: number;
-  rest: Rest;
+  rest: IdleTraffic;
   injected: Record<string, number>;
   /** Each also has its length in leases, because the lease varies between seeds. */
   failovers: (Failover & { readonly leases: number })[];
@@ -51,7 +51,7 @@ export const freshProgress = (): Progress => ({
 });
 
 /** @param report receives the progress since its previous call; the last call has `done` */
-export async function runSeeds(task: Task, report: (progress: Progress) => void): Promise<void> {
+export async function runSeeds(task: SeedRange, report: (progress: Progress) => void): Promise<void> {
   const { from, end, step, options, untilViolated } = task;
   let progress = freshProgress();
   let reportedAt = performance.now();
@@ -94,14 +94,15 @@ async function runSeed(
     if (options?.timeline) progress.outcome = outcome;
     return outcome.violations;
   } catch (error) {
-    return [brokenBy(error)];
+    return [describeException(error)];
   }
 }
 
-export const brokenBy = (error: unknown): string => `exception: ${error instanceof Error ? error.message : error}`;
+export const describeException = (error: unknown): string =>
+  `exception: ${error instanceof Error ? error.message : error}`;
 
 /** Configures the current thread for simulation. Call it first. */
-export function preparedThread(): void {
+export function prepareThread(): void {
   // Simulated failures create thousands of errors whose stacks are never read. An undefined limit skips capturing them,
   // which is twice as fast as a limit of 0.
   Object.assign(Error, { stackTraceLimit: undefined });

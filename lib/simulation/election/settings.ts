@@ -8,7 +8,7 @@ import { DATAGRAM_FAULTS, FAULTS, type Fault, QUEUE_FAULTS } from './faults.js';
  * Faults that are drawn from a forked random source, so that they do not change a seed's other settings, with the share
  * of seeds that enable each.
  */
-const LATER: ReadonlyMap<Fault, number> = new Map([
+const FORKED_FAULTS: ReadonlyMap<Fault, number> = new Map([
   ['twin', 0.25],
   ['table restored', 0.06],
   ['record deleted', 0.06],
@@ -19,14 +19,14 @@ const LATER: ReadonlyMap<Fault, number> = new Map([
 ]);
 
 /** The share of seeds with guardians and datagrams. These are drawn last, for the same reason. */
-const GUARDED_WORLDS = 0.12;
+const GUARDED_SHARE = 0.12;
 const GUARDED: readonly Fault[] = ['crash', 'guardian killed', 'pipe closed', ...DATAGRAM_FAULTS];
 
 /** The share of seeds whose only fault is a short outage, which must not cost a term. */
-const SHORT_OUTAGE_WORLDS = 0.04;
+const SHORT_OUTAGE_SHARE = 0.04;
 
 /** The share of seeds whose clocks drift by the maximum while leaders are partitioned. */
-const MARGIN_WORLDS = 0.06;
+const MARGIN_SHARE = 0.06;
 
 /** Schedules that uniform randomness rarely produces. A share of the seeds is biased towards each. */
 const BIASES = ['late hand-overs', 'late acquires', 'late heartbeats', 'one-way partitions of the leader'] as const;
@@ -67,7 +67,7 @@ export interface Settings {
  * A user's planned deployment, which replaces the random settings: long-running processes with the same timings. It has
  * no functions, priorities or succession order.
  */
-export interface Plan {
+export interface PlannedDeployment {
   readonly timings: Timings;
   readonly candidates: number;
   readonly maxDelayMs: number;
@@ -75,7 +75,7 @@ export interface Plan {
 }
 
 /** Settings without random faults, for directed scenarios and tests. */
-export const calm = (leaseMs: number): Settings => ({
+export const faultFree = (leaseMs: number): Settings => ({
   leaseMs,
   renewMs: undefined,
   drift: DRIFT,
@@ -99,20 +99,20 @@ export const NEVER_PLANNED: readonly Fault[] = ['mixed leases', 'tick lost'];
 export interface Constraints {
   /** Enables exactly these faults. By default they are chosen at random. */
   readonly only?: readonly Fault[];
-  readonly plan?: Plan;
+  readonly plan?: PlannedDeployment;
 }
 
 export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {}): Settings {
   // Every value is drawn, needed or not, and in this order, so that a constraint does not change the other settings.
   const leaseMs = random.pick([1_000, 3_000, 10_000]);
-  const drawnQuiet = random.chance(0.08);
+  const drawnQuiet = random.withProbability(0.08);
   const quiet = only === undefined ? drawnQuiet : only.length === 0;
-  const drawn = FAULTS.filter((fault) => !LATER.has(fault) && !GUARDED.includes(fault)).map(
-    (fault) => [fault, random.chance(0.6) ? random.between(...RATES) : 0] as const,
+  const drawn = FAULTS.filter((fault) => !FORKED_FAULTS.has(fault) && !GUARDED.includes(fault)).map(
+    (fault) => [fault, random.withProbability(0.6) ? random.between(...RATES) : 0] as const,
   );
-  const bias = random.chance(0.35) ? random.pick(BIASES) : undefined;
-  const aside = random.aside();
-  const functions = random.chance(0.35) ? random.pick([1, 2, 3]) : 0;
+  const bias = random.withProbability(0.35) ? random.pick(BIASES) : undefined;
+  const aside = random.fork();
+  const functions = random.withProbability(0.35) ? random.pick([1, 2, 3]) : 0;
   const settings: Settings = {
     leaseMs,
     renewMs: undefined,
@@ -121,12 +121,12 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
     bias: quiet || only !== undefined ? undefined : bias,
     maxDelayMs: random.pick([2, leaseMs / 50, leaseMs / 20]),
     paceMs: undefined,
-    priorities: random.chance(0.3) ? [0, 5, 10] : [0, 0, 0],
-    yieldTo: random.chance(0.5) ? 'priority' : 'operator',
+    priorities: random.withProbability(0.3) ? [0, 5, 10] : [0, 0, 0],
+    yieldTo: random.withProbability(0.5) ? 'priority' : 'operator',
     processes: functions > 0 ? random.pick([0, 1, 2]) : 3,
     functions,
-    notices: functions > 0 || random.chance(0.3),
-    succession: aside.chance(0.25) ? aside.pick(ORDERS) : undefined,
+    notices: functions > 0 || random.withProbability(0.3),
+    succession: aside.withProbability(0.25) ? aside.pick(ORDERS) : undefined,
     quiet,
     wakes: false,
   };
@@ -139,16 +139,17 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
     Fault,
     number
   >;
-  for (const [fault, often] of LATER) faults[fault] = rateOf(fault, aside.chance(often) ? 1 : 0);
-  const atMargin = aside.chance(MARGIN_WORLDS) && !quiet && only === undefined && plan === undefined;
-  const outagesOnly = aside.chance(SHORT_OUTAGE_WORLDS) && !quiet && only === undefined && plan === undefined;
+  for (const [fault, often] of FORKED_FAULTS) faults[fault] = rateOf(fault, aside.withProbability(often) ? 1 : 0);
+  const atMargin = aside.withProbability(MARGIN_SHARE) && !quiet && only === undefined && plan === undefined;
+  const outagesOnly = aside.withProbability(SHORT_OUTAGE_SHARE) && !quiet && only === undefined && plan === undefined;
   if (outagesOnly) for (const fault of FAULTS) faults[fault] = fault === 'short outage' ? 1 : 0;
-  const guarded = aside.chance(GUARDED_WORLDS) && !outagesOnly;
+  const guarded = aside.withProbability(GUARDED_SHARE) && !outagesOnly;
   for (const fault of GUARDED) faults[fault] = rateOf(fault, guarded ? aside.between(0.1, 0.5) : 0);
-  const mails = QUEUE_FAULTS.some((fault) => only?.includes(fault));
-  const notices = mails || (plan === undefined && settings.notices);
+  const needsQueue = QUEUE_FAULTS.some((fault) => only?.includes(fault));
+  const notices = needsQueue || (plan === undefined && settings.notices);
   const wakes =
-    DATAGRAM_FAULTS.some((fault) => faults[fault] > 0) || (drawnQuiet && only === undefined && aside.chance(0.5));
+    DATAGRAM_FAULTS.some((fault) => faults[fault] > 0) ||
+    (drawnQuiet && only === undefined && aside.withProbability(0.5));
   if (hasOnly({ faults }, ['short outage'])) {
     // A network so slow that replies time out would be a second fault.
     return { ...settings, faults, bias: undefined, maxDelayMs: leaseMs / 50, ...(plan && planned(plan)) };
@@ -170,7 +171,7 @@ export function hasOnly({ faults }: Pick<Settings, 'faults'>, some: readonly Fau
   return on.length > 0 && on.every((fault) => some.includes(fault));
 }
 
-function planned({ timings, candidates, maxDelayMs, paceMs }: Plan): Partial<Settings> {
+function planned({ timings, candidates, maxDelayMs, paceMs }: PlannedDeployment): Partial<Settings> {
   const { leaseMs, renewMs, drift } = timings;
   const equals = { priorities: [0, 0, 0], yieldTo: 'operator', succession: undefined } as const;
   return { ...equals, leaseMs, renewMs, drift, maxDelayMs, paceMs, processes: candidates, functions: 0 };

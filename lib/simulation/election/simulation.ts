@@ -4,14 +4,14 @@ import type { Log } from '../kernel/event-log.js';
 import type { Machine } from '../kernel/machine.js';
 import type { Networked } from '../kernel/network.js';
 import type { Checker } from './checker.js';
-import type { Standing } from './succession-checker.js';
+import type { CheckedCandidate } from './succession-checker.js';
 import type { Traffic } from './traffic.js';
 
 export interface Simulation extends Networked {
   readonly checker: Checker;
   readonly traffic: Traffic;
   /** All candidates. */
-  readonly all: () => readonly Standing[];
+  readonly all: () => readonly CheckedCandidate[];
   /** Set once faults have stopped. */
   readonly ceased: { faults: boolean };
   readonly log: Log;

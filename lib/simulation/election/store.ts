@@ -5,8 +5,8 @@ import type { RosterStore } from '../../election/roster/roster-store.js';
 import type { FenceRecord, LeaseRecord } from '../../lease/record.js';
 import type {
   AcquireWrite,
-  BuryWrite,
   ChallengeWrite,
+  CrashReleaseWrite,
   CreateWrite,
   ExpireWrite,
   HandOverWrite,
@@ -19,15 +19,15 @@ import type {
   WithdrawWrite,
 } from '../../lease/store.js';
 import type { Machine } from '../kernel/machine.js';
-import { Connection, type Kind, type Link, type Networked, type Script } from '../kernel/network.js';
-import type { Courtesy } from './succession-checker.js';
+import { Connection, type Link, type Networked, type RequestKind, type ScriptedFault } from '../kernel/network.js';
+import type { SuccessionChecker } from './succession-checker.js';
 import type { Table } from './table.js';
 
 /** Hooks through which the checkers see a candidate's requests. */
-export interface StoreWatch {
+export interface RequestHooks {
   /** Called for each request. */
-  asked(kind: Kind): void;
-  readonly courtesy: Pick<Courtesy, 'shown' | 'acquires' | 'challenges' | 'renews'>;
+  requested(kind: RequestKind): void;
+  readonly succession: Pick<SuccessionChecker, 'shown' | 'acquires' | 'challenges' | 'renews'>;
 }
 
 export class SimulatedStore implements LeaseStore {
@@ -38,21 +38,21 @@ export class SimulatedStore implements LeaseStore {
     network: Networked,
     readonly machine: Machine,
     link: Link,
-    private readonly watch?: StoreWatch,
+    private readonly watch?: RequestHooks,
   ) {
     this.#table = network.table;
     this.#connection = new Connection(network, machine, link);
   }
 
   /** For directed scenarios: see {@link Connection}. */
-  set script(script: (kind: Kind) => Script | undefined) {
+  set script(script: (kind: RequestKind) => ScriptedFault | undefined) {
     this.#connection.script = script;
   }
 
   read(options: CallOptions & { eventual?: boolean } = {}): Promise<LeaseRecord | undefined> {
     const { eventual = false } = options;
     const serve = () => this.#table.read(eventual && this.#connection.happens('stale read', 4));
-    return this.#call('read', options, serve, (record) => this.watch?.courtesy.shown(record));
+    return this.#call('read', options, serve, (record) => this.watch?.succession.shown(record));
   }
 
   create(write: CreateWrite, options?: CallOptions): Promise<Reply> {
@@ -60,12 +60,12 @@ export class SimulatedStore implements LeaseStore {
   }
 
   acquire(write: AcquireWrite, options?: CallOptions): Promise<Reply> {
-    this.watch?.courtesy.acquires(write.seen);
+    this.watch?.succession.acquires(write.seen);
     return this.#write('acquire', options, () => this.#table.acquire(write));
   }
 
   renew(write: RenewWrite, options?: CallOptions): Promise<Reply> {
-    this.watch?.courtesy.renews();
+    this.watch?.succession.renews();
     return this.#write('renew', options, () => this.#table.renew(write));
   }
 
@@ -85,12 +85,12 @@ export class SimulatedStore implements LeaseStore {
     return this.#write('other', options, () => this.#table.revoke(write));
   }
 
-  bury(write: BuryWrite, options?: CallOptions): Promise<Reply> {
+  bury(write: CrashReleaseWrite, options?: CallOptions): Promise<Reply> {
     return this.#write('other', options, () => this.#table.bury(write));
   }
 
   challenge(write: ChallengeWrite, options?: CallOptions): Promise<Reply> {
-    this.watch?.courtesy.challenges(write);
+    this.watch?.succession.challenges(write);
     return this.#write('other', options, () => this.#table.challenge(write));
   }
 
@@ -119,12 +119,17 @@ export class SimulatedStore implements LeaseStore {
     return this.#connection.request('other', undefined, serve);
   }
 
-  #write(kind: Kind, options: CallOptions | undefined, serve: () => Reply): Promise<Reply> {
-    return this.#call(kind, options, serve, ({ record }) => this.watch?.courtesy.shown(record));
+  #write(kind: RequestKind, options: CallOptions | undefined, serve: () => Reply): Promise<Reply> {
+    return this.#call(kind, options, serve, ({ record }) => this.watch?.succession.shown(record));
   }
 
-  #call<T>(kind: Kind, options: CallOptions | undefined, serve: () => T, heard?: (result: T) => void): Promise<T> {
-    this.watch?.asked(kind);
+  #call<T>(
+    kind: RequestKind,
+    options: CallOptions | undefined,
+    serve: () => T,
+    heard?: (result: T) => void,
+  ): Promise<T> {
+    this.watch?.requested(kind);
     return this.#connection.request(kind, options?.cutOff, serve, heard);
   }
 }

@@ -10,17 +10,17 @@ import { type Timings, waitMs } from '../../lease/timing.js';
 import type { Machine } from '../kernel/machine.js';
 
 /** A candidate, as the checker sees it. */
-export interface Standing {
+export interface CheckedCandidate {
   readonly machine: Machine;
   readonly election: { readonly id: string; readonly state: CandidateState };
   /** When its health check started to fail, in true time. */
-  readonly sickSince: number | undefined;
+  readonly unhealthySince: number | undefined;
 }
 
-export interface CourtesyOf {
+export interface SuccessionContext {
   readonly timings: Timings;
   readonly now: () => number;
-  readonly all: () => readonly Standing[];
+  readonly all: () => readonly CheckedCandidate[];
   readonly wrong: (what: string) => void;
 }
 
@@ -30,19 +30,19 @@ const HIGHEST_PRIORITY = 99_999_999;
 const PERIODS_UNTIL_NOTICED = 1.5;
 const VERSIONS_KEPT = 100;
 
-export class Courtesy {
+export class SuccessionChecker {
   /** When this candidate first saw each version, by its monotonic clock. */
   readonly #shown = new Map<string, number>();
   #resigned: { readonly term: number; readonly at: number } | undefined;
   #leadsSince = Number.POSITIVE_INFINITY;
 
   constructor(
-    private readonly me: () => Standing,
-    private readonly context: CourtesyOf,
+    private readonly me: () => CheckedCandidate,
+    private readonly context: SuccessionContext,
   ) {}
 
   /** Copies the original's memory into its clone. */
-  takeOver(of: Courtesy): void {
+  takeOver(of: SuccessionChecker): void {
     for (const [version, at] of of.#shown) this.#shown.set(version, at);
     this.#resigned = of.#resigned;
     this.#leadsSince = of.#leadsSince;
@@ -73,23 +73,23 @@ export class Courtesy {
   acquires(seen: LeaseRecord): void {
     if (seen.holder !== undefined) return;
     const { id } = this.me().election;
-    this.#askReserved(seen, id);
-    this.#askHoldOff(seen, id);
+    this.#checkReservation(seen, id);
+    this.#checkHoldOff(seen, id);
   }
 
   /** The candidate challenges the leader. */
   challenges({ challenger }: ChallengeWrite): void {
-    if (challenger.rank > HIGHEST_PRIORITY || !this.#isLongSick(Number.NEGATIVE_INFINITY)) return;
+    if (challenger.rank > HIGHEST_PRIORITY || !this.#isLongUnhealthy(Number.NEGATIVE_INFINITY)) return;
     this.context.wrong(`${challenger.id} sent a challenge although its health check fails`);
   }
 
   /** The candidate sends a heartbeat. */
   renews(): void {
-    if (!this.#isLongSick(this.#leadsSince)) return;
+    if (!this.#isLongUnhealthy(this.#leadsSince)) return;
     this.context.wrong(`${this.me().election.id} went on leading although its health check fails`);
   }
 
-  #askReserved(seen: LeaseRecord, id: string): void {
+  #checkReservation(seen: LeaseRecord, id: string): void {
     const { successor } = seen;
     const at = this.#shown.get(versionKey(seen));
     if (successor === undefined || successor === id || at === undefined) return;
@@ -101,7 +101,7 @@ export class Courtesy {
     );
   }
 
-  #askHoldOff(seen: LeaseRecord, id: string): void {
+  #checkHoldOff(seen: LeaseRecord, id: string): void {
     const mine = this.#resigned;
     const isMine = seen.term === mine?.term && seen.previous === id && seen.reason === 'resigned';
     if (mine === undefined || !isMine || seen.successor === id) return;
@@ -113,19 +113,19 @@ export class Courtesy {
   }
 
   /** The other healthy, running standbys. */
-  #others(): readonly Standing[] {
+  #others(): readonly CheckedCandidate[] {
     const me = this.me();
     return this.context
       .all()
-      .filter(({ machine, sickSince }) => machine.alive && !machine.frozen && sickSince === undefined)
+      .filter(({ machine, unhealthySince }) => machine.alive && !machine.frozen && unhealthySince === undefined)
       .filter((one) => one !== me && (one.election.state === 'standby' || one.election.state === 'contending'));
   }
 
-  #isLongSick(since: number): boolean {
-    const { sickSince, machine } = this.me();
-    if (sickSince === undefined) return false;
+  #isLongUnhealthy(since: number): boolean {
+    const { unhealthySince, machine } = this.me();
+    if (unhealthySince === undefined) return false;
     const { renewMs, requestTimeoutMs } = this.context.timings;
-    const from = Math.max(sickSince, machine.thawedAt, since);
+    const from = Math.max(unhealthySince, machine.thawedAt, since);
     return this.context.now() - from > PERIODS_UNTIL_NOTICED * renewMs + requestTimeoutMs;
   }
 

@@ -8,21 +8,21 @@ import type { Member } from '../../election/roster/roster-store.js';
 import { type FenceRecord, type LeaseRecord, sameVersion } from '../../lease/record.js';
 import type {
   AcquireWrite,
-  BuryWrite,
   ChallengeWrite,
+  CrashReleaseWrite,
   CreateWrite,
   ExpireWrite,
   HandOverWrite,
-  Marks,
   RaiseWrite,
   RenewWrite,
   Reply,
   ResignWrite,
   RevokeWrite,
-  Tenancy,
+  TermOwnership,
   WithdrawWrite,
+  WriteNonces,
 } from '../../lease/store.js';
-import type { World } from '../kernel/scheduler.js';
+import type { Scheduler } from '../kernel/scheduler.js';
 
 type Write<R> = (present: R | undefined) => R | undefined;
 
@@ -51,7 +51,7 @@ export class Table {
   drawn = 0;
 
   constructor(
-    private readonly world: World,
+    private readonly world: Scheduler,
     private readonly changed: (was: LeaseRecord | undefined, is: LeaseRecord) => void,
   ) {}
 
@@ -59,7 +59,7 @@ export class Table {
     const was = this.record;
     const next = write(was);
     if (next === undefined) return { applied: false, record: was };
-    this.record = Object.freeze(ofOneShape(next));
+    this.record = Object.freeze(withFixedShape(next));
     this.#before = { record: was, until: this.world.now + 200 };
     this.#past.push({ record: was, fence: this.fence });
     if (this.#past.length > 2 * STATES_KEPT) this.#past.splice(0, STATES_KEPT);
@@ -135,7 +135,7 @@ export class Table {
       mine(r, office, marks) &&
       r.beat < beat &&
       (r.challenger?.attempt ?? answers) === (answers ?? r.challenger?.attempt)
-        ? { ...vacated(r, expired ? 'expired' : 'resigned', at), beat, mark: marks.next, successor, dead: undefined }
+        ? { ...released(r, expired ? 'expired' : 'resigned', at), beat, mark: marks.next, successor, dead: undefined }
         : undefined,
     );
   }
@@ -158,7 +158,7 @@ export class Table {
 
   expire({ seen, at }: ExpireWrite): Reply {
     return this.update((r) =>
-      r?.holder !== undefined && sameVersion(r, seen) ? { ...vacated(r, 'expired', at), dead: undefined } : undefined,
+      r?.holder !== undefined && sameVersion(r, seen) ? { ...released(r, 'expired', at), dead: undefined } : undefined,
     );
   }
 
@@ -169,13 +169,13 @@ export class Table {
         const same = r.holder === undefined && sameVersion(r, seen) && r.reason === 'revoked';
         return same ? { ...r, beat: r.beat + 1, dead: dead || r.dead, transition: undefined } : undefined;
       }
-      return r.holder === seen.holder ? { ...vacated(r, 'revoked', at), dead: dead || undefined } : undefined;
+      return r.holder === seen.holder ? { ...released(r, 'revoked', at), dead: dead || undefined } : undefined;
     });
   }
 
-  bury({ office, marks, at }: BuryWrite): Reply {
+  bury({ office, marks, at }: CrashReleaseWrite): Reply {
     return this.update((r) =>
-      mine(r, office, marks) ? { ...vacated(r, 'revoked', at), reason: 'crashed', dead: true } : undefined,
+      mine(r, office, marks) ? { ...released(r, 'revoked', at), reason: 'crashed', dead: true } : undefined,
     );
   }
 
@@ -210,7 +210,7 @@ export class Table {
 }
 
 /** Gives every record the same hidden class, because the checker reads it after every event. */
-const ofOneShape = (record: LeaseRecord): Required<LeaseRecord> => ({
+const withFixedShape = (record: LeaseRecord): Required<LeaseRecord> => ({
   term: record.term,
   beat: record.beat,
   holder: record.holder!,
@@ -231,13 +231,16 @@ const ofOneShape = (record: LeaseRecord): Required<LeaseRecord> => ({
   transition: record.transition!,
 });
 
-const ofTerm = (record: LeaseRecord | undefined, { term, attempt, holder }: Tenancy): record is LeaseRecord =>
+const ofTerm = (record: LeaseRecord | undefined, { term, attempt, holder }: TermOwnership): record is LeaseRecord =>
   record?.term === term && record.attempt === attempt && record.holder === holder;
 
-const mine = (record: LeaseRecord | undefined, office: Tenancy, marks: Pick<Marks, 'known'>): record is LeaseRecord =>
-  ofTerm(record, office) && marks.known.includes(record.mark);
+const mine = (
+  record: LeaseRecord | undefined,
+  office: TermOwnership,
+  marks: Pick<WriteNonces, 'known'>,
+): record is LeaseRecord => ofTerm(record, office) && marks.known.includes(record.mark);
 
-function vacated(record: LeaseRecord, reason: string, at: number): LeaseRecord {
+function released(record: LeaseRecord, reason: string, at: number): LeaseRecord {
   const { holder, challenger, value, successor, ...kept } = record;
   return { ...kept, beat: record.beat + 1, vacatedAt: at, reason, previous: holder, transition: reason };
 }

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
 import { programBeside, startThread } from '../../base/thread.js';
-import type { Progress, Task } from './seeds.js';
+import type { Progress, SeedRange } from './seeds.js';
 
 /** The thread's program. */
 export const WORKER = programBeside(import.meta.url, 'worker');
@@ -17,7 +17,7 @@ const resourceLimits = { maxYoungGenerationSizeMb: 96 };
  * @param report receives the progress since its previous call
  * @returns when all threads have exited; rejects if one fails
  */
-export async function inThreads<T extends Task>(
+export async function inThreads<T extends SeedRange>(
   file: string,
   task: Omit<T, 'step'>,
   report: (progress: Progress) => void,

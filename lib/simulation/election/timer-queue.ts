@@ -1,6 +1,6 @@
 /** The simulated queue of expiry timers, and its watchdog. Timers can be lost, duplicated, late, early or forged. */
 import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
-import { type DueNotice, heed } from '../../serverless/watchdog.js';
+import { type DueTimer, handleTimer } from '../../serverless/watchdog.js';
 import { Machine } from '../kernel/machine.js';
 import { count, type QueueFault } from './faults.js';
 import type { Simulation } from './simulation.js';
@@ -8,7 +8,7 @@ import { SimulatedStore } from './store.js';
 
 /** A timer in the queue, and when it was sent by the queue's clock. */
 interface Sent {
-  readonly notice: DueNotice['notice'];
+  readonly notice: DueTimer['notice'];
   readonly at: number;
 }
 
@@ -23,13 +23,13 @@ export function queueOf(simulation: Simulation): (machine: Machine) => ExpiryTim
   );
   const store = new SimulatedStore(simulation, watchdog, { sends: true, hears: true });
   const happens = (fault: QueueFault) => {
-    const isOn = !ceased.faults && random.chance(settings.faults[fault]);
+    const isOn = !ceased.faults && random.withProbability(settings.faults[fault]);
     if (isOn) count(injected, fault);
     return isOn;
   };
   const deliver = ({ notice, at }: Sent) => {
     const { term } = simulation.table.record ?? {};
-    heed({ notice, waitedMs: world.now - at }, { store, clock: watchdog.clock, drift: settings.drift }).then(
+    handleTimer({ notice, waitedMs: world.now - at }, { store, clock: watchdog.clock, drift: settings.drift }).then(
       (outcome) => {
         if (outcome === 'expired') simulation.log('record', () => `the watchdog has expired term ${term}`);
       },
@@ -37,7 +37,7 @@ export function queueOf(simulation: Simulation): (machine: Machine) => ExpiryTim
     );
   };
   /** Forges a timer from the record's readable fields, and claims that its delay has passed. */
-  const forge = (notice: DueNotice['notice']) => {
+  const forge = (notice: DueTimer['notice']) => {
     const { mark, attempt, challenger } = simulation.table.record ?? {};
     const key = random.pick([undefined, mark, attempt, challenger?.attempt]);
     deliver({ notice: { ...notice, key }, at: world.now - 10 * settings.leaseMs });

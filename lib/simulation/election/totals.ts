@@ -3,7 +3,7 @@
 import { noSums } from '../sums.js';
 import { CAUSES, type Cause } from './failovers.js';
 import type { Progress, Violated } from './seeds.js';
-import { added, type Rest } from './traffic.js';
+import { added, type IdleTraffic } from './traffic.js';
 
 /** The time without a leader over all failovers of one cause, in leases and in ms. */
 export interface Spread {
@@ -20,12 +20,12 @@ interface Quantiles {
 }
 
 /** The bounded-traffic limit of reads per heartbeat and standby, for the default timings. */
-export const MOST_READS = 1.2;
-const ENOUGH_SEEN = 5_000;
+export const MAX_IDLE_READS = 1.2;
+const MIN_SAMPLE = 5_000;
 
 export class Totals {
   readonly sums = noSums();
-  rest: Rest = { heartbeats: 0, reads: 0, seen: 0 };
+  rest: IdleTraffic = { heartbeats: 0, reads: 0, seen: 0 };
   readonly #injected = new Map<string, number>();
   readonly #violated: Violated[] = [];
   readonly #failovers = new Map<Cause, { leases: number[]; ms: number[] }>();
@@ -64,8 +64,8 @@ export class Totals {
   }
 
   /** Whether idle standbys read too often, in a sample large enough to rule out noise. */
-  get restless(): boolean {
-    return this.rest.seen >= ENOUGH_SEEN && this.readsAtRest! > MOST_READS;
+  get readsTooOften(): boolean {
+    return this.rest.seen >= MIN_SAMPLE && this.readsAtRest! > MAX_IDLE_READS;
   }
 
   /** Idle reads per heartbeat and standby. Undefined without a sample. */

@@ -22,20 +22,21 @@ async function lead(simulation: Simulation, node: Node, entry: ObservedLeadershi
   const { random } = world;
   const { leaseMs, faults } = settings;
   const resigns = !simulation.ceased.faults && faults['resigning work'] > 0;
-  const ends = resigns && random.chance(0.2) ? random.between(0, 5 * leaseMs) : Number.POSITIVE_INFINITY;
+  const ends = resigns && random.withProbability(0.2) ? random.between(0, 5 * leaseMs) : Number.POSITIVE_INFINITY;
   // Work normally finishes its current step. A planned deployment stops at once, to measure only the election's delay.
   const isPrompt = settings.paceMs !== undefined;
   const began = world.now;
   while (!leadership.signal.aborted && world.now - began < ends) {
     await effects(simulation, node.store, entry);
-    if (random.chance(0.05)) await proclaim(simulation, leadership);
+    if (random.withProbability(0.05)) await proclaim(simulation, leadership);
     const stepMs = random.between(0.02, 0.8) * leaseMs;
     await sleep(node.machine.clock, stepMs, ...(isPrompt ? [leadership.signal] : []));
   }
-  if (faults['slow work'] > 0 && random.chance(0.3)) await sleep(node.machine.clock, random.between(0, leaseMs));
-  if (resigns && random.chance(0.3)) {
+  if (faults['slow work'] > 0 && random.withProbability(0.3))
+    await sleep(node.machine.clock, random.between(0, leaseMs));
+  if (resigns && random.withProbability(0.3)) {
     entry.working = false;
-    await leadership.resign(random.chance(0.5) ? { to: `p${random.pick([0, 1, 2])}` } : {});
+    await leadership.resign(random.withProbability(0.5) ? { to: `p${random.pick([0, 1, 2])}` } : {});
     entry.settled = true;
   }
 }
@@ -53,7 +54,7 @@ async function proclaim({ world, table, checker }: Simulation, leadership: Leade
   const shows = (record?.value as typeof value | undefined)?.at === value.at;
   if (checker.rewinds.count > count) return;
   if (shows || record?.term !== leadership.term || record.holder !== leadership.id) return;
-  checker.wrong(`proclaim() of term ${leadership.term} resolved, but the record does not show the value`);
+  checker.violated(`proclaim() of term ${leadership.term} resolved, but the record does not show the value`);
 }
 
 /** Makes one write fenced by `check()` and one by `stamp()`. */
@@ -65,11 +66,11 @@ async function effects(
   const check = () => {
     if (table.fence?.term !== term || table.fence.attempt !== attempt) return;
     if (checker.begunTerm > term) {
-      checker.wrong(`S5: a checked write of term ${term} committed after term ${checker.begunTerm} began`);
+      checker.violated(`S5: a checked write of term ${term} committed after term ${checker.begunTerm} began`);
     }
   };
   const overwrite = () => {
-    if (journal.stamped > term) checker.wrong(`S6: a write of term ${term} replaced one of term ${journal.stamped}`);
+    if (journal.stamped > term) checker.violated(`S6: a write of term ${term} replaced one of term ${journal.stamped}`);
     journal.stamped = term;
   };
   const stamp = () => {
@@ -82,9 +83,9 @@ async function effects(
 }
 
 /** Like a real client, stops waiting after a timeout. The write can still be applied later. */
-function answered(store: SimulatedStore, write: () => void, mostMs: number): Promise<void> {
+function answered(store: SimulatedStore, write: () => void, timeoutMs: number): Promise<void> {
   return new Promise((resolve) => {
-    const cancel = store.machine.clock.after(mostMs, resolve);
+    const cancel = store.machine.clock.after(timeoutMs, resolve);
     const done = () => {
       cancel();
       resolve();

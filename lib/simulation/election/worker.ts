@@ -1,6 +1,6 @@
 /** The entry point of a simulation thread. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { preparedThread, runSeeds, type Task } from './seeds.js';
+import { prepareThread, runSeeds, type SeedRange } from './seeds.js';
 
-preparedThread();
-void runSeeds(workerData as Task, (progress) => parentPort!.postMessage(progress));
+prepareThread();
+void runSeeds(workerData as SeedRange, (progress) => parentPort!.postMessage(progress));

@@ -1,5 +1,5 @@
 /** The human-readable timeline of a run. */
-import type { World } from './scheduler.js';
+import type { Scheduler } from './scheduler.js';
 
 /** `relief` is the end of a fault, and `record` a change of the record. */
 export type LogKind = 'fault' | 'relief' | 'record' | 'elected' | 'lost' | 'failover' | 'violation';
@@ -15,7 +15,7 @@ export interface LogEntry {
 export type Log = (kind: LogKind, what: () => string) => void;
 
 /** Returns a log that appends to `entries`, or does nothing without them. */
-export function logTo(entries: LogEntry[] | undefined, world: World): Log {
+export function logTo(entries: LogEntry[] | undefined, world: Scheduler): Log {
   if (entries === undefined) return () => {};
   return (kind, what) => {
     entries.push({ atMs: Math.round(world.now * 1_000) / 1_000, kind, what: what() });

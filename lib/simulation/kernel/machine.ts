@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.js';
-import type { Chance } from '../../base/random.js';
-import type { World } from './scheduler.js';
+import type { Random } from '../../base/random.js';
+import type { Scheduler } from './scheduler.js';
 
 /** A simulated machine. It has its own inaccurate clocks, and can pause or die. */
 export class Machine {
@@ -14,15 +14,15 @@ export class Machine {
   #wallOffset: number;
   #original: Machine | undefined;
   #timers = 0;
-  #news = 0;
+  #outsideEvents = 0;
   /** When it last resumed from a pause. */
   thawedAt = Number.NEGATIVE_INFINITY;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
 
   /** @param rate the speed of both clocks relative to true time */
   constructor(
-    private readonly world: World,
+    private readonly world: Scheduler,
     private readonly rate: number,
     wallOffset: number,
   ) {
@@ -31,7 +31,7 @@ export class Machine {
     this.#wallOffset = 1_700_000_000_000 + wallOffset;
     this.clock = {
       now: () => ({ mono: this.#mono(), wall: this.#wallOffset + world.now * rate }),
-      after: (ms, run) => world.after(Math.max(0, ms) / rate, () => this.#ring(run)),
+      after: (ms, run) => world.after(Math.max(0, ms) / rate, () => this.#fireTimer(run)),
     };
     this.chance = {
       unit: () => world.random.unit(),
@@ -47,7 +47,7 @@ export class Machine {
 
   /** Increases with every event that can change its candidate's state, other than the passing of time. */
   get turns(): number {
-    return this.#news + this.#timers + this.world.runs;
+    return this.#outsideEvents + this.#timers + this.world.runs;
   }
 
   /** Whether a clone has run as many timers as its original. */
@@ -57,7 +57,7 @@ export class Machine {
 
   /** Records an outside action on the machine. */
   touch(): void {
-    this.#news += 1;
+    this.#outsideEvents += 1;
   }
 
   /** Delivers an outside event: now, when the machine resumes, or never if it is dead. */
@@ -67,11 +67,11 @@ export class Machine {
       this.#deferred.push(what);
       return;
     }
-    this.#news += 1;
+    this.#outsideEvents += 1;
     what();
   }
 
-  #ring(what: () => void): void {
+  #fireTimer(what: () => void): void {
     if (this.#frozen || !this.alive) {
       this.run(what);
       return;

@@ -15,10 +15,10 @@ interface Event {
 }
 
 /** More events than this at one instant mean an endless loop. */
-const MOST_AT_ONCE = 10_000;
+const MAX_EVENTS_PER_INSTANT = 10_000;
 
 /** The simulation's true time, in ms, and its pending events. */
-export class World {
+export class Scheduler {
   now = 0;
   events = 0;
   /** The number of calls to {@link runUntil}. Between two calls, the test may have changed anything. */
@@ -63,15 +63,15 @@ export class World {
       };
       const drained = safely(() => {
         check();
-        goOn();
+        runEvents();
       });
       const afterMicrotasks = () => nextTick(drained);
       const settled = Promise.resolve(); // `queueMicrotask()` would allocate an async context each time
-      const goOn = () => {
+      const runEvents = () => {
         for (let event = this.#next(time); event !== undefined; event = this.#next(time)) {
           event.run!();
           if (!event.inert) {
-            if (this.events % TURN_EVERY === 0) setImmediate(drained);
+            if (this.events % YIELD_EVERY === 0) setImmediate(drained);
             else void settled.then(afterMicrotasks);
             return;
           }
@@ -80,7 +80,7 @@ export class World {
         this.now = time;
         resolve();
       };
-      queueMicrotask(() => nextTick(safely(goOn)));
+      queueMicrotask(() => nextTick(safely(runEvents)));
     });
   }
 
@@ -90,7 +90,7 @@ export class World {
       this.#pop();
       if (next.run === undefined) continue;
       this.#atOnce = next.at > this.now ? 0 : this.#atOnce + 1;
-      if (this.#atOnce > MOST_AT_ONCE)
+      if (this.#atOnce > MAX_EVENTS_PER_INSTANT)
         throw new Error(`Virtual time is stuck at ${this.now}: the code is in an endless loop.`);
       this.now = next.at;
       this.events += 1;
@@ -131,4 +131,4 @@ export class World {
 const before = (a: Event, b: Event): boolean => a.at < b.at || (a.at === b.at && a.order < b.order);
 
 /** Yields to the real event loop this often, so that garbage is collected and messages are handled. */
-const TURN_EVERY = 5_000;
+const YIELD_EVERY = 5_000;

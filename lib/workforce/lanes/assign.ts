@@ -3,14 +3,14 @@
  * plan reassigns it once the worker has acknowledged or must have stopped (one owner per lane).
  */
 
-import type { Waited } from '../../lease/observed-age.js';
+import type { HasExpired } from '../../lease/observed-age.js';
 import type { LeaseRecord } from '../../lease/record.js';
-import { type Lane, STOPPED, type Word } from './plan.js';
+import { type Lane, STOPPED, type WorkerAck } from './plan.js';
 
 /** The assigner's knowledge of a lane's owner. */
-export interface Owner {
+export interface OwnerState {
   /** Undefined if it has not acknowledged anything. */
-  readonly ack: Word | undefined;
+  readonly ack: WorkerAck | undefined;
   /** Its membership lease: `gone` if the item was deleted, `unknown` if it is malformed. */
   readonly lease: LeaseRecord | 'gone' | 'unknown';
 }
@@ -21,7 +21,13 @@ export interface Owner {
  *
  * @param leaseMs the plan's lease on a lane
  */
-export function isFree(lane: Lane, number: number, { ack, lease }: Owner, leaseMs: number, waited: Waited): boolean {
+export function isFree(
+  lane: Lane,
+  number: number,
+  { ack, lease }: OwnerState,
+  leaseMs: number,
+  waited: HasExpired,
+): boolean {
   const { owner, drain } = lane;
   const hasStopped = ack !== undefined && ack.ackedRevision >= (drain ?? STOPPED) && !ack.busyLanes.includes(number);
   if (owner === undefined || lease === 'gone' || hasStopped) return true;
@@ -42,40 +48,40 @@ export function isFree(lane: Lane, number: number, { ack, lease }: Owner, leaseM
  * @param isLeaving whether a worker is releasing its lanes itself, as its work on each ends
  * @returns undefined if nothing changes
  */
-export function deal(
+export function rebalance(
   lanes: readonly Lane[],
   rev: number,
   workers: readonly string[],
   isLaneFree: (lane: Lane, number: number) => boolean,
-  isDoubted: (worker: string) => boolean = () => false,
+  isSuspected: (worker: string) => boolean = () => false,
   isLeaving: (worker: string) => boolean = () => false,
 ): readonly Lane[] | undefined {
   const free = lanes.map((lane, n) => lane.owner === undefined || isLaneFree(lane, n));
   const settled = lanes.map((lane, n) => (free[n] || lane.drain !== undefined ? undefined : lane.owner));
-  const wanted = assignWarily(settled, workers, isDoubted);
-  const dealt = lanes.map((lane, n): Lane => {
+  const wanted = assignAvoidingSuspects(settled, workers, isSuspected);
+  const next = lanes.map((lane, n): Lane => {
     const owner = wanted[n];
     if (owner === undefined) return lane; // no eligible worker
     if (free[n]) return { owner, token: rev };
     const stays = owner === lane.owner || lane.drain !== undefined || isLeaving(lane.owner!);
     return stays ? lane : { ...lane, drain: rev };
   });
-  return dealt.some((lane, n) => lane !== lanes[n]) ? dealt : undefined;
+  return next.some((lane, n) => lane !== lanes[n]) ? next : undefined;
 }
 
 /**
  * Like {@link assign}, but suspected workers get no new lanes while any other worker is eligible. They keep their
  * current lanes, up to their share, because the suspicion may be wrong.
  */
-export function assignWarily(
+export function assignAvoidingSuspects(
   owners: readonly (string | undefined)[],
   workers: readonly string[],
-  isDoubted: (worker: string) => boolean,
+  isSuspected: (worker: string) => boolean,
 ): (string | undefined)[] {
-  const trusted = workers.filter((worker) => !isDoubted(worker));
+  const trusted = workers.filter((worker) => !isSuspected(worker));
   if (trusted.length === 0 || trusted.length === workers.length) return assign(owners, workers);
   const share = Math.ceil(owners.length / workers.length);
-  const kept = new Map(workers.filter(isDoubted).map((worker) => [worker, 0]));
+  const kept = new Map(workers.filter(isSuspected).map((worker) => [worker, 0]));
   const isKept = owners.map((owner = '') => {
     const count = kept.get(owner) ?? share;
     if (count < share) kept.set(owner, count + 1);
@@ -94,13 +100,13 @@ export function assignWarily(
  */
 export function assign(owners: readonly (string | undefined)[], workers: readonly string[]): (string | undefined)[] {
   if (workers.length === 0) return owners.map(() => undefined);
-  const room = sharesOf(owners, workers);
+  const capacity = sharesOf(owners, workers);
   const take = (worker: string): string => {
-    room.set(worker, room.get(worker)! - 1);
+    capacity.set(worker, capacity.get(worker)! - 1);
     return worker;
   };
-  const kept = owners.map((owner) => ((room.get(owner!) ?? 0) > 0 ? take(owner!) : undefined));
-  return kept.map((owner) => owner ?? take(emptiest(room)));
+  const kept = owners.map((owner) => ((capacity.get(owner!) ?? 0) > 0 ? take(owner!) : undefined));
+  return kept.map((owner) => owner ?? take(emptiest(capacity)));
 }
 
 /** The target number of lanes per worker. The remainder goes to those that own the most, which minimizes moves. */
@@ -112,5 +118,5 @@ function sharesOf(owners: readonly (string | undefined)[], workers: readonly str
   return new Map(byCount.map(([worker], place) => [worker, place < rest ? share + 1 : share]));
 }
 
-const emptiest = (room: ReadonlyMap<string, number>): string =>
-  [...room].reduce((most, next) => (next[1] > most[1] ? next : most))[0];
+const emptiest = (capacity: ReadonlyMap<string, number>): string =>
+  [...capacity].reduce((best, next) => (next[1] > best[1] ? next : best))[0];

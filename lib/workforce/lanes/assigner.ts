@@ -6,22 +6,22 @@
 import { sleep } from '../../base/clock.js';
 import { isTenureError, type TenureError } from '../../base/errors.js';
 import { superseded } from '../../cluster/changes.js';
-import { isDoubted } from '../../cluster/context.js';
-import { Sightings } from '../../cluster/heartbeat-tracker.js';
+import { isSuspectedByPeers } from '../../cluster/context.js';
+import { HeartbeatTracker } from '../../cluster/heartbeat-tracker.js';
 import { isLive } from '../../cluster/member.js';
 import { asTenureError } from '../../election/request.js';
 import type { Leadership } from '../../election/term/leadership.js';
-import { Waits } from '../../lease/observed-age.js';
+import { AgeTracker } from '../../lease/observed-age.js';
 import type { PoolContext } from '../context.js';
-import { deal, isFree } from './assign.js';
+import { isFree, rebalance } from './assign.js';
 import { incarnationOf, type Lane, STOPPED } from './plan.js';
 
 /**
  * All workers read the same plan item. More than this many, polling five times as fast, would saturate its partition.
  */
-const MOST_QUICK_READERS = 50;
+const MAX_FAST_POLLERS = 50;
 
-export class Dealer {
+export class Assigner {
   /** The monotonic time at which the last round completed. */
   #finishedAt = 0;
   /** Errors already reported about malformed acknowledgements, which persist until someone repairs them. */
@@ -33,7 +33,7 @@ export class Dealer {
    * The election's health check. It fails once no round has completed for a whole lease, because a stuck assigner whose
    * heartbeats continue would block every successor.
    */
-  isWell(): boolean {
+  isHealthy(): boolean {
     const { clock, timings } = this.context.cluster;
     return clock.now().mono - this.#finishedAt < timings.leaseMs;
   }
@@ -41,29 +41,29 @@ export class Dealer {
   /** Assigns lanes until the leadership ends. */
   async run(leadership: Leadership): Promise<void> {
     const { clock, pollMs, emitter, timings } = this.context.cluster;
-    const waits = new Waits(timings.drift);
-    const sightings = new Sightings(timings.drift);
+    const waits = new AgeTracker(timings.drift);
+    const heartbeats = new HeartbeatTracker(timings.drift);
     this.#finishedAt = clock.now().mono;
     while (!leadership.signal.aborted) {
       try {
-        await this.#round(leadership, waits, sightings);
+        await this.#round(leadership, waits, heartbeats);
         this.#finishedAt = clock.now().mono;
       } catch (cause) {
         if (isTenureError(cause, 'LeadershipLost')) return;
         emitter.emit('error', asTenureError(cause, 'Assigning lanes'));
       }
-      await sleep(clock, sightings.pauseMs(clock.now(), pollMs), leadership.signal);
+      await sleep(clock, heartbeats.pollDelayMs(clock.now(), pollMs), leadership.signal);
     }
   }
 
-  async #round(leadership: Leadership, waits: Waits, sightings: Sightings): Promise<void> {
+  async #round(leadership: Leadership, waits: AgeTracker, heartbeats: HeartbeatTracker): Promise<void> {
     const { plans, cluster } = this.context;
     // Read the members last: any worker that owns or has asked for a lane registered before that.
-    const { plan, acks, malformed } = await plans.look();
+    const { plan, acks, malformed } = await plans.readWithAcks();
     const { entries, malformed: unreadable } = await cluster.store.list();
     const now = cluster.clock.now();
-    const waited = waits.look(now);
-    sightings.look(entries, now);
+    const waited = waits.beginRead(now);
+    heartbeats.observe(entries, now);
     const replaced = new Set(superseded(entries));
     for (const error of malformed) this.#report(error);
     if (plan === undefined) return;
@@ -79,16 +79,16 @@ export class Dealer {
       const entry = members.get(incarnationOf(worker));
       if (isLeaving(worker) || entry === undefined || !isLive(entry) || entry.member.status !== 'up') return false;
       // Revoke these members' lanes now, because the brake may keep them registered for many leases.
-      return !sightings.isStill(entry, now) && !replaced.has(entry);
+      return !heartbeats.isUnchangedForLease(entry, now) && !replaced.has(entry);
     };
     const ready = [...acks.keys()].filter(isReady);
-    const isSuspected = (worker: string) => isDoubted(cluster, incarnationOf(worker));
-    const lanes = deal(plan.lanes, plan.rev + 1, ready, isLaneFree, isSuspected, isLeaving);
+    const isSuspected = (worker: string) => isSuspectedByPeers(cluster, incarnationOf(worker));
+    const lanes = rebalance(plan.lanes, plan.rev + 1, ready, isLaneFree, isSuspected, isLeaving);
     // Look two polls ahead: one may pass before the plan is written, and another before a worker reads it.
     const isExpiring = ({ owner }: Lane) =>
-      owner !== undefined && sightings.isExpiring(incarnationOf(owner), now, 2 * cluster.pollMs);
+      owner !== undefined && heartbeats.isExpiring(incarnationOf(owner), now, 2 * cluster.pollMs);
     const next = { term: leadership.term, lanes: lanes ?? plan.lanes };
-    const expiring = acks.size <= MOST_QUICK_READERS && next.lanes.some(isExpiring);
+    const expiring = acks.size <= MAX_FAST_POLLERS && next.lanes.some(isExpiring);
     leadership.assertHeld();
     if (lanes !== undefined || expiring !== plan.expiring) await plans.replace(plan, { ...next, expiring });
     const gone = [...acks.keys()].filter((worker) => leaseOf(worker) === 'gone');

@@ -5,16 +5,16 @@
 
 import { DeleteItemCommand, GetItemCommand } from '#dynamodb';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
-import { fromJsonText } from '../../base/json-text.js';
+import { tryParseJson } from '../../base/json-text.js';
 import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
 import { absent, atMost, below, either, is, shapeOf, type Update } from '../../dynamo/expression.js';
-import { explained } from '../../dynamo/failure.js';
+import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { type Item, keyOf } from '../../dynamo/item.js';
 import { itemsWithPrefix } from '../../dynamo/paging.js';
-import { type Attributes, flag, malformed, may, must, parse, text, whole } from '../../dynamo/schema.js';
+import { type Attributes, flag, integer, malformed, optional, parse, required, text } from '../../dynamo/schema.js';
 import { clusterKey } from '../../lease/key.js';
-import type { Lane, Looked, Plan, PlanStore, Word } from './plan.js';
+import type { Lane, LanePlan, PlanStore, PlanWithAcks, WorkerAck } from './plan.js';
 
 /** The plan format that this version reads and writes. */
 const FORMAT = 1;
@@ -22,16 +22,20 @@ const FORMAT = 1;
 const POOL_PREFIX = 'pool#';
 
 const PLAN: Attributes = {
-  format: must(whole(1, FORMAT)),
-  rev: must(whole(1)),
-  term: must(whole(0)),
-  leaseMs: must(whole(1)),
-  table: must(text(3, 255)),
-  lanes: must(text(2, 200_000)),
-  expiring: may(flag),
+  format: required(integer(1, FORMAT)),
+  rev: required(integer(1)),
+  term: required(integer(0)),
+  leaseMs: required(integer(1)),
+  table: required(text(3, 255)),
+  lanes: required(text(2, 200_000)),
+  expiring: optional(flag),
 };
 /** The stored names of `seq`, `ackedRevision` and `busyLanes`. */
-const WORKER: Attributes = { nth: must(whole(1)), followed: must(whole(0)), atWork: must(text(2, 10_000)) };
+const WORKER: Attributes = {
+  nth: required(integer(1)),
+  followed: required(integer(0)),
+  atWork: required(text(2, 10_000)),
+};
 
 const isNumbers = (value: unknown): value is number[] => Array.isArray(value) && value.every(Number.isSafeInteger);
 
@@ -67,19 +71,19 @@ export class DynamoPlanStore implements PlanStore {
     this.#title = `plan of pool ${show(place.pool)} in cluster ${show(place.cluster)}`;
   }
 
-  async read(): Promise<Plan | undefined> {
+  async read(): Promise<LanePlan | undefined> {
     const { tableName } = this.place;
     const command = new GetItemCommand({ TableName: tableName, Key: this.#key('plan'), ConsistentRead: true });
-    const { Item } = await this.#sent(() => this.client.send(command));
+    const { Item } = await this.#send(() => this.client.send(command));
     return Item && planOf(this.#title, Item);
   }
 
-  async look(): Promise<Looked> {
-    let plan: Plan | undefined;
-    const acks = new Map<string, Word>();
+  async readWithAcks(): Promise<PlanWithAcks> {
+    let plan: LanePlan | undefined;
+    const acks = new Map<string, WorkerAck>();
     const faults: TenureError[] = [];
     const prefix = this.#sk('worker#');
-    for (const item of await this.#sent(() => itemsOf(this.client, this.place, this.#sk('')))) {
+    for (const item of await this.#send(() => itemsOf(this.client, this.place, this.#sk('')))) {
       const sk = item.sk!.S!;
       if (!sk.startsWith(prefix)) {
         plan = planOf(this.#title, item);
@@ -87,7 +91,7 @@ export class DynamoPlanStore implements PlanStore {
       }
       const worker = sk.slice(prefix.length);
       try {
-        acks.set(worker, wordOf(`acknowledgement of worker ${show(worker)}`, item));
+        acks.set(worker, ackOf(`acknowledgement of worker ${show(worker)}`, item));
       } catch (error) {
         if (!isTenureError(error)) throw error;
         faults.push(error);
@@ -96,26 +100,26 @@ export class DynamoPlanStore implements PlanStore {
     return { plan, acks, malformed: faults };
   }
 
-  async create({ leaseMs, table, lanes }: Parameters<PlanStore['create']>[0]): Promise<Plan> {
+  async create({ leaseMs, table, lanes }: Parameters<PlanStore['create']>[0]): Promise<LanePlan> {
     const unowned = Array.from({ length: lanes }, () => ({ token: 0 }));
     const set = { format: FORMAT, rev: 1, term: 0, leaseMs, table, lanes: textOf(unowned) };
     const { item } = await this.#update('plan', { when: [absent('pk')], set, remove: [] });
     return planOf(this.#title, item!);
   }
 
-  async replace(seen: Plan, { term, lanes, expiring }: Parameters<PlanStore['replace']>[1]): Promise<void> {
+  async replace(seen: LanePlan, { term, lanes, expiring }: Parameters<PlanStore['replace']>[1]): Promise<void> {
     const when = [is('rev', seen.rev), atMost('term', term), ...shapeOf(PLAN)];
     await this.#update('plan', { when, set: { rev: seen.rev + 1, term, lanes: textOf(lanes), expiring }, remove: [] });
   }
 
-  async say(worker: string, { ackedRevision, busyLanes }: Word, seq: number): Promise<void> {
+  async acknowledge(worker: string, { ackedRevision, busyLanes }: WorkerAck, seq: number): Promise<void> {
     const set = { nth: seq, followed: ackedRevision, atWork: JSON.stringify(busyLanes) };
     await this.#update(`worker#${worker}`, { when: [either(absent('pk'), below('nth', seq))], set, remove: [] });
   }
 
   async forget(worker: string): Promise<void> {
     const command = new DeleteItemCommand({ TableName: this.place.tableName, Key: this.#key(`worker#${worker}`) });
-    await this.#sent(() => this.client.send(command));
+    await this.#send(() => this.client.send(command));
   }
 
   #sk(what: string): string {
@@ -127,11 +131,14 @@ export class DynamoPlanStore implements PlanStore {
   }
 
   #update(what: string, update: Update) {
-    return this.#sent(() => sendUpdate(this.client, this.place.tableName, this.#key(what), update));
+    return this.#send(() => sendUpdate(this.client, this.place.tableName, this.#key(what), update));
   }
 
-  #sent<T>(send: () => Promise<T>): Promise<T> {
-    return explained(() => `The request to table ${show(this.place.tableName)} for the ${this.#title}`, send);
+  #send<T>(send: () => Promise<T>): Promise<T> {
+    return withClassifiedErrors(
+      () => `The request to table ${show(this.place.tableName)} for the ${this.#title}`,
+      send,
+    );
   }
 }
 
@@ -141,7 +148,7 @@ export async function poolsOf(
   place: Omit<PoolPlace, 'pool'>,
 ): Promise<{ name: string; tableName: string }[]> {
   const what = () => `The request to table ${show(place.tableName)} for the pools of cluster ${show(place.cluster)}`;
-  const items = await explained(what, () => itemsOf(client, place, POOL_PREFIX));
+  const items = await withClassifiedErrors(what, () => itemsOf(client, place, POOL_PREFIX));
   return items.flatMap(({ sk, table }) => {
     const [, name, item] = sk!.S!.split('#');
     return item === 'plan' && table?.S !== undefined ? [{ name: name!, tableName: table.S }] : [];
@@ -158,10 +165,10 @@ function textOf(lanes: readonly Lane[]): string {
   return JSON.stringify({ owners, lanes: short });
 }
 
-function planOf(title: string, item: Item): Plan {
-  const read = parse(title, PLAN, item) as Omit<Plan, 'lanes' | 'expiring'> & { lanes: string; expiring?: boolean };
+function planOf(title: string, item: Item): LanePlan {
+  const read = parse(title, PLAN, item) as Omit<LanePlan, 'lanes' | 'expiring'> & { lanes: string; expiring?: boolean };
   const { rev, term, leaseMs, table, lanes: text, expiring = false } = read;
-  const data = fromJsonText(text);
+  const data = tryParseJson(text);
   if (!isLanes(data)) {
     throw malformed(title, PLAN, item, 'lanes', 'JSON: { owners, lanes: [[owner, token, drain]] }');
   }
@@ -172,9 +179,9 @@ function planOf(title: string, item: Item): Plan {
   return { rev, term, leaseMs, table, lanes, expiring };
 }
 
-function wordOf(title: string, item: Item): Word {
+function ackOf(title: string, item: Item): WorkerAck {
   const { followed, atWork } = parse(title, WORKER, item) as { followed: number; atWork: string };
-  const data = fromJsonText(atWork);
+  const data = tryParseJson(atWork);
   if (!isNumbers(data)) throw malformed(title, WORKER, item, 'atWork', 'a JSON array of lane numbers');
   return { ackedRevision: followed, busyLanes: data };
 }

@@ -1,7 +1,7 @@
 /** A worker's ownership of one lane under one token, and the rules for how long it lasts. */
 import type { Clock, Instant } from '../../base/clock.js';
 import { Latch } from '../../base/latch.js';
-import { leftOfLease, type Timings } from '../../lease/timing.js';
+import { remainingLeaseMs, type Timings } from '../../lease/timing.js';
 import type { Lane } from './plan.js';
 
 /**
@@ -22,15 +22,15 @@ export function judgeLane(me: string, { owner, drain }: Lane): 'mine' | 'revoked
  * @param readAt a time before the last read that returned `mine` was sent
  * @param memberMs the remainder of its membership lease
  */
-export const leftOfLane = (
+export const laneRemainingMs = (
   readAt: Instant,
   now: Instant,
   timings: Pick<Timings, 'leaseMs' | 'drift'>,
   memberMs: number,
-): number => Math.min(memberMs, leftOfLease(readAt, now, timings));
+): number => Math.min(memberMs, remainingLeaseMs(readAt, now, timings));
 
 /** The dependencies that all lanes of a worker share. */
-export interface Holding {
+export interface HolderContext {
   readonly clock: Clock;
   /** For how many ms a lane last read at this time is still owned. */
   leftMs(readAt: Instant): number;
@@ -42,10 +42,10 @@ export interface Holding {
 
 export class HeldLane {
   /** Set when the lane is revoked. No new work starts after that. */
-  readonly askedBack = new Latch();
+  readonly revoked = new Latch();
   /** Set when ownership has ended or is about to. Running work must stop. */
   readonly over = new Latch();
-  #atWork = 0;
+  #running = 0;
   #readAt: Instant;
   #cancel = () => {};
 
@@ -54,7 +54,7 @@ export class HeldLane {
     readonly number: number,
     readonly token: number,
     readAt: Instant,
-    private readonly holding: Holding,
+    private readonly holding: HolderContext,
   ) {
     this.#readAt = readAt;
     this.#watch();
@@ -65,8 +65,8 @@ export class HeldLane {
     return this.over.isSet ? 0 : Math.max(0, this.holding.leftMs(this.#readAt));
   }
 
-  get isAtWork(): boolean {
-    return this.#atWork > 0;
+  get isBusy(): boolean {
+    return this.#running > 0;
   }
 
   /** Extends the lease after another read of the plan. A lapsed lease is not revived; the holder starts a new one. */
@@ -76,19 +76,19 @@ export class HeldLane {
 
   end(): void {
     this.#cancel();
-    this.askedBack.set();
+    this.revoked.set();
     this.over.set();
   }
 
   /** Runs work on this lane unless it is revoked. The lane's release is acknowledged only after the work has ended. */
   async work<T>(run: () => Promise<T>): Promise<T | undefined> {
-    if (this.askedBack.isSet || this.#hasLapsed()) return;
-    this.#atWork += 1;
+    if (this.revoked.isSet || this.#hasLapsed()) return;
+    this.#running += 1;
     try {
       return await run();
     } finally {
-      this.#atWork -= 1;
-      if (this.#atWork === 0 && this.askedBack.isSet) this.holding.stopped();
+      this.#running -= 1;
+      if (this.#running === 0 && this.revoked.isSet) this.holding.stopped();
     }
   }
 

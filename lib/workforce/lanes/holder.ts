@@ -4,12 +4,12 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Instant, sleep } from '../../base/clock.js';
-import { Latch, type Once } from '../../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { Membership } from '../../cluster/membership.js';
 import { asTenureError } from '../../election/request.js';
 import type { PoolContext } from '../context.js';
-import { HeldLane, judgeLane, leftOfLane } from './held-lane.js';
-import { incarnationOf, type Lane, type Plan, STOPPED, type Word, workerName } from './plan.js';
+import { HeldLane, judgeLane, laneRemainingMs } from './held-lane.js';
+import { incarnationOf, type Lane, type LanePlan, STOPPED, type WorkerAck, workerName } from './plan.js';
 
 export class LaneHolder {
   /** By lane number. A lane that has ended stays until its work has stopped. */
@@ -25,7 +25,7 @@ export class LaneHolder {
   constructor(
     private readonly context: PoolContext,
     private readonly member: Membership,
-    private readonly begun: (lane: HeldLane) => void,
+    private readonly onAssigned: (lane: HeldLane) => void,
     private readonly prepare: () => Promise<unknown> = async () => {},
   ) {}
 
@@ -40,7 +40,7 @@ export class LaneHolder {
   }
 
   /** Holds lanes until `stop` is set or the membership ends, then waits for their work to stop. */
-  async run(stop: Once): Promise<void> {
+  async run(stop: ReadonlyLatch): Promise<void> {
     // Each registration is a new worker, and inherits no lanes.
     while (!stop.isSet && !this.member.signal.aborted) await this.#hold(stop);
   }
@@ -50,13 +50,13 @@ export class LaneHolder {
     for (const lane of this.#lanes.values()) lane.end();
   }
 
-  async #hold(stop: Once): Promise<void> {
+  async #hold(stop: ReadonlyLatch): Promise<void> {
     const { plans, lanes, cluster } = this.context;
     const { clock, chance, pollMs, emitter, timings } = cluster;
     const { incarnation } = this.member;
     this.#name = workerName(incarnation, chance.attempt());
-    let nth = 0;
-    let said: Word | undefined;
+    let seq = 0;
+    let lastAck: WorkerAck | undefined;
     let readAt = clock.now();
     let { leaseMs } = timings;
     let isLost = false;
@@ -66,7 +66,7 @@ export class LaneHolder {
       isLost ||= isStale || this.member.incarnation !== incarnation || this.member.signal.aborted;
       for (const lane of this.#lanes.values()) {
         if (isLost) lane.end();
-        else if (stop.isSet) lane.askedBack.set();
+        else if (stop.isSet) lane.revoked.set();
       }
       const isEnding = isLost || stop.isSet; // stays true: no new work starts under this name
       this.#forgetEnded();
@@ -74,7 +74,7 @@ export class LaneHolder {
       this.#stopped = new Latch();
       let pauseMs = pollMs;
       try {
-        if (said === undefined) {
+        if (lastAck === undefined) {
           await lanes(); // creates the plan of a new pool
           await this.prepare();
         }
@@ -83,84 +83,84 @@ export class LaneHolder {
         readAt = sentAt;
         leaseMs = plan?.leaseMs ?? leaseMs;
         if (plan?.expiring) pauseMs = pollMs / 5;
-        if (plan !== undefined) this.#follow(plan, readAt, isEnding);
-        const ack = this.#ack(plan?.lanes ?? [], said?.ackedRevision ?? 0, isEnding);
-        if (!isDeepStrictEqual(ack, said)) {
-          nth += 1;
-          await plans.say(this.#name, ack, nth);
-          said = ack;
+        if (plan !== undefined) this.#applyPlan(plan, readAt, isEnding);
+        const ack = this.#ack(plan?.lanes ?? [], lastAck?.ackedRevision ?? 0, isEnding);
+        if (!isDeepStrictEqual(ack, lastAck)) {
+          seq += 1;
+          await plans.acknowledge(this.#name, ack, seq);
+          lastAck = ack;
         }
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Polling the plan'));
       }
-      const news = isEnding ? [] : [stop, this.member.signal];
-      await sleep(clock, pauseMs, this.#stopped, ...news);
+      const wakeUps = isEnding ? [] : [stop, this.member.signal];
+      await sleep(clock, pauseMs, this.#stopped, ...wakeUps);
     }
-    if (nth > 0) await this.#sayStopped(); // otherwise no assigner knows this worker
+    if (seq > 0) await this.#acknowledgeStop(); // otherwise no assigner knows this worker
   }
 
-  #follow(plan: Plan, readAt: Instant, isEnding: boolean): void {
+  #applyPlan(plan: LanePlan, readAt: Instant, isEnding: boolean): void {
     for (const [number, lane] of plan.lanes.entries()) {
       const held = this.#lanes.get(number);
       const verdict = judgeLane(this.#name, lane);
       if (held !== undefined && (verdict === 'not mine' || held.token !== lane.token)) held.end();
-      else if (verdict === 'revoked') held?.askedBack.set();
+      else if (verdict === 'revoked') held?.revoked.set();
       else if (verdict === 'mine') held?.extend(readAt);
     }
     this.#forgetEnded();
     if (isEnding) return;
     for (const [number, lane] of plan.lanes.entries()) {
       if (judgeLane(this.#name, lane) === 'mine' && !this.#lanes.has(number))
-        this.#begin(number, lane.token, readAt, plan.leaseMs);
+        this.#startLane(number, lane.token, readAt, plan.leaseMs);
     }
   }
 
-  #begin(number: number, token: number, readAt: Instant, leaseMs: number): void {
+  #startLane(number: number, token: number, readAt: Instant, leaseMs: number): void {
     const { clock, timings } = this.context.cluster;
     const { member } = this;
     const incarnation = incarnationOf(this.#name); // a later registration does not own this lane
     const memberMs = () => (member.incarnation === incarnation ? member.remainingMs() : 0);
     const lane = new HeldLane(number, token, readAt, {
       clock,
-      leftMs: (at) => leftOfLane(at, clock.now(), { leaseMs, drift: timings.drift }, memberMs()),
+      leftMs: (at) => laneRemainingMs(at, clock.now(), { leaseMs, drift: timings.drift }, memberMs()),
       stepDownMs: timings.stepDownMs,
       stopped: () => this.#stopped.set(),
     });
     if (lane.over.isSet) return;
     this.#lanes.set(number, lane);
-    this.begun(lane);
+    this.onAssigned(lane);
   }
 
   /** Drops revoked lanes whose work has ended. Only those may be acknowledged as released. */
   #forgetEnded(): void {
     for (const [number, lane] of this.#lanes) {
-      if (lane.isAtWork || !lane.askedBack.isSet) continue;
+      if (lane.isBusy || !lane.revoked.isSet) continue;
       lane.end();
       this.#lanes.delete(number);
     }
   }
 
   /** The current acknowledgement. It lists the busy lanes, so that they do not hold back the others. */
-  #ack(lanes: readonly Lane[], ackedRevision: number, isEnding: boolean): Word {
+  #ack(lanes: readonly Lane[], ackedRevision: number, isEnding: boolean): WorkerAck {
     this.#forgetEnded();
     if (isEnding) return { ackedRevision: STOPPED, busyLanes: [...this.#lanes.keys()] };
-    const asked = lanes.flatMap(({ owner, drain }, number) =>
+    const revocations = lanes.flatMap(({ owner, drain }, number) =>
       owner === this.#name && drain !== undefined ? [{ drain, number }] : [],
     );
     return {
-      ackedRevision: Math.max(ackedRevision, ...asked.map(({ drain }) => drain)),
-      busyLanes: asked.map(({ number }) => number).filter((number) => this.#lanes.has(number)),
+      ackedRevision: Math.max(ackedRevision, ...revocations.map(({ drain }) => drain)),
+      busyLanes: revocations.map(({ number }) => number).filter((number) => this.#lanes.has(number)),
     };
   }
 
   /** Sends the final acknowledgement, so that the next owners need not wait. If it fails, they wait for a lease. */
-  async #sayStopped(): Promise<void> {
+  async #acknowledgeStop(): Promise<void> {
     const { plans, cluster } = this.context;
     const { clock, timings, emitter } = cluster;
     const until = clock.now().mono + timings.leaseMs;
     while (clock.now().mono < until) {
       try {
-        return await plans.say(this.#name, { ackedRevision: STOPPED, busyLanes: [] }, STOPPED); // the highest sequence number
+        return await plans.acknowledge(this.#name, { ackedRevision: STOPPED, busyLanes: [] }, STOPPED); // the highest sequence number
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Releasing the lanes'));
         await sleep(clock, timings.renewMs);

@@ -5,7 +5,7 @@ import { show, TenureError } from '../../base/errors.js';
 import { anySignal } from '../../base/latch.js';
 import { Fence } from '../../election/fence.js';
 import { asTenureError } from '../../election/request.js';
-import { electionPlace } from '../../lease/key.js';
+import { electionKeys } from '../../lease/key.js';
 import type { PoolContext } from '../context.js';
 import type { HeldLane } from './held-lane.js';
 
@@ -33,13 +33,13 @@ export type LaneWork = (lane: OwnedLane) => unknown;
 export async function workOn(context: PoolContext, lane: HeldLane, worker: string, work: LaneWork): Promise<void> {
   const { cluster, pool } = context;
   const { clock, pollMs, emitter, tableName } = cluster;
-  const { number, token, askedBack } = lane;
+  const { number, token, revoked: askedBack } = lane;
   const election = `lane.${cluster.name}.${pool}.${number}`;
   const fence = new Fence({ tableName, election, term: token, attempt: worker, multiRegion: false });
   const { signal, release } = anySignal(askedBack);
   while (!askedBack.isSet) {
     try {
-      await context.laneTurns.run(async () => askedBack.isSet || raise(context, election, token, worker));
+      await context.laneLimiter.run(async () => askedBack.isSet || raise(context, election, token, worker));
       if (!askedBack.isSet) await work({ number, token, signal, fence, remainingMs: () => lane.remainingMs() });
     } catch (cause) {
       if (!askedBack.isSet)
@@ -52,7 +52,7 @@ export async function workOn(context: PoolContext, lane: HeldLane, worker: strin
 
 /** Raises the fence before work starts, so that no earlier owner's write passes `fence.check()`. */
 async function raise({ cluster }: PoolContext, election: string, term: number, attempt: string): Promise<void> {
-  const store = cluster.leaseAt(electionPlace(election));
+  const store = cluster.leaseAt(electionKeys(election));
   const { applied, record } = await store.raise({ term, attempt, mark: cluster.chance.attempt() });
   if (applied || (record?.term === term && record.attempt === attempt)) return;
   throw new TenureError('FenceBlocked', `The fence is already at token ${record?.term}, which is later than ${term}.`);

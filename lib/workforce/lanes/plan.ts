@@ -1,6 +1,6 @@
 /** A pool's plan, which assigns lanes to workers. Only the assigner changes it; workers read and acknowledge it. */
 import type { TenureError } from '../../base/errors.js';
-import { bad } from '../../base/option-checks.js';
+import { badOption } from '../../base/option-checks.js';
 import { plainTableName } from '../../dynamo/table-name.js';
 
 const DEFAULT_LANES = 64;
@@ -15,7 +15,7 @@ export interface Lane {
   readonly drain?: number | undefined;
 }
 
-export interface Plan {
+export interface LanePlan {
   /** The revision, incremented by each change. */
   readonly rev: number;
   /** The term of the assigner that wrote it. */
@@ -34,17 +34,17 @@ export interface Plan {
 }
 
 /** A worker's acknowledgement of revocations. */
-export interface Word {
+export interface WorkerAck {
   /** The highest revocation it has seen; {@link STOPPED} if it takes no more work. */
   readonly ackedRevision: number;
   /** The revoked lanes on which it is still working. */
   readonly busyLanes: readonly number[];
 }
 
-export interface Looked {
-  readonly plan: Plan | undefined;
+export interface PlanWithAcks {
+  readonly plan: LanePlan | undefined;
   /** The latest acknowledgement of each worker. */
-  readonly acks: ReadonlyMap<string, Word>;
+  readonly acks: ReadonlyMap<string, WorkerAck>;
   /** One error per malformed acknowledgement. */
   readonly malformed: readonly TenureError[];
 }
@@ -57,29 +57,29 @@ export const STOPPED = Number.MAX_SAFE_INTEGER;
  * `TenureError`.
  */
 export interface PlanStore {
-  read(): Promise<Plan | undefined>;
-  look(): Promise<Looked>;
+  read(): Promise<LanePlan | undefined>;
+  readWithAcks(): Promise<PlanWithAcks>;
   /** Creates a plan without owners. Returns the stored plan, even if another process created it first. */
-  create(plan: Pick<Plan, 'leaseMs' | 'table'> & { readonly lanes: number }): Promise<Plan>;
+  create(plan: Pick<LanePlan, 'leaseMs' | 'table'> & { readonly lanes: number }): Promise<LanePlan>;
   /**
    * Replaces the plan if it is unchanged and not from a later term. The next read shows whether it did; the facts that
    * the new plan was derived from stay true until then.
    */
-  replace(seen: Plan, next: Pick<Plan, 'term' | 'lanes' | 'expiring'>): Promise<void>;
+  replace(seen: LanePlan, next: Pick<LanePlan, 'term' | 'lanes' | 'expiring'>): Promise<void>;
   /** @param seq increases with each acknowledgement, so that a delayed one never replaces a newer one */
-  say(worker: string, ack: Word, nth: number): Promise<void>;
+  acknowledge(worker: string, ack: WorkerAck, seq: number): Promise<void>;
   /** Deletes the acknowledgement of a worker whose registration is gone. */
   forget(worker: string): Promise<void>;
 }
 
 /** A unique name, which also differs from those of the same process's earlier workers. */
-export const workerName = (incarnation: string, drawn: string): string => `${incarnation}.${drawn}`;
+export const workerName = (incarnation: string, suffix: string): string => `${incarnation}.${suffix}`;
 
 /** The registration that a worker belongs to. */
 export const incarnationOf = (worker: string): string => worker.slice(0, worker.lastIndexOf('.'));
 
 /** The pool settings that this process asks for. */
-interface Wanted {
+interface PoolSettings {
   readonly tableName: string;
   readonly lanes?: number | undefined;
   readonly drainMs?: number | undefined;
@@ -91,21 +91,21 @@ interface Wanted {
  */
 export function lanesOf(
   plans: PlanStore,
-  { tableName, lanes, drainMs }: Wanted,
+  { tableName, lanes, drainMs }: PoolSettings,
   leaseMs: number,
 ): () => Promise<number> {
   let known: Promise<number> | undefined;
-  const ask = async () => {
+  const load = async () => {
     const table = plainTableName(tableName);
-    const made = { lanes: lanes ?? DEFAULT_LANES, leaseMs: drainMs ?? leaseMs, table };
-    const plan = (await plans.read()) ?? (await plans.create(made));
+    const initial = { lanes: lanes ?? DEFAULT_LANES, leaseMs: drainMs ?? leaseMs, table };
+    const plan = (await plans.read()) ?? (await plans.create(initial));
     for (const [option, wanted, is] of [
       ['tableName', table, plan.table],
       ['lanes', lanes, plan.lanes.length],
       ['drainMs', drainMs, plan.leaseMs],
     ] as const) {
       if (wanted === undefined || wanted === is) continue;
-      throw bad(
+      throw badOption(
         `\`${option}\``,
         `${is}, as when the pool was first used (create a new pool for a different value)`,
         wanted,
@@ -114,7 +114,7 @@ export function lanesOf(
     return plan.lanes.length;
   };
   return () => {
-    known ??= ask().catch((error) => {
+    known ??= load().catch((error) => {
       known = undefined;
       throw error;
     });

@@ -6,18 +6,18 @@
 import type { Clock } from '../../base/clock.js';
 import { isTenureError, show } from '../../base/errors.js';
 import { anySignal } from '../../base/latch.js';
-import { wholeMs } from '../../base/option-checks.js';
-import { beginning } from '../../base/plain-text.js';
+import { checkMs } from '../../base/option-checks.js';
+import { truncateText } from '../../base/plain-text.js';
 import { retry } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import type { HeldLane } from '../lanes/held-lane.js';
 import { jsonText, MAX_ERROR_BYTES } from './dynamodb.js';
-import { dueOf, type Ending, longestPauseMs, readDue, type TaskRecord } from './store.js';
+import { dueOf, type Ending, maxBackoffMs, readDue, type TaskRecord } from './store.js';
 import { TaskFence } from './task-fence.js';
 
 const DAY_MS = 86_400_000;
 /** For how long an ended task, and so its key, is retained. */
-const KEPT_MS = 7 * DAY_MS;
+const RETENTION_MS = 7 * DAY_MS;
 
 /** A task, as passed to its handler. */
 export interface Task {
@@ -39,14 +39,14 @@ export interface Task {
 export type Handler = (task: Task) => unknown;
 
 /** Thrown by a handler to release the task without counting a claim or a failure. */
-export class GiveBack extends Error {
+export class ReleaseTask extends Error {
   constructor() {
     super('The task was released.');
   }
 }
 
 /** The TTL of an item that ends now, in epoch seconds. */
-export const expiresAt = (now: number): number => Math.floor((now + KEPT_MS) / 1000);
+export const expiresAt = (now: number): number => Math.floor((now + RETENTION_MS) / 1000);
 
 /**
  * Whether a task with this many claims, including the current one, may be crashing its workers. A suspect runs in
@@ -55,7 +55,7 @@ export const expiresAt = (now: number): number => Math.floor((now + KEPT_MS) / 1
  */
 const isSuspect = (claims: number, { maxDeaths }: TaskRecord): boolean => claims > maxDeaths / 2;
 
-export class Claim {
+export class TaskClaim {
   private constructor(
     private readonly context: PoolContext,
     private readonly lane: HeldLane,
@@ -71,16 +71,16 @@ export class Claim {
     context: PoolContext,
     lane: HeldLane,
     { worker, due, isAlone }: { readonly worker: string; readonly due: string; readonly isAlone: boolean },
-  ): Promise<Claim | 'needs isolation' | undefined> {
+  ): Promise<TaskClaim | 'needs isolation' | undefined> {
     const { key } = readDue(due);
     const write = { due, token: lane.token, attempt: context.cluster.chance.attempt(), worker };
     for (let maxClaims = isAlone ? Number.MAX_SAFE_INTEGER : 0; ; ) {
-      const reply = await insist(context, lane, () => context.tasks.claim(key, { ...write, maxClaims }));
+      const reply = await retryWhileOwned(context, lane, () => context.tasks.claim(key, { ...write, maxClaims }));
       const task = reply?.task;
       // A refusal that shows our token means that an earlier request of this worker succeeded, unacknowledged or late.
       const isMine = task?.state === 'open' && task.token === lane.token && task.attempt !== undefined;
       if (isMine) {
-        const claim = new Claim(context, lane, task);
+        const claim = new TaskClaim(context, lane, task);
         return isAlone || !isSuspect(task.claims, task) ? claim : claim.release().then(() => 'needs isolation');
       }
       if (task?.state !== 'open' || task.due !== due || task.token > lane.token || task.claims <= maxClaims)
@@ -98,19 +98,19 @@ export class Claim {
       const due = dueOf(1, this.context.cluster.clock.now().wall, task.key);
       return this.#end({ state: 'dead', error, due });
     }
-    if (lane.askedBack.isSet) return this.release();
+    if (lane.revoked.isSet) return this.release();
     const fence = this.#fence();
     let result: string | undefined;
     try {
-      result = jsonText('The result', await this.#handled(handler, fence));
+      result = jsonText('The result', await this.#callHandler(handler, fence));
     } catch (cause) {
-      return lane.over.isSet || cause instanceof GiveBack ? this.release() : this.#failed(cause);
+      return lane.over.isSet || cause instanceof ReleaseTask ? this.release() : this.#recordFailure(cause);
     }
     if (!fence.completes) return this.#end({ state: 'done', result });
     const { key, attempt } = task;
-    const found = await insist(this.context, lane, () => this.context.tasks.read(key));
+    const found = await retryWhileOwned(this.context, lane, () => this.context.tasks.read(key));
     if (found?.state !== 'open' || found.attempt !== attempt) return;
-    return this.#failed(new Error('The transaction with `task.fence.complete()` has not committed.'));
+    return this.#recordFailure(new Error('The transaction with `task.fence.complete()` has not committed.'));
   }
 
   /** Releases the task as if it had never been claimed. */
@@ -119,7 +119,7 @@ export class Claim {
     return this.#write(() => this.context.tasks.release(key, attempt!, { claims: claims - 1 }));
   }
 
-  async #handled(handler: Handler, fence: TaskFence): Promise<unknown> {
+  async #callHandler(handler: Handler, fence: TaskFence): Promise<unknown> {
     const { key, payload, tries } = this.task;
     const { signal, release } = anySignal(this.lane.over);
     const remainingMs = () => this.lane.remainingMs();
@@ -130,14 +130,14 @@ export class Claim {
     }
   }
 
-  async #failed(cause: unknown): Promise<void> {
+  async #recordFailure(cause: unknown): Promise<void> {
     const { clock, chance } = this.context.cluster;
     const { key, attempt, claims, tries: before, maxTries, due } = this.task;
-    const said: unknown = cause instanceof Error ? cause.message : show(cause);
-    const message = typeof said === 'string' ? said : show(said);
-    const [tries, error] = [before + 1, beginning(message, MAX_ERROR_BYTES)];
+    const thrown: unknown = cause instanceof Error ? cause.message : show(cause);
+    const message = typeof thrown === 'string' ? thrown : show(thrown);
+    const [tries, error] = [before + 1, truncateText(message, MAX_ERROR_BYTES)];
     if (tries >= maxTries) return this.#end({ state: 'failed', error, tries });
-    const pause = longestPauseMs(before) * (1 - chance.unit() / 5);
+    const pause = maxBackoffMs(before) * (1 - chance.unit() / 5);
     const next = dueOf(readDue(due!).priority, clock.now().wall + pause, key, before);
     await this.#write(() => this.context.tasks.retry(key, attempt!, { claims: claims - 1, tries, error, due: next }));
   }
@@ -150,7 +150,7 @@ export class Claim {
 
   /** A refusal needs no handling: either an earlier delivery landed, or another worker has the task. */
   async #write(send: () => Promise<unknown>): Promise<void> {
-    await insist(this.context, this.lane, send);
+    await retryWhileOwned(this.context, this.lane, send);
   }
 
   #fence(): TaskFence {
@@ -171,7 +171,7 @@ export class Claim {
  * Retries until there is a response. Returns undefined if the lane is lost first, which leaves the task to the next
  * owner.
  */
-export function insist<T>(
+export function retryWhileOwned<T>(
   { cluster }: PoolContext,
   { over }: HeldLane,
   send: () => Promise<T>,
@@ -191,7 +191,7 @@ export function insist<T>(
  */
 export function withTimeLimit(handler: Handler, clock: Clock, timeoutMs: number | undefined): Handler {
   if (timeoutMs === undefined) return handler;
-  wholeMs('timeoutMs', timeoutMs, 1, DAY_MS);
+  checkMs('timeoutMs', timeoutMs, 1, DAY_MS);
   return async (task) => {
     const late = new AbortController();
     const cancel = clock.after(timeoutMs, () => late.abort(new Error(`The handler took longer than ${timeoutMs} ms.`)));

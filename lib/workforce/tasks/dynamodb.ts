@@ -14,21 +14,21 @@
 import type { BatchStatementError, BatchStatementRequest } from '@aws-sdk/client-dynamodb';
 import { BatchExecuteStatementCommand, BatchGetItemCommand, GetItemCommand, QueryCommand } from '#dynamodb';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
-import { jsonText as textOf } from '../../base/json-text.js';
+import { encodeJson as textOf } from '../../base/json-text.js';
 import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
-import { absent, all, atMost, below, either, is, RAISED, shapeOf, type Update } from '../../dynamo/expression.js';
-import { explained } from '../../dynamo/failure.js';
+import { absent, all, atMost, below, either, INCREMENT, is, shapeOf, type Update } from '../../dynamo/expression.js';
+import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../../dynamo/item.js';
-import { type Attributes, malformed, may, must, parse, text, time, whole } from '../../dynamo/schema.js';
-import { allEnded } from './batches.js';
+import { type Attributes, integer, malformed, optional, parse, required, text, time } from '../../dynamo/schema.js';
+import { settleAll } from './batches.js';
 import {
   type Backlog,
   type ClaimWrite,
   dueOf,
   type Ending,
   flawOf,
-  type Indexed,
+  type IndexEntry,
   isDue,
   readDue,
   type Submission,
@@ -50,26 +50,26 @@ const SK = 'task';
 /** The sort key of an ordered group; see `groups.ts`. */
 export const GROUP_SK = 'group';
 /** A batch request may take longer than one that a lease depends on. */
-const PATIENT = { requestTimeout: 10_000 };
+const BATCH_OPTIONS = { requestTimeout: 10_000 };
 
-const drawn = text(1, 128);
+const randomId = text(1, 128);
 
 const TASK: Attributes = {
-  format: must(whole(1, FORMAT)),
-  state: must(text(1, 16)),
-  by: must(drawn),
-  token: must(whole(0)),
-  attempt: may(drawn),
-  worker: may(text(1, 256)),
-  claims: must(whole(0)),
-  tries: must(whole(0)),
-  payload: must(text(1, MAX_JSON_BYTES)),
-  result: may(text(1, MAX_JSON_BYTES)),
-  error: may(text(0, 4 * MAX_ERROR_BYTES)),
-  maxTries: must(whole(1)),
-  maxDeaths: must(whole(1)),
-  submittedAt: must(time),
-  due: may(text(18, 1024)),
+  format: required(integer(1, FORMAT)),
+  state: required(text(1, 16)),
+  by: required(randomId),
+  token: required(integer(0)),
+  attempt: optional(randomId),
+  worker: optional(text(1, 256)),
+  claims: required(integer(0)),
+  tries: required(integer(0)),
+  payload: required(text(1, MAX_JSON_BYTES)),
+  result: optional(text(1, MAX_JSON_BYTES)),
+  error: optional(text(0, 4 * MAX_ERROR_BYTES)),
+  maxTries: required(integer(1)),
+  maxDeaths: required(integer(1)),
+  submittedAt: required(time),
+  due: optional(text(18, 1024)),
 };
 
 /** Conditions that keep a malformed task from being overwritten. */
@@ -97,7 +97,7 @@ const laneOf = ({ cluster, pool }: TaskScope, lane: number | 'dead'): string => 
 /** The condition that a claim is still current: nobody has claimed, ended or rescheduled the task since. */
 export const claimed = (attempt: string) => [isOpen, is('attempt', attempt), ...READABLE];
 
-export const submit = (scope: TaskScope, { lane, at, ...said }: Submission): Update => ({
+export const submit = (scope: TaskScope, { lane, at, ...fields }: Submission): Update => ({
   when: [absent('pk')],
   set: {
     format: FORMAT,
@@ -106,7 +106,7 @@ export const submit = (scope: TaskScope, { lane, at, ...said }: Submission): Upd
     claims: 0,
     tries: 0,
     submittedAt: at,
-    ...said,
+    ...fields,
     lane: laneOf(scope, lane),
   },
   remove: [],
@@ -121,7 +121,7 @@ const claim = ({ due, token, attempt, worker, maxClaims }: ClaimWrite): Update =
     either(below('token', token), all(is('token', token), absent('attempt'))),
     ...READABLE,
   ],
-  set: { token, attempt, worker, claims: RAISED },
+  set: { token, attempt, worker, claims: INCREMENT },
   remove: [],
 });
 
@@ -131,13 +131,13 @@ export const end = (attempt: string, { state, ...rest }: Ending): Update => ({
   remove: rest.error === undefined ? [...ended, 'error'] : ended,
 });
 
-const bury = (scope: TaskScope, attempt: string, ending: Ending): Update => ({
+const endAsDead = (scope: TaskScope, attempt: string, ending: Ending): Update => ({
   when: claimed(attempt),
   set: { ...ending, lane: laneOf(scope, 'dead') },
   remove: [],
 });
 
-const giveBack = (attempt: string, set: Update['set']): Update => ({
+const unclaim = (attempt: string, set: Update['set']): Update => ({
   when: claimed(attempt),
   set,
   remove: ['attempt', 'worker'],
@@ -158,7 +158,7 @@ export class DynamoTaskStore implements TaskStore {
   async read(key: string) {
     const { tableName } = this.scope;
     const command = new GetItemCommand({ TableName: tableName, Key: this.#key(key), ConsistentRead: true });
-    const { Item } = await this.#sent(() => this.client.send(command));
+    const { Item } = await this.#send(() => this.client.send(command));
     return Item && this.#parse(key, Item);
   }
 
@@ -167,7 +167,7 @@ export class DynamoTaskStore implements TaskStore {
     const Keys = [...byPk.values()].map((key) => this.#key(key));
     const RequestItems = { [this.scope.tableName]: { Keys, ConsistentRead: !eventual } };
     const command = new BatchGetItemCommand({ RequestItems });
-    const { Responses = {}, UnprocessedKeys = {} } = await this.#sent(() => this.client.send(command, PATIENT));
+    const { Responses = {}, UnprocessedKeys = {} } = await this.#send(() => this.client.send(command, BATCH_OPTIONS));
     const found = new Map<string, TaskRecord | TenureError | undefined>(keys.map((key) => [key, undefined]));
     for (const { pk } of Object.values(UnprocessedKeys).flatMap(({ Keys = [] }) => Keys))
       found.delete(byPk.get(pk!.S!)!);
@@ -186,13 +186,16 @@ export class DynamoTaskStore implements TaskStore {
     const { tableName } = this.scope;
     if (tableName.startsWith('arn:')) {
       // PartiQL statements cannot address a table in another account.
-      return allEnded([...all].map(([key, submission]) => this.submit(key, submission).then(() => all.delete(key))));
+      return settleAll([...all].map(([key, submission]) => this.submit(key, submission).then(() => all.delete(key))));
     }
     // INSERT has the same condition as `submit`: the item must not exist.
     const items = [...all].map(([key, one]) => ({ ...this.#key(key), ...toItem(submit(this.scope, one).set) }));
     const Statements = items.map((item) => insertion(tableName, item));
-    await this.#sent(async () => {
-      const { Responses = [] } = await this.client.send(new BatchExecuteStatementCommand({ Statements }), PATIENT);
+    await this.#send(async () => {
+      const { Responses = [] } = await this.client.send(
+        new BatchExecuteStatementCommand({ Statements }),
+        BATCH_OPTIONS,
+      );
       const errors = [...all.keys()].flatMap((key, at) => {
         const { Error: error } = Responses[at] ?? { Error: UNANSWERED };
         if (error !== undefined && error.Code !== 'DuplicateItem') return [error];
@@ -208,38 +211,38 @@ export class DynamoTaskStore implements TaskStore {
   }
 
   end(key: string, attempt: string, ending: Ending) {
-    return this.#update(key, ending.state === 'dead' ? bury(this.scope, attempt, ending) : end(attempt, ending));
+    return this.#update(key, ending.state === 'dead' ? endAsDead(this.scope, attempt, ending) : end(attempt, ending));
   }
 
   retry(key: string, attempt: string, next: Parameters<TaskStore['retry']>[2]) {
-    return this.#update(key, giveBack(attempt, next));
+    return this.#update(key, unclaim(attempt, next));
   }
 
   release(key: string, attempt: string, next: Pick<TaskRecord, 'claims'>) {
-    return this.#update(key, giveBack(attempt, next));
+    return this.#update(key, unclaim(attempt, next));
   }
 
   cancel(key: string, ending: Pick<Ending, 'expiresAt'>) {
     return this.#update(key, cancel(ending));
   }
 
-  async due(lane: number, now: number, least: number) {
-    const found: Indexed[] = [];
+  async due(lane: number, now: number, min: number) {
+    const found: IndexEntry[] = [];
     for (let priority = 1; priority <= 3; ) {
-      const { page, isCut } = await this.#page(lane, `${priority}#`, least);
+      const { page, isCut } = await this.#page(lane, `${priority}#`, min);
       found.push(...page.filter(({ due }) => isDue(due, now)));
-      if (!isCut || found.length >= least) break;
+      if (!isCut || found.length >= min) break;
       // The page is full of tasks that are not due yet, but the next priority may have some that are.
       priority = readDue(page.at(-1)!.due).priority + 1;
     }
     return found;
   }
 
-  async backlog(lane: number, most: number): Promise<Backlog> {
+  async backlog(lane: number, max: number): Promise<Backlog> {
     const at: number[] = [];
     let [isMore, hasGroups] = [false, false];
     for (let priority = 1; priority <= 3; ) {
-      const { page, isCut } = await this.#page(lane, `${priority}#`, isMore ? 1 : most);
+      const { page, isCut } = await this.#page(lane, `${priority}#`, isMore ? 1 : max);
       at.push(...page.map(({ due }) => readDue(due).at));
       hasGroups ||= page.some(({ group }) => group !== undefined); // only a group's first task is counted
       if (!isCut) break;
@@ -249,12 +252,12 @@ export class DynamoTaskStore implements TaskStore {
     return { open: at.length, isMore: isMore || hasGroups, oldestAt: at.length > 0 ? Math.min(...at) : undefined };
   }
 
-  async dead(since: number, most: number) {
-    const { page } = await this.#page('dead', dueOf(1, since, ''), most, { lastFirst: true });
+  async dead(since: number, max: number) {
+    const { page } = await this.#page('dead', dueOf(1, since, ''), max, { lastFirst: true });
     return page.map(({ due }) => due);
   }
 
-  async #page(lane: number | 'dead', from: string, most: number, { lastFirst = false } = {}) {
+  async #page(lane: number | 'dead', from: string, max: number, { lastFirst = false } = {}) {
     const command = new QueryCommand({
       TableName: this.scope.tableName,
       IndexName: OPEN_INDEX,
@@ -262,17 +265,17 @@ export class DynamoTaskStore implements TaskStore {
       ExpressionAttributeNames: { '#lane': 'lane', '#due': 'due' },
       ExpressionAttributeValues: toItem({ ':lane': laneOf(this.scope, lane), ':due': from }),
       ScanIndexForward: !lastFirst,
-      Limit: most,
+      Limit: max,
     });
-    const { Items = [], LastEvaluatedKey } = await this.#sent(() => this.client.send(command));
+    const { Items = [], LastEvaluatedKey } = await this.#send(() => this.client.send(command));
     const groupOf = ({ pk, sk }: Item) =>
       sk!.S === GROUP_SK ? pk!.S!.slice(taskKey(this.scope, '').pk.length) : undefined;
-    const page = Items.map((item): Indexed => ({ due: item.due!.S!, group: groupOf(item) }));
+    const page = Items.map((item): IndexEntry => ({ due: item.due!.S!, group: groupOf(item) }));
     return { page, isCut: LastEvaluatedKey !== undefined };
   }
 
   async #update(key: string, update: Update): Promise<TaskReply> {
-    const { applied, item } = await this.#sent(() =>
+    const { applied, item } = await this.#send(() =>
       sendUpdate(this.client, this.scope.tableName, this.#key(key), update),
     );
     return { applied, task: item && this.#parse(key, item) };
@@ -299,9 +302,9 @@ export class DynamoTaskStore implements TaskStore {
     }
   }
 
-  #sent<T>(send: () => Promise<T>): Promise<T> {
+  #send<T>(send: () => Promise<T>): Promise<T> {
     const { tableName, pool } = this.scope;
-    return explained(() => `The request to table ${show(tableName)} for pool ${show(pool)}`, send);
+    return withClassifiedErrors(() => `The request to table ${show(tableName)} for pool ${show(pool)}`, send);
   }
 }
 

@@ -14,9 +14,9 @@ import { show } from '../../base/errors.js';
 import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate, updateInput } from '../../dynamo/conditional-update.js';
 import { absent, either, is, present, shapeOf, type Update } from '../../dynamo/expression.js';
-import { explained } from '../../dynamo/failure.js';
+import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { keyOf } from '../../dynamo/item.js';
-import { type Attributes, may, must, parse, text, whole } from '../../dynamo/schema.js';
+import { type Attributes, integer, optional, parse, required, text } from '../../dynamo/schema.js';
 import { GROUP_SK, MAX_KEY_BYTES, submit, type TaskScope, taskKey } from './dynamodb.js';
 import type { Submission, TaskRecord, TaskStore } from './store.js';
 
@@ -28,29 +28,34 @@ interface Group {
 }
 
 /** Includes `by`, because a key can be reused a week after its task ended. */
-type Entry = Pick<TaskRecord, 'key' | 'by'> & { readonly expiresAt?: number | undefined };
+type GroupEntry = Pick<TaskRecord, 'key' | 'by'> & { readonly expiresAt?: number | undefined };
 
 const FORMAT = 1;
-const format = must(whole(1, FORMAT));
-const GROUP: Attributes = { format, first: must(whole(1)), last: must(whole(1)), due: may(text(18, 1024)) };
+const format = required(integer(1, FORMAT));
+const GROUP: Attributes = {
+  format,
+  first: required(integer(1)),
+  last: required(integer(1)),
+  due: optional(text(18, 1024)),
+};
 const ENTRY: Attributes = {
   format,
-  key: must(text(1, MAX_KEY_BYTES)),
-  by: must(text(1, 128)),
-  expiresAt: may(whole(0)),
+  key: required(text(1, MAX_KEY_BYTES)),
+  by: required(text(1, 128)),
+  expiresAt: optional(integer(0)),
 };
 
 const entrySk = (number: number) => `entry#${number}`;
 
 /** Extends the queue by one. An empty group enters the index; any other must still be in it. */
-function lengthen(seen: Group | undefined, last: number, { lane, due }: Update['set']): Update {
+function extendGroup(seen: Group | undefined, last: number, { lane, due }: Update['set']): Update {
   const when = seen === undefined ? [absent('pk')] : [is('last', seen.last), ...shapeOf(GROUP)];
   if (seen?.due !== undefined) return { when: [present('due'), ...when], set: { last }, remove: [] };
   return { when, set: { format: FORMAT, first: last, last, lane, due }, remove: ['expiresAt'] };
 }
 
 /** An expired group restarts at 1, and TTL may not have deleted its old entries yet. */
-const enter = (entry: Entry): Update => ({
+const putEntry = (entry: GroupEntry): Update => ({
   when: [either(absent('pk'), present('expiresAt'))],
   set: { format: FORMAT, ...entry },
   remove: ['expiresAt'],
@@ -76,7 +81,7 @@ export class Groups {
    * @param backOff waits after this many lost races, each of which costs as much as a submission
    * @returns false if another submission created a task with this key
    */
-  append(name: string, key: string, submission: Submission, giveWay: (races: number) => unknown): Promise<boolean> {
+  append(name: string, key: string, submission: Submission, backOff: (races: number) => unknown): Promise<boolean> {
     return this.#explained(name, async () => {
       for (let races = 1; ; races += 1) {
         const seen = await this.#group(name);
@@ -88,7 +93,7 @@ export class Groups {
           const [task, now] = await Promise.all([this.tasks.read(key), this.#group(name)]);
           if (task !== undefined) return task.by === submission.by;
           if (now?.last === seen?.last && now?.first === seen?.first) throw error; // not a lost race
-          await giveWay(races);
+          await backOff(races);
         }
       }
     });
@@ -121,8 +126,8 @@ export class Groups {
     const task = submit(this.scope, submission);
     const last = (seen?.last ?? 0) + 1;
     const updates = [
-      updateInput(tableName, this.#key(name, GROUP_SK), lengthen(seen, last, task.set)),
-      updateInput(tableName, this.#key(name, entrySk(last)), enter({ key, by: submission.by })),
+      updateInput(tableName, this.#key(name, GROUP_SK), extendGroup(seen, last, task.set)),
+      updateInput(tableName, this.#key(name, entrySk(last)), putEntry({ key, by: submission.by })),
       updateInput(tableName, this.#key(key), { ...task, set: { ...task.set, lane: undefined } }),
     ];
     return new TransactWriteItemsCommand({ TransactItems: updates.map((Update) => ({ Update })) });
@@ -133,15 +138,15 @@ export class Groups {
    * appear, because even strongly consistent reads can see a partly committed transaction. So it is read again after a
    * transactional read.
    */
-  async #dueOf(name: string, number: number, { withCare = false } = {}): Promise<string | undefined> {
-    if (withCare) await this.#checkCommitted(name, entrySk(number));
-    const entry = await this.#read<Entry>(name, entrySk(number), ENTRY);
+  async #dueOf(name: string, number: number, { withCare: afterCommit = false } = {}): Promise<string | undefined> {
+    if (afterCommit) await this.#checkCommitted(name, entrySk(number));
+    const entry = await this.#read<GroupEntry>(name, entrySk(number), ENTRY);
     if (entry !== undefined && entry.expiresAt === undefined) {
-      if (withCare) await this.#checkCommitted(entry.key);
+      if (afterCommit) await this.#checkCommitted(entry.key);
       const task = await this.tasks.read(entry.key);
       if (task?.by === entry.by) return task.state === 'open' ? task.due : undefined;
     }
-    return withCare ? undefined : this.#dueOf(name, number, { withCare: true });
+    return afterCommit ? undefined : this.#dueOf(name, number, { withCare: true });
   }
 
   /** Fails while a transaction is writing the item. */
@@ -172,6 +177,9 @@ export class Groups {
   }
 
   #explained<T>(name: string, send: () => Promise<T>): Promise<T> {
-    return explained(() => `The request to table ${show(this.scope.tableName)} for group ${show(name)}`, send);
+    return withClassifiedErrors(
+      () => `The request to table ${show(this.scope.tableName)} for group ${show(name)}`,
+      send,
+    );
   }
 }

@@ -2,11 +2,11 @@
 
 import { sleep } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
-import { anySet, firstOf, type Once } from '../../base/latch.js';
+import { anySet, firstOf, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import { batchesOf, checkList } from './batches.js';
-import { MOST_READ, type TaskRecord, type TaskState } from './store.js';
+import { MAX_READ_BATCH, type TaskRecord, type TaskState } from './store.js';
 import { checkTaskKey } from './submission.js';
 
 /** The outcome of a task. */
@@ -22,13 +22,17 @@ export interface TaskResult {
 }
 
 /** The last read of each key: the task, a parse error, or undefined if it does not exist. */
-type Found = Map<string, TaskRecord | TenureError | undefined>;
+type TaskReads = Map<string, TaskRecord | TenureError | undefined>;
 
 /** Yields results in the order of `keys`. */
-export async function* resultsOf(context: PoolContext, keys: Iterable<string>, stop: Once): AsyncGenerator<TaskResult> {
-  for (const batch of batchesOf(checkList('`keys`', keys), MOST_READ)) {
+export async function* resultsOf(
+  context: PoolContext,
+  keys: Iterable<string>,
+  stop: ReadonlyLatch,
+): AsyncGenerator<TaskResult> {
+  for (const batch of batchesOf(checkList('`keys`', keys), MAX_READ_BATCH)) {
     for (const key of batch) checkTaskKey('key', key);
-    const found: Found = new Map();
+    const found: TaskReads = new Map();
     for (const [at, key] of batch.entries()) {
       if (isOpen(found, key)) {
         const over = firstOf(stop); // do not wait for a read in flight
@@ -40,7 +44,7 @@ export async function* resultsOf(context: PoolContext, keys: Iterable<string>, s
   }
 }
 
-const isOpen = (found: Found, key: string): boolean => {
+const isOpen = (found: TaskReads, key: string): boolean => {
   const task = found.get(key);
   return !found.has(key) || (task !== undefined && 'state' in task && task.state === 'open');
 };
@@ -48,9 +52,9 @@ const isOpen = (found: Found, key: string): boolean => {
 /** Reads all keys once, then polls only the first until it has ended, since its result is yielded next. */
 async function untilEnded(
   { cluster, tasks }: PoolContext,
-  found: Found,
+  found: TaskReads,
   keys: readonly string[],
-  stop: Once,
+  stop: ReadonlyLatch,
 ): Promise<void> {
   const { clock, chance, pollMs } = cluster;
   const first = keys[0]!;

@@ -1,6 +1,6 @@
 /** The stored form of a task, and the store interface that `dynamodb.ts` implements. */
 import type { TenureError } from '../../base/errors.js';
-import { fromJsonText } from '../../base/json-text.js';
+import { tryParseJson } from '../../base/json-text.js';
 
 /**
  * A task is `open` until it ends, and its final state never changes. `dead` means that too many workers crashed running
@@ -67,9 +67,9 @@ export interface Ending {
 }
 
 /** DynamoDB's limit for `BatchGetItem`. */
-export const MOST_READ = 100;
+export const MAX_READ_BATCH = 100;
 /** DynamoDB's limit for `BatchExecuteStatement`. */
-export const MOST_SUBMITTED = 25;
+export const MAX_SUBMIT_BATCH = 25;
 
 /** The response to a write, with the updated task or the one that failed the condition; undefined if none exists. */
 export interface TaskReply {
@@ -78,7 +78,7 @@ export interface TaskReply {
 }
 
 /** An entry of the index of open tasks. */
-export interface Indexed {
+export interface IndexEntry {
   readonly due: string;
   /** The ordered group, if the entry is a group's first open task. */
   readonly group?: string | undefined;
@@ -136,28 +136,28 @@ export interface TaskStore {
    * The due tasks of a lane in order, at least `min` if there are that many. Eventually consistent, so some may have
    * ended.
    */
-  due(lane: number, now: number, least: number): Promise<readonly Indexed[]>;
+  due(lane: number, now: number, min: number): Promise<readonly IndexEntry[]>;
   /** The index keys of about `max` tasks that died since this time, newest first. Eventually consistent. */
-  dead(since: number, most: number): Promise<readonly string[]>;
+  dead(since: number, max: number): Promise<readonly string[]>;
   /** Counts a lane's open tasks, up to about `max`. Eventually consistent. */
-  backlog(lane: number, most: number): Promise<Backlog>;
+  backlog(lane: number, max: number): Promise<Backlog>;
 }
 
 /**
  * The kind of a task's delay: none (`#`), set by its submitter (`!`), or a retry backoff after this many earlier
  * failures.
  */
-type Waits = '#' | '!' | number;
+type DelayKind = '#' | '!' | number;
 
 /** The upper bound of a retry's backoff: 1 s, doubling up to five minutes, plus up to a quarter of jitter. */
-export const longestPauseMs = (before: number): number => 1.25 * Math.min(300_000, 1000 * 2 ** before);
+export const maxBackoffMs = (before: number): number => 1.25 * Math.min(300_000, 1000 * 2 ** before);
 
 /**
  * An open task's sort key in the index: priority, then due time.
  * @param delay an undelayed task may start at once, even if the clocks of two processes disagree
  */
-export const dueOf = (priority: Priority, at: number, key: string, waits: Waits = '#'): string =>
-  `${priority}#${String(Math.round(at)).padStart(AT_DIGITS, '0')}${typeof waits === 'number' ? Math.min(waits, 9) : waits}${key}`;
+export const dueOf = (priority: Priority, at: number, key: string, delay: DelayKind = '#'): string =>
+  `${priority}#${String(Math.round(at)).padStart(AT_DIGITS, '0')}${typeof delay === 'number' ? Math.min(delay, 9) : delay}${key}`;
 
 /** Enough until the year 5138. */
 const AT_DIGITS = 14;
@@ -184,9 +184,9 @@ export function flawOf({
   due = '',
 }: TaskRecord): [name: string, expected: string] | undefined {
   if (!STATES.includes(state)) return ['state', `one of ${STATES.join(', ')}`];
-  if (result !== undefined && fromJsonText(result) === undefined) return ['result', 'JSON'];
+  if (result !== undefined && tryParseJson(result) === undefined) return ['result', 'JSON'];
   if (state !== 'open') return undefined;
-  if (fromJsonText(payload) === undefined) return ['payload', 'JSON'];
+  if (tryParseJson(payload) === undefined) return ['payload', 'JSON'];
   return readDue(due).key === key ? undefined : ['due', `like ${dueOf(2, 0, key)}`];
 }
 
@@ -195,5 +195,5 @@ export function flawOf({
  */
 export function isDue(due: string, now: number): boolean {
   const { at, waits } = readDue(due);
-  return waits === '#' || at <= now || (waits !== '!' && at > now + longestPauseMs(Number(waits)));
+  return waits === '#' || at <= now || (waits !== '!' && at > now + maxBackoffMs(Number(waits)));
 }

@@ -3,13 +3,13 @@
 import { hash } from 'node:crypto';
 import { sleep } from '../../base/clock.js';
 import { isTenureError, TenureError } from '../../base/errors.js';
-import { bad, checkFlag, checkKeys, wholeNumber } from '../../base/option-checks.js';
-import { isPlain, PLAINLY } from '../../base/plain-text.js';
+import { badOption, checkFlag, checkInteger, checkKeys } from '../../base/option-checks.js';
+import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
 import { backoffMs } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
-import { allEnded, batchesOf, checkList } from './batches.js';
+import { batchesOf, checkList, settleAll } from './batches.js';
 import { jsonText, MAX_KEY_BYTES } from './dynamodb.js';
-import { dueOf, MOST_SUBMITTED, type Priority, type Submission } from './store.js';
+import { dueOf, MAX_SUBMIT_BATCH, type Priority, type Submission } from './store.js';
 
 /** Options of `Workforce.submit`. All are optional. */
 export interface SubmitOptions {
@@ -46,10 +46,10 @@ export interface Submitted {
 }
 
 /** An element of the list passed to `scatter()`. */
-type Listed = { payload: unknown } & SubmitOptions;
+type ListedTask = { payload: unknown } & SubmitOptions;
 
 /** The state shared by the requests of one call. */
-interface Sending {
+interface SubmitProgress {
   /** The last submission in flight for each ordered group. */
   readonly appending: PoolContext['appending'];
   /** The number of tasks accepted so far. While it rises, the table is throttling rather than unreachable. */
@@ -62,15 +62,15 @@ const TRIES = 5;
  */
 const CONFLICTS = { tries: 30, longestPauseMs: 500 };
 /** The number of batches in flight. */
-const AT_A_TIME = 4;
+const CONCURRENT_BATCHES = 4;
 const CHECKED_AT_ONCE = 1_000;
 const YEAR_MS = 366 * 86_400_000;
-const KNOWN = ['key', 'group', 'ordered', 'priority', 'delayMs', 'maxTries', 'maxDeaths'];
+const OPTION_NAMES = ['key', 'group', 'ordered', 'priority', 'delayMs', 'maxTries', 'maxDeaths'];
 
 /** @throws TenureError `BadOption` */
 export function checkTaskKey(option: string, key: unknown): string {
   if (typeof key === 'string' && key !== '' && Buffer.byteLength(key) <= MAX_KEY_BYTES && isPlain(key)) return key;
-  throw bad(`\`${option}\``, `a string of 1 to ${MAX_KEY_BYTES} bytes ${PLAINLY}`, key);
+  throw badOption(`\`${option}\``, `a string of 1 to ${MAX_KEY_BYTES} bytes ${PLAIN_TEXT_RULE}`, key);
 }
 
 /** Hashes a group or key to its lane. */
@@ -85,34 +85,34 @@ export async function submit(context: PoolContext, payload: unknown, options: Su
     return { key, created: await appended.finally(() => appending.get(group) === appended && appending.delete(group)) };
   }
   const submission = await inLane(context, resolved);
-  const { applied, task } = await again(context, () => context.tasks.submit(key, submission));
+  const { applied, task } = await withRetries(context, () => context.tasks.submit(key, submission));
   return { key, created: applied || task?.by === submission.by };
 }
 
 /** Submits in concurrent batches and returns the keys. On failure, it rejects only after all requests have settled. */
-export async function submitAll(context: PoolContext, tasks: Iterable<Listed>): Promise<string[]> {
+export async function submitAll(context: PoolContext, tasks: Iterable<ListedTask>): Promise<string[]> {
   const keys: string[] = [];
-  const sending = { appending: new Map(context.appending), taken: 0 };
+  const progress = { appending: new Map(context.appending), taken: 0 };
   const resolved = resolveEach(context, tasks);
   // An array is already in memory. Another iterable may be too large for that, so it is validated as it is sent.
-  const batches = batchesOf(Array.isArray(tasks) ? await collect(context, resolved) : resolved, MOST_SUBMITTED);
-  const row = async () => {
+  const batches = batchesOf(Array.isArray(tasks) ? await collect(context, resolved) : resolved, MAX_SUBMIT_BATCH);
+  const sendBatches = async () => {
     // The senders share one iterator. A failure closes it, so the others start no further batch.
     for (const batch of batches) {
       keys.push(...batch.map(({ key }) => key));
-      const appended = batch.filter(({ ordered }) => ordered).map((one) => append(context, sending, one));
-      await allEnded([...appended, submitUnordered(context, sending, batch)]);
+      const appended = batch.filter(({ ordered }) => ordered).map((one) => append(context, progress, one));
+      await settleAll([...appended, submitUnordered(context, progress, batch)]);
     }
   };
-  await allEnded(Array.from({ length: AT_A_TIME }, row));
+  await settleAll(Array.from({ length: CONCURRENT_BATCHES }, sendBatches));
   return keys;
 }
 
-function* resolveEach(context: PoolContext, tasks: Iterable<Listed>): Generator<Resolved, void, undefined> {
+function* resolveEach(context: PoolContext, tasks: Iterable<ListedTask>): Generator<ResolvedTask, void, undefined> {
   let index = 0;
   for (const task of checkList('`tasks`', tasks)) {
     try {
-      if (typeof task !== 'object' || task === null) throw bad('Each task', 'an object with a `payload`', task);
+      if (typeof task !== 'object' || task === null) throw badOption('Each task', 'an object with a `payload`', task);
       const { payload, ...options } = task;
       yield resolve(context, payload, options);
     } catch (error) {
@@ -125,38 +125,46 @@ function* resolveEach(context: PoolContext, tasks: Iterable<Listed>): Generator<
 }
 
 /** Yields to the event loop, because validating a million tasks takes seconds and heartbeats must continue. */
-async function collect({ cluster }: PoolContext, tasks: Iterable<Resolved>): Promise<Resolved[]> {
-  const all: Resolved[] = [];
+async function collect({ cluster }: PoolContext, tasks: Iterable<ResolvedTask>): Promise<ResolvedTask[]> {
+  const all: ResolvedTask[] = [];
   for (const task of tasks) if (all.push(task) % CHECKED_AT_ONCE === 0) await sleep(cluster.clock, 0);
   return all;
 }
 
-async function submitUnordered(context: PoolContext, sending: Sending, batch: readonly Resolved[]): Promise<void> {
+async function submitUnordered(
+  context: PoolContext,
+  progress: SubmitProgress,
+  batch: readonly ResolvedTask[],
+): Promise<void> {
   const left = new Map<string, Submission>();
   for (const one of batch) if (!one.ordered && !left.has(one.key)) left.set(one.key, await inLane(context, one));
   const send = () => {
     const before = left.size;
     return context.tasks.submitAll(left).finally(() => {
-      sending.taken += before - left.size;
+      progress.taken += before - left.size;
     });
   };
-  if (left.size > 0) await again(context, send, sending);
+  if (left.size > 0) await withRetries(context, send, progress);
 }
 
 /**
  * Appends after the group's previous submission, and fails if that one fails, because resubmitting it would reorder the
  * two.
  */
-function append(context: PoolContext, sending: Sending, task: Resolved): Promise<boolean> {
-  const { appending } = sending;
+function append(context: PoolContext, progress: SubmitProgress, task: ResolvedTask): Promise<boolean> {
+  const { appending } = progress;
   const { group, key } = task;
   const { clock, chance } = context.cluster;
-  const giveWay = (races: number) => sleep(clock, backoffMs(races, CONFLICTS.longestPauseMs, chance.unit()));
+  const backOff = (races: number) => sleep(clock, backoffMs(races, CONFLICTS.longestPauseMs, chance.unit()));
   const appended = Promise.resolve(appending.get(group)).then(async () => {
     try {
       const submission = await inLane(context, task);
-      const created = await again(context, () => context.groups.append(group, key, submission, giveWay), sending);
-      sending.taken += 1;
+      const created = await withRetries(
+        context,
+        () => context.groups.append(group, key, submission, backOff),
+        progress,
+      );
+      progress.taken += 1;
       return created;
     } catch (error) {
       // Later calls start a new chain, or their retries would pass this failure around forever. A list stays failed.
@@ -168,19 +176,19 @@ function append(context: PoolContext, sending: Sending, task: Resolved): Promise
   return appended;
 }
 
-async function inLane(context: PoolContext, { group, submission }: Resolved): Promise<Submission> {
-  return { ...submission, lane: laneOf(group, await again(context, context.lanes)) };
+async function inLane(context: PoolContext, { group, submission }: ResolvedTask): Promise<Submission> {
+  return { ...submission, lane: laneOf(group, await withRetries(context, context.lanes)) };
 }
 
 /** Retries a bounded number of times. The failure count resets whenever the table accepts one of this call's tasks. */
-async function again<T>({ cluster }: PoolContext, send: () => Promise<T>, sending = { taken: 0 }): Promise<T> {
+async function withRetries<T>({ cluster }: PoolContext, send: () => Promise<T>, progress = { taken: 0 }): Promise<T> {
   const { clock, chance, timings } = cluster;
-  for (let failures = 0, conflicts = 0, { taken } = sending; ; ) {
+  for (let failures = 0, conflicts = 0, { taken } = progress; ; ) {
     try {
       return await send();
     } catch (error) {
       if (!isTenureError(error, 'RequestFailed')) throw error;
-      if (sending.taken > taken) [taken, failures] = [sending.taken, 0];
+      if (progress.taken > taken) [taken, failures] = [progress.taken, 0];
       const pauseMs = isConflict(error.cause)
         ? backoffMs(++conflicts, CONFLICTS.longestPauseMs, chance.unit())
         : backoffMs(++failures, timings.renewMs, chance.unit());
@@ -195,28 +203,29 @@ function isConflict(cause: unknown): boolean {
   return CancellationReasons.some(({ Code }) => Code === 'TransactionConflict');
 }
 
-interface Resolved {
+interface ResolvedTask {
   readonly key: string;
   readonly group: string;
   readonly ordered: boolean;
   readonly submission: Omit<Submission, 'lane'>;
 }
 
-function resolve({ cluster: { clock, chance } }: PoolContext, payload: unknown, options: SubmitOptions): Resolved {
-  checkKeys('submit()', options, KNOWN);
+function resolve({ cluster: { clock, chance } }: PoolContext, payload: unknown, options: SubmitOptions): ResolvedTask {
+  checkKeys('submit()', options, OPTION_NAMES);
   const { priority = 2, delayMs = 0, maxTries = 5, maxDeaths = 5 } = options;
   const key = checkTaskKey('key', options.key ?? chance.attempt());
-  wholeNumber('priority', priority, 1, 3);
-  wholeNumber('delayMs', delayMs, 0, YEAR_MS, 'milliseconds');
+  checkInteger('priority', priority, 1, 3);
+  checkInteger('delayMs', delayMs, 0, YEAR_MS, 'milliseconds');
   const ordered = checkFlag('ordered', options.ordered);
-  if (ordered && !options.group) throw bad('`group`', 'set for an ordered task', options.group);
-  if (ordered && delayMs > 0) throw bad('`delayMs`', '0 for an ordered task (its whole group would wait)', delayMs);
+  if (ordered && !options.group) throw badOption('`group`', 'set for an ordered task', options.group);
+  if (ordered && delayMs > 0)
+    throw badOption('`delayMs`', '0 for an ordered task (its whole group would wait)', delayMs);
   const now = clock.now().wall;
   const submission = {
     by: chance.attempt(),
     payload: jsonText('The payload', payload) ?? 'null',
-    maxTries: wholeNumber('maxTries', maxTries, 1, 100),
-    maxDeaths: wholeNumber('maxDeaths', maxDeaths, 2, 100),
+    maxTries: checkInteger('maxTries', maxTries, 1, 100),
+    maxDeaths: checkInteger('maxDeaths', maxDeaths, 2, 100),
     due: dueOf(priority, now + delayMs, key, delayMs > 0 ? '!' : '#'),
     at: Math.round(now),
   };

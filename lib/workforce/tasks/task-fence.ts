@@ -3,7 +3,7 @@
  * write). They have the shapes that `@aws-sdk/lib-dynamodb` expects.
  */
 
-import { rendered, type Update } from '../../dynamo/expression.js';
+import { renderUpdate, type Update } from '../../dynamo/expression.js';
 import { Fence, type StampableInput, type Stamped, type StampOptions } from '../../election/fence.js';
 import { claimed, end, jsonText, type TaskScope, taskKey } from './dynamodb.js';
 
@@ -92,7 +92,7 @@ export class TaskFence {
 
   #conditionOf(update: Update): { condition: Condition; update: string } {
     const { scope, key } = this.claim;
-    const { condition, update: expression, names, values } = rendered(update);
+    const { condition, update: expression, names, values } = renderUpdate(update);
     return {
       condition: {
         TableName: scope.tableName,

@@ -7,7 +7,7 @@ import {
   waitUntilTableExists,
 } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../../base/errors.js';
-import { bad, checkKeys } from '../../base/option-checks.js';
+import { badOption, checkKeys } from '../../base/option-checks.js';
 import type { AnyDynamoDBClient } from '../../dynamo/client.js';
 import { isTableName } from '../../dynamo/table-name.js';
 import { OPEN_INDEX } from './dynamodb.js';
@@ -26,9 +26,9 @@ export async function createWorkTable(options: { client: AnyDynamoDBClient; tabl
   checkKeys('createWorkTable()', options, ['client', 'tableName']);
   const { tableName } = options;
   const client = options.client as DynamoDBClient;
-  if (typeof client?.send !== 'function') throw bad('`client`', 'a DynamoDBClient', client);
+  if (typeof client?.send !== 'function') throw badOption('`client`', 'a DynamoDBClient', client);
   if (typeof tableName !== 'string' || !isTableName(tableName))
-    throw bad('`tableName`', 'the name of a table', tableName);
+    throw badOption('`tableName`', 'the name of a table', tableName);
   const isNew = await create(client, tableName);
   await waitUntilTableExists({ client, maxWaitTime: 60, minDelay: 1, maxDelay: 2 }, { TableName: tableName });
   const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));

@@ -7,18 +7,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { every, realClock } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import type { OpenCell } from '../../cell/options.js';
-import type { SessionHandle, Then } from '../../cell/types.js';
+import type { OutcomeCallback, SessionHandle } from '../../cell/types.js';
 import { type JoinOptions, joinCell } from '../../gateway/join.js';
 import { CONFIG, ROOT } from '../machine/paths.js';
 import { read } from '../machine/reads.js';
 import type { Tree } from '../machine/tree.js';
-import type { Access, AnyCommand, CopiedNode, Copy, Identity, Result, TreeEvent } from '../machine/types.js';
+import type { AclEntry, AnyCommand, CopiedNode, Copy, Identity, Result, TreeEvent } from '../machine/types.js';
 import { zookeeperProtocol } from '../protocol.js';
 import { isStopped, Source, type SourceAddress, type SourceNode } from './source.js';
 
 /** Nodes per round of reads, and per `copy` command. */
-const AT_ONCE = 200;
-const EVERYTHING: readonly Identity[] = [{ scheme: 'super', id: '' }];
+const BATCH_SIZE = 200;
+const SUPERUSER: readonly Identity[] = [{ scheme: 'super', id: '' }];
 
 /** The progress of an import. */
 export interface Imported {
@@ -35,7 +35,7 @@ export class Import {
   #removed = 0;
   /** The owner of imported ephemeral nodes. While it is 0, they are skipped. */
   #session = 0;
-  #stopLiving = () => {};
+  #stopKeepAlive = () => {};
   /** Rejects when the connection to the cell is lost. */
   readonly #lost: Promise<never>;
 
@@ -81,21 +81,21 @@ export class Import {
 
   /** Makes the cell match the source, except for ephemeral nodes. */
   async copy(): Promise<Imported> {
-    return this.#walk((paths) => this.#bring(paths));
+    return this.#walk((paths) => this.#copyNodes(paths));
   }
 
   /**
    * Copies the tree, then follows its changes until `stop`. Calls `onProgress` after the initial copy and after each
    * change.
    */
-  async follow(stop: AbortSignal, said: (imported: Imported) => void): Promise<void> {
+  async follow(stop: AbortSignal, onProgress: (imported: Imported) => void): Promise<void> {
     await this.source.watch();
-    said(await this.copy());
+    onProgress(await this.copy());
     while (!stop.aborted) {
       const paths = await this.source.changes(stop);
       if (paths.length === 0) continue;
-      for (let at = 0; at < paths.length; at += AT_ONCE) await this.#bring(paths.slice(at, at + AT_ONCE));
-      said(this.#imported());
+      for (let at = 0; at < paths.length; at += BATCH_SIZE) await this.#copyNodes(paths.slice(at, at + BATCH_SIZE));
+      onProgress(this.#imported());
     }
   }
 
@@ -107,10 +107,12 @@ export class Import {
   async cutOver(): Promise<Imported> {
     const { cell } = this.opened;
     const { timeoutMs } = this.source;
-    const { id } = await this.#done<SessionHandle>((then) => cell.openSession(timeoutMs, randomBytes(16), then));
+    const { id } = await this.#done<SessionHandle>((callback) =>
+      cell.openSession(timeoutMs, randomBytes(16), callback),
+    );
     this.#session = id;
-    this.#stopLiving = every(realClock, timeoutMs / 3, () => void cell.heard(id));
-    return this.#walk((paths) => this.#bringLast(paths));
+    this.#stopKeepAlive = every(realClock, timeoutMs / 3, () => void cell.keepAlive(id));
+    return this.#walk((paths) => this.#blockAndCopy(paths));
   }
 
   /** Makes the source writable again after a cut-over. Writes made to the cell since then are not copied back. */
@@ -119,7 +121,7 @@ export class Import {
     await this.#walk(async (paths) => {
       const nodes = await this.#read(paths);
       for (const { path } of nodes.filter(({ acl }) => isStopped(acl))) {
-        await this.source.setAcl(path, this.#accessHere(path), -1);
+        await this.source.setAcl(path, this.#aclInCell(path), -1);
         restored += 1;
       }
       return nodes;
@@ -128,7 +130,7 @@ export class Import {
   }
 
   async close(): Promise<void> {
-    this.#stopLiving();
+    this.#stopKeepAlive();
     this.source.close();
     await this.opened.close();
   }
@@ -138,8 +140,8 @@ export class Import {
     this.#nodes = 0;
     for (let level = [ROOT]; level.length > 0; ) {
       const next: string[] = [];
-      for (let at = 0; at < level.length; at += AT_ONCE) {
-        const nodes = await visit(level.slice(at, at + AT_ONCE));
+      for (let at = 0; at < level.length; at += BATCH_SIZE) {
+        const nodes = await visit(level.slice(at, at + BATCH_SIZE));
         this.#nodes += nodes.length;
         for (const { children } of nodes) next.push(...children);
       }
@@ -158,37 +160,38 @@ export class Import {
   }
 
   /** Copies these nodes to the cell, and deletes children that the source lacks. */
-  async #bring(paths: readonly string[]): Promise<SourceNode[]> {
+  async #copyNodes(paths: readonly string[]): Promise<SourceNode[]> {
     const found = await this.#read(paths);
     const all = this.#session === 0 ? found.filter(({ isEphemeral }) => !isEphemeral) : found;
-    const nodes = all.map((node) => this.#asBefore(node)).filter((node) => this.#differs(node));
+    const nodes = all.map((node) => this.#withOriginalAcl(node)).filter((node) => this.#differs(node));
     const gone = all.flatMap((node) => this.#goneFrom(node));
     this.#copied += nodes.length;
     this.#removed += gone.length;
     const copy: Copy = { do: 'copy', nodes: nodes.map(({ children: _, ...node }) => node), gone };
-    if (nodes.length + gone.length > 0) await this.#done((then) => this.opened.cell.write(this.#session, copy, then));
+    if (nodes.length + gone.length > 0)
+      await this.#done((callback) => this.opened.cell.write(this.#session, copy, callback));
     return all;
   }
 
-  async #bringLast(paths: readonly string[]): Promise<SourceNode[]> {
+  async #blockAndCopy(paths: readonly string[]): Promise<SourceNode[]> {
     // Save each ACL in the cell before it is replaced at the source.
     for (let left = paths; left.length > 0; ) {
-      const nodes = await this.#bring(left);
+      const nodes = await this.#copyNodes(left);
       const stopped = await Promise.all(nodes.map((node) => this.source.stopWrites(node)));
       left = nodes.filter((_, at) => !stopped[at]).map(({ path }) => path);
     }
-    return this.#bring(paths);
+    return this.#copyNodes(paths);
   }
 
   /** Returns the node with the ACL that it had before writes were blocked. */
-  #asBefore(node: SourceNode): SourceNode {
+  #withOriginalAcl(node: SourceNode): SourceNode {
     if (!isStopped(node.acl)) return node;
-    const { stat } = read(this.#tree, { get: 'acl', path: node.path }, EVERYTHING) as { stat?: CopiedNode };
-    return { ...node, acl: this.#accessHere(node.path), aversion: stat!.aversion };
+    const { stat } = read(this.#tree, { get: 'acl', path: node.path }, SUPERUSER) as { stat?: CopiedNode };
+    return { ...node, acl: this.#aclInCell(node.path), aversion: stat!.aversion };
   }
 
-  #accessHere(path: string): readonly Access[] {
-    const found = read(this.#tree, { get: 'acl', path }, EVERYTHING);
+  #aclInCell(path: string): readonly AclEntry[] {
+    const found = read(this.#tree, { get: 'acl', path }, SUPERUSER);
     if (found.error === undefined) return found.acl!;
     const message = `Writes to ${path} were blocked by a cut-over to another cell. Undo that one first: \`tenure cell import --undo\`.`;
     throw new TenureError('BadOption', message);
@@ -217,7 +220,7 @@ export class Import {
     return this.opened.cell.state;
   }
 
-  #done<T>(begin: (then: Then<T>) => void): Promise<T> {
+  #done<T>(begin: (callback: OutcomeCallback<T>) => void): Promise<T> {
     const done = new Promise<T>((resolve, reject) => {
       begin((outcome) => {
         if (outcome.ok) resolve(outcome.value);

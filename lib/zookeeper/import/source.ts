@@ -3,7 +3,7 @@
 import { every, realClock } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { CONFIG, parentOf, ROOT, ZOOKEEPER } from '../machine/paths.js';
-import type { Access, CopiedNode } from '../machine/types.js';
+import type { AclEntry, CopiedNode } from '../machine/types.js';
 import { WireClient } from '../wire/client.js';
 import { ERROR, OPERATION } from '../wire/codes.js';
 import type { JuteReader, JuteWriter } from '../wire/jute.js';
@@ -22,30 +22,30 @@ export interface SourceNode extends CopiedNode {
 }
 
 /** The requested session timeout. The server lowers it to its maximum. */
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 const RECURSIVE = 1;
 
 /** An ACL entry that grants nothing, and marks a node whose writes are blocked. */
-const MARK: Access = { scheme: 'digest', id: 'moved:by-tenure', perms: 0 };
+const MARK: AclEntry = { scheme: 'digest', id: 'moved:by-tenure', perms: 0 };
 const READ_AND_ADMIN = 1 + 16;
 
 /** Whether {@link Source.stopWrites} has blocked writes to the node. */
-export const isStopped = (acl: readonly Access[]): boolean => acl.some(({ id }) => id === MARK.id);
+export const isStopped = (acl: readonly AclEntry[]): boolean => acl.some(({ id }) => id === MARK.id);
 
 export class Source {
   readonly #client: WireClient;
   readonly #stopPinging: () => void;
   #changed = new Set<string>();
-  #news: () => void = () => {};
+  #wake: () => void = () => {};
 
   /** @throws TenureError `BadOption` if the server does not respond */
   static async connect({ host, port, user }: SourceAddress): Promise<Source> {
     const title = `The ZooKeeper at ${host}:${port}`;
     try {
-      const client = await WireClient.connect(port, { host, timeoutMs: LONGEST_MS });
+      const client = await WireClient.connect(port, { host, timeoutMs: MAX_TIMEOUT_MS });
       const source = new Source(client, title);
       if (user === undefined) return source;
-      await source.#ask(OPERATION.auth, '', (body) => body.int(0).text('digest').bytes(Buffer.from(user)));
+      await source.#request(OPERATION.auth, '', (body) => body.int(0).text('digest').bytes(Buffer.from(user)));
       return source;
     } catch (cause) {
       throw new TenureError('BadOption', `${title} did not answer. Is that its client port?`, { cause });
@@ -59,14 +59,14 @@ export class Source {
     this.#client = client;
     const ping = () => void client.request(OPERATION.ping).catch(() => {});
     this.#stopPinging = every(realClock, client.timeoutMs / 3, ping);
-    void client.closed.then(() => this.#news());
-    client.heard = ({ body }) => {
+    void client.closed.then(() => this.#wake());
+    client.onEvent = ({ body }) => {
       body.int();
       body.int();
       const path = body.text();
       // The parent's counters change too.
       this.#changed.add(path).add(parentOf(path) || ROOT);
-      this.#news();
+      this.#wake();
     };
   }
 
@@ -77,18 +77,18 @@ export class Source {
 
   /** Starts collecting changes for {@link changes}. */
   async watch(): Promise<void> {
-    await this.#ask(OPERATION.addWatch, ROOT, (body) => body.text(ROOT).int(RECURSIVE));
+    await this.#request(OPERATION.addWatch, ROOT, (body) => body.text(ROOT).int(RECURSIVE));
   }
 
   /** Waits for changes and returns their paths, parents first. Returns early when `stop` is aborted. */
   async changes(stop: AbortSignal): Promise<string[]> {
     if (this.#changed.size === 0 && !stop.aborted) {
       await new Promise<void>((resolve) => {
-        this.#news = resolve;
+        this.#wake = resolve;
         stop.addEventListener('abort', () => resolve(), { once: true });
       });
     }
-    if (this.#changed.size === 0 && !stop.aborted) await this.#ask(OPERATION.ping, ''); // The connection has closed, so this throws.
+    if (this.#changed.size === 0 && !stop.aborted) await this.#request(OPERATION.ping, ''); // The connection has closed, so this throws.
     const paths = [...this.#changed].sort();
     this.#changed = new Set();
     this.#client.packets.length = 0;
@@ -98,9 +98,9 @@ export class Source {
   /** Undefined if the node does not exist. */
   async node(path: string): Promise<SourceNode | undefined> {
     const [data, children, acl] = await Promise.all([
-      this.#ask(OPERATION.getData, path, (body) => body.text(path).boolean(false)),
-      this.#ask(OPERATION.getChildren2, path, (body) => body.text(path).boolean(false)),
-      this.#ask(OPERATION.getAcl, path, (body) => body.text(path)),
+      this.#request(OPERATION.getData, path, (body) => body.text(path).boolean(false)),
+      this.#request(OPERATION.getChildren2, path, (body) => body.text(path).boolean(false)),
+      this.#request(OPERATION.getAcl, path, (body) => body.text(path)),
     ]);
     if (!data || !children || !acl) return undefined;
     const content = dataOf(data.bytes());
@@ -128,7 +128,7 @@ export class Source {
   }
 
   /** Returns false if the ACL version does not match. */
-  async setAcl(path: string, acl: readonly Access[], version: number): Promise<boolean> {
+  async setAcl(path: string, acl: readonly AclEntry[], version: number): Promise<boolean> {
     const write = (body: JuteWriter) => {
       writeAcl(body.text(path), acl);
       body.int(version);
@@ -143,7 +143,7 @@ export class Source {
     void this.#client.hangUp();
   }
 
-  async #ask(operation: number, path: string, write?: (body: JuteWriter) => void): Promise<JuteReader | undefined> {
+  async #request(operation: number, path: string, write?: (body: JuteWriter) => void): Promise<JuteReader | undefined> {
     const { error, body } = await this.#client.request(operation, write);
     return this.#check(error, path) ? body : undefined;
   }

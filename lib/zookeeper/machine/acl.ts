@@ -1,12 +1,12 @@
 /** Validation and evaluation of ACLs. */
 import { BlockList, isIP } from 'node:net';
-import { type Access, type Identity, PERMISSION } from './types.js';
+import { type AclEntry, type Identity, PERMISSION } from './types.js';
 
 const { read, write, create, delete: remove, admin } = PERMISSION;
-const EVERYTHING = read | write | create | remove | admin;
+const ALL_PERMISSIONS = read | write | create | remove | admin;
 
 /** ZooKeeper's `OPEN_ACL_UNSAFE`. Most nodes have it, and share this one object. */
-export const OPEN: readonly Access[] = [{ scheme: 'world', id: 'anyone', perms: EVERYTHING }];
+export const OPEN: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', perms: ALL_PERMISSIONS }];
 
 const isWorld = ({ scheme, id }: Identity): boolean => scheme === 'world' && id === 'anyone';
 
@@ -14,9 +14,11 @@ const isWorld = ({ scheme, id }: Identity): boolean => scheme === 'world' && id 
 function network(text: string): { address: string; family: 'ipv4' | 'ipv6'; prefix: number } | undefined {
   const [address, bits] = text.split(/\/(.*)/s) as [string, string?];
   const version = isIP(address);
-  const most = version === 4 ? 32 : 128;
-  const prefix = bits === undefined ? most : /^\d{1,3}$/.test(bits) ? Number(bits) : Number.NaN;
-  return version !== 0 && prefix <= most ? { address, family: version === 4 ? 'ipv4' : 'ipv6', prefix } : undefined;
+  const maxPrefix = version === 4 ? 32 : 128;
+  const prefix = bits === undefined ? maxPrefix : /^\d{1,3}$/.test(bits) ? Number(bits) : Number.NaN;
+  return version !== 0 && prefix <= maxPrefix
+    ? { address, family: version === 4 ? 'ipv4' : 'ipv6', prefix }
+    : undefined;
 }
 
 function isInNetwork(address: string, text: string): boolean {
@@ -27,12 +29,12 @@ function isInNetwork(address: string, text: string): boolean {
   return list.check(address, allowed.family);
 }
 
-const matches = (identity: Identity, entry: Access): boolean =>
+const matches = (identity: Identity, entry: AclEntry): boolean =>
   identity.scheme === entry.scheme &&
   (entry.scheme === 'ip' ? isInNetwork(identity.id, entry.id) : identity.id === entry.id);
 
 /** Whether these identities have any of the permissions in `perms`. */
-export function allows(acl: readonly Access[], perms: number, as: readonly Identity[]): boolean {
+export function allows(acl: readonly AclEntry[], perms: number, as: readonly Identity[]): boolean {
   if (acl === OPEN || as.some(({ scheme }) => scheme === 'super')) return true;
   return acl.some(
     (entry) => (entry.perms & perms) !== 0 && (isWorld(entry) || as.some((identity) => matches(identity, entry))),
@@ -42,7 +44,7 @@ export function allows(acl: readonly Access[], perms: number, as: readonly Ident
 /** `user:hash`. As in ZooKeeper, trailing colons are ignored. */
 const isDigest = (id: string): boolean => id.replace(/:+$/, '').split(':').length === 2;
 
-const isValid = (entry: Access): boolean =>
+const isValid = (entry: AclEntry): boolean =>
   isWorld(entry) ||
   (entry.scheme === 'digest' && isDigest(entry.id)) ||
   (entry.scheme === 'ip' && network(entry.id) !== undefined);
@@ -51,13 +53,13 @@ const isValid = (entry: Access): boolean =>
  * Returns the ACL to store, or undefined if it is invalid. The `auth` scheme expands to the client's authenticated
  * users.
  */
-export function accessFor(acl: readonly Access[], as: readonly Identity[]): readonly Access[] | undefined {
-  const proved = as.filter(({ scheme }) => scheme === 'digest');
-  const result: Access[] = [];
+export function resolveAcl(acl: readonly AclEntry[], as: readonly Identity[]): readonly AclEntry[] | undefined {
+  const users = as.filter(({ scheme }) => scheme === 'digest');
+  const result: AclEntry[] = [];
   for (const [at, { scheme, id, perms }] of acl.entries()) {
     const first = acl.findIndex((other) => other.scheme === scheme && other.id === id && other.perms === perms);
     if (first < at) continue;
-    if (scheme === 'auth' && proved.length > 0) result.push(...proved.map((identity) => ({ ...identity, perms })));
+    if (scheme === 'auth' && users.length > 0) result.push(...users.map((identity) => ({ ...identity, perms })));
     else if (isValid(acl[at]!)) result.push({ scheme, id, perms });
     else return undefined;
   }
@@ -65,11 +67,11 @@ export function accessFor(acl: readonly Access[], as: readonly Identity[]): read
 }
 
 /** Replaces an open ACL with the shared {@link OPEN} object. */
-export function shared(acl: readonly Access[]): readonly Access[] {
-  return acl.length === 1 && isWorld(acl[0]!) && acl[0]!.perms === EVERYTHING ? OPEN : acl;
+export function shared(acl: readonly AclEntry[]): readonly AclEntry[] {
+  return acl.length === 1 && isWorld(acl[0]!) && acl[0]!.perms === ALL_PERMISSIONS ? OPEN : acl;
 }
 
 /** Masks the password hashes, for clients without the admin permission. */
-export function withoutHashes(acl: readonly Access[]): readonly Access[] {
+export function withoutHashes(acl: readonly AclEntry[]): readonly AclEntry[] {
   return acl.map((entry) => (entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/g, ':x') } : entry));
 }

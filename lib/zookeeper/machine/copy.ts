@@ -1,8 +1,8 @@
 /** Applies nodes imported from another server, keeping their versions and counters. */
-import type { Moment } from '../../cell/machine.js';
+import type { CommandMeta } from '../../cell/machine.js';
 import { shared } from './acl.js';
 import { drop, event, newNode } from './operations.js';
-import { OWN, parentOf, quotaKeptAt, usageOf } from './paths.js';
+import { BUILT_IN, parentOf, quotaKeptAt, usageOf } from './paths.js';
 import { charge, measure } from './quotas.js';
 import { byteLength, type Tree } from './tree.js';
 import type { CopiedNode, Copy, TreeEvent } from './types.js';
@@ -10,32 +10,32 @@ import type { CopiedNode, Copy, TreeEvent } from './types.js';
 /**
  * Skips nodes that cannot be applied, such as one without a parent. The import finds the difference on its next pass.
  */
-export function copy(tree: Tree, { nodes, gone }: Copy, moment: Moment): TreeEvent[] {
+export function copy(tree: Tree, { nodes, gone }: Copy, meta: CommandMeta): TreeEvent[] {
   const events: TreeEvent[] = [];
   for (const path of gone) {
-    const node = OWN.has(path) ? undefined : tree.at(path);
-    if (node && !node.children?.size) events.push(...drop(tree, path, moment.index));
+    const node = BUILT_IN.has(path) ? undefined : tree.at(path);
+    if (node && !node.children?.size) events.push(...drop(tree, path, meta.index));
   }
-  for (const node of nodes) events.push(...(tree.at(node.path) ? change(tree, node, moment) : add(tree, node, moment)));
+  for (const node of nodes) events.push(...(tree.at(node.path) ? change(tree, node, meta) : add(tree, node, meta)));
   return events;
 }
 
-function add(tree: Tree, copied: CopiedNode, moment: Moment): TreeEvent[] {
+function add(tree: Tree, copied: CopiedNode, meta: CommandMeta): TreeEvent[] {
   const { path, data, isEphemeral, ctime, mtime, version, aversion, created } = copied;
   const parentPath = parentOf(path)!;
   const parent = tree.at(parentPath);
   if (!parent || parent.kind === 'ephemeral') return [];
-  const [kind, session] = isEphemeral ? (['ephemeral', moment.session] as const) : (['persistent', 0] as const);
-  const node = newNode(data, shared(copied.acl), moment, kind, session);
+  const [kind, session] = isEphemeral ? (['ephemeral', meta.session] as const) : (['persistent', 0] as const);
+  const node = newNode(data, shared(copied.acl), meta, kind, session);
   Object.assign(node, { ctime, mtime, version, aversion, created });
   tree.add(path, node);
-  tree.change(parent, { pzxid: moment.index });
+  tree.change(parent, { pzxid: meta.index });
   measure(tree, path);
   charge(tree, path, byteLength(data), 1);
   return [event('created', path, node), event('children', parentPath || '/', parent)];
 }
 
-function change(tree: Tree, copied: CopiedNode, { index }: Moment): TreeEvent[] {
+function change(tree: Tree, copied: CopiedNode, { index }: CommandMeta): TreeEvent[] {
   const { path, data, ctime, mtime, version, aversion, created } = copied;
   const node = tree.at(path)!;
   tree.change(node, { acl: shared(copied.acl), ctime, aversion, created });

@@ -1,17 +1,17 @@
 /** The znode tree as a state machine, with the semantics of ZooKeeper 3.9. */
-import type { Applied, Moment } from '../../cell/machine.js';
+import type { Applied, CommandMeta } from '../../cell/machine.js';
 import { allows, OPEN } from './acl.js';
 import { copy } from './copy.js';
-import { drop, newNode, type Run, run } from './operations.js';
-import { CONFIG, OWN } from './paths.js';
+import { drop, newNode, type OperationContext, run } from './operations.js';
+import { BUILT_IN, CONFIG } from './paths.js';
 import { read, reapable } from './reads.js';
 import { restore, save } from './snapshot.js';
 import { Tree } from './tree.js';
 import {
   type AnyCommand,
-  type Done,
   type Multi,
   type MultiResult,
+  type OperationResult,
   PERMISSION,
   type Reap,
   type Refused,
@@ -38,20 +38,20 @@ export const zookeeper: ZooKeeperMachine<Tree> = {
 /** The tree of a newly installed ZooKeeper. */
 function create(): Tree {
   const tree = new Tree();
-  for (const path of [...OWN].sort()) tree.add(path, newNode('', OPEN, { index: 0, at: 0 }));
+  for (const path of [...BUILT_IN].sort()) tree.add(path, newNode('', OPEN, { index: 0, at: 0 }));
   // Read-only: only `reconfig` changes it, which is not supported.
   tree.change(tree.at(CONFIG)!, { acl: [{ scheme: 'world', id: 'anyone', perms: PERMISSION.read }], aversion: -1 });
   return tree;
 }
 
-function apply(tree: Tree, command: AnyCommand, moment: Moment): Applied<Result, TreeEvent> {
-  if (command.do === 'reap') return reap(tree, command, moment);
-  if (command.do === 'copy') return { result: {}, events: copy(tree, command, moment) };
+function apply(tree: Tree, command: AnyCommand, meta: CommandMeta): Applied<Result, TreeEvent> {
+  if (command.do === 'reap') return reap(tree, command, meta);
+  if (command.do === 'copy') return { result: {}, events: copy(tree, command, meta) };
   if (command.do === 'quota') {
     tree.quota = command.bytes;
     return { result: {}, events: [] };
   }
-  const context: Run = { tree, moment, as: command.as, events: [] };
+  const context: OperationContext = { tree, meta, as: command.as, events: [] };
   const result = command.do === 'multi' ? multi(context, command) : run(context, command);
   return { result, events: context.events };
 }
@@ -66,15 +66,15 @@ function skip(tree: Tree, count: number): boolean {
   return true;
 }
 
-function reap(tree: Tree, { path, mzxid, pzxid }: Reap, { index }: Moment): Applied<Result, TreeEvent> {
-  const node = tree.mortal.has(path) ? tree.at(path)! : undefined;
+function reap(tree: Tree, { path, mzxid, pzxid }: Reap, { index }: CommandMeta): Applied<Result, TreeEvent> {
+  const node = tree.expirable.has(path) ? tree.at(path)! : undefined;
   const isSame = node?.mzxid === mzxid && node.pzxid === pzxid && !node.children?.size;
   return isSame ? { result: {}, events: drop(tree, path, index) } : { result: { error: 'BADVERSION' }, events: [] };
 }
 
-function multi(context: Run, { operations }: Multi): MultiResult {
-  const results: (Done | Refused)[] = [];
-  context.tree.attempt(() => {
+function multi(context: OperationContext, { operations }: Multi): MultiResult {
+  const results: (OperationResult | Refused)[] = [];
+  context.tree.atomically(() => {
     for (const operation of operations) {
       const result = run(context, operation);
       results.push(result);

@@ -2,20 +2,20 @@
  * The write operations. Each checks its preconditions in ZooKeeper's order, because the order decides which error a
  * client sees, and then changes the tree.
  */
-import type { Moment } from '../../cell/machine.js';
-import { accessFor, allows, OPEN } from './acl.js';
-import { isValid, OWN, parentOf, sequenceSuffix } from './paths.js';
+import type { CommandMeta } from '../../cell/machine.js';
+import { allows, OPEN, resolveAcl } from './acl.js';
+import { BUILT_IN, isValid, parentOf, sequenceSuffix } from './paths.js';
 import { charge, exceedsQuota, measure } from './quotas.js';
 import { byteLength, type Node, statOf, type Tree } from './tree.js';
 import {
-  type Access,
+  type AclEntry,
   type Check,
   type Create,
   type Delete,
-  type Done,
   type Identity,
   type NodeKind,
   type Operation,
+  type OperationResult,
   PERMISSION,
   type Refusal,
   type Refused,
@@ -29,9 +29,9 @@ import { aclWeight, dataWeight, nodeWeight } from './weight.js';
 const MAX_TTL_MS = 2 ** 40 - 1;
 
 /** The context that all operations of one command share. */
-export interface Run {
+export interface OperationContext {
   readonly tree: Tree;
-  readonly moment: Moment;
+  readonly meta: CommandMeta;
   readonly as: readonly Identity[];
   /** The events produced so far. */
   readonly events: TreeEvent[];
@@ -45,13 +45,13 @@ const next = (version: number): number => (version + 1) | 0;
 const isAt = (version: number, expected: number): boolean => expected === -1 || expected === version;
 
 /** A write that adds no weight is always allowed, so that clients can free space. */
-const isFull = (tree: Tree, { version }: Moment, more: number): boolean =>
+const isFull = (tree: Tree, { version }: CommandMeta, more: number): boolean =>
   version >= 2 && more > 0 && tree.weight + more > tree.quota;
 
 export const event = (type: TreeEvent['type'], path: string, { acl }: Node): TreeEvent =>
   acl === OPEN ? { type, path } : { type, path, acl };
 
-export function run(context: Run, operation: Operation): Done | Refused {
+export function run(context: OperationContext, operation: Operation): OperationResult | Refused {
   switch (operation.do) {
     case 'create':
       return create(context, operation);
@@ -66,31 +66,31 @@ export function run(context: Run, operation: Operation): Done | Refused {
   }
 }
 
-function create({ tree, moment, as, events }: Run, asked: Create): Done | Refused {
-  const { kind, ttlMs, data } = asked;
+function create({ tree, meta, as, events }: OperationContext, requested: Create): OperationResult | Refused {
+  const { kind, ttlMs, data } = requested;
   const isTimed = kind === 'ttl';
   if (isTimed !== (ttlMs !== undefined) || (isTimed && !(ttlMs! > 0 && ttlMs! <= MAX_TTL_MS)))
     return refused('BADARGUMENTS');
-  if (kind === 'ephemeral' && moment.session === 0) return refused('EPHEMERALONLOCALSESSION');
-  const parentPath = parentOf(asked.path);
+  if (kind === 'ephemeral' && meta.session === 0) return refused('EPHEMERALONLOCALSESSION');
+  const parentPath = parentOf(requested.path);
   if (parentPath === undefined) return refused('BADARGUMENTS');
-  const acl = accessFor(asked.acl, as);
+  const acl = resolveAcl(requested.acl, as);
   if (!acl) return refused('INVALIDACL');
   const parent = tree.at(parentPath);
   if (!parent) return refused('NONODE');
   if (!allows(parent.acl, PERMISSION.create, as)) return refused('NOAUTH');
-  const path = asked.sequential ? asked.path + sequenceSuffix(parent.created) : asked.path;
+  const path = requested.sequential ? requested.path + sequenceSuffix(parent.created) : requested.path;
   if (!isValid(path)) return refused('BADARGUMENTS');
   if (tree.at(path)) return refused('NODEEXISTS');
   if (parent.kind === 'ephemeral') return refused('NOCHILDRENFOREPHEMERALS');
   const bytes = byteLength(data);
   if (exceedsQuota(tree, path, bytes, 1)) return refused('QUOTAEXCEEDED');
-  if (isFull(tree, moment, nodeWeight(path, { data, acl }))) return refused('QUOTAEXCEEDED');
+  if (isFull(tree, meta, nodeWeight(path, { data, acl }))) return refused('QUOTAEXCEEDED');
 
-  const session = kind === 'ephemeral' ? moment.session : 0;
-  const node = newNode(data, acl, moment, kind, session, ttlMs);
+  const session = kind === 'ephemeral' ? meta.session : 0;
+  const node = newNode(data, acl, meta, kind, session, ttlMs);
   tree.add(path, node);
-  tree.change(parent, { created: next(parent.created), pzxid: moment.index });
+  tree.change(parent, { created: next(parent.created), pzxid: meta.index });
   measure(tree, path);
   charge(tree, path, bytes, 1);
   events.push(event('created', path, node), event('children', parentPath || '/', parent));
@@ -99,8 +99,8 @@ function create({ tree, moment, as, events }: Run, asked: Create): Done | Refuse
 
 export function newNode(
   data: string | null,
-  acl: readonly Access[],
-  { index, at }: Pick<Moment, 'index' | 'at'>,
+  acl: readonly AclEntry[],
+  { index, at }: Pick<CommandMeta, 'index' | 'at'>,
   kind: NodeKind = 'persistent',
   session = 0,
   ttlMs?: number,
@@ -123,9 +123,9 @@ export function newNode(
   };
 }
 
-function remove({ tree, moment, as, events }: Run, { path, version }: Delete): Done | Refused {
+function remove({ tree, meta, as, events }: OperationContext, { path, version }: Delete): OperationResult | Refused {
   const parentPath = parentOf(path);
-  if (parentPath === undefined || OWN.has(path)) return refused('BADARGUMENTS');
+  if (parentPath === undefined || BUILT_IN.has(path)) return refused('BADARGUMENTS');
   const parent = tree.at(parentPath);
   if (!parent) return refused('NONODE');
   if (!allows(parent.acl, PERMISSION.delete, as)) return refused('NOAUTH');
@@ -133,7 +133,7 @@ function remove({ tree, moment, as, events }: Run, { path, version }: Delete): D
   if (!node) return refused('NONODE');
   if (!isAt(node.version, version)) return refused('BADVERSION');
   if (node.children?.size) return refused('NOTEMPTY');
-  events.push(...drop(tree, path, moment.index));
+  events.push(...drop(tree, path, meta.index));
   return {};
 }
 
@@ -148,7 +148,10 @@ export function drop(tree: Tree, path: string, index: number): TreeEvent[] {
   return [event('deleted', path, node), event('children', parentPath || '/', parent)];
 }
 
-function setData({ tree, moment, as, events }: Run, { path, data, version }: SetData): Done | Refused {
+function setData(
+  { tree, meta, as, events }: OperationContext,
+  { path, data, version }: SetData,
+): OperationResult | Refused {
   if (!isValid(path)) return refused('BADARGUMENTS');
   const node = tree.at(path);
   if (!node) return refused('NONODE');
@@ -156,27 +159,30 @@ function setData({ tree, moment, as, events }: Run, { path, data, version }: Set
   const bytes = byteLength(data) - byteLength(node.data);
   if (exceedsQuota(tree, path, bytes, 0)) return refused('QUOTAEXCEEDED');
   if (!isAt(node.version, version)) return refused('BADVERSION');
-  if (isFull(tree, moment, dataWeight(data) - dataWeight(node.data))) return refused('QUOTAEXCEEDED');
-  tree.change(node, { data, version: next(node.version), mzxid: moment.index, mtime: moment.at });
+  if (isFull(tree, meta, dataWeight(data) - dataWeight(node.data))) return refused('QUOTAEXCEEDED');
+  tree.change(node, { data, version: next(node.version), mzxid: meta.index, mtime: meta.at });
   charge(tree, path, bytes, 0);
   events.push(event('changed', path, node));
   return { stat: statOf(node) };
 }
 
-function setAcl({ tree, moment, as }: Run, { path, acl: asked, version }: SetAcl): Done | Refused {
+function setAcl(
+  { tree, meta, as }: OperationContext,
+  { path, acl: requested, version }: SetAcl,
+): OperationResult | Refused {
   if (!isValid(path)) return refused('BADARGUMENTS');
-  const acl = accessFor(asked, as);
+  const acl = resolveAcl(requested, as);
   if (!acl) return refused('INVALIDACL');
   const node = tree.at(path);
   if (!node) return refused('NONODE');
   if (!allows(node.acl, PERMISSION.admin, as)) return refused('NOAUTH');
   if (!isAt(node.aversion, version)) return refused('BADVERSION');
-  if (isFull(tree, moment, aclWeight(acl) - aclWeight(node.acl))) return refused('QUOTAEXCEEDED');
+  if (isFull(tree, meta, aclWeight(acl) - aclWeight(node.acl))) return refused('QUOTAEXCEEDED');
   tree.change(node, { acl, aversion: next(node.aversion) });
   return { stat: statOf(node) };
 }
 
-function check({ tree, as }: Run, { path, version }: Check): Done | Refused {
+function check({ tree, as }: OperationContext, { path, version }: Check): OperationResult | Refused {
   if (!isValid(path)) return refused('BADARGUMENTS');
   const node = tree.at(path);
   if (!node) return refused('NONODE');

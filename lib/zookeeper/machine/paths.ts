@@ -6,7 +6,7 @@ export const CONFIG = '/zookeeper/config';
 const QUOTA = '/zookeeper/quota';
 
 /** The nodes that always exist. */
-export const OWN: ReadonlySet<string> = new Set([ROOT, ZOOKEEPER, CONFIG, QUOTA]);
+export const BUILT_IN: ReadonlySet<string> = new Set([ROOT, ZOOKEEPER, CONFIG, QUOTA]);
 
 /**
  * The ranges that ZooKeeper rejects: control characters, surrogates, the private use area, and the last 16 code points

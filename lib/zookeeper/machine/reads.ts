@@ -1,9 +1,9 @@
 /** Queries on the local tree. */
 import { allows, withoutHashes } from './acl.js';
 import { statOf, type Tree } from './tree.js';
-import { type Found, type Identity, PERMISSION, type Query, type Reap, type Refused } from './types.js';
+import { type Identity, PERMISSION, type Query, type QueryResult, type Reap, type Refused } from './types.js';
 
-export function read(tree: Tree, query: Query, as: readonly Identity[]): Found | Refused {
+export function read(tree: Tree, query: Query, as: readonly Identity[]): QueryResult | Refused {
   if (query.get === 'ephemerals')
     return { names: tree.ephemeralsOf(query.session).filter((path) => path.startsWith(query.prefix)) };
   const { get, path } = query;
@@ -34,13 +34,13 @@ export function read(tree: Tree, query: Query, as: readonly Identity[]): Found |
  * Finds the childless nodes to delete: containers that once had children, and TTL nodes that were not modified within
  * their TTL.
  */
-export function reapable(tree: Tree, now: number, most: number): Reap[] {
+export function reapable(tree: Tree, now: number, max: number): Reap[] {
   const found: Reap[] = [];
-  for (const path of tree.mortal) {
-    if (found.length >= most) break;
+  for (const path of tree.expirable) {
+    if (found.length >= max) break;
     const { kind, children, created, ttlMs, mtime, mzxid, pzxid } = tree.at(path)!;
-    const isOver = kind === 'container' ? created !== 0 : now - mtime > ttlMs!;
-    if (isOver && !children?.size) found.push({ do: 'reap', path, mzxid, pzxid });
+    const isExpired = kind === 'container' ? created !== 0 : now - mtime > ttlMs!;
+    if (isExpired && !children?.size) found.push({ do: 'reap', path, mzxid, pzxid });
   }
   return found;
 }

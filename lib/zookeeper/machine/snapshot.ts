@@ -1,14 +1,14 @@
 /** The snapshot format of the tree: one JSON row per node, sorted by path so that equal trees serialize identically. */
 import { OPEN, shared } from './acl.js';
 import type { Node, Tree } from './tree.js';
-import type { Access, NodeKind } from './types.js';
+import type { AclEntry, NodeKind } from './types.js';
 import { DEFAULT_QUOTA } from './weight.js';
 
 /** A null ACL stands for the open ACL. */
 type Row = [
   path: string,
   data: string | null,
-  acl: readonly Access[] | null,
+  acl: readonly AclEntry[] | null,
   czxid: number,
   mzxid: number,
   pzxid: number,

@@ -1,11 +1,11 @@
 /** The znodes by path, with indexes of ephemeral nodes, container and TTL nodes, and quotas. */
 import { limitsOf, nameOf, parentOf, quotaKeptAt, ROOT } from './paths.js';
-import type { Access, NodeKind, Stat } from './types.js';
+import type { AclEntry, NodeKind, Stat } from './types.js';
 import { aclWeight, DEFAULT_QUOTA, dataWeight, nodeWeight } from './weight.js';
 
 export interface Node {
   data: string | null;
-  acl: readonly Access[];
+  acl: readonly AclEntry[];
   czxid: number;
   mzxid: number;
   pzxid: number;
@@ -52,7 +52,7 @@ export class Tree {
   readonly #nodes = new Map<string, Node>();
   readonly #ephemerals = new Map<number, Set<string>>();
   /** The paths of container and TTL nodes. */
-  readonly mortal = new Set<string>();
+  readonly expirable = new Set<string>();
   /** The paths that have a quota. */
   readonly quotas = new Set<string>();
   /** The total size of all paths and data. */
@@ -112,7 +112,7 @@ export class Tree {
       const paths = this.#ephemerals.get(node.session);
       if (paths) paths.add(path);
       else this.#ephemerals.set(node.session, new Set([path]));
-    } else if (node.kind !== 'persistent') this.mortal.add(path);
+    } else if (node.kind !== 'persistent') this.expirable.add(path);
     const limited = quotaKeptAt(path, limitsOf);
     if (limited) this.quotas.add(limited);
     this.#undo?.push(() => this.remove(path, node));
@@ -128,7 +128,7 @@ export class Tree {
       const paths = this.#ephemerals.get(node.session)!;
       paths.delete(path);
       if (paths.size === 0) this.#ephemerals.delete(node.session);
-    } else if (node.kind !== 'persistent') this.mortal.delete(path);
+    } else if (node.kind !== 'persistent') this.expirable.delete(path);
     const limited = quotaKeptAt(path, limitsOf);
     if (limited) this.quotas.delete(limited);
     this.#undo?.push(() => this.add(path, node));
@@ -146,11 +146,11 @@ export class Tree {
   }
 
   /** Runs `run` atomically: its changes are rolled back if it returns false. */
-  attempt(run: () => boolean): void {
+  atomically(run: () => boolean): void {
     const undo: (() => void)[] = [];
     this.#undo = undo;
-    const stays = run();
+    const commits = run();
     this.#undo = undefined;
-    if (!stays) for (const back of undo.reverse()) back();
+    if (!commits) for (const back of undo.reverse()) back();
   }
 }

@@ -15,7 +15,7 @@ export interface Identity {
 }
 
 /** One ACL entry. */
-export interface Access extends Identity {
+export interface AclEntry extends Identity {
   /** A combination of {@link PERMISSION} bits. */
   readonly perms: number;
 }
@@ -27,7 +27,7 @@ export interface Access extends Identity {
 export type NodeKind = 'persistent' | 'ephemeral' | 'container' | 'ttl';
 
 /** `as` holds all identities of the connection, including its address (`ip`). */
-interface Asked {
+interface Caller {
   readonly as: readonly Identity[];
 }
 
@@ -36,7 +36,7 @@ export interface Create {
   readonly path: string;
   /** Null and empty data are distinct. */
   readonly data: string | null;
-  readonly acl: readonly Access[];
+  readonly acl: readonly AclEntry[];
   readonly kind: NodeKind;
   /** Whether the parent's next sequence number is appended to the name. */
   readonly sequential: boolean;
@@ -58,7 +58,7 @@ export interface SetData {
 export interface SetAcl {
   readonly do: 'setAcl';
   readonly path: string;
-  readonly acl: readonly Access[];
+  readonly acl: readonly AclEntry[];
   /** The expected `aversion`. */
   readonly version: number;
 }
@@ -92,7 +92,7 @@ export interface Reap {
 export interface CopiedNode {
   readonly path: string;
   readonly data: string | null;
-  readonly acl: readonly Access[];
+  readonly acl: readonly AclEntry[];
   readonly ctime: number;
   readonly mtime: number;
   readonly version: number;
@@ -118,7 +118,7 @@ interface SetQuota {
   readonly bytes: number;
 }
 
-type Command = (Operation | Multi) & Asked;
+type Command = (Operation | Multi) & Caller;
 export type AnyCommand = Command | Reap | Copy | SetQuota;
 
 /** ZooKeeper's `Stat`, with plain numbers. */
@@ -160,7 +160,7 @@ export interface Refused {
 }
 
 /** The result of a successful operation: the path of a `create`, and the node's new `stat`. */
-export interface Done {
+export interface OperationResult {
   readonly error?: undefined;
   readonly path?: string | undefined;
   readonly stat?: Stat | undefined;
@@ -168,17 +168,17 @@ export interface Done {
 
 /** One result per operation. If one fails, none is applied, and those after it report `RUNTIMEINCONSISTENCY`. */
 export interface MultiResult {
-  readonly results: readonly (Done | Refused)[];
+  readonly results: readonly (OperationResult | Refused)[];
 }
 
-export type Result = Done | Refused | MultiResult;
+export type Result = OperationResult | Refused | MultiResult;
 
 /** A change that can trigger watches. `children` means that a child was created or deleted. */
 export interface TreeEvent {
   readonly type: 'created' | 'deleted' | 'changed' | 'children';
   readonly path: string;
   /** The node's ACL, unless it is the open one. See {@link ZooKeeperMachine.maySee}. */
-  readonly acl?: readonly Access[] | undefined;
+  readonly acl?: readonly AclEntry[] | undefined;
 }
 
 /** A read of the local replica, which bypasses the log. */
@@ -188,11 +188,11 @@ export type Query =
   | { readonly get: 'ephemerals'; readonly session: number; readonly prefix: string };
 
 /** The result of a query: the requested field and the node's `stat`. */
-export interface Found {
+export interface QueryResult {
   readonly error?: undefined;
   readonly stat?: Stat | undefined;
   readonly data?: string | null | undefined;
-  readonly acl?: readonly Access[] | undefined;
+  readonly acl?: readonly AclEntry[] | undefined;
   /** Child names or paths of ephemeral nodes, sorted. */
   readonly names?: readonly string[] | undefined;
   /** The number of descendants. */
@@ -201,9 +201,9 @@ export interface Found {
 
 /** The state machine, with the queries that the server needs. */
 export interface ZooKeeperMachine<Tree = unknown> extends Machine<Tree, AnyCommand, Result, TreeEvent> {
-  read(tree: Tree, query: Query, as: readonly Identity[]): Found | Refused;
+  read(tree: Tree, query: Query, as: readonly Identity[]): QueryResult | Refused;
   /** Returns up to `max` commands that delete expired container and TTL nodes. */
-  reapable(tree: Tree, now: number, most: number): Reap[];
+  reapable(tree: Tree, now: number, max: number): Reap[];
   /** Whether a watcher may read the node of an event, and so is notified. A one-time watch is consumed either way. */
   maySee(event: TreeEvent, as: readonly Identity[]): boolean;
   /** For metrics. `bytes` is the size of all paths and data. */

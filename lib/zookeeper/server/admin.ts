@@ -1,7 +1,7 @@
 /** The applicable commands of ZooKeeper's `AdminServer`, served as JSON under `/commands/`. */
 
 import type { Hono } from 'hono';
-import type { Context, Peer } from './context.js';
+import type { Peer, ServerContext } from './context.js';
 import { conf, metrics, NOT_SERVING, VERSION } from './statistics.js';
 
 interface AdminCommand {
@@ -9,7 +9,7 @@ interface AdminCommand {
   readonly names: readonly string[];
   /** Available even while the gateway is not serving. */
   readonly always?: boolean;
-  readonly answer: (context: Context) => object;
+  readonly answer: (context: ServerContext) => object;
 }
 
 const COMMANDS: readonly AdminCommand[] = [
@@ -33,7 +33,7 @@ const COMMANDS: readonly AdminCommand[] = [
   },
 ];
 
-export function addCommandRoutes(app: Hono, context: Context): void {
+export function addCommandRoutes(app: Hono, context: ServerContext): void {
   app.get('/commands', (c) => c.json({ commands: COMMANDS.map(({ names }) => names[0]) }));
   app.get('/commands/:name', (c) => {
     const found = COMMANDS.find(({ names }) => names.includes(c.req.param('name')));
@@ -44,7 +44,7 @@ export function addCommandRoutes(app: Hono, context: Context): void {
   });
 }
 
-function serverStats(context: Context): object {
+function serverStats(context: ServerContext): object {
   const { packets_sent, packets_received, min_latency, avg_latency, max_latency, ...others } = metrics(context);
   return {
     version: VERSION,
@@ -69,9 +69,9 @@ function connection({ address, session, timeoutMs, openedAt, outstanding, traffi
     outstanding_requests: outstanding,
     packets_received: traffic.received,
     packets_sent: traffic.sent,
-    min_latency: traffic.latency.least,
+    min_latency: traffic.latency.min,
     avg_latency: traffic.latency.mean,
-    max_latency: traffic.latency.most,
+    max_latency: traffic.latency.max,
   };
 }
 

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import type { Identity } from '../machine/types.js';
 
 /** The size limit of a client's identities, about 60 users. Every write carries them into the log. */
-const MOST_BYTES = 4_096;
+const MAX_IDENTITY_BYTES = 4_096;
 
 /**
  * Returns the client's identities after an `auth` request, or undefined if authentication fails.
@@ -13,15 +13,15 @@ const MOST_BYTES = 4_096;
 export function authenticated(
   known: readonly Identity[],
   scheme: string,
-  proof: Uint8Array,
+  credentials: Uint8Array,
   superDigest: string | undefined,
 ): readonly Identity[] | undefined {
   if (scheme === 'ip') return known;
   if (scheme !== 'digest') return undefined;
-  const id = digestOf(Buffer.from(proof).toString('utf8'));
+  const id = digestOf(Buffer.from(credentials).toString('utf8'));
   if (known.some((one) => one.scheme === scheme && one.id === id)) return known;
   const all = [...known, ...(id === superDigest ? [{ scheme: 'super', id: '' }] : []), { scheme, id }];
-  return Buffer.byteLength(JSON.stringify(all)) > MOST_BYTES ? undefined : all;
+  return Buffer.byteLength(JSON.stringify(all)) > MAX_IDENTITY_BYTES ? undefined : all;
 }
 
 /** ZooKeeper's digest of `user:password`: the user, and the SHA-1 of the whole string. */

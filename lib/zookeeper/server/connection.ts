@@ -5,25 +5,25 @@
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Outcome, SessionHandle } from '../../cell/types.js';
-import type { Found, Identity, Query, Stat, TreeEvent } from '../machine/types.js';
+import type { Identity, Query, QueryResult, Stat, TreeEvent } from '../machine/types.js';
 import { ERROR, type ErrorName, OPERATION, RequestError } from '../wire/codes.js';
 import { JuteReader, JuteWriter, MalformedPacket } from '../wire/jute.js';
 import { authenticated, plainAddress } from './authentication.js';
-import { type Context, type Peer, Traffic } from './context.js';
+import { type Peer, type ServerContext, Traffic } from './context.js';
 import { answerWord } from './four-letter-words.js';
-import { type Connect, connected, readConnect } from './handshake.js';
+import { type ConnectRequest, connectResponse, readConnect } from './handshake.js';
 import { PacketSocket, type Receiver } from './packet-socket.js';
-import { type Asker, READS } from './reads.js';
+import { READS, type ReadClient } from './reads.js';
 import { RequestOrder } from './request-order.js';
 import { isWrite, readWrite } from './writes.js';
 
 /** Backpressure: a connection is not read while this many of its requests are in flight. */
-const MOST_OUTSTANDING = 100;
+const MAX_OUTSTANDING = 100;
 /** The same limit for their total size, because all of them are held in memory. */
-const MOST_OUTSTANDING_BYTES = 1 << 20;
+const MAX_OUTSTANDING_BYTES = 1 << 20;
 
 /** Bypasses ACL checks. */
-const EVERYTHING: readonly Identity[] = [{ scheme: 'super', id: '' }];
+const SUPERUSER: readonly Identity[] = [{ scheme: 'super', id: '' }];
 
 interface Header {
   readonly xid: number;
@@ -31,10 +31,10 @@ interface Header {
   /** The request's share of the in-flight byte budget. */
   bytes: number;
   /** On the monotonic clock. */
-  readonly cameMs: number;
+  readonly receivedAtMs: number;
 }
 
-export class Connection implements Asker, Peer, Receiver {
+export class Connection implements ReadClient, Peer, Receiver {
   readonly traffic = new Traffic();
   readonly address: string;
   readonly openedAt: number;
@@ -42,13 +42,13 @@ export class Connection implements Asker, Peer, Receiver {
   timeoutMs = 0;
   identities: readonly Identity[];
 
-  readonly #context: Context;
+  readonly #context: ServerContext;
   readonly #socket: PacketSocket;
   readonly #order = new RequestOrder();
   #outstandingBytes = 0;
   #phase: 'new' | 'opening' | 'open' | 'closed' = 'new';
 
-  constructor(socket: Socket, context: Context) {
+  constructor(socket: Socket, context: ServerContext) {
     this.#context = context;
     this.openedAt = context.clock.now().wall;
     const ip = plainAddress(socket.remoteAddress);
@@ -66,11 +66,11 @@ export class Connection implements Asker, Peer, Receiver {
   }
 
   get isReady(): boolean {
-    const hasRoom = this.#order.length < MOST_OUTSTANDING && this.#outstandingBytes < MOST_OUTSTANDING_BYTES;
+    const hasRoom = this.#order.length < MAX_OUTSTANDING && this.#outstandingBytes < MAX_OUTSTANDING_BYTES;
     return this.#phase === 'new' || (this.#phase === 'open' && hasRoom);
   }
 
-  ask(query: Query): Found {
+  query(query: Query): QueryResult {
     const { machine, cell } = this.#context;
     const found = machine.read(cell.state, query, this.identities);
     if (found.error !== undefined) throw new RequestError(found.error);
@@ -79,7 +79,7 @@ export class Connection implements Asker, Peer, Receiver {
 
   statOf(path: string): Stat | undefined {
     const { machine, cell } = this.#context;
-    const found = machine.read(cell.state, { get: 'stat', path }, EVERYTHING);
+    const found = machine.read(cell.state, { get: 'stat', path }, SUPERUSER);
     return found.error === undefined ? found.stat : undefined;
   }
 
@@ -102,26 +102,26 @@ export class Connection implements Asker, Peer, Receiver {
   }
 
   /** The first four bytes of a connection may be a four-letter command instead of a length. */
-  takeBadLength(length: number): void {
+  onBadLength(length: number): void {
     const answer = this.#phase === 'new' ? answerWord(length, this.#context) : undefined;
     if (answer === undefined) return void this.hangUp();
     this.#socket.end(answer);
     this.closed();
   }
 
-  take(bytes: Buffer): void {
+  onPacket(bytes: Buffer): void {
     this.traffic.received++;
     this.#context.traffic.received++;
     const packet = new JuteReader(bytes);
     try {
       if (this.#phase === 'new') return void this.#open(readConnect(packet));
-      const cameMs = this.#context.clock.now().mono;
-      const header: Header = { xid: packet.int(), operation: packet.int(), bytes: bytes.length, cameMs };
+      const receivedAtMs = this.#context.clock.now().mono;
+      const header: Header = { xid: packet.int(), operation: packet.int(), bytes: bytes.length, receivedAtMs };
       // Queued reads run in one go, and a multiRead can be arbitrarily expensive, so it takes the whole budget.
-      if (header.operation === OPERATION.multiRead) header.bytes += MOST_OUTSTANDING_BYTES;
+      if (header.operation === OPERATION.multiRead) header.bytes += MAX_OUTSTANDING_BYTES;
       this.#outstandingBytes += header.bytes;
       // An expiring session gets no response. Its client learns the outcome by reconnecting.
-      if (this.#context.cell.heard(this.session)) this.#begin(header, packet);
+      if (this.#context.cell.keepAlive(this.session)) this.#dispatch(header, packet);
       else this.hangUp();
     } catch (error) {
       if (!(error instanceof MalformedPacket)) throw error;
@@ -129,23 +129,23 @@ export class Connection implements Asker, Peer, Receiver {
     }
   }
 
-  #open(request: Connect): void {
+  #open(request: ConnectRequest): void {
     const { cell, settings } = this.#context;
     // Otherwise all the connection attempts made during an outage would be queued, and would run after it.
     if (!cell.isServing) return void this.hangUp();
     const isNew = request.session === 0;
     const password = isNew ? randomBytes(16) : request.password;
     const ttlMs = Math.min(Math.max(request.timeoutMs, settings.minSessionTimeoutMs), settings.maxSessionTimeoutMs);
-    const then = (outcome: Outcome<SessionHandle>) => this.#opened(request, password, outcome);
+    const onOpened = (outcome: Outcome<SessionHandle>) => this.#opened(request, password, outcome);
     this.#phase = 'opening';
-    if (isNew) cell.openSession(ttlMs, password, then);
-    else cell.attachSession(request.session, ttlMs, password, then);
+    if (isNew) cell.openSession(ttlMs, password, onOpened);
+    else cell.attachSession(request.session, ttlMs, password, onOpened);
   }
 
-  #opened(request: Connect, password: Uint8Array, outcome: Outcome<SessionHandle>): void {
+  #opened(request: ConnectRequest, password: Uint8Array, outcome: Outcome<SessionHandle>): void {
     if (this.#phase !== 'opening') return;
     if (!outcome.ok) {
-      this.#socket.end(connected(request));
+      this.#socket.end(connectResponse(request));
       return void this.closed();
     }
     // Every acknowledged write is applied here by now, so a higher zxid comes from a different history.
@@ -154,13 +154,13 @@ export class Connection implements Asker, Peer, Receiver {
     this.session = id;
     this.timeoutMs = ttlMs;
     this.#phase = 'open';
-    this.#socket.keep();
+    this.#socket.keepOpen();
     this.#context.enter(this);
-    this.#send(connected(request, { id, ttlMs, password }));
-    this.#socket.work();
+    this.#send(connectResponse(request, { id, ttlMs, password }));
+    this.#socket.drain();
   }
 
-  #begin(header: Header, packet: JuteReader): void {
+  #dispatch(header: Header, packet: JuteReader): void {
     const { operation } = header;
     try {
       const read = READS[operation];
@@ -178,20 +178,20 @@ export class Connection implements Asker, Peer, Receiver {
   }
 
   #read(header: Header, write: (reply: JuteWriter) => void): void {
-    this.#order.read(() => this.#answerRead(header, write));
+    this.#order.read(() => this.#respondToRead(header, write));
   }
 
-  #answerRead(header: Header, write: (reply: JuteWriter) => void): void {
+  #respondToRead(header: Header, write: (reply: JuteWriter) => void): void {
     const { cell } = this.#context;
-    if (cell.isServing && this.#socket.isOpen) this.#answer(header, cell.index, write);
+    if (cell.isServing && this.#socket.isOpen) this.#respond(header, cell.index, write);
     else this.hangUp();
   }
 
   #write(header: Header, packet: JuteReader): void {
-    const { command, answer } = readWrite(header.operation, packet);
+    const { command, encode } = readWrite(header.operation, packet);
     this.#order.write((done) =>
       this.#context.cell.write(this.session, { ...command, as: this.identities }, (outcome) => {
-        if (outcome.ok) done(() => this.#answer(header, outcome.index, (reply) => answer(reply, outcome.value)));
+        if (outcome.ok) done(() => this.#respond(header, outcome.index, (reply) => encode(reply, outcome.value)));
         else this.hangUp();
       }),
     );
@@ -199,7 +199,7 @@ export class Connection implements Asker, Peer, Receiver {
 
   #sync(header: Header, path: string): void {
     this.#order.sync((done) =>
-      this.#context.cell.sync(() => done(() => this.#answerRead(header, (reply) => reply.text(path)))),
+      this.#context.cell.sync(() => done(() => this.#respondToRead(header, (reply) => reply.text(path)))),
     );
   }
 
@@ -208,7 +208,7 @@ export class Connection implements Asker, Peer, Receiver {
       this.#context.cell.endSession(this.session, (outcome) => {
         if (!outcome.ok) return void this.hangUp();
         done(() => {
-          this.#answer(header, outcome.index, () => {});
+          this.#respond(header, outcome.index, () => {});
           this.#end();
         });
       }),
@@ -219,31 +219,31 @@ export class Connection implements Asker, Peer, Receiver {
   #authenticate(header: Header, packet: JuteReader): void {
     packet.int(); // The auth type, which is unused.
     const scheme = packet.text();
-    const proof = packet.bytes() ?? new Uint8Array();
-    const identities = authenticated(this.identities, scheme, proof, this.#context.settings.superDigest);
+    const credentials = packet.bytes() ?? new Uint8Array();
+    const identities = authenticated(this.identities, scheme, credentials, this.#context.settings.superDigest);
     if (identities === undefined) return void this.#refuse(header, 'AUTHFAILED');
     this.identities = identities;
-    this.#answer(header, 0, () => {});
+    this.#respond(header, 0, () => {});
   }
 
   /** Responds with an error and closes the connection. */
   #refuse(header: Header, code: ErrorName): void {
-    this.#answer(header, 0, () => {
+    this.#respond(header, 0, () => {
       throw new RequestError(code);
     });
     this.#end();
   }
 
-  #answer({ xid, bytes, cameMs }: Header, zxid: number, write: (reply: JuteWriter) => void): void {
-    const begin = (error: number) => new JuteWriter().int(xid).long(zxid).int(error);
-    let reply = begin(0);
+  #respond({ xid, bytes, receivedAtMs }: Header, zxid: number, write: (reply: JuteWriter) => void): void {
+    const startReply = (error: number) => new JuteWriter().int(xid).long(zxid).int(error);
+    let reply = startReply(0);
     try {
       write(reply);
     } catch (error) {
-      reply = begin(ERROR[this.#codeOf(error)]);
+      reply = startReply(ERROR[this.#codeOf(error)]);
     }
     this.#outstandingBytes -= bytes;
-    const tookMs = this.#context.clock.now().mono - cameMs;
+    const tookMs = this.#context.clock.now().mono - receivedAtMs;
     this.traffic.answered(tookMs);
     this.#context.traffic.answered(tookMs);
     this.#send(reply.packet());

@@ -19,7 +19,7 @@ export interface Peer {
   hangUp(): void;
 }
 
-export interface Context {
+export interface ServerContext {
   readonly cell: CellView<unknown, AnyCommand, Result>;
   readonly machine: ZooKeeperMachine;
   readonly settings: ZooKeeperSettings;
@@ -40,21 +40,21 @@ export interface Context {
 export class Traffic {
   received = 0;
   sent = 0;
-  answers = 0;
+  responses = 0;
   /** The sum of all response latencies. */
   totalMs = 0;
-  #leastMs = 0;
-  #mostMs = 0;
+  #minMs = 0;
+  #maxMs = 0;
 
   answered(tookMs: number): void {
-    this.#leastMs = this.answers === 0 ? tookMs : Math.min(this.#leastMs, tookMs);
-    this.#mostMs = Math.max(this.#mostMs, tookMs);
+    this.#minMs = this.responses === 0 ? tookMs : Math.min(this.#minMs, tookMs);
+    this.#maxMs = Math.max(this.#maxMs, tookMs);
     this.totalMs += tookMs;
-    this.answers++;
+    this.responses++;
   }
 
   /** In milliseconds. */
-  get latency(): { readonly least: number; readonly mean: number; readonly most: number } {
-    return { least: this.#leastMs, mean: this.totalMs / Math.max(1, this.answers), most: this.#mostMs };
+  get latency(): { readonly min: number; readonly mean: number; readonly max: number } {
+    return { min: this.#minMs, mean: this.totalMs / Math.max(1, this.responses), max: this.#maxMs };
   }
 }

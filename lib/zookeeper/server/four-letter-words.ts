@@ -1,8 +1,8 @@
 /** ZooKeeper's four-letter commands, sent instead of a first packet: `echo srvr | nc 127.0.0.1 2181`. */
-import type { Context, Peer } from './context.js';
+import type { Peer, ServerContext } from './context.js';
 import { conf, latencies, metrics, NOT_SERVING, outstandingOf, VERSION } from './statistics.js';
 
-const WORDS: Readonly<Record<string, (context: Context) => string>> = {
+const WORDS: Readonly<Record<string, (context: ServerContext) => string>> = {
   ruok: () => 'imok',
   envi: () => `Environment:\nzookeeper.version=${VERSION}\n`,
   isro: ({ cell }) => (cell.isServing ? 'rw' : 'null'),
@@ -26,7 +26,7 @@ const REFUSED = ['crst', 'dirs', 'dump', 'gtmk', 'hash', 'srst', 'stmk', 'wchc',
  * Returns the response, or undefined if the bytes are not a command.
  * @param length the first four bytes of a connection, read as an integer
  */
-export function answerWord(length: number, context: Context): string | undefined {
+export function answerWord(length: number, context: ServerContext): string | undefined {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(length);
   const word = bytes.toString('latin1');
@@ -34,7 +34,7 @@ export function answerWord(length: number, context: Context): string | undefined
   return Object.hasOwn(WORDS, word) ? WORDS[word]!(context) : undefined;
 }
 
-function whenServing(answer: (context: Context) => string): (context: Context) => string {
+function whenServing(answer: (context: ServerContext) => string): (context: ServerContext) => string {
   return (context) => (context.cell.isServing ? answer(context) : `${NOT_SERVING}\n`);
 }
 
@@ -46,20 +46,20 @@ const briefly = (peer: Peer): string => ` /${peer.address}[1](${packets(peer)})`
 
 function inFull(peer: Peer): string {
   if (peer.session === 0) return briefly(peer);
-  const { least, mean, most } = latencies(peer);
+  const { min, mean, max } = latencies(peer);
   const session = `sid=0x${peer.session.toString(16)},est=${peer.openedAt},to=${peer.timeoutMs}`;
-  return ` /${peer.address}[1](${packets(peer)},${session},minlat=${least},avglat=${mean},maxlat=${most})`;
+  return ` /${peer.address}[1](${packets(peer)},${session},minlat=${min},avglat=${mean},maxlat=${max})`;
 }
 
 const packets = ({ outstanding, traffic }: Peer): string =>
   `queued=${outstanding},recved=${traffic.received},sent=${traffic.sent}`;
 
-function summary(context: Context): string {
+function summary(context: ServerContext): string {
   const { cell, machine, peers, traffic } = context;
-  const { least, mean, most } = latencies(context);
+  const { min, mean, max } = latencies(context);
   return lines(
     [
-      `Latency min/avg/max: ${least}/${mean}/${most}`,
+      `Latency min/avg/max: ${min}/${mean}/${max}`,
       `Received: ${traffic.received}`,
       `Sent: ${traffic.sent}`,
       `Connections: ${peers.size}`,

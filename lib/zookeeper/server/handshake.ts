@@ -1,7 +1,7 @@
 /** The first packet of a connection, which opens or resumes a session, and its response. */
 import { type JuteReader, JuteWriter } from '../wire/jute.js';
 
-export interface Connect {
+export interface ConnectRequest {
   /** The last zxid that the client has seen. */
   readonly lastZxid: number;
   /** The requested session timeout. */
@@ -15,7 +15,7 @@ export interface Connect {
 
 const NO_PASSWORD = new Uint8Array(16);
 
-export function readConnect(packet: JuteReader): Connect {
+export function readConnect(packet: JuteReader): ConnectRequest {
   packet.int(); // The protocol version, which is always 0.
   const lastZxid = packet.long();
   const timeoutMs = packet.int();
@@ -26,7 +26,10 @@ export function readConnect(packet: JuteReader): Connect {
 }
 
 /** Encodes the response. Without a session, it reports that the session has expired or that the password is wrong. */
-export function connected(request: Connect, session?: { id: number; ttlMs: number; password: Uint8Array }): Buffer {
+export function connectResponse(
+  request: ConnectRequest,
+  session?: { id: number; ttlMs: number; password: Uint8Array },
+): Buffer {
   const reply = new JuteWriter().int(0);
   reply
     .int(session?.ttlMs ?? 0)

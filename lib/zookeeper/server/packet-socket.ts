@@ -9,14 +9,14 @@ const FULL_BYTES = 1 << 20;
 /** The client is disconnected after this many further packets: a queued event takes far more memory than its size. */
 const OVERFULL_PACKETS = 300_000;
 /** The time slice of one client, after which other clients and the gateway's heartbeat get to run. */
-const TURN_MS = 10;
+const TIME_SLICE_MS = 10;
 
 export interface Receiver {
   /** Whether it accepts another packet now. Checked again after each send, and by {@link PacketSocket.drain}. */
   readonly isReady: boolean;
-  take(packet: Buffer): void;
+  onPacket(packet: Buffer): void;
   /** Called for an invalid length prefix. */
-  takeBadLength(length: number): void;
+  onBadLength(length: number): void;
   /** Called when either side has closed the socket. */
   closed(): void;
 }
@@ -32,14 +32,14 @@ export class PacketSocket {
   readonly #graceMs: number;
   readonly #clock: Clock;
   /** Cancels that timeout. */
-  #keep: () => void;
+  #cancelTimeout: () => void;
   readonly #splitter: PacketSplitter;
   /** Received packets that the receiver is not ready for. */
   #inbox: Buffer[] = [];
   #isCorked = false;
   #sentSinceFull = 0;
   /** On the monotonic clock. */
-  #turnEndsMs: number | undefined;
+  #sliceEndsMs: number | undefined;
 
   constructor(
     socket: Socket,
@@ -50,16 +50,16 @@ export class PacketSocket {
     this.#clock = clock;
     this.#graceMs = settings.sessionlessMs;
     this.#backlog = backlog;
-    this.#keep = this.#closeLater();
+    this.#cancelTimeout = this.#closeLater();
     this.#receiver = receiver;
     this.#splitter = new PacketSplitter(settings.maxPacketBytes);
     socket.setNoDelay(true);
     socket.on('data', (chunk) => this.#receive(chunk));
-    socket.on('drain', () => this.work());
+    socket.on('drain', () => this.drain());
     socket.on('error', () => socket.destroy());
     socket.on('close', () => {
       this.#inbox = [];
-      this.#keep();
+      this.#cancelTimeout();
       receiver.closed();
     });
   }
@@ -69,15 +69,15 @@ export class PacketSocket {
   }
 
   /** Delivers queued packets while the receiver is ready. The socket stays paused as long as any remain. */
-  work(): void {
+  drain(): void {
     while (
       this.#inbox.length > 0 &&
       this.isOpen &&
       this.#receiver.isReady &&
       this.#socket.writableLength < FULL_BYTES
     ) {
-      if (!this.#hasTurn()) break;
-      this.#receiver.take(this.#inbox.shift()!);
+      if (!this.#hasTimeLeft()) break;
+      this.#receiver.onPacket(this.#inbox.shift()!);
     }
     if (this.#inbox.length > 0) this.#socket.pause();
     else if (this.#socket.isPaused()) this.#socket.resume();
@@ -93,23 +93,23 @@ export class PacketSocket {
       process.nextTick(() => {
         this.#isCorked = false;
         this.#socket.uncork();
-        this.work();
+        this.drain();
       });
     }
     this.#socket.write(packet);
-    this.#backlog.grown(this.#socket);
+    this.#backlog.onWrite(this.#socket);
   }
 
   /** Cancels the timeout for connections without a session. */
-  keep(): void {
-    this.#keep();
+  keepOpen(): void {
+    this.#cancelTimeout();
   }
 
   /** Stops reading, and closes the socket after the pending output. */
   end(last?: Buffer | string): void {
     this.#inbox = [];
-    this.#keep();
-    this.#keep = this.#closeLater();
+    this.#cancelTimeout();
+    this.#cancelTimeout = this.#closeLater();
     if (last === undefined) this.#socket.end();
     else this.#socket.end(last);
   }
@@ -120,16 +120,16 @@ export class PacketSocket {
   }
 
   /** Starts a time slice unless one is running. Packets left after it wait for the next iteration of the event loop. */
-  #hasTurn(): boolean {
+  #hasTimeLeft(): boolean {
     const { mono } = this.#clock.now();
-    if (this.#turnEndsMs === undefined) {
-      this.#turnEndsMs = mono + TURN_MS;
+    if (this.#sliceEndsMs === undefined) {
+      this.#sliceEndsMs = mono + TIME_SLICE_MS;
       setImmediate(() => {
-        this.#turnEndsMs = undefined;
-        this.work();
+        this.#sliceEndsMs = undefined;
+        this.drain();
       });
     }
-    return mono < this.#turnEndsMs;
+    return mono < this.#sliceEndsMs;
   }
 
   #closeLater(): () => void {
@@ -141,9 +141,9 @@ export class PacketSocket {
       for (const packet of this.#splitter.split(chunk)) this.#inbox.push(packet);
     } catch (error) {
       if (!(error instanceof BadLength)) throw error;
-      return void this.#receiver.takeBadLength(error.length);
+      return void this.#receiver.onBadLength(error.length);
     }
-    this.work();
+    this.drain();
   }
 }
 
@@ -160,7 +160,7 @@ export class Backlog {
   readonly #behind = new Set<Socket>();
 
   /** Called after each write to a socket. Over the limit, it closes the connections with the most unsent output. */
-  grown(socket: Socket): void {
+  onWrite(socket: Socket): void {
     if (socket.writableLength <= OWN_BYTES) return;
     let bytes = 0;
     for (const one of [...this.#behind.add(socket)].sort((a, b) => a.writableLength - b.writableLength)) {

@@ -5,14 +5,14 @@
 
 interface Request {
   /** Sends the response. Set once the request has completed. For a read, it also performs the read. */
-  answer?: (() => void) | undefined;
+  respond?: (() => void) | undefined;
   /** Submits the request to the cell. Undefined once it has been called. */
-  begin?: (() => void) | undefined;
+  submit?: (() => void) | undefined;
   readonly isSync: boolean;
 }
 
 /** Submits a request to the cell. On completion it calls `done` with the function that sends the response. */
-type Begin = (done: (answer: () => void) => void) => void;
+type Submit = (done: (respond: () => void) => void) => void;
 
 export class RequestOrder {
   #waiting: Request[] = [];
@@ -23,20 +23,20 @@ export class RequestOrder {
   }
 
   /** Runs once all earlier requests are answered. */
-  read(answer: () => void): void {
-    this.#waiting.push({ answer, isSync: false });
+  read(respond: () => void): void {
+    this.#waiting.push({ respond, isSync: false });
     this.#advance();
   }
 
   /** Starts at once, unless a `sync` is pending: reads queued behind that `sync` must not see this write. */
-  write(begin: Begin): void {
-    const request = this.#add(begin, false);
+  write(submit: Submit): void {
+    const request = this.#add(submit, false);
     if (this.#syncs === 0) start(request);
   }
 
-  sync(begin: Begin): void {
+  sync(submit: Submit): void {
     this.#syncs++;
-    start(this.#add(begin, true));
+    start(this.#add(submit, true));
   }
 
   /** Drops all pending requests when the connection closes. */
@@ -44,12 +44,12 @@ export class RequestOrder {
     this.#waiting = [];
   }
 
-  #add(begin: Begin, isSync: boolean): Request {
+  #add(submit: Submit, isSync: boolean): Request {
     const request: Request = {
       isSync,
-      begin: () =>
-        begin((answer) => {
-          request.answer = answer;
+      submit: () =>
+        submit((respond) => {
+          request.respond = respond;
           this.#advance();
         }),
     };
@@ -58,9 +58,9 @@ export class RequestOrder {
   }
 
   #advance(): void {
-    for (let first = this.#waiting[0]; first?.answer !== undefined; first = this.#waiting[0]) {
+    for (let first = this.#waiting[0]; first?.respond !== undefined; first = this.#waiting[0]) {
       this.#waiting.shift();
-      first.answer();
+      first.respond();
       if (first.isSync) this.#syncAnswered();
     }
   }
@@ -75,7 +75,7 @@ export class RequestOrder {
 }
 
 function start(request: Request): void {
-  const { begin } = request;
-  request.begin = undefined;
-  begin?.();
+  const { submit } = request;
+  request.submit = undefined;
+  submit?.();
 }

@@ -9,7 +9,7 @@ import type { AnyCommand, Result, TreeEvent, ZooKeeperMachine } from '../machine
 import type { ZooKeeperSettings } from '../options.js';
 import { addCommandRoutes } from './admin.js';
 import { Connection } from './connection.js';
-import { type Context, type Peer, Traffic } from './context.js';
+import { type Peer, type ServerContext, Traffic } from './context.js';
 import { Backlog } from './packet-socket.js';
 import { outstandingOf, samples } from './statistics.js';
 import { Watches } from './watches.js';
@@ -17,7 +17,7 @@ import { Watches } from './watches.js';
 /** Per check. ZooKeeper deletes at most 10,000 a minute. */
 const MAX_REAPED = 10_000;
 
-export class ZooKeeperServer implements Context, ProtocolServer<TreeEvent> {
+export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent> {
   readonly clock: Clock;
   readonly report: (error: unknown) => void;
   readonly watches: Watches;
@@ -80,7 +80,7 @@ export class ZooKeeperServer implements Context, ProtocolServer<TreeEvent> {
   }
 
   load(): ServerLoad {
-    const { answers, totalMs } = this.traffic;
+    const { responses: answers, totalMs } = this.traffic;
     return { clients: this.peers.size, outstanding: outstandingOf(this), responses: answers, totalMs };
   }
 

@@ -1,7 +1,7 @@
 /** Server statistics, under ZooKeeper's names so that existing monitoring works. */
 import type { Sample } from '../../gateway/protocol.js';
 import type { ZooKeeperSettings } from '../options.js';
-import type { Context } from './context.js';
+import type { ServerContext } from './context.js';
 
 /** The emulated release, with a build date in the format that the Go client parses. */
 export const VERSION = '3.9.5-tenure, built on 02/11/2026 20:18 UTC';
@@ -24,16 +24,16 @@ export function conf(settings: ZooKeeperSettings): Record<string, number> {
 const COUNTERS: ReadonlySet<string> = new Set(['packets_received', 'packets_sent']);
 
 /** The applicable metrics of ZooKeeper's `mntr`. */
-export function metrics(context: Context): Record<string, string | number> {
+export function metrics(context: ServerContext): Record<string, string | number> {
   const { cell, machine, peers, traffic, watches } = context;
-  const { least, mean, most } = latencies(context);
+  const { min, mean, max } = latencies(context);
   const { nodes, ephemerals, bytes } = machine.size(cell.state);
   return {
     version: VERSION,
     server_state: 'standalone',
-    min_latency: least,
+    min_latency: min,
     avg_latency: mean,
-    max_latency: most,
+    max_latency: max,
     packets_received: traffic.received,
     packets_sent: traffic.sent,
     num_alive_connections: peers.size,
@@ -46,17 +46,17 @@ export function metrics(context: Context): Record<string, string | number> {
 }
 
 /** The numeric metrics, under the names that ZooKeeper exports to Prometheus. */
-export function samples(context: Context): Sample[] {
+export function samples(context: ServerContext): Sample[] {
   return Object.entries(metrics(context)).flatMap(([name, value]): Sample[] =>
     typeof value === 'number' ? [{ name, type: COUNTERS.has(name) ? 'counter' : 'gauge', value }] : [],
   );
 }
 
 /** In milliseconds, rounded as ZooKeeper rounds them. */
-export function latencies({ traffic }: Pick<Context, 'traffic'>): { least: number; mean: number; most: number } {
-  const { least, mean, most } = traffic.latency;
-  return { least: Math.round(least), mean: Number(mean.toFixed(4)), most: Math.round(most) };
+export function latencies({ traffic }: Pick<ServerContext, 'traffic'>): { min: number; mean: number; max: number } {
+  const { min, mean, max } = traffic.latency;
+  return { min: Math.round(min), mean: Number(mean.toFixed(4)), max: Math.round(max) };
 }
 
-export const outstandingOf = ({ peers }: Pick<Context, 'peers'>): number =>
+export const outstandingOf = ({ peers }: Pick<ServerContext, 'peers'>): number =>
   [...peers].reduce((sum, peer) => sum + peer.outstanding, 0);

@@ -28,14 +28,14 @@ const KIND = { children: 1, data: 2, any: 3, persistent: 4, recursive: 5 } as co
 const ADDED_MODE = [MODE.persistent, MODE.recursive] as const;
 
 export class Watches {
-  readonly #most: number;
+  readonly #max: number;
   /** Watches on the data and the existence of nodes. */
   readonly #data = new WatchList();
   readonly #children = new WatchList();
 
   /** @param max the limit for all clients of this gateway together */
-  constructor(most: number) {
-    this.#most = most;
+  constructor(max: number) {
+    this.#max = max;
   }
 
   get size(): number {
@@ -49,12 +49,12 @@ export class Watches {
   }
 
   watchData(path: string, watcher: Watcher): void {
-    this.#checkRoom();
+    this.#checkLimit();
     this.#data.add(path, watcher, MODE.standard);
   }
 
   watchChildren(path: string, watcher: Watcher): void {
-    this.#checkRoom();
+    this.#checkLimit();
     this.#children.add(path, watcher, MODE.standard);
   }
 
@@ -62,7 +62,7 @@ export class Watches {
   add(path: string, watcher: Watcher, kind: number): void {
     const mode = ADDED_MODE[kind];
     if (mode === undefined) throw new RequestError('MARSHALLINGERROR');
-    this.#checkRoom();
+    this.#checkLimit();
     this.#data.add(path, watcher, mode);
     // A recursive watch reports each child itself, so it gets no child events.
     if (mode === MODE.persistent) this.#children.add(path, watcher, mode);
@@ -91,8 +91,8 @@ export class Watches {
     for (const watcher of watchers) watcher.notify(event, packet);
   }
 
-  #checkRoom(): void {
-    if (this.size >= this.#most) throw new RequestError('THROTTLEDOP');
+  #checkLimit(): void {
+    if (this.size >= this.#max) throw new RequestError('THROTTLEDOP');
   }
 
   #listsOf(kind: number): { list: WatchList; mode?: number }[] {

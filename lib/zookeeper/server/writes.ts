@@ -1,12 +1,12 @@
 /** Write requests: decodes them into state machine commands, and encodes the results. */
-import type { Create, Done, Multi, MultiResult, NodeKind, Operation, Result } from '../machine/types.js';
+import type { Create, Multi, MultiResult, NodeKind, Operation, OperationResult, Result } from '../machine/types.js';
 import { ERROR, OPERATION, RequestError } from '../wire/codes.js';
 import { type JuteReader, type JuteWriter, MalformedPacket } from '../wire/jute.js';
 import { dataOf, readAcl, writeStat } from '../wire/records.js';
 
 interface Write {
   readonly read: (packet: JuteReader) => Operation;
-  readonly answer: (reply: JuteWriter, done: Done) => void;
+  readonly encode: (reply: JuteWriter, done: OperationResult) => void;
 }
 
 /** ZooKeeper's `CreateMode`, indexed by its flag value. */
@@ -30,37 +30,37 @@ function readCreate(packet: JuteReader): Create {
   return { do: 'create', path, data, acl, kind, sequential };
 }
 
-const answerPath: Write['answer'] = (reply, { path }) => reply.text(path!);
-const answerStat: Write['answer'] = (reply, { stat }) => writeStat(reply, stat!);
-const answerPathAndStat: Write['answer'] = (reply, { path, stat }) => writeStat(reply.text(path!), stat!);
-const answerNothing = (): void => {};
+const encodePath: Write['encode'] = (reply, { path }) => reply.text(path!);
+const encodeStat: Write['encode'] = (reply, { stat }) => writeStat(reply, stat!);
+const encodePathAndStat: Write['encode'] = (reply, { path, stat }) => writeStat(reply.text(path!), stat!);
+const encodeNothing = (): void => {};
 
 const WRITES: Readonly<Record<number, Write>> = {
-  [OPERATION.create]: { read: readCreate, answer: answerPath },
-  [OPERATION.create2]: { read: readCreate, answer: answerPathAndStat },
-  [OPERATION.createContainer]: { read: readCreate, answer: answerPathAndStat },
+  [OPERATION.create]: { read: readCreate, encode: encodePath },
+  [OPERATION.create2]: { read: readCreate, encode: encodePathAndStat },
+  [OPERATION.createContainer]: { read: readCreate, encode: encodePathAndStat },
   [OPERATION.createTtl]: {
     read: (packet) => ({ ...readCreate(packet), ttlMs: packet.long() }),
-    answer: answerPathAndStat,
+    encode: encodePathAndStat,
   },
   [OPERATION.delete]: {
     read: (packet) => ({ do: 'delete', path: packet.text(), version: packet.int() }),
-    answer: answerNothing,
+    encode: encodeNothing,
   },
   [OPERATION.setData]: {
     read: (packet) => ({ do: 'set', path: packet.text(), data: dataOf(packet.bytes()), version: packet.int() }),
-    answer: answerStat,
+    encode: encodeStat,
   },
   [OPERATION.setAcl]: {
     read: (packet) => ({ do: 'setAcl', path: packet.text(), acl: readAcl(packet), version: packet.int() }),
-    answer: answerStat,
+    encode: encodeStat,
   },
 };
 
 /** Valid only inside a `multi`. */
 const CHECK: Write = {
   read: (packet) => ({ do: 'check', path: packet.text(), version: packet.int() }),
-  answer: answerNothing,
+  encode: encodeNothing,
 };
 
 export function isWrite(operation: number): boolean {
@@ -71,18 +71,18 @@ export function isWrite(operation: number): boolean {
 export interface WriteRequest {
   readonly command: Operation | Multi;
   /** @throws RequestError if the command was rejected */
-  readonly answer: (reply: JuteWriter, result: Result) => void;
+  readonly encode: (reply: JuteWriter, result: Result) => void;
 }
 
 export function readWrite(operation: number, packet: JuteReader): WriteRequest {
   if (operation === OPERATION.multi) return readMulti(packet);
-  const { read, answer } = WRITES[operation]!;
+  const { read, encode } = WRITES[operation]!;
   return {
     command: read(packet),
-    answer: (reply, result) => {
+    encode: (reply, result) => {
       const { error } = result as Exclude<Result, MultiResult>;
       if (error !== undefined) throw new RequestError(error);
-      answer(reply, result as Done);
+      encode(reply, result as OperationResult);
     },
   };
 }
@@ -118,20 +118,20 @@ function readMulti(packet: JuteReader): WriteRequest {
     if (write === undefined || operation === OPERATION.setAcl) {
       throw new MalformedPacket(`expected an operation of a multi, found ${operation}`);
     }
-    return { operation, command: write.read(packet), answer: write.answer };
+    return { operation, command: write.read(packet), encode: write.encode };
   });
   return {
     command: { do: 'multi', operations: parts.map(({ command }) => command) },
-    answer: (reply, result) => {
+    encode: (reply, result) => {
       const { results } = result as MultiResult;
       const isRefused = results.some(({ error }) => error !== undefined);
       for (const [i, done] of results.entries()) {
         // If one operation fails, none is applied. Those before it report error 0.
         if (isRefused) writeRefusedPart(reply, done.error === undefined ? 0 : ERROR[done.error]);
         else {
-          const { operation, answer } = parts[i]!;
-          writePartHeader(reply, answer === answerPathAndStat ? OPERATION.create2 : operation);
-          answer(reply, done as Done);
+          const { operation, encode } = parts[i]!;
+          writePartHeader(reply, encode === encodePathAndStat ? OPERATION.create2 : operation);
+          encode(reply, done as OperationResult);
         }
       }
       writeLastPart(reply);

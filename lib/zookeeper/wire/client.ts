@@ -44,7 +44,7 @@ export interface ConnectOptions {
 }
 
 const NEW: Session = { id: 0n, password: Buffer.alloc(16) };
-const MOST_BYTES = 1 << 24;
+const MAX_PACKET_BYTES = 1 << 24;
 
 export const readLong = (from: JuteReader): bigint => (BigInt(from.int()) << 32n) | BigInt(from.int() >>> 0);
 const writeLong = (to: JuteWriter, value: bigint) => to.int(Number(value >> 32n)).int(Number(BigInt.asIntN(32, value)));
@@ -66,9 +66,9 @@ export class WireClient {
   /** Resolves when either side closes the connection. */
   readonly closed: Promise<void>;
   /** Called for each watch event on arrival. */
-  heard: (event: Packet) => void = () => {};
+  onEvent: (event: Packet) => void = () => {};
   readonly #socket: Socket;
-  readonly #splitter = new PacketSplitter(MOST_BYTES);
+  readonly #splitter = new PacketSplitter(MAX_PACKET_BYTES);
   #waiting: Waiting[] = [];
   #opened: ((answer: JuteReader) => void) | undefined;
   #xid = 0;
@@ -145,7 +145,7 @@ export class WireClient {
     const packet = { xid: body.int(), zxid: body.long(), error: body.int(), body };
     this.packets.push(packet);
     if (packet.xid === -1) {
-      this.heard(packet);
+      this.onEvent(packet);
       return;
     }
     // Normally the oldest request. Only an `auth` response overtakes others.

@@ -7,7 +7,7 @@ export class MalformedPacket extends Error {
 
 const TWO_32 = 2 ** 32;
 /** The size limit of an outgoing packet. A small request can ask for the same large node ten thousand times. */
-const MOST_WRITTEN_BYTES = 64 << 20;
+const MAX_WRITTEN_BYTES = 64 << 20;
 
 /** Reads the fields of one packet in order. Reading past the end throws {@link MalformedPacket}. */
 export class JuteReader {
@@ -146,8 +146,8 @@ export class JuteWriter {
   /** Reserves `length` bytes and returns their offset. */
   #grow(length: number): number {
     const at = this.#end;
-    if (at + length > MOST_WRITTEN_BYTES) {
-      throw new MalformedPacket(`expected a packet of at most ${MOST_WRITTEN_BYTES} bytes`);
+    if (at + length > MAX_WRITTEN_BYTES) {
+      throw new MalformedPacket(`expected a packet of at most ${MAX_WRITTEN_BYTES} bytes`);
     }
     this.#end += length;
     if (this.#end > this.#buffer.length) {

@@ -5,8 +5,8 @@ export class BadLength extends Error {
   override readonly name = 'BadLength';
   readonly length: number;
 
-  constructor(length: number, most: number) {
-    super(`expected a packet of 1 to ${most} bytes, found one of ${length}`);
+  constructor(length: number, max: number) {
+    super(`expected a packet of 1 to ${max} bytes, found one of ${length}`);
     this.length = length;
   }
 }
@@ -15,7 +15,7 @@ export class BadLength extends Error {
 const FIRST_BYTES = 1_024;
 
 export class PacketSplitter {
-  readonly #most: number;
+  readonly #max: number;
   #isLength = true;
   /** The size of the current part, which is a length prefix or a packet. */
   #wanted = 4;
@@ -23,8 +23,8 @@ export class PacketSplitter {
   #filled = 0;
 
   /** @param max the maximum packet size in bytes */
-  constructor(most: number) {
-    this.#most = most;
+  constructor(max: number) {
+    this.#max = max;
   }
 
   /**
@@ -43,7 +43,7 @@ export class PacketSplitter {
       }
       const done = this.#part;
       const length = this.#isLength ? done.readInt32BE() : 4;
-      if (length < 1 || length > this.#most) throw new BadLength(length, this.#most);
+      if (length < 1 || length > this.#max) throw new BadLength(length, this.#max);
       this.#wanted = length;
       // A client may announce a length and send nothing more, so the buffer grows only as data arrives.
       this.#part = Buffer.allocUnsafe(Math.min(length, Math.max(FIRST_BYTES, chunk.length - at)));

@@ -1,8 +1,8 @@
 /** The records that several requests and responses share. */
-import type { Access, Stat } from '../machine/types.js';
+import type { AclEntry, Stat } from '../machine/types.js';
 import type { JuteReader, JuteWriter } from './jute.js';
 
-export function readAcl(packet: JuteReader): Access[] {
+export function readAcl(packet: JuteReader): AclEntry[] {
   return packet.list(() => {
     const perms = packet.int();
     // Some clients send null for an empty string, such as the id of the `auth` scheme.
@@ -10,7 +10,7 @@ export function readAcl(packet: JuteReader): Access[] {
   });
 }
 
-export function writeAcl(reply: JuteWriter, acl: readonly Access[]): void {
+export function writeAcl(reply: JuteWriter, acl: readonly AclEntry[]): void {
   reply.list(acl, ({ perms, scheme, id }) => reply.int(perms).text(scheme).text(id));
 }
 

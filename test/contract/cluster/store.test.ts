@@ -6,20 +6,20 @@ import { GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { DynamoClusterStore } from '../../../lib/cluster/dynamodb.js';
 import type { Member } from '../../../lib/cluster/index.js';
-import type { Entry } from '../../../lib/cluster/member.js';
+import type { MemberEntry } from '../../../lib/cluster/member.js';
 import type { ClusterStore } from '../../../lib/cluster/store.js';
 import { type Item, keyOf } from '../../../lib/dynamo/item.js';
 import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
-import { clusterKey, memberPlace, type Place } from '../../../lib/lease/key.js';
+import { clusterKey, type LeaseKeys, memberKeys } from '../../../lib/lease/key.js';
 import type { LeaseStore } from '../../../lib/lease/store.js';
-import { AT, by, DECLARED, officeOf, onEachEngine } from '../../support/lease.js';
-import { ClusterWorld } from '../../support/simulation/cluster/simulation.js';
+import { AT, by, onEachEngine, ownershipOf, TERM_SETTINGS } from '../../support/lease.js';
+import { ClusterSimulation } from '../../support/simulation/cluster/simulation.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 
 interface Stores {
   readonly cluster: string;
   readonly store: ClusterStore;
-  leaseAt(place: Place): LeaseStore;
+  leaseAt(place: LeaseKeys): LeaseStore;
 }
 
 const DETAILS = { status: 'up', address: '10.0.0.7:80', zone: 'a', metadata: { version: '3' } } as const;
@@ -31,10 +31,10 @@ const memberOf = (id: string, more: Partial<Member> = {}): Member => ({
 
 /** A member's lease, as its process writes it. */
 const leaseOf = ({ cluster, leaseAt }: Stores, id: string) => {
-  const lease = leaseAt(memberPlace(cluster, id, incarnationOf(id)));
-  const office = officeOf(id);
+  const lease = leaseAt(memberKeys(cluster, id, incarnationOf(id)));
+  const office = ownershipOf(id);
   return {
-    create: () => lease.create({ office, declare: { ...DECLARED, value: DETAILS }, at: AT }),
+    create: () => lease.create({ office, declare: { ...TERM_SETTINGS, value: DETAILS }, at: AT }),
     renew: (beat = 1) => lease.renew({ ...by(office), beat, at: AT }),
     resign: (beat = 2) => lease.resign({ ...by(office), beat, at: AT }),
   };
@@ -48,7 +48,7 @@ async function joined(stores: Stores, ...ids: string[]): Promise<void> {
   }
 }
 
-const entryOf = async ({ store }: Stores, id: string): Promise<Entry | undefined> =>
+const entryOf = async ({ store }: Stores, id: string): Promise<MemberEntry | undefined> =>
   (await store.list()).entries.find((entry) => entry.id === id);
 
 function contract(fresh: () => Stores): void {
@@ -94,12 +94,12 @@ function contract(fresh: () => Stores): void {
     await joined(stores, 'a');
     const member = memberOf('a');
     const changed = memberOf('a', { status: 'draining' });
-    expect(await store.note(4, { what: 'joined', member })).toBe(true);
+    expect(await store.recordLogged(4, { what: 'joined', member })).toBe(true);
     expect((await entryOf(stores, 'a'))?.logged).toEqual({ slot: 4, member, left: false });
-    expect(await store.note(6, { what: 'changed', member: changed })).toBe(true);
-    expect(await store.note(5, { what: 'left', member })).toBe(true);
+    expect(await store.recordLogged(6, { what: 'changed', member: changed })).toBe(true);
+    expect(await store.recordLogged(5, { what: 'left', member })).toBe(true);
     expect((await entryOf(stores, 'a'))?.logged).toEqual({ slot: 6, member: changed, left: false });
-    expect(await store.note(7, { what: 'joined', member: memberOf('b') })).toBe(false);
+    expect(await store.recordLogged(7, { what: 'joined', member: memberOf('b') })).toBe(false);
     expect((await store.list()).entries).toHaveLength(1);
   });
 
@@ -107,7 +107,7 @@ function contract(fresh: () => Stores): void {
     const stores = fresh();
     await joined(stores, 'a');
     const before = await entryOf(stores, 'a');
-    await stores.store.note(1, { what: 'joined', member: memberOf('a') });
+    await stores.store.recordLogged(1, { what: 'joined', member: memberOf('a') });
     expect((await entryOf(stores, 'a'))?.record).toEqual(before?.record);
     expect((await leaseOf(stores, 'a').renew(5)).applied).toBe(true);
     expect((await entryOf(stores, 'a'))?.logged?.slot).toBe(1);
@@ -121,11 +121,11 @@ function contract(fresh: () => Stores): void {
     await leaseOf(stores, 'a').resign();
     await leaseOf(stores, 'b').resign();
     const seen = (await entryOf(stores, 'a'))!;
-    await store.note(1, { what: 'joined', member: memberOf('a') });
+    await store.recordLogged(1, { what: 'joined', member: memberOf('a') });
     await store.remove(seen); // it was annotated since
     await store.remove((await entryOf(stores, 'a'))!); // the log has it as joined
     expect((await store.list()).entries).toHaveLength(2);
-    await store.note(2, { what: 'left', member: memberOf('a') });
+    await store.recordLogged(2, { what: 'left', member: memberOf('a') });
     for (const { entries } of [await store.list()]) for (const entry of entries) await store.remove(entry);
     await store.remove(seen); // again
     expect((await store.list()).entries).toEqual([]);
@@ -133,7 +133,7 @@ function contract(fresh: () => Stores): void {
 }
 
 describe('in the simulator', () => {
-  contract(() => new ClusterWorld(1).stores());
+  contract(() => new ClusterSimulation(1).stores());
 });
 
 onEachEngine('the store of a cluster', (endpoint) => {
@@ -183,7 +183,7 @@ onEachEngine('the store of a cluster', (endpoint) => {
       await joined(stores, 'a', 'b');
       const hasLeft = !path.startsWith('value'); // removable, except for the corruption
       if (hasLeft) await leaseOf(stores, 'a').resign();
-      await store.note(1, { what: 'left', member: memberOf('a') });
+      await store.recordLogged(1, { what: 'left', member: memberOf('a') });
       const seen = (await entryOf(stores, 'a'))!;
       await spoil(seen.place.sk, path, value);
       const item = await itemAt(seen.place.sk);
@@ -193,7 +193,7 @@ onEachEngine('the store of a cluster', (endpoint) => {
         expect.objectContaining({ message: expect.stringContaining('member "a" of cluster') }),
       ]);
       await store.remove(seen);
-      if (hasLeft) await store.note(9, { what: 'left', member: memberOf('a') }); // a condition cannot inspect a value's content
+      if (hasLeft) await store.recordLogged(9, { what: 'left', member: memberOf('a') }); // a condition cannot inspect a value's content
       expect(await itemAt(seen.place.sk)).toEqual(item);
     },
   );
@@ -224,7 +224,7 @@ onEachEngine('the store of a cluster', (endpoint) => {
     const ids = Array.from({ length: 5 }, (_, n) => `m${n}`);
     await joined(stores, ...ids);
     for (const id of ids) {
-      await spoil(memberPlace(stores.cluster, id, incarnationOf(id)).sk, 'ballast', { S: 'x'.repeat(300_000) });
+      await spoil(memberKeys(stores.cluster, id, incarnationOf(id)).sk, 'ballast', { S: 'x'.repeat(300_000) });
     }
     expect((await store.list()).entries.map(({ id }) => id)).toEqual(ids);
     expect(await store.count()).toBe(5);

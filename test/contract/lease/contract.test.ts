@@ -1,42 +1,42 @@
 /** The lease store's contract on both engines: the condition and the effect of each write. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { electionPlace, memberPlace, type Place } from '../../../lib/lease/key.js';
+import { electionKeys, type LeaseKeys, memberKeys } from '../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import {
   AT,
   by,
   challengerOf,
-  DECLARED,
   documentClient,
   freshName,
   functionClient,
-  officeOf,
+  LeaseFixture,
   onEachEngine,
-  Stage,
+  ownershipOf,
   shown,
+  TERM_SETTINGS,
 } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { VirtualEngine } from '../../support/virtual-engine.js';
 
-const a = officeOf('a');
+const a = ownershipOf('a');
 const { marks } = by(a);
 
-type PlaceOf = (name: string) => Place;
+type PlaceOf = (name: string) => LeaseKeys;
 
 const contract =
-  (clientOf: (table: TestTable) => DynamoDBClient, placeOf: PlaceOf = electionPlace) =>
+  (clientOf: (table: TestTable) => DynamoDBClient, placeOf: PlaceOf = electionKeys) =>
   (engine: string | VirtualEngine) => {
     let table: TestTable;
     let client: DynamoDBClient;
-    let stage: Stage;
+    let stage: LeaseFixture;
     beforeAll(async () => {
       table = await (typeof engine === 'string' ? freshTable(engine) : engine.freshTable());
       client = clientOf(table);
     });
     const fresh = (by = client) => {
       const name = freshName();
-      stage = new Stage(table, by, name, placeOf(name));
+      stage = new LeaseFixture(table, by, name, placeOf(name));
       return stage.store;
     };
     const hasFence = placeOf('any').fenceSk !== undefined;
@@ -45,7 +45,7 @@ const contract =
       test('writes and returns the first record', async () => {
         const store = fresh();
         expect(await store.read()).toBeUndefined();
-        const declare = { ...DECLARED, value: { at: 'http://a', parts: [1, null, true] } };
+        const declare = { ...TERM_SETTINGS, value: { at: 'http://a', parts: [1, null, true] } };
         const { applied, record } = await store.create({ office: a, declare, at: AT });
         const expected = { ...shown(a), beat: 0, ...declare, acquiredAt: AT, renewedAt: AT, transition: 'elected' };
         expect({ applied, record }).toEqual({ applied: true, record: expected });
@@ -56,7 +56,7 @@ const contract =
 
       test('is rejected by any existing record, held or released, and returns it', async () => {
         const store = fresh();
-        const create = () => store.create({ office: officeOf('b', 9), declare: DECLARED, at: AT });
+        const create = () => store.create({ office: ownershipOf('b', 9), declare: TERM_SETTINGS, at: AT });
         const vacancy = await stage.resigned();
         expect(await create()).toEqual({ applied: false, record: vacancy });
         const { record } = await takeOver('x', vacancy);
@@ -68,8 +68,8 @@ const contract =
       const from = seen ?? (await stage.store.read())!;
       return stage.store.acquire({
         seen: from,
-        office: officeOf(holder, from.term + 1),
-        declare: DECLARED,
+        office: ownershipOf(holder, from.term + 1),
+        declare: TERM_SETTINGS,
         at: AT + 5,
       });
     };
@@ -82,9 +82,9 @@ const contract =
         expect({ applied, record }).toEqual({
           applied: true,
           record: {
-            ...shown(officeOf('b', 2)),
+            ...shown(ownershipOf('b', 2)),
             beat: 0,
-            ...DECLARED,
+            ...TERM_SETTINGS,
             acquiredAt: AT + 5,
             renewedAt: AT + 5,
             vacatedAt: AT + 1,
@@ -103,9 +103,9 @@ const contract =
         expect({ applied, record }).toEqual({
           applied: true,
           record: {
-            ...shown(officeOf('b', 2)),
+            ...shown(ownershipOf('b', 2)),
             beat: 0,
-            ...DECLARED,
+            ...TERM_SETTINGS,
             acquiredAt: AT + 5,
             renewedAt: AT + 5,
             previous: 'a',
@@ -134,7 +134,7 @@ const contract =
       });
 
       test('never creates a record', async () => {
-        const seen: LeaseRecord = { ...a, beat: 0, ...DECLARED, acquiredAt: AT, renewedAt: AT };
+        const seen: LeaseRecord = { ...a, beat: 0, ...TERM_SETTINGS, acquiredAt: AT, renewedAt: AT };
         const store = fresh();
         expect(await takeOver('b', seen)).toEqual({ applied: false, record: undefined });
         expect(await store.read()).toBeUndefined();
@@ -143,7 +143,7 @@ const contract =
       test('may skip terms, to get past a surviving fence', async () => {
         const store = fresh();
         const seen = await stage.resigned();
-        const { record } = await store.acquire({ seen, office: officeOf('b', 40), declare: DECLARED, at: AT });
+        const { record } = await store.acquire({ seen, office: ownershipOf('b', 40), declare: TERM_SETTINGS, at: AT });
         expect(record).toMatchObject({ term: 40, beat: 0 });
       });
     });
@@ -192,7 +192,7 @@ const contract =
         await stage.challenged();
         await store.handOver({ ...by(a), challenger: challengerOf('c'), at: AT });
         await store.challenge({ term: 2, holder: 'c', challenger: challengerOf('d', 20) });
-        const office = officeOf('c', 2, 'challenge-c');
+        const office = ownershipOf('c', 2, 'challenge-c');
         const declare = { leaseMs: 4_000, renewMs: 1_000, priority: 9, value: 'new' };
         const { record } = await store.renew({ office, marks, beat: 1, at: AT + 3, declare });
         expect(record).toMatchObject({ ...office, beat: 1, ...declare, challenger: challengerOf('d', 20) });
@@ -201,9 +201,9 @@ const contract =
       test('need no nonce for a lease that was handed over, until it has been renewed', async () => {
         const store = fresh();
         await stage.challenged();
-        const office = officeOf('c', 2, 'challenge-c');
+        const office = ownershipOf('c', 2, 'challenge-c');
         const take = (next: string) =>
-          store.renew({ office, marks: { known: [], next }, unread: true, beat: 1, at: AT, declare: DECLARED });
+          store.renew({ office, marks: { known: [], next }, unread: true, beat: 1, at: AT, declare: TERM_SETTINGS });
         expect(await take('too early')).toMatchObject({ applied: false, record: { term: 1, holder: 'a' } });
         await store.handOver({ ...by(a), challenger: challengerOf('c'), at: AT });
         expect(await take('in time')).toMatchObject({ applied: true, record: { ...office, beat: 1, mark: 'in time' } });
@@ -255,10 +255,10 @@ const contract =
         expect(await store.handOver({ ...by(a), challenger: challengerOf('c'), at: AT + 2 })).toEqual({
           applied: true,
           record: {
-            ...officeOf('c', 2, 'challenge-c'),
+            ...ownershipOf('c', 2, 'challenge-c'),
             mark: marks.next,
             beat: 0,
-            ...DECLARED,
+            ...TERM_SETTINGS,
             acquiredAt: AT + 2,
             renewedAt: AT + 2,
             previous: 'a',
@@ -429,7 +429,7 @@ const contract =
       const held = await stage.held({ value: { list: [1, 'x'] } });
       expect(held.value).toEqual({ list: [1, 'x'] });
       expect(await store.read()).toEqual(held);
-      expect(await store.renew({ ...by(officeOf('b')), beat: 1, at: AT })).toEqual({ applied: false, record: held });
+      expect(await store.renew({ ...by(ownershipOf('b')), beat: 1, at: AT })).toEqual({ applied: false, record: held });
       expect((await store.raise({ term: 1, attempt: 'x', mark: 'm' })).applied).toBe(true);
       const again = await store.raise({ term: 1, attempt: 'y', mark: 'n' });
       if (hasFence) expect(again).toEqual({ applied: false, record: { term: 1, attempt: 'x', mark: 'm' } });
@@ -443,7 +443,7 @@ onEachEngine(
 onEachEngine("the contract, with the Lambda functions' client", contract(functionClient));
 onEachEngine(
   "the contract, under a member's key",
-  contract(functionClient, (name) => memberPlace('shop', name, '0123456789abcdefghijkl')),
+  contract(functionClient, (name) => memberKeys('shop', name, '0123456789abcdefghijkl')),
 );
 // Unit tests rely on it to behave like the real engines.
 describe('the contract on the virtual engine', () => contract(({ client }) => client)(new VirtualEngine()));

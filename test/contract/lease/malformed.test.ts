@@ -8,25 +8,34 @@ import { beforeAll, expect, test } from 'vitest';
 import { isTenureError, type TenureError } from '../../../lib/base/errors.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { parseRecord } from '../../../lib/lease/attributes.js';
-import { electionPlace, partitionKey } from '../../../lib/lease/key.js';
+import { electionKeys, partitionKey } from '../../../lib/lease/key.js';
 import type { LeaseStore } from '../../../lib/lease/store.js';
-import { AT, by, challengerOf, DECLARED, functionClient, officeOf, onEachEngine, Stage } from '../../support/lease.js';
+import {
+  AT,
+  by,
+  challengerOf,
+  functionClient,
+  LeaseFixture,
+  onEachEngine,
+  ownershipOf,
+  TERM_SETTINGS,
+} from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 
-type Spoil = Readonly<Record<string, Item[string] | undefined>>;
+type Corruption = Readonly<Record<string, Item[string] | undefined>>;
 
 const N = (text: string | number) => ({ N: `${text}` });
 const S = (text: string) => ({ S: text });
-const challenger = (change: Spoil): Spoil => ({
+const challenger = (change: Corruption): Corruption => ({
   challenger: {
     M: only({ id: S('c'), attempt: S('challenge-c'), rank: N(1), why: S(''), stands: { BOOL: true }, ...change }),
   },
 });
-const only = (parts: Spoil): Item =>
+const only = (parts: Corruption): Item =>
   Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined)) as Item;
 
 /** Each corruption of a record, and the attribute that the error names. */
-const SPOILED: [string, Spoil, named?: string][] = [
+const CORRUPTIONS: [string, Corruption, named?: string][] = [
   ['a newer format', { format: N(2) }, 'format 2'],
   ['no format', { format: undefined }],
   ['a format as text', { format: S('1') }],
@@ -92,25 +101,25 @@ const HELD: Item = {
 };
 const VACANT = only({ ...HELD, holder: undefined, reason: S('revoked'), previous: S('a'), vacatedAt: N(AT) });
 
-const seenHeld = parseRecord(electionPlace('x'), HELD);
-const seenVacant = parseRecord(electionPlace('x'), VACANT);
-const office = officeOf('a');
+const seenHeld = parseRecord(electionKeys('x'), HELD);
+const seenVacant = parseRecord(electionKeys('x'), VACANT);
+const office = ownershipOf('a');
 
 /** Every write, as sent by a process that read the record before it was corrupted. */
 const WRITES: [string, Item, (store: LeaseStore) => Promise<unknown>][] = [
-  ['create', HELD, (store) => store.create({ office, declare: DECLARED, at: AT })],
+  ['create', HELD, (store) => store.create({ office, declare: TERM_SETTINGS, at: AT })],
   [
     'acquire of a held lease',
     HELD,
-    (store) => store.acquire({ seen: seenHeld, office: officeOf('b', 2), declare: DECLARED, at: AT }),
+    (store) => store.acquire({ seen: seenHeld, office: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT }),
   ],
   [
     'acquire of a released lease',
     VACANT,
-    (store) => store.acquire({ seen: seenVacant, office: officeOf('b', 2), declare: DECLARED, at: AT }),
+    (store) => store.acquire({ seen: seenVacant, office: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT }),
   ],
   ['renew', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT })],
-  ['declare', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT, declare: DECLARED })],
+  ['declare', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT, declare: TERM_SETTINGS })],
   ['proclaim', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT, proclaim: { value: 1 } })],
   ['resign', HELD, (store) => store.resign({ ...by(office), beat: 1, at: AT })],
   [
@@ -135,58 +144,61 @@ onEachEngine('malformed items', (endpoint) => {
   });
 
   test.each(WRITES)('%s: applied to a well-formed record', async (name, item, write) => {
-    const stage = new Stage(table, client);
+    const stage = new LeaseFixture(table, client);
     await table.put(stage.name, item);
     expect(await write(stage.store)).toMatchObject({ applied: name !== 'create' });
   });
 
-  test.each(SPOILED)('%s is reported, and no write changes it', async (_, spoil, named = Object.keys(spoil)[0]!) => {
-    const code = named === 'format 2' ? 'NewerFormat' : 'MalformedRecord';
-    const sounds = new Set(WRITES.map(([, sound]) => sound));
-    await Promise.all(
-      [...sounds].map(async (sound) => {
-        const stage = new Stage(table, client);
-        await table.put(stage.name, only({ ...sound, ...spoil }));
-        const before = await stage.item();
-        for (const [write, from, send] of WRITES) {
-          if (from !== sound) continue;
-          const refusal = (await send(stage.store).catch((error) => error)) as TenureError;
-          expect(refusal, write).toMatchObject({ code, message: expect.stringContaining(named) });
-          expect(refusal.details.item, write).toMatchObject({ pk: partitionKey(stage.name) });
-        }
-        expect(await stage.item()).toEqual(before);
-        await expect(stage.store.read()).rejects.toMatchObject({ code });
-      }),
-    );
-  });
+  test.each(CORRUPTIONS)(
+    '%s is reported, and no write changes it',
+    async (_, corrupt, named = Object.keys(corrupt)[0]!) => {
+      const code = named === 'format 2' ? 'NewerFormat' : 'MalformedRecord';
+      const sounds = new Set(WRITES.map(([, sound]) => sound));
+      await Promise.all(
+        [...sounds].map(async (sound) => {
+          const stage = new LeaseFixture(table, client);
+          await table.put(stage.name, only({ ...sound, ...corrupt }));
+          const before = await stage.item();
+          for (const [write, from, send] of WRITES) {
+            if (from !== sound) continue;
+            const refusal = (await send(stage.store).catch((error) => error)) as TenureError;
+            expect(refusal, write).toMatchObject({ code, message: expect.stringContaining(named) });
+            expect(refusal.details.item, write).toMatchObject({ pk: partitionKey(stage.name) });
+          }
+          expect(await stage.item()).toEqual(before);
+          await expect(stage.store.read()).rejects.toMatchObject({ code });
+        }),
+      );
+    },
+  );
 
   // Conditions cannot detect fractions, and some engines count characters instead of bytes.
-  test.each<Spoil>([
+  test.each<Corruption>([
     { leaseMs: N('1500.5') },
     { term: N('1.5') },
     { term: N('1.00000000000000000000000000001') },
     { reason: S('é'.repeat(600)) },
-  ])('is rejected when read: %o', async (spoil) => {
-    const stage = new Stage(table, client);
-    await table.put(stage.name, only({ ...HELD, ...spoil }));
+  ])('is rejected when read: %o', async (corrupt) => {
+    const stage = new LeaseFixture(table, client);
+    await table.put(stage.name, only({ ...HELD, ...corrupt }));
     await expect(stage.store.read()).rejects.toMatchObject({ code: 'MalformedRecord' });
   });
 
-  test.each<[string, Spoil]>([
+  test.each<[string, Corruption]>([
     ['a reason of another version', { reason: S('abdicated') }],
     ['an attribute of another version', { mood: S('fine') }],
     ['a lease of a year', { leaseMs: N(31_536_000_000) }],
     ['a negative priority', { priority: N(-3) }],
     ['a challenge without reason', challenger({ why: undefined })],
   ])('%s is accepted', async (_, change) => {
-    const stage = new Stage(table, client);
+    const stage = new LeaseFixture(table, client);
     await table.put(stage.name, only({ ...HELD, ...change }));
     expect((await stage.store.renew({ ...by(office), beat: 1, at: AT })).applied).toBe(true);
     expect(await stage.item()).toMatchObject(only(change));
   });
 
   test('the election continues once the record is repaired', async () => {
-    const stage = new Stage(table, client);
+    const stage = new LeaseFixture(table, client);
     const seen = await stage.held();
     await table.set(stage.name, 'leaseMs', S('long'));
     await expect(stage.store.renew({ ...by(office), beat: 1, at: AT })).rejects.toMatchObject({
@@ -203,7 +215,7 @@ onEachEngine('malformed items', (endpoint) => {
     ['an owner token as number', { term: N(3), attempt: N(4) }, 'attempt'],
     ['no owner token', { term: N(3) }, 'attempt'],
   ])('a fence with %s is reported, and not overwritten', async (_, item, named) => {
-    const stage = new Stage(table, client);
+    const stage = new LeaseFixture(table, client);
     await table.put(stage.name, item, 'fence');
     const raised = await stage.store.raise({ term: 9, attempt: 'mine', mark: 'm' }).catch((error) => error);
     expect(isTenureError(raised, 'MalformedRecord') && raised.details.attribute).toBe(named);

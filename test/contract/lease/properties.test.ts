@@ -5,8 +5,8 @@
 import fc from 'fast-check';
 import { expect, inject, test } from 'vitest';
 import { compareVersions, type LeaseRecord, versionKey } from '../../../lib/lease/record.js';
-import type { LeaseStore, Reply, Tenancy } from '../../../lib/lease/store.js';
-import { AT, by, challengerOf, DECLARED, functionClient, Stage } from '../../support/lease.js';
+import type { LeaseStore, Reply, TermOwnership } from '../../../lib/lease/store.js';
+import { AT, by, challengerOf, functionClient, LeaseFixture, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable } from '../../support/table.js';
 
 const RUNS = 200;
@@ -16,7 +16,7 @@ const seed = Number(process.env.LEASE_SEED ?? 20_261_101);
 /** An actor remembers its last read, and the term and beat that it believes it holds. Any of these may be stale. */
 class Actor {
   seen: LeaseRecord | undefined;
-  office: Tenancy | undefined;
+  office: TermOwnership | undefined;
   beat = 0;
   #bids = 0;
 
@@ -51,7 +51,7 @@ async function act(store: LeaseStore, actor: Actor, { kind, number }: Step): Pro
         attempt: actor.attempt(),
         holder: id,
       };
-      const write = { office: next, declare: { ...DECLARED, value: number || undefined }, at };
+      const write = { office: next, declare: { ...TERM_SETTINGS, value: number || undefined }, at };
       const reply = await (kind === 'create' ? store.create(write) : store.acquire({ ...write, seen: seen! }));
       if (reply.applied) Object.assign(actor, { office: next, beat: 0 });
       return reply;
@@ -111,7 +111,7 @@ test(`${RUNS} random histories`, async () => {
   const done = new Map<string, number>();
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 8, maxLength: 24 }), async (steps) => {
-      const stage = new Stage(table, client);
+      const stage = new LeaseFixture(table, client);
       const actors = [0, 1, 2].map((n) => new Actor(`actor-${n}`));
       const attempts = new Map<number, string>();
       let record: LeaseRecord | undefined;

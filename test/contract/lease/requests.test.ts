@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { type Item, itemBytes } from '../../../lib/dynamo/item.js';
 import { MAX_RECORD_BYTES } from '../../../lib/lease/record.js';
 import type { LeaseStore } from '../../../lib/lease/store.js';
-import { AT, by, challengerOf, DECLARED, officeOf, onEachEngine, Stage } from '../../support/lease.js';
+import { AT, by, challengerOf, LeaseFixture, onEachEngine, ownershipOf, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 
 interface Sent {
@@ -15,35 +15,35 @@ interface Sent {
 }
 
 /** A record's life cycle, with each kind of write. */
-const LIFE: [string, (store: LeaseStore) => Promise<unknown>][] = [
-  ['create', (store) => store.create({ office: officeOf('a'), declare: { ...DECLARED, value: 1 }, at: AT })],
+const LIFE_CYCLE: [string, (store: LeaseStore) => Promise<unknown>][] = [
+  ['create', (store) => store.create({ office: ownershipOf('a'), declare: { ...TERM_SETTINGS, value: 1 }, at: AT })],
   ['raise', (store) => store.raise({ term: 1, attempt: 'a-1', mark: 'm' })],
-  ['renew', (store) => store.renew({ ...by(officeOf('a')), beat: 1, at: AT })],
-  ['proclaim', (store) => store.renew({ ...by(officeOf('a')), beat: 2, at: AT, proclaim: { value: 2 } })],
+  ['renew', (store) => store.renew({ ...by(ownershipOf('a')), beat: 1, at: AT })],
+  ['proclaim', (store) => store.renew({ ...by(ownershipOf('a')), beat: 2, at: AT, proclaim: { value: 2 } })],
   ['challenge', (store) => store.challenge({ term: 1, holder: 'a', challenger: challengerOf('c') })],
   ['withdraw', (store) => store.withdraw({ attempt: 'challenge-c' })],
   ['challenge again', (store) => store.challenge({ term: 1, holder: 'a', challenger: challengerOf('c') })],
-  ['hand over', (store) => store.handOver({ ...by(officeOf('a')), challenger: challengerOf('c'), at: AT })],
+  ['hand over', (store) => store.handOver({ ...by(ownershipOf('a')), challenger: challengerOf('c'), at: AT })],
   ['revoke', async (store) => store.revoke({ seen: (await store.read())!, dead: false, at: AT })],
   ['proof', async (store) => store.revoke({ seen: (await store.read())!, dead: true, at: AT })],
   [
     'acquire',
     async (store) =>
-      store.acquire({ seen: (await store.read())!, office: officeOf('b', 3), declare: DECLARED, at: AT }),
+      store.acquire({ seen: (await store.read())!, office: ownershipOf('b', 3), declare: TERM_SETTINGS, at: AT }),
   ],
   ['expire', async (store) => store.expire({ seen: (await store.read())!, at: AT })],
   [
     'acquire again',
     async (store) =>
-      store.acquire({ seen: (await store.read())!, office: officeOf('b', 4), declare: DECLARED, at: AT }),
+      store.acquire({ seen: (await store.read())!, office: ownershipOf('b', 4), declare: TERM_SETTINGS, at: AT }),
   ],
-  ['bury', (store) => store.bury({ ...by(officeOf('b', 4)), at: AT })],
+  ['bury', (store) => store.bury({ ...by(ownershipOf('b', 4)), at: AT })],
   [
     'acquire after that',
     async (store) =>
-      store.acquire({ seen: (await store.read())!, office: officeOf('b', 5), declare: DECLARED, at: AT }),
+      store.acquire({ seen: (await store.read())!, office: ownershipOf('b', 5), declare: TERM_SETTINGS, at: AT }),
   ],
-  ['resign', (store) => store.resign({ ...by(officeOf('b', 5)), beat: 1, at: AT })],
+  ['resign', (store) => store.resign({ ...by(ownershipOf('b', 5)), beat: 1, at: AT })],
   ['read record and fence', async (store) => [await store.read(), await store.readFence()]],
 ];
 
@@ -58,8 +58,8 @@ test('the store sends only reads and conditional updates of one item, and update
     },
     { step: 'initialize' },
   );
-  const stage = new Stage(table, client);
-  for (const [write, send] of LIFE) {
+  const stage = new LeaseFixture(table, client);
+  for (const [write, send] of LIFE_CYCLE) {
     const reply = await send(stage.store);
     if (!Array.isArray(reply)) expect(reply, write).toMatchObject({ applied: true });
   }
@@ -93,7 +93,7 @@ onEachEngine('the size of the record', (endpoint) => {
   });
 
   test('the largest legal ids, name, value and numbers stay under 1 KB through every write but the challenge', async () => {
-    const stage = new Stage(table, table.client, 'n'.repeat(64));
+    const stage = new LeaseFixture(table, table.client, 'n'.repeat(64));
     const { store } = stage;
     const [a, b] = ['a', 'b'].map((letter) => 'é'.repeat(63) + letter.repeat(2)) as [string, string];
     const attempt = (letter: string) => letter.repeat(16);
@@ -131,7 +131,7 @@ onEachEngine('the size of the record', (endpoint) => {
 
 describe('failures', () => {
   test('a missing table is reported by reads and writes', async () => {
-    const stage = new Stage({ ...(await freshTable()), tableName: 'nowhere' });
+    const stage = new LeaseFixture({ ...(await freshTable()), tableName: 'nowhere' });
     for (const attempt of [() => stage.store.read(), () => stage.held(), () => stage.store.readFence()]) {
       await expect(attempt()).rejects.toMatchObject({
         code: 'TableMissing',
@@ -143,7 +143,7 @@ describe('failures', () => {
   test('a lost response leaves the outcome unknown', async () => {
     const table = await freshTable();
     const nobody = table.clientAt('http://127.0.0.1:1', { maxAttempts: 1 });
-    const stage = new Stage(table, nobody);
+    const stage = new LeaseFixture(table, nobody);
     await expect(stage.held()).rejects.toMatchObject({
       code: 'RequestFailed',
       message: expect.stringContaining('outcome is unknown'),
@@ -153,7 +153,7 @@ describe('failures', () => {
   });
 
   test('an aborted call rejects immediately', async () => {
-    const stage = new Stage(await freshTable());
+    const stage = new LeaseFixture(await freshTable());
     const signal = AbortSignal.abort();
     await expect(stage.store.read({ signal })).rejects.toMatchObject({ code: 'RequestFailed' });
     await expect(stage.store.raise({ term: 1, attempt: 'x', mark: 'm' }, { signal })).rejects.toMatchObject({
@@ -168,7 +168,7 @@ describe('failures', () => {
     [new Error('boom'), 'boom'],
   ])('a client that throws %s is quoted', async (thrown, quoted) => {
     const client = { send: () => Promise.reject(thrown) } as never;
-    const stage = new Stage({ tableName: 't' } as TestTable, client);
+    const stage = new LeaseFixture({ tableName: 't' } as TestTable, client);
     await expect(stage.store.read()).rejects.toMatchObject({
       code: 'RequestFailed',
       message: expect.stringContaining(quoted),

@@ -40,7 +40,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   const claimOf = (key: string, token: number, attempt = `${key}-${token}`, due = submission(key).due) =>
     tasks.claim(key, { due, token, attempt, worker: 'w.1', maxClaims: 100 });
   /** Corrupts an attribute, as a manual edit might. */
-  const spoil = ({ pk, sk }: { pk: string; sk: string }, attribute: string, text: string) =>
+  const corrupt = ({ pk, sk }: { pk: string; sk: string }, attribute: string, text: string) =>
     given().client.send(
       new UpdateItemCommand({
         TableName: given().tableName,
@@ -114,15 +114,15 @@ function contract(given: () => { client: Sender; tableName: string }): void {
 
     test('skips a deleted task', async () => {
       for (const key of 'ab') await append(key);
-      await spoil({ ...taskKey(scope(), 'g'), sk: 'entry#1' }, 'key', 'gone');
+      await corrupt({ ...taskKey(scope(), 'g'), sk: 'entry#1' }, 'key', 'gone');
       expect(await first()).toBe('b');
     });
 
     test('that is corrupt is rejected, and no task is left partly submitted', async () => {
       await append('a');
-      await spoil({ ...taskKey(scope(), 'g'), sk: 'entry#1' }, 'format', 'one');
+      await corrupt({ ...taskKey(scope(), 'g'), sk: 'entry#1' }, 'format', 'one');
       await expect(first()).rejects.toMatchObject({ code: 'MalformedRecord' });
-      await spoil({ ...taskKey(scope(), 'g'), sk: 'group' }, 'last', 'many');
+      await corrupt({ ...taskKey(scope(), 'g'), sk: 'group' }, 'last', 'many');
       await expect(append('b')).rejects.toMatchObject({ code: 'MalformedRecord' });
       expect(await tasks.read('b')).toBeUndefined();
     });
@@ -145,7 +145,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
 
   test('an unreadable task does not hide the others', async () => {
     for (const key of ['a', 'b']) await tasks.submit(key, submission(key));
-    await spoil(taskKey(scope(), 'a'), 'tries', 'none');
+    await corrupt(taskKey(scope(), 'a'), 'tries', 'none');
     const found = await tasks.readAll(['a', 'b']);
     expect(found.get('a')).toMatchObject({ code: 'MalformedRecord' });
     expect(found.get('b')).toMatchObject({ key: 'b', state: 'open' });
@@ -274,12 +274,12 @@ function contract(given: () => { client: Sender; tableName: string }): void {
 
   test('a malformed task is reported, and neither parsed nor overwritten', async () => {
     await tasks.submit('a', submission('a'));
-    await spoil(taskKey(scope(), 'a'), 'state', 'opne');
+    await corrupt(taskKey(scope(), 'a'), 'state', 'opne');
     const refused = expect.objectContaining({ code: 'MalformedRecord', message: expect.stringContaining('"opne"') });
     await expect(tasks.read('a')).rejects.toEqual(refused);
     await expect(claimOf('a', 5)).rejects.toEqual(refused);
     await expect(tasks.submit('a', submission('a'))).rejects.toEqual(refused);
-    await spoil(taskKey(scope(), 'a'), 'state', 'open');
+    await corrupt(taskKey(scope(), 'a'), 'state', 'open');
     expect((await claimOf('a', 5)).applied).toBe(true);
   });
 
@@ -305,7 +305,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   test('the pools of a cluster are found, with their tables', async () => {
     const { client, tableName } = given();
     await plansOf().create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
-    await plansOf().say('w.1', { ackedRevision: 0, busyLanes: [] }, 1);
+    await plansOf().acknowledge('w.1', { ackedRevision: 0, busyLanes: [] }, 1);
     expect(await poolsOf(client, { tableName, cluster: scope().cluster })).toContainEqual({
       name: pool,
       tableName: 'tasks',
@@ -319,11 +319,11 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       { ackedRevision: 0, busyLanes: [] },
       { ackedRevision: 7, busyLanes: [0, 12] },
     ];
-    await plans.say('w.1', ready, 1);
-    await plans.say('w.2', stopped, 2);
-    await plans.say('w.2', ready, 1); // late
+    await plans.acknowledge('w.1', ready, 1);
+    await plans.acknowledge('w.2', stopped, 2);
+    await plans.acknowledge('w.2', ready, 1); // late
     const seen = async () => {
-      const looked = await plans.look();
+      const looked = await plans.readWithAcks();
       return { ...looked, acks: Object.fromEntries(looked.acks) };
     };
     expect(await seen()).toEqual({ plan, acks: { 'w.1': ready, 'w.2': stopped }, malformed: [] });
@@ -337,14 +337,14 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     const itemOf = (what: string) => ({ pk: 'cluster#shop', sk: `pool#${pool}#${what}` });
     const plan = await plans.create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
     const word = { ackedRevision: 1, busyLanes: [] };
-    for (const worker of ['w.1', 'w.2', 'w.3']) await plans.say(worker, word, 1);
-    await spoil(itemOf('worker#w.1'), 'followed', 'far');
-    await spoil(itemOf('worker#w.3'), 'atWork', 'here');
-    const { acks, malformed } = await plans.look();
+    for (const worker of ['w.1', 'w.2', 'w.3']) await plans.acknowledge(worker, word, 1);
+    await corrupt(itemOf('worker#w.1'), 'followed', 'far');
+    await corrupt(itemOf('worker#w.3'), 'atWork', 'here');
+    const { acks, malformed } = await plans.readWithAcks();
     expect([...acks]).toEqual([['w.2', word]]);
     const fault = expect.objectContaining({ code: 'MalformedRecord' });
     expect(malformed).toEqual([fault, fault]);
-    await spoil(itemOf('plan'), 'leaseMs', 'long');
+    await corrupt(itemOf('plan'), 'leaseMs', 'long');
     await expect(plans.replace(plan, { term: 1, lanes: [], expiring: false })).resolves.toBeUndefined();
     await expect(plans.read()).rejects.toThrow('`leaseMs` must be a whole number');
   });

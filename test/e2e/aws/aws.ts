@@ -9,7 +9,7 @@ import { DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
 import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
 import { DEMO_STACK, dollars, PRICES } from '../../support/costs.js';
 import { Cloud, type Context } from './cloud.js';
-import { type Deployed, World } from './environment.js';
+import { type Deployed, Environment } from './environment.js';
 import type { Report } from './report.js';
 import { chain } from './scenarios/chain.js';
 import { firstByTick } from './scenarios/first-leader.js';
@@ -56,7 +56,7 @@ export async function runOnAws(report: Report, folder: string, { region, profile
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, stop);
     watchNpmParent(stop);
   });
-  const world = new World(cloud, report);
+  const world = new Environment(cloud, report);
   const deploying = world.deploy(election, context, APP);
   try {
     await Promise.race([deploying.then((deployed) => scenarios(world, deployed)), interrupted]);
@@ -98,7 +98,7 @@ async function announce(cloud: Cloud, context: Context, region: string): Promise
   for (const [name, why] of Object.entries(LEFT_OUT)) console.log(`  ${name}: ${why}`);
 }
 
-async function scenarios(world: World, deployed: Deployed): Promise<void> {
+async function scenarios(world: Environment, deployed: Deployed): Promise<void> {
   const { report } = world;
   const { watch, stack } = deployed;
   await report.scenario('the first leader, by the tick', () => firstByTick(world, deployed));
@@ -108,14 +108,14 @@ async function scenarios(world: World, deployed: Deployed): Promise<void> {
 }
 
 /** Destroys the stack, and reports anything left behind. */
-async function takeAway(world: World, context: Context): Promise<void> {
+async function takeAway(world: Environment, context: Context): Promise<void> {
   const { cloud, report } = world;
   const { stackName = '' } = context;
   await world.quiet().catch((error: Error) => report.check('its queue and its rule are removed', false, error.message));
   const found = await cloud.formation.send(new DescribeStacksCommand({ StackName: stackName })).catch(() => undefined);
   const id = found?.Stacks?.[0]?.StackId;
-  if (id === undefined) return report.say(`there is no stack ${stackName}`);
-  report.say(`cdk destroy ${stackName} ...`);
+  if (id === undefined) return report.log(`there is no stack ${stackName}`);
+  report.log(`cdk destroy ${stackName} ...`);
   const startedAt = performance.now();
   const failure = await cloud.cdk('destroy', ['--force', '--app', APP], context).then(
     () => undefined,

@@ -8,7 +8,7 @@ import { Agent, request } from 'node:https';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { packageRoot } from '../../../lib/base/package-root.js';
-import { LeftOut, type PythonPackages, withoutAws } from '../../support/python.js';
+import { type PythonPackages, UnavailableError, withoutAws } from '../../support/python.js';
 import { until } from '../../support/until.js';
 import { startGroup } from './processes.js';
 
@@ -108,12 +108,14 @@ function nodeOfFunctions(folder: string): string {
 /** Checks the emulator's requirements other than Python. */
 function demand(): void {
   if (process.platform !== 'linux') {
-    throw new LeftOut('leaders are killed by their processes, which are found in /proc: that is on Linux alone');
+    throw new UnavailableError(
+      'leaders are killed by their processes, which are found in /proc: that is on Linux alone',
+    );
   }
   try {
     execFileSync('openssl', ['version'], { stdio: 'ignore' });
   } catch {
-    throw new LeftOut('the AWS emulator needs openssl for its certificate, and there is none on the PATH');
+    throw new UnavailableError('the AWS emulator needs openssl for its certificate, and there is none on the PATH');
   }
 }
 

@@ -20,7 +20,7 @@ export interface Deployed {
 /** The app's settings in this run: nothing is retained, and a relay happens every minute. */
 const SETTINGS = { removal: 'destroy', timeoutSeconds: '150' };
 
-export class World {
+export class Environment {
   readonly #deployed = new Map<string, Deployed>();
 
   constructor(
@@ -39,7 +39,7 @@ export class World {
   async deploy(election: string, more: Context = {}, app?: string): Promise<Deployed> {
     const stackName = `Tenure-${election}`;
     const context = { ...SETTINGS, stackName, election, ...more };
-    this.report.say(`cdk deploy ${stackName} ...`);
+    this.report.log(`cdk deploy ${stackName} ...`);
     const startedAt = performance.now();
     const args = ['--require-approval', 'never', ...(app === undefined ? [] : ['--app', app])];
     await this.cloud.cdk('deploy', args, context);

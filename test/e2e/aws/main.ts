@@ -6,11 +6,11 @@ import { parseArgs } from 'node:util';
 import { quietSdk } from '../../../lib/local/engine/client.js';
 import { isolateFromAws } from '../../../lib/local/engine/isolate-from-aws.js';
 import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
-import { ensurePython, LeftOut } from '../../support/python.js';
+import { ensurePython, UnavailableError } from '../../support/python.js';
 import { type AwsOptions, runOnAws } from './aws.js';
 import { Cloud } from './cloud.js';
 import { EMULATOR, startEmulator } from './emulator.js';
-import { World } from './environment.js';
+import { Environment } from './environment.js';
 import { stopAll } from './processes.js';
 import { Report } from './report.js';
 import { runScenarios, SCENARIOS } from './scenarios.js';
@@ -44,7 +44,7 @@ export async function main(args: readonly string[]): Promise<number> {
     if (options.aws) await runOnAws(report, folder, options.aws);
     else await run(report, folder, options);
   } catch (error) {
-    if (error instanceof LeftOut) {
+    if (error instanceof UnavailableError) {
       rmSync(folder, { recursive: true, force: true });
       console.log(`e2e: left out (${error.message})`);
       return 0;
@@ -86,13 +86,13 @@ function parse(args: readonly string[]): Options | string {
 }
 
 async function run(report: Report, folder: string, { only, keep }: Options): Promise<void> {
-  const python = await ensurePython(EMULATOR, (line) => report.say(line));
-  report.say('starting the AWS emulator, with IAM enforced ...');
+  const python = await ensurePython(EMULATOR, (line) => report.log(line));
+  report.log('starting the AWS emulator, with IAM enforced ...');
   const emulator = await startEmulator(python, folder);
   const cloud = await Cloud.open(emulator, folder);
-  report.say(`it answers at ${emulator.endpoint}; cdk bootstrap ...`);
+  report.log(`it answers at ${emulator.endpoint}; cdk bootstrap ...`);
   await cloud.bootstrap();
-  const world = new World(cloud, report);
+  const world = new Environment(cloud, report);
   await runScenarios(world, only);
   if (!keep) return;
   const names = ['AWS_ENDPOINT_URL', 'AWS_REGION', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'NODE_EXTRA_CA_CERTS'];

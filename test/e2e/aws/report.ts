@@ -1,7 +1,7 @@
 /** Prints each check and measured time as it happens, then a summary. */
 
 import { inspect } from 'node:util';
-import { showSeconds } from '../../../lib/base/durations.js';
+import { formatSeconds } from '../../../lib/base/durations.js';
 
 /** One measured time, and its limit if it has one. */
 interface Timed {
@@ -17,7 +17,7 @@ export class Report {
   readonly #startedAt = performance.now();
 
   /** Prints a progress message. */
-  say(line: string): void {
+  log(line: string): void {
     const seconds = ((performance.now() - this.#startedAt) / 1000).toFixed(0).padStart(3);
     console.log(`${seconds} s  ${line}`);
   }
@@ -26,11 +26,11 @@ export class Report {
   check(what: string, passed: boolean, came?: unknown): boolean {
     if (passed) {
       this.#passed += 1;
-      this.say(`  ok      ${what}`);
+      this.log(`  ok      ${what}`);
     } else {
       const failure = came === undefined ? what : `${what}\ncame: ${show(came)}`.replaceAll('\n', '\n    ');
       this.#failed.push(failure);
-      this.say(`  FAILED  ${failure}`);
+      this.log(`  FAILED  ${failure}`);
     }
     return passed;
   }
@@ -44,14 +44,14 @@ export class Report {
   /** Records a time. With a limit, it counts as a check. */
   time(what: string, ms: number, limitMs?: number): void {
     this.#times.push({ what, ms, limitMs });
-    const limit = limitMs === undefined ? '' : ` (at most ${showSeconds(limitMs, 2)})`;
-    if (limitMs === undefined) this.say(`  time    ${what}: ${showSeconds(ms, 2)}`);
-    else this.check(`${what}: ${showSeconds(ms, 2)}${limit}`, ms <= limitMs);
+    const limit = limitMs === undefined ? '' : ` (at most ${formatSeconds(limitMs, 2)})`;
+    if (limitMs === undefined) this.log(`  time    ${what}: ${formatSeconds(ms, 2)}`);
+    else this.check(`${what}: ${formatSeconds(ms, 2)}${limit}`, ms <= limitMs);
   }
 
   /** Runs a scenario. An exception fails it without stopping the others. */
   async scenario(title: string, run: () => Promise<void>): Promise<void> {
-    this.say(`== ${title}`);
+    this.log(`== ${title}`);
     try {
       await run();
     } catch (error) {
@@ -69,8 +69,8 @@ export class Report {
       const width = Math.max(...this.#times.map(({ what }) => what.length));
       console.log(`\n${'time'.padEnd(width)}  measured     limit`);
       for (const { what, ms, limitMs } of this.#times) {
-        const limit = limitMs === undefined ? '' : showSeconds(limitMs, 2).padStart(10);
-        console.log(`${what.padEnd(width)}  ${showSeconds(ms, 2).padStart(8)}${limit}`);
+        const limit = limitMs === undefined ? '' : formatSeconds(limitMs, 2).padStart(10);
+        console.log(`${what.padEnd(width)}  ${formatSeconds(ms, 2).padStart(8)}${limit}`);
       }
     }
     if (this.#failed.length > 0) console.log(`\nfailed:\n${this.#failed.map((what) => `- ${what}`).join('\n')}`);

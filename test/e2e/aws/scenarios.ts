@@ -3,22 +3,22 @@
  * a time meanwhile, because their cold starts compete with the emulator for CPU.
  */
 import { join } from 'node:path';
-import type { Deployed, World } from './environment.js';
+import type { Deployed, Environment } from './environment.js';
 import { inventory } from './inventory.js';
 import { saveLogs } from './logs.js';
 import { cell, deployCell } from './scenarios/cell.js';
 import { chain } from './scenarios/chain.js';
 import { cluster, deployCluster } from './scenarios/cluster.js';
 import { crash, tickRecovers } from './scenarios/crash.js';
-import { proofOfDeath } from './scenarios/crash-release.js';
+import { crashRelease } from './scenarios/crash-release.js';
 import { firstByCall, firstByTick, strangersAreRefused } from './scenarios/first-leader.js';
 import { handOver } from './scenarios/hand-over.js';
 import { type DeployedApi, deployLeaseApi, leaseApi } from './scenarios/lease-api.js';
 import { poison } from './scenarios/poison.js';
 import { relay } from './scenarios/relay.js';
-import { duty } from './scenarios/scheduled.js';
+import { scheduledMode } from './scenarios/scheduled.js';
 import { deploySharedTable, sharedTable } from './scenarios/shared-table.js';
-import { rollCall } from './scenarios/standby-counter.js';
+import { standbyCounter } from './scenarios/standby-counter.js';
 import { destroy, noChange, update } from './scenarios/update.js';
 
 export const SCENARIOS = [
@@ -38,7 +38,7 @@ export const SCENARIOS = [
 
 type Run = (title: string, number: number, run: () => Promise<void>) => Promise<void>;
 
-export async function runScenarios(world: World, only: ReadonlySet<number>): Promise<void> {
+export async function runScenarios(world: Environment, only: ReadonlySet<number>): Promise<void> {
   const { report } = world;
   const chosen = (...numbers: number[]) => numbers.some((number) => only.has(number));
   const run: Run = async (title, number, scenario) => {
@@ -68,7 +68,7 @@ export async function runScenarios(world: World, only: ReadonlySet<number>): Pro
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),
-    dutiful && run('scheduled mode: leads once a tick', 5, () => duty(world, dutiful)),
+    dutiful && run('scheduled mode: leads once a tick', 5, () => scheduledMode(world, dutiful)),
     inTurn(),
   ]);
 
@@ -101,28 +101,28 @@ export async function runScenarios(world: World, only: ReadonlySet<number>): Pro
   await run('cdk destroy', 8, () => destroy(world, before));
 }
 
-async function firstCall(world: World, failing: Deployed, run: Run): Promise<void> {
+async function firstCall(world: Environment, failing: Deployed, run: Run): Promise<void> {
   await run('the first leader, by a call', 1, () => firstByCall(world, failing));
   const [one] = failing.stack.candidates.values();
   await world.cloud.wake(one!.name); // the other scenarios need a leader, even if scenario 1 is not selected
 }
 
-async function watchSteady(world: World, steady: Deployed, run: Run): Promise<void> {
+async function watchSteady(world: Environment, steady: Deployed, run: Run): Promise<void> {
   await run('the first leader, by the tick', 1, () => firstByTick(world, steady));
   await run('strangers are refused', 1, () => strangersAreRefused(world, steady));
   await run('the relay', 2, () => relay(world, steady));
 }
 
-async function fail(world: World, failing: Deployed, run: Run): Promise<void> {
+async function fail(world: Environment, failing: Deployed, run: Run): Promise<void> {
   await run('poison', 7, () => poison(world, failing));
   await run('the leader is killed', 3, () => crash(world, failing));
   await run('a challenge, and a named successor', 5, () => handOver(world, failing));
-  await run('crash release', 5, () => proofOfDeath(world, failing));
+  await run('crash release', 5, () => crashRelease(world, failing));
   await run('the leader is killed, timers and events are lost', 4, () => tickRecovers(world, failing));
   failing.watch.relax();
 }
 
-async function byHttp(world: World, api: DeployedApi, run: Run): Promise<void> {
+async function byHttp(world: Environment, api: DeployedApi, run: Run): Promise<void> {
   await run('the lease API by its function URL', 9, () => leaseApi(world, api));
-  await run('the standby counter', 9, () => rollCall(world, api.stack, api.rollCall));
+  await run('the standby counter', 9, () => standbyCounter(world, api.stack, api.rollCall));
 }

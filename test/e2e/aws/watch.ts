@@ -7,7 +7,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { parseRecord } from '../../../lib/lease/attributes.js';
-import { electionPlace, partitionKey } from '../../../lib/lease/key.js';
+import { electionKeys, partitionKey } from '../../../lib/lease/key.js';
 import { type LeaseRecord, versionKey } from '../../../lib/lease/record.js';
 import { until } from '../../support/until.js';
 
@@ -126,7 +126,7 @@ export class Watch {
       const at = performance.now();
       if (this.#lastReadAt !== undefined) this.longestPauseMs = Math.max(this.longestPauseMs, at - this.#lastReadAt);
       this.#lastReadAt = at;
-      if (Item !== undefined) this.#see(at, parseRecord(electionPlace(this.election), Item));
+      if (Item !== undefined) this.#see(at, parseRecord(electionKeys(this.election), Item));
     } catch {
       this.failures += 1;
     }

@@ -4,9 +4,9 @@
  */
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
-import type { CellUse, OpenCell } from '../../../lib/cell/options.js';
+import type { CellBindings, OpenCell } from '../../../lib/cell/options.js';
 import { cellInMemory, openCell, openCellInMemory } from '../../../lib/cell/options.js';
-import type { CellListener, CellView, Then } from '../../../lib/cell/types.js';
+import type { CellListener, CellView, OutcomeCallback } from '../../../lib/cell/types.js';
 import { freshName, onEachEngine } from '../../support/lease.js';
 import {
   type LedgerCommand,
@@ -17,7 +17,7 @@ import {
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 
-type Use = CellUse<LedgerState, LedgerCommand, number, LedgerEvent>;
+type Use = CellBindings<LedgerState, LedgerCommand, number, LedgerEvent>;
 type View = CellView<LedgerState, LedgerCommand, number>;
 type Open = (use: Use) => Promise<OpenCell<LedgerState, LedgerCommand, number, LedgerEvent>>;
 
@@ -37,7 +37,8 @@ class Noted implements CellListener<LedgerEvent> {
 }
 
 /** Awaits the outcome of a call on a cell. */
-const outcome = <T>(ask: (then: Then<T>) => void) => new Promise<Parameters<Then<T>>[0]>((resolve) => ask(resolve));
+const outcome = <T>(ask: (then: OutcomeCallback<T>) => void) =>
+  new Promise<Parameters<OutcomeCallback<T>>[0]>((resolve) => ask(resolve));
 const write = (cell: View, session: number, line: string, page = 'a') =>
   outcome<number>((then) => cell.write(session, { do: 'write', page, line }, then));
 const hold = (cell: View, session: number, name: string) =>
@@ -84,11 +85,11 @@ function contract(fresh: () => Promise<Open>): void {
     const attach = (secret: string) => outcome((then) => two.cell.attachSession(id, TTL_MS, Buffer.from(secret), then));
     expect(await attach('another secret')).toEqual({ ok: false, why: 'expired' });
     expect(await attach('a secret')).toMatchObject({ ok: true, value: { id, ttlMs: TTL_MS } });
-    expect(two.cell.heard(id)).toBe(true);
+    expect(two.cell.keepAlive(id)).toBe(true);
     expect(two.cell.state.held.get('x')).toBe(id);
     expect(await write(one.cell, id, 'late')).toEqual({ ok: false, why: 'moved' });
     expect(notes[0].heard).toEqual([{ session: id, why: 'moved' }]);
-    expect(one.cell.heard(id)).toBe(false);
+    expect(one.cell.keepAlive(id)).toBe(false);
     await close();
   });
 

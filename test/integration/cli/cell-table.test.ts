@@ -42,7 +42,7 @@ test('without --table, serve and console open the cell that was imported', async
 
   const gateway = cli.start(['serve', '--cell', 'shop', '--zookeeper', '0', '--json', ...LEASE], { env });
   const page = cli.start(['console', '--cell', 'shop', '--port', '0', '--json'], { env });
-  await Promise.all([gateway.says('\n', 'out'), page.says('\n', 'out')]);
+  await Promise.all([gateway.waitForOutput('\n', 'out'), page.waitForOutput('\n', 'out')]);
   const reader = await WireClient.connect(Number(JSON.parse(gateway.out).zookeeper.split(':')[1]));
   const { body } = await reader.request(OPERATION.getData, (request) => request.text('/a\u2028b').boolean(false));
   expect(body.text()).toBe('kept');
@@ -70,7 +70,7 @@ test('a cell in both tables gets a warning, and an import must name the table', 
   await cutOver('--table', elections);
   await cli
     .start(['serve', '--cell', 'shop', '--zookeeper', '0', '--table', cells, ...LEASE], { env })
-    .says('\n', 'out');
+    .waitForOutput('\n', 'out');
   expect(await run('cell', 'quota', '--cell', 'shop')).toMatchObject({
     code: 0,
     err: expect.stringContaining(`Using "${cells}"; open the other with --table ${elections}.`),
@@ -83,7 +83,7 @@ test('the elections table may be missing, or forbidden to the caller', async ({ 
   const missing = { ...env, TENURE_TABLE: `${elections}-missing` };
   await cli.run(['table', 'create', '--cells'], { env: missing });
   const gateway = cli.start(['serve', '--cell', 'shop', '--zookeeper', '0', ...LEASE], { env: missing });
-  await gateway.says('\n', 'out');
+  await gateway.waitForOutput('\n', 'out');
   expect(gateway.err).toBe('');
 
   await run('table', 'create', '--cells');

@@ -1,7 +1,7 @@
 /** The cell maintenance commands, as ZooKeeper clients experience them. */
 import { PutItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { type CellUse, openCell } from '../../../lib/cell/options.js';
+import { type CellBindings, openCell } from '../../../lib/cell/options.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { zookeeper } from '../../../lib/zookeeper/machine/machine.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
@@ -43,11 +43,11 @@ const create = (client: WireClient, path: string, mode = 0, data = '') =>
 test('upgrade is refused while an older gateway runs, and locks older gateways out afterwards', async () => {
   expect(await cell('upgrade --cell old')).toMatchObject(failure('There is no cell "old"'));
   const listener = { events() {}, sessionLost() {}, hangUp() {} };
-  const use: CellUse<unknown, unknown, unknown, unknown> = {
+  const use: CellBindings<unknown, unknown, unknown, unknown> = {
     machine: { ...zookeeper, version: 1 },
     listener,
     report() {},
-    pokes: { address: 'old:1', send() {} },
+    notifier: { address: 'old:1', send() {} },
   };
   const open = () => openCell({ name: 'old', leaseMs, tableName: table.tableName, client: table.client }, use);
   const old = await open();

@@ -7,7 +7,7 @@ import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { type Scene, test as staged } from '../../support/scene.js';
-import { type Said, tenure } from './in-process.js';
+import { type CliResult, tenure } from './in-process.js';
 
 export interface Ended {
   readonly code: number | null;
@@ -29,7 +29,7 @@ export class Tenure extends Subprocess {
   }
 
   /** Waits for a message, by default on standard error. */
-  async says(text: string, where: 'out' | 'err' = 'err'): Promise<void> {
+  async waitForOutput(text: string, where: 'out' | 'err' = 'err'): Promise<void> {
     await this.waitFor(text, where);
   }
 
@@ -67,7 +67,7 @@ export class Cli {
   }
 
   /** Runs the CLI in this process, without input. Faster, when only the output matters. */
-  ask(args: readonly string[], tableName = this.scene.table.tableName): Promise<Said> {
+  runInProcess(args: readonly string[], tableName = this.scene.table.tableName): Promise<CliResult> {
     return tenure(...args, '--table', tableName, '--endpoint', this.scene.table.endpoint);
   }
 

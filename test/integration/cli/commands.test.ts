@@ -8,7 +8,7 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { engineClient } from '../../../lib/local/engine/engine.js';
-import { OUTSIDE, type Scene, untilAborted } from '../../support/scene.js';
+import { LONG_TIMINGS, type Scene, untilAborted } from '../../support/scene.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { test } from './cli.js';
@@ -18,7 +18,7 @@ const json = (text: string) => JSON.parse(text);
 const linesOfJson = (text: string) => text.trim().split('\n').filter(Boolean).map(json);
 /** An in-process leader, with timings that tolerate a busy machine. */
 const lead = async (scene: Scene, options: object = {}) => {
-  const candidate = scene.candidate({ ...OUTSIDE, id: 'ada', value: { at: '10.0.0.7' }, ...options });
+  const candidate = scene.candidate({ ...LONG_TIMINGS, id: 'ada', value: { at: '10.0.0.7' }, ...options });
   return { candidate, leadership: await candidate.lead() };
 };
 
@@ -36,23 +36,23 @@ describe.concurrent('commands', () => {
   });
 
   test('status: new, led, vacant', async ({ cli, scene }) => {
-    const before = await cli.ask(['status', scene.name]);
+    const before = await cli.runInProcess(['status', scene.name]);
     expect(before.code).toBe(3);
     expect(before.out).toContain('no leader has been elected yet');
     const { leadership } = await lead(scene);
-    const led = await cli.ask(['status', scene.name]);
+    const led = await cli.runInProcess(['status', scene.name]);
     expect(led.code).toBe(0);
     expect(led.out).toMatch(/leader +ada, term 1\n/);
     expect(led.out).toMatch(/lease +about \d+(\.\d)? s left of 30 s/);
     expect(led.out).toContain('{"at":"10.0.0.7"}');
-    const asJson = json((await cli.ask(['status', scene.name, '--json'])).out);
+    const asJson = json((await cli.runInProcess(['status', scene.name, '--json'])).out);
     expect(asJson).toMatchObject({ election: scene.name, state: 'led', term: 1, holder: 'ada', leaseMs: 30_000 });
     expect(asJson.leaseLeftMs).toBeGreaterThan(0);
     expect(asJson.leaseLeftMs).toBeLessThanOrEqual(30_000);
     await leadership.resign({ to: 'ben' });
     // Changes appear only if the stream is read in time, so poll.
     const vacant = await until('the changes', async () => {
-      const shown = await cli.ask(['status', scene.name]);
+      const shown = await cli.runInProcess(['status', scene.name]);
       return shown.out.includes('ada resigned') ? shown : undefined;
     });
     expect(vacant.code).toBe(3);
@@ -63,7 +63,7 @@ describe.concurrent('commands', () => {
       /changes +\S+ \S+ +term 1 +ada resigned, in favour of ben\n +\S+ \S+ +term 1 +ada was elected/,
     );
     const changes = await until('the changes as JSON', async () => {
-      const { changes: found } = json((await cli.ask(['status', scene.name, '--json'])).out);
+      const { changes: found } = json((await cli.runInProcess(['status', scene.name, '--json'])).out);
       return found?.length === 2 && found;
     });
     expect(changes.map(({ type }: { type: string }) => type)).toEqual(['Leader Elected', 'Leader Resigned']);
@@ -72,11 +72,11 @@ describe.concurrent('commands', () => {
   test('status: reports a leader whose lease has expired', async ({ cli, scene }) => {
     const long = { N: `${Date.now() - 60_000}` };
     await scene.dead({ acquiredAt: long, renewedAt: long });
-    const { out, code } = await cli.ask(['status', scene.name]);
+    const { out, code } = await cli.runInProcess(['status', scene.name]);
     expect(code).toBe(3);
     expect(out).toMatch(/leader +nobody: the lease of ghost, term 1, has expired\n/);
     expect(out).toContain('no standby has taken over yet');
-    expect(json((await cli.ask(['status', scene.name, '--json'])).out).state).toBe('silent');
+    expect(json((await cli.runInProcess(['status', scene.name, '--json'])).out).state).toBe('silent');
   });
 
   test('ls, status and watch without a name show every election, and no other item', async ({ cli, scene }) => {
@@ -84,27 +84,27 @@ describe.concurrent('commands', () => {
     const env = { TENURE_TABLE: table.tableName };
     const none = await cli.run(['ls'], { env });
     expect({ code: none.code, out: none.out }).toEqual({ code: 0, out: '' });
-    expect(json((await cli.ask(['ls', '--json'], table.tableName)).out)).toEqual([]);
+    expect(json((await cli.runInProcess(['ls', '--json'], table.tableName)).out)).toEqual([]);
     const item = await template(scene);
     await table.put('zeta', { ...item, term: { N: '7' } });
     await table.put('alpha', item);
     await table.put('alpha', { term: { N: '1' }, attempt: { S: 'x' } }, 'fence');
-    const { code, out } = await cli.ask(['ls'], table.tableName);
+    const { code, out } = await cli.runInProcess(['ls'], table.tableName);
     expect(code).toBe(0);
     expect(out.split('\n').map((line) => line.split(/ {2,}/)[0])).toEqual(['ELECTION', 'alpha', 'zeta', '']);
-    const all = json((await cli.ask(['ls', '--json'], table.tableName)).out);
+    const all = json((await cli.runInProcess(['ls', '--json'], table.tableName)).out);
     expect(all.map(({ election, term }: { election: string; term: number }) => [election, term])).toEqual([
       ['alpha', 1],
       ['zeta', 7],
     ]);
-    expect(json((await cli.ask(['status', '--json'], table.tableName)).out)).toHaveLength(2);
+    expect(json((await cli.runInProcess(['status', '--json'], table.tableName)).out)).toHaveLength(2);
     const watch = cli.start(['watch', '--json'], { env });
     await until('both', () => linesOfJson(watch.out).length === 2);
     watch.kill('SIGINT');
     expect((await watch.ended).code).toBe(0);
     // A malformed record does not hide the others.
     await table.put('broken', { ...item, term: { S: 'one' } });
-    const broken = await cli.ask(['ls'], table.tableName);
+    const broken = await cli.runInProcess(['ls'], table.tableName);
     expect(broken.code).toBe(1);
     expect(broken.out).toContain('zeta');
     expect(broken.err).toContain('`term` must be');
@@ -113,12 +113,12 @@ describe.concurrent('commands', () => {
   test('watch: prints a line for each leadership change', async ({ cli, scene }) => {
     const watch = cli.start(['watch', scene.name]);
     const programs = cli.start(['watch', scene.name, '--json']);
-    await watch.says('no leader has been elected yet', 'out');
-    await programs.says('"state":"new"', 'out');
+    await watch.waitForOutput('no leader has been elected yet', 'out');
+    await programs.waitForOutput('"state":"new"', 'out');
     const { leadership } = await lead(scene);
-    await watch.says('ada leads term 1 (first leader)', 'out');
+    await watch.waitForOutput('ada leads term 1 (first leader)', 'out');
     await leadership.resign();
-    await watch.says('no leader after term 1 of ada (resigned)', 'out');
+    await watch.waitForOutput('no leader after term 1 of ada (resigned)', 'out');
     await until('the vacancy in JSON', () => linesOfJson(programs.out).some(({ state }) => state === 'vacant'));
     for (const one of [watch, programs]) one.kill('SIGINT');
     expect((await watch.ended).code).toBe(0);
@@ -129,7 +129,7 @@ describe.concurrent('commands', () => {
   });
 
   test('challenge and resign: the leader steps down', async ({ cli, scene }) => {
-    const nobody = await cli.ask(['challenge', scene.name]);
+    const nobody = await cli.runInProcess(['challenge', scene.name]);
     expect(nobody.code).toBe(3);
     const { candidate, leadership } = await lead(scene, { leaseMs: 6_000, renewMs: 1_000, requestTimeoutMs: 1_000 });
     const resigning = leadership.signal;
@@ -141,15 +141,15 @@ describe.concurrent('commands', () => {
   });
 
   test('transfer: the chosen candidate takes over', async ({ cli, scene }) => {
-    const to = (id: string, ...more: string[]) => cli.ask(['transfer', scene.name, '--to', id, ...more]);
+    const to = (id: string, ...more: string[]) => cli.runInProcess(['transfer', scene.name, '--to', id, ...more]);
     expect((await to('ben')).code).toBe(3); // nobody leads
-    expect((await cli.ask(['transfer', scene.name])).code).toBe(2);
+    expect((await cli.runInProcess(['transfer', scene.name])).code).toBe(2);
     const timings = { leaseMs: 6_000, renewMs: 1_000, requestTimeoutMs: 1_000, succession: 'seniority' as const };
     const [ada, ben, cleo] = ['ada', 'ben', 'cleo'].map((id) => scene.candidate({ ...timings, id }));
     const stop = new AbortController();
-    const standing = [];
+    const campaigns = [];
     for (const one of [ada!, ben!, cleo!]) {
-      standing.push(one.election.run(untilAborted, { signal: stop.signal }));
+      campaigns.push(one.election.run(untilAborted, { signal: stop.signal }));
       await until('it is listed', async () =>
         (await ada!.election.roster()).some(({ id, present }) => present && id === one.election.id),
       );
@@ -166,7 +166,7 @@ describe.concurrent('commands', () => {
     expect(ada!.seen('challenged')[0]!.challenger).toMatchObject({ to: 'cleo', why: 'transfer' });
     expect((await to('ben', '--why', 'x'.repeat(65))).code).toBe(2);
     stop.abort();
-    await Promise.all(standing);
+    await Promise.all(campaigns);
   });
 
   test('transfer: times out on an unresponsive leader, and a later request replaces the earlier one', async ({
@@ -174,14 +174,14 @@ describe.concurrent('commands', () => {
     scene,
   }) => {
     await scene.dead();
-    const late = await cli.ask(['transfer', scene.name, '--to', 'ben', '--timeout', '300ms']);
+    const late = await cli.runInProcess(['transfer', scene.name, '--to', 'ben', '--timeout', '300ms']);
     expect(late.code).toBe(4);
     expect(late.err).toContain('ben does not lead');
-    expect((await cli.ask(['status', scene.name])).out).toContain('; in favour of ben');
-    const again = await cli.ask(['transfer', scene.name, '--to', 'cleo', '--timeout', '300ms', '--json']);
+    expect((await cli.runInProcess(['status', scene.name])).out).toContain('; in favour of ben');
+    const again = await cli.runInProcess(['transfer', scene.name, '--to', 'cleo', '--timeout', '300ms', '--json']);
     expect(json(again.out)).toMatchObject({ outcome: 'not transferred' });
     expect(again.code).toBe(4);
-    expect((await cli.ask(['status', scene.name])).out).toContain('; in favour of cleo');
+    expect((await cli.runInProcess(['status', scene.name])).out).toContain('; in favour of cleo');
   });
 
   test('challenge: times out on an unresponsive leader, and can be repeated', async ({ cli, scene }) => {
@@ -189,14 +189,14 @@ describe.concurrent('commands', () => {
     const first = await cli.run(['challenge', scene.name, '--why', 'deploy']);
     expect(first.code).toBe(0);
     expect(first.out).toContain('was asked to step down');
-    const second = await cli.ask(['challenge', scene.name, '--why', 'drain']);
+    const second = await cli.runInProcess(['challenge', scene.name, '--why', 'drain']);
     expect(second.out).toContain('was asked to step down');
-    expect((await cli.ask(['status', scene.name])).out).toContain('(an operator) requests a hand-over: drain');
-    expect((await cli.ask(['status', scene.name, '--json'])).out).not.toContain('attempt');
-    const late = await cli.ask(['resign', scene.name, '--timeout', '300ms']);
+    expect((await cli.runInProcess(['status', scene.name])).out).toContain('(an operator) requests a hand-over: drain');
+    expect((await cli.runInProcess(['status', scene.name, '--json'])).out).not.toContain('attempt');
+    const late = await cli.runInProcess(['resign', scene.name, '--timeout', '300ms']);
     expect(late.code).toBe(4);
     expect(late.err).toContain('still leads after 300 ms');
-    const long = await cli.ask(['challenge', scene.name, '--why', 'x'.repeat(65)]);
+    const long = await cli.runInProcess(['challenge', scene.name, '--why', 'x'.repeat(65)]);
     expect(long.code).toBe(2);
   });
 
@@ -205,31 +205,33 @@ describe.concurrent('commands', () => {
     const unasked = await cli.run(['revoke', scene.name, '--term', '1']);
     expect(unasked.code).toBe(2);
     expect(unasked.err).toContain('add --yes');
-    const noTerms = ['0', 'one', '1.5', '-1'].map((term) => cli.ask(['revoke', scene.name, `--term=${term}`, '--yes']));
+    const noTerms = ['0', 'one', '1.5', '-1'].map((term) =>
+      cli.runInProcess(['revoke', scene.name, `--term=${term}`, '--yes']),
+    );
     for (const { code } of await Promise.all(noTerms)) expect(code).toBe(2);
-    const other = await cli.ask(['revoke', scene.name, '--term', '2', '--yes']);
+    const other = await cli.runInProcess(['revoke', scene.name, '--term', '2', '--yes']);
     expect(other.code).toBe(3);
     expect(other.err).toContain('term 2 is not active; ghost leads term 1');
     expect((await scene.item())?.holder?.S).toBe('ghost');
-    const revoked = await cli.ask(['revoke', scene.name, '--term', '1', '--yes']);
+    const revoked = await cli.runInProcess(['revoke', scene.name, '--term', '1', '--yes']);
     expect(revoked.code).toBe(0);
     expect(revoked.out).toContain('Revoked ghost in term 1');
     expect((await scene.item())?.dead).toBeUndefined();
-    const dead = await cli.ask(['revoke', scene.name, '--term', '1', '--dead', '--yes', '--json']);
+    const dead = await cli.runInProcess(['revoke', scene.name, '--term', '1', '--dead', '--yes', '--json']);
     expect(json(dead.out)).toMatchObject({ outcome: 'revoked', office: { state: 'vacant', dead: true } });
     expect((await scene.item())?.dead?.BOOL).toBe(true);
   });
 
   test('history: lists each leadership change once, in order', async ({ cli, scene }) => {
-    const none = await cli.ask(['history', scene.name]);
+    const none = await cli.runInProcess(['history', scene.name]);
     expect(none.code).toBe(0);
     expect(none.err).toContain('has no leadership change');
     const one = await lead(scene);
     await one.leadership.proclaim('beat'); // heartbeats are not leadership changes
     await one.leadership.resign();
     const two = await lead(scene, { id: 'ben' });
-    await cli.ask(['revoke', scene.name, '--term', '2', '--yes', '--dead']);
-    const { code, out } = await cli.ask(['history', scene.name, '--json']);
+    await cli.runInProcess(['revoke', scene.name, '--term', '2', '--yes', '--dead']);
+    const { code, out } = await cli.runInProcess(['history', scene.name, '--json']);
     expect(code).toBe(0);
     expect(json(out).map(({ type, term }: { type: string; term: number }) => `${type} ${term}`)).toEqual([
       'Leader Elected 1',
@@ -237,7 +239,7 @@ describe.concurrent('commands', () => {
       'Leader Elected 2',
       'Leader Revoked 2',
     ]);
-    const text = (await cli.ask(['history', scene.name])).out;
+    const text = (await cli.runInProcess(['history', scene.name])).out;
     expect(text).toMatch(/term 1 +ada was elected \(first leader\)/);
     expect(text).toMatch(/term 2 +ben was elected \(after ada: resigned, .* without a leader\)/);
     expect(text).toMatch(/term 2 +ben was revoked, confirmed dead/);
@@ -246,7 +248,7 @@ describe.concurrent('commands', () => {
 
   // Regression: the stream reader followed a leader's heartbeats forever.
   test('history: finishes while a leader keeps writing', async ({ cli, scene }) => {
-    const leadership = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
+    const leadership = await scene.candidate({ ...LONG_TIMINGS, id: 'ada' }).lead();
     const history = cli.run(['history', scene.name]);
     // Proclaiming acts as a heartbeat. A real heartbeat period this short would make requests time out.
     for (let n = 0; !(await Promise.race([history, sleep(50)])); n += 1) await leadership.proclaim(n);
@@ -260,18 +262,18 @@ describe.concurrent('commands', () => {
     const tableName = `${scene.table.tableName}-made`;
     const client = engineClient(scene.table.endpoint);
     const env = { TENURE_TABLE: tableName };
-    const missing = await cli.ask(['status', 'billing'], tableName);
+    const missing = await cli.runInProcess(['status', 'billing'], tableName);
     expect(missing.code).toBe(1);
     expect(missing.err).toContain(`tenure table create --table ${tableName}`);
     const made = await cli.run(['table', 'create', '--json'], { env });
     expect(json(made.out)).toEqual({ tableName, stream: 'NEW_AND_OLD_IMAGES' });
     const StreamSpecification = { StreamEnabled: false };
     await client.send(new UpdateTableCommand({ TableName: tableName, StreamSpecification }));
-    const blind = await cli.ask(['history', 'billing'], tableName);
+    const blind = await cli.runInProcess(['history', 'billing'], tableName);
     expect(blind.code).toBe(1);
     expect(blind.err).toContain(`tenure table create --table ${tableName} --stream`);
-    expect(json((await cli.ask(['table', 'create', '--json'], tableName)).out).stream).toBeNull();
-    expect(json((await cli.ask(['table', 'create', '--stream', '--json'], tableName)).out).stream).toBe(
+    expect(json((await cli.runInProcess(['table', 'create', '--json'], tableName)).out).stream).toBeNull();
+    expect(json((await cli.runInProcess(['table', 'create', '--stream', '--json'], tableName)).out).stream).toBe(
       'NEW_AND_OLD_IMAGES',
     );
     await client.send(new DeleteTableCommand({ TableName: tableName }));
@@ -297,7 +299,7 @@ describe.concurrent('commands', () => {
     expect(unreachable.code).toBe(1);
     expect(unreachable.err).toContain('http://127.0.0.1:1 cannot be reached');
     expect((await tenure('ls', '--endpoint', 'localhost')).code).toBe(2);
-    expect((await cli.ask(['status', 'no such name'])).code).toBe(2);
+    expect((await cli.runInProcess(['status', 'no such name'])).code).toBe(2);
     const bare = {
       AWS_ENDPOINT_URL: undefined, // without credentials, no request is sent
       AWS_ENDPOINT_URL_DYNAMODB: undefined,
@@ -334,10 +336,10 @@ describe.concurrent('commands', () => {
       }),
     );
     const env = { TENURE_TABLE: tableName };
-    const said = ['ls', 'status billing'].map((line) => cli.ask(line.split(' '), tableName));
+    const output = ['ls', 'status billing'].map((line) => cli.runInProcess(line.split(' '), tableName));
     const lines = ['run billing -- true', 'agent --port 0', 'agent billing --port 0'];
     const ended = lines.map((line) => cli.run(line.split(' '), { env }));
-    for (const { code, err } of await Promise.all([...said, ...ended])) {
+    for (const { code, err } of await Promise.all([...output, ...ended])) {
       expect({ code, err }).toEqual({ code: 1, err: expect.stringContaining('is not a table for elections') });
     }
     await client.send(new DeleteTableCommand({ TableName: tableName }));
@@ -351,9 +353,9 @@ describe.concurrent('commands', () => {
       ['run billing node worker.js --quiet', /--quiet follows the command.*flags after --/],
       ['resign billing --timeout 1.5', /--timeout must be a duration such as 10s/],
     ];
-    const runs = lines.map(async ([line, said]) => {
+    const runs = lines.map(async ([line, output]) => {
       const { code, err } = await cli.run(line.split(' '));
-      expect({ code, err }).toEqual({ code: 2, err: expect.stringMatching(said) });
+      expect({ code, err }).toEqual({ code: 2, err: expect.stringMatching(output) });
     });
     await Promise.all(runs);
     const env = { AWS_PROFILE: 'nobody', AWS_ENDPOINT_URL_DYNAMODB: undefined, AWS_EC2_METADATA_DISABLED: 'true' };
@@ -363,7 +365,7 @@ describe.concurrent('commands', () => {
   test('exits quietly when its output pipe closes', async ({ cli, scene }) => {
     const { leadership } = await lead(scene);
     const watch = cli.start(['watch', scene.name]);
-    await watch.says('ada leads', 'out');
+    await watch.waitForOutput('ada leads', 'out');
     watch.child.stdout!.destroy();
     await leadership.resign();
     const { code, err } = await watch.ended;

@@ -52,7 +52,7 @@ describe.concurrent('completion', () => {
     const listed = { leaseMs: 6_000, renewMs: 1_000, requestTimeoutMs: 1_000, succession: 'seniority' as const };
     const [ada, ben] = ['ada', 'ben'].map((id) => scene.candidate({ ...listed, id }));
     const stop = new AbortController();
-    const standing = [ada!, ben!].map((one) => one.election.run(untilAborted, { signal: stop.signal }));
+    const campaigns = [ada!, ben!].map((one) => one.election.run(untilAborted, { signal: stop.signal }));
     await until(
       'both are listed',
       async () => (await ada!.election.roster()).filter((one) => one.present).length === 2,
@@ -65,7 +65,7 @@ describe.concurrent('completion', () => {
     expect(await offers('transfer', 'no-such-office', '--to', '')).toEqual([]);
     expect(await offers('run', scene.name, '--succession', 's')).toEqual(['seniority']);
     stop.abort();
-    await Promise.all(standing);
+    await Promise.all(campaigns);
   });
 
   test('typed text is never executed', async ({ cli }) => {

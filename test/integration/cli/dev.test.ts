@@ -29,7 +29,7 @@ const KEY = { pk: { S: 'a' }, sk: { S: 'b' } };
 const hasJava = !('missing' in (await findDynamoDbLocal()));
 
 async function ready(process: Tenure) {
-  await process.says('\n', 'out');
+  await process.waitForOutput('\n', 'out');
   const info: { endpoint: string; engine: string; pid: number } = JSON.parse(process.out);
   const client = engineClient(info.endpoint);
   onTestFinished(() => client.destroy());
@@ -90,7 +90,7 @@ describe('tenure dev', () => {
       AWS_EC2_METADATA_DISABLED: undefined,
     };
     const dev = cli.start(['dev', '--port', '0', '--table', 'shop'], { env });
-    await dev.says('TENURE_WORK_TABLE=shop-work\n', 'out');
+    await dev.waitForOutput('TENURE_WORK_TABLE=shop-work\n', 'out');
     const port = /:(\d+)\n/.exec(dev.out)![1]!;
     expect((await cli.run(['dev', '--env', '--port', port, '--table', 'shop'], { env })).out).toBe(dev.out);
 

@@ -9,14 +9,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { changeRow } from '../../../lib/cli/commands/election/leader-changes.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { changeOf } from '../../../lib/serverless/leadership-event.js';
-import { spoilt, texts, UNSEEN } from '../../support/hostile.js';
+import { corrupted, INVISIBLE, texts } from '../../support/hostile.js';
 import { tenure } from './in-process.js';
 
 const SEED = Number(process.env.TENURE_SEED ?? Math.floor(Math.random() * 2 ** 31));
 /** Each run executes commands, so there are few, and the seed varies instead. */
 const RUNS = 30;
 /** The limit on a command's output with one hostile record. */
-const MOST_CHARS = 20_000;
+const MAX_CHARS = 20_000;
 const record = (): Item => ({
   format: { N: '1' },
   term: { N: '7' },
@@ -30,14 +30,14 @@ const record = (): Item => ({
   renewedAt: { N: `${Date.now()}` },
 });
 
-const hostile = spoilt(record);
+const hostile = corrupted(record);
 
 let server: Server;
 let evil: Item = {};
 let evilName = 'evil';
 
 /** A mock DynamoDB response. */
-function answer(operation: string | undefined): object {
+function mockResponse(operation: string | undefined): object {
   const item = { pk: { S: `election#${evilName}` }, sk: { S: 'leader' }, ...evil };
   const other = { pk: { S: 'election#healthy' }, sk: { S: 'leader' }, ...record() };
   if (operation === 'Scan') return { Items: [item, other] };
@@ -64,7 +64,7 @@ beforeAll(async () => {
   );
   server = createServer((request, response) => {
     const operation = request.headers['x-amz-target']?.toString().split('.').at(-1);
-    request.resume().on('end', () => response.end(JSON.stringify(answer(operation))));
+    request.resume().on('end', () => response.end(JSON.stringify(mockResponse(operation))));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
 });
@@ -77,10 +77,10 @@ async function run(...args: string[]): Promise<string> {
   return out + err;
 }
 
-const check = (said: string, most = MOST_CHARS) => {
-  expect(said).not.toMatch(UNSEEN);
-  expect(said).not.toMatch(/^ {4}at |TypeError|RangeError/m);
-  expect(said.length).toBeLessThan(most);
+const check = (output: string, max = MAX_CHARS) => {
+  expect(output).not.toMatch(INVISIBLE);
+  expect(output).not.toMatch(/^ {4}at |TypeError|RangeError/m);
+  expect(output.length).toBeLessThan(max);
 };
 
 test('ls and status escape or report a hostile record, and still show the others', async () => {
@@ -88,12 +88,12 @@ test('ls and status escape or report a hostile record, and still show the others
     fc.asyncProperty(hostile, fc.oneof(fc.constant('evil'), texts), async (item, name) => {
       [evil, evilName] = [item, name];
       for (const command of ['ls', 'status']) {
-        const said = await run(command);
-        check(said);
-        expect(said).toMatch(/^healthy/m);
+        const output = await run(command);
+        check(output);
+        expect(output).toMatch(/^healthy/m);
       }
       const json = await run('ls', '--json');
-      expect(json).not.toMatch(UNSEEN);
+      expect(json).not.toMatch(INVISIBLE);
       expect(JSON.parse(json.split('\n')[0]!)).toContainEqual(expect.objectContaining({ election: 'healthy' }));
     }),
     { seed: SEED, numRuns: RUNS },

@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { main } from '../../../lib/cli/main.js';
 
-export interface Said {
+export interface CliResult {
   readonly code: number;
   readonly out: string;
   readonly err: string;
@@ -17,9 +17,9 @@ const calls = new AsyncLocalStorage<{ out: string; err: string }>();
 function collect(stream: NodeJS.WriteStream, where: 'out' | 'err'): void {
   const write = stream.write.bind(stream) as (...given: unknown[]) => boolean;
   stream.write = (text: string | Uint8Array, ...rest: unknown[]) => {
-    const said = calls.getStore();
-    if (said === undefined) return write(text, ...rest);
-    said[where] += text;
+    const output = calls.getStore();
+    if (output === undefined) return write(text, ...rest);
+    output[where] += text;
     return true;
   };
   stream.setMaxListeners(0); // each call adds an error listener
@@ -29,8 +29,8 @@ collect(process.stdout, 'out');
 collect(process.stderr, 'err');
 
 /** Runs `tenure` with these arguments. */
-export async function tenure(...args: readonly string[]): Promise<Said> {
-  const said = { out: '', err: '' };
-  const code = await calls.run(said, () => main(args));
-  return { code, ...said };
+export async function tenure(...args: readonly string[]): Promise<CliResult> {
+  const output = { out: '', err: '' };
+  const code = await calls.run(output, () => main(args));
+  return { code, ...output };
 }

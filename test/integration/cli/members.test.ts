@@ -19,7 +19,7 @@ const WEB = { id: 'web-1', address: '10.0.0.7:8080', zone: 'a', metadata: { vers
 
 describe.concurrent('members', () => {
   test('are listed in a table, and as JSON', async ({ cli, scene }) => {
-    const nobody = await cli.ask(['members', scene.name]);
+    const nobody = await cli.runInProcess(['members', scene.name]);
     expect(nobody).toMatchObject({ code: 0, out: '', err: expect.stringContaining('has no members') });
     const cluster = await clusterOf(scene, WEB, { id: 'web-2', status: 'starting' });
     const { code, out } = await cli.run(['members', scene.name]);
@@ -28,7 +28,7 @@ describe.concurrent('members', () => {
     expect(head).toMatch(/^ID +STATUS +ADDRESS +ZONE +FOR +METADATA$/);
     expect(rows[0]).toMatch(/^web-1 +up +10\.0\.0\.7:8080 +a +\d.* version=3$/);
     expect(rows[1]).toMatch(/^web-2 +starting +- +- +\d/);
-    const listed = JSON.parse((await cli.ask(['members', scene.name, '--json'])).out);
+    const listed = JSON.parse((await cli.runInProcess(['members', scene.name, '--json'])).out);
     expect(listed).toEqual(JSON.parse(JSON.stringify(await cluster.members())));
   });
 
@@ -41,32 +41,32 @@ describe.concurrent('members', () => {
       out: expect.stringContaining(`tenure member up ${scene.name} web-1`),
     });
     expect(await cluster.members({ status: 'down' })).toHaveLength(1);
-    expect((await cli.ask(['members', scene.name])).err).toMatch(
+    expect((await cli.runInProcess(['members', scene.name])).err).toMatch(
       /^An operator set web-1 to down .* ago: its disk is full\n$/,
     );
-    const draining = await cli.ask(['member', 'draining', scene.name, 'web-1', '--json']);
+    const draining = await cli.runInProcess(['member', 'draining', scene.name, 'web-1', '--json']);
     expect(JSON.parse(draining.out)).toEqual({ id: 'web-1', status: 'draining', override: 'draining' });
-    const up = await cli.ask(['member', 'up', scene.name, 'web-1', '--json']);
+    const up = await cli.runInProcess(['member', 'up', scene.name, 'web-1', '--json']);
     expect(JSON.parse(up.out)).toEqual({ id: 'web-1', status: 'up', override: null });
-    const unknown = await cli.ask(['member', 'down', scene.name, 'web-9']);
+    const unknown = await cli.runInProcess(['member', 'down', scene.name, 'web-9']);
     expect(unknown).toMatchObject({ code: 0, err: expect.stringContaining('has no member web-9') });
-    expect((await cli.ask(['members', scene.name])).err).toMatch(
+    expect((await cli.runInProcess(['members', scene.name])).err).toMatch(
       /^An operator set web-9 \(not currently a member\) to down/,
     );
-    expect((await cli.ask(['member', 'down', scene.name])).code).toBe(2);
-    expect((await cli.ask(['members', 'no such name'])).code).toBe(2);
+    expect((await cli.runInProcess(['member', 'down', scene.name])).code).toBe(2);
+    expect((await cli.runInProcess(['members', 'no such name'])).code).toBe(2);
   });
 
   test('--watch prints each change until it is interrupted', async ({ cli, scene }) => {
     const cluster = await clusterOf(scene, WEB);
     const watch = cli.start(['members', scene.name, '--watch']);
     const programs = cli.start(['members', scene.name, '--watch', '--json']);
-    await watch.says('joined   web-1  up  10.0.0.7:8080  a  version=3', 'out');
-    await programs.says('"what":"joined"', 'out');
+    await watch.waitForOutput('joined   web-1  up  10.0.0.7:8080  a  version=3', 'out');
+    await programs.waitForOutput('"what":"joined"', 'out');
     const other = await cluster.join({ id: 'web-2' });
-    await watch.says('joined   web-2', 'out');
+    await watch.waitForOutput('joined   web-2', 'out');
     await other.leave();
-    await watch.says('left     web-2  left', 'out');
+    await watch.waitForOutput('left     web-2  left', 'out');
     await until('the same as JSON', () => programs.out.trim().split('\n').length === 3);
     for (const one of [watch, programs]) one.kill('SIGINT');
     expect((await watch.ended).code).toBe(0);
@@ -86,7 +86,7 @@ describe.concurrent('members', () => {
     const sk = { S: 'member#\u001b]0;evil\u0007#x' };
     const Item = { pk: { S: `cluster#${scene.name}` }, sk, term: { S: 'one' } };
     await scene.table.client.send(new PutItemCommand({ TableName: scene.table.tableName, Item }));
-    const { code, out, err } = await cli.ask(['members', scene.name]);
+    const { code, out, err } = await cli.runInProcess(['members', scene.name]);
     expect(code).toBe(1);
     expect(out).toContain('name=\\u001b[2J\\u202e');
     expect(err).toContain('`format` must be');

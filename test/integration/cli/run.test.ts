@@ -7,7 +7,7 @@ import { tenure } from './in-process.js';
 /** For tests in which the lease expires. Long enough for a busy machine. */
 const LEASE = ['--lease', '6s'];
 /** For all other tests: a long lease, with a short heartbeat for a quick shutdown. */
-const PATIENT = ['--lease', '30s', '--heartbeat', '2s', '--grace', '8s'];
+const LONG_LEASE = ['--lease', '30s', '--heartbeat', '2s', '--grace', '8s'];
 
 /** Records its candidate, term and pid, and runs until it is stopped. */
 const WORKER = 'echo "$TENURE_CANDIDATE $TENURE_TERM $$" >> "$FILE"; exec sleep 1000';
@@ -38,7 +38,7 @@ const runsIn = (file: string): Run[] =>
 const runAfter = (file: string, term: number): Promise<Run> =>
   until(`a run after term ${term}`, () => runsIn(file).find((run) => run.term > term));
 
-function stand(cli: Cli, name: string, id: string, command: string[], options: string[] = PATIENT): Tenure {
+function startCandidate(cli: Cli, name: string, id: string, command: string[], options: string[] = LONG_LEASE): Tenure {
   return cli.start(['run', name, '--id', id, ...options, '--', ...command], { env: { FILE: cli.file('runs') } });
 }
 
@@ -48,7 +48,7 @@ const gone = (pids: number[]) => until(`${pids} gone`, () => !pids.some(isAlive)
 describe.concurrent('tenure run', () => {
   test('runs the command with the term in its environment, its input and its output', async ({ cli, scene }) => {
     const script = 'read line; echo "$line $TENURE_ELECTION $TENURE_TERM $TENURE_CANDIDATE $TENURE_TABLE"; exit 7';
-    const args = ['run', scene.name, '--once', '--id', 'ada', ...PATIENT, '--', ...shell(script)];
+    const args = ['run', scene.name, '--once', '--id', 'ada', ...LONG_LEASE, '--', ...shell(script)];
     const { code, out, err } = await cli.run(args, { input: 'hello\n' });
     expect(out).toBe(`hello ${scene.name} 1 ada ${scene.table.tableName}\n`);
     expect(code).toBe(7);
@@ -60,12 +60,12 @@ describe.concurrent('tenure run', () => {
   test('does not leak its own variables into the environment of the command', async ({ cli, scene }) => {
     const script = 'echo "[$AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED]"';
     const env = { AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: undefined };
-    const { out } = await cli.run(['run', scene.name, '--once', ...PATIENT, '--', ...shell(script)], { env });
+    const { out } = await cli.run(['run', scene.name, '--once', ...LONG_LEASE, '--', ...shell(script)], { env });
     expect(out).toBe('[]\n');
   });
 
   test('exits with 128 + n when signal n ends the command', async ({ cli, scene }) => {
-    const { code } = await cli.run(['run', scene.name, '--once', ...PATIENT, '--', ...shell('kill -KILL $$')]);
+    const { code } = await cli.run(['run', scene.name, '--once', ...LONG_LEASE, '--', ...shell('kill -KILL $$')]);
     expect(code).toBe(128 + 9);
   });
 
@@ -95,7 +95,7 @@ describe.concurrent('tenure run', () => {
   });
 
   test('kill -9 of the leader ends the whole process group of its command', async ({ cli, scene }) => {
-    const ada = stand(cli, scene.name, 'ada', shell(STUBBORN), LEASE);
+    const ada = startCandidate(cli, scene.name, 'ada', shell(STUBBORN), LEASE);
     const { candidate, pids } = await runAfter(cli.file('runs'), 0);
     expect(candidate).toBe('ada');
     expect(pids.every(isAlive)).toBe(true);
@@ -105,8 +105,8 @@ describe.concurrent('tenure run', () => {
 
   test('SIGTERM stops the command gracefully, and releases the lease', async ({ cli, scene }) => {
     const script = `trap 'echo bye; exit 3' TERM; echo here; while :; do sleep 0.05; done`;
-    const ada = stand(cli, scene.name, 'ada', shell(script), PATIENT);
-    await ada.says('here', 'out');
+    const ada = startCandidate(cli, scene.name, 'ada', shell(script), LONG_LEASE);
+    await ada.waitForOutput('here', 'out');
     ada.kill('SIGTERM');
     const { code, out, err } = await ada.ended;
     expect(out).toBe('here\nbye\n');
@@ -117,10 +117,10 @@ describe.concurrent('tenure run', () => {
 
   test('a second SIGTERM kills the command at once', async ({ cli, scene }) => {
     const file = cli.file('runs');
-    const ada = stand(cli, scene.name, 'ada', shell(STUBBORN), ['--lease', '60s']);
+    const ada = startCandidate(cli, scene.name, 'ada', shell(STUBBORN), ['--lease', '60s']);
     const { pids } = await runAfter(file, 0);
     ada.kill('SIGTERM');
-    await ada.says('stopping when the next heartbeat');
+    await ada.waitForOutput('stopping when the next heartbeat');
     ada.kill('SIGTERM'); // long before the next heartbeat is due
     expect((await ada.ended).code).toBe(128 + 15);
     await gone(pids);
@@ -128,10 +128,10 @@ describe.concurrent('tenure run', () => {
   });
 
   test('a standby exits on SIGINT', async ({ cli, scene }) => {
-    const ada = stand(cli, scene.name, 'ada', shell(WORKER));
+    const ada = startCandidate(cli, scene.name, 'ada', shell(WORKER));
     await runAfter(cli.file('runs'), 0);
-    const ben = stand(cli, scene.name, 'ben', shell(WORKER));
-    await ben.says('campaigning for');
+    const ben = startCandidate(cli, scene.name, 'ben', shell(WORKER));
+    await ben.waitForOutput('campaigning for');
     ben.kill('SIGINT');
     expect((await ben.ended).code).toBe(0);
     expect(runsIn(cli.file('runs'))).toHaveLength(1);
@@ -141,8 +141,8 @@ describe.concurrent('tenure run', () => {
 
   test('forwards SIGUSR1 to the command', async ({ cli, scene }) => {
     const script = `trap 'echo one; exit 0' USR1; echo here; while :; do sleep 0.05; done`;
-    const ada = stand(cli, scene.name, 'ada', shell(script), [...PATIENT, '--once']);
-    await ada.says('here', 'out');
+    const ada = startCandidate(cli, scene.name, 'ada', shell(script), [...LONG_LEASE, '--once']);
+    await ada.waitForOutput('here', 'out');
     ada.kill('SIGUSR1');
     const { code, out } = await ada.ended;
     expect({ code, out }).toEqual({ code: 0, out: 'here\none\n' });
@@ -150,13 +150,13 @@ describe.concurrent('tenure run', () => {
 
   test('after a revoke, kills a group that ignores SIGTERM, and campaigns again', async ({ cli, scene }) => {
     const file = cli.file('runs');
-    const ada = stand(cli, scene.name, 'ada', shell(STUBBORN), LEASE);
+    const ada = startCandidate(cli, scene.name, 'ada', shell(STUBBORN), LEASE);
     const first = await runAfter(file, 0);
     const revoked = await cli.run(['revoke', scene.name, '--term', '1', '--yes']);
     expect(revoked.code).toBe(0);
-    await ada.says('(revoked)');
+    await ada.waitForOutput('(revoked)');
     await gone(first.pids);
-    await ada.says('the command was killed');
+    await ada.waitForOutput('the command was killed');
     const second = await runAfter(file, 1);
     expect(second.candidate).toBe('ada');
     ada.kill('SIGTERM');
@@ -177,10 +177,10 @@ describe.concurrent('tenure run', () => {
 
   test('--try, --wait and --timeout exit with 75 while another candidate leads', async ({ cli, scene }) => {
     const file = cli.file('runs');
-    const ada = stand(cli, scene.name, 'ada', shell(WORKER), [...PATIENT, '--timeout', '1h']);
+    const ada = startCandidate(cli, scene.name, 'ada', shell(WORKER), [...LONG_LEASE, '--timeout', '1h']);
     await runAfter(file, 0);
     const others = [['--try'], ['--wait', '10ms'], ['--timeout', '10ms']].map((limit) =>
-      cli.run(['run', scene.name, ...PATIENT, ...limit, '--', ...shell(WORKER)]),
+      cli.run(['run', scene.name, ...LONG_LEASE, ...limit, '--', ...shell(WORKER)]),
     );
     for (const { code, err } of await Promise.all(others)) {
       expect(code).toBe(75);
@@ -193,7 +193,7 @@ describe.concurrent('tenure run', () => {
 
   test('--on-lost exit exits with 75', async ({ cli, scene }) => {
     const file = cli.file('runs');
-    const ada = stand(cli, scene.name, 'ada', shell(WORKER), [...PATIENT, '--on-lost', 'exit']);
+    const ada = startCandidate(cli, scene.name, 'ada', shell(WORKER), [...LONG_LEASE, '--on-lost', 'exit']);
     const { pids } = await runAfter(file, 0);
     expect((await cli.run(['resign', scene.name])).code).toBe(0);
     expect((await ada.ended).code).toBe(75);
@@ -202,7 +202,7 @@ describe.concurrent('tenure run', () => {
 
   test('no process in the group outlives the command', async ({ cli, scene }) => {
     const script = `sleep 1000 & echo "x 1 $!" >> "$FILE"; exit 0`;
-    const ada = stand(cli, scene.name, 'ada', shell(script), [...PATIENT, '--once']);
+    const ada = startCandidate(cli, scene.name, 'ada', shell(script), [...LONG_LEASE, '--once']);
     const { code, err } = await ada.ended;
     expect(code).toBe(0);
     expect(err).toContain('left processes in its group');
@@ -212,21 +212,21 @@ describe.concurrent('tenure run', () => {
   test('SIGSTOP beyond the lease: the command is dead before the next one runs', async ({ cli, scene }) => {
     const file = cli.file('runs');
     const ticker = [process.execPath, '-e', TICKER];
-    const ada = stand(cli, scene.name, 'ada', ticker, LEASE);
+    const ada = startCandidate(cli, scene.name, 'ada', ticker, LEASE);
     await until('ada works', () => linesOf(file).length > 0);
-    const ben = stand(cli, scene.name, 'ben', ticker, LEASE);
-    await ben.says('campaigning for');
+    const ben = startCandidate(cli, scene.name, 'ben', ticker, LEASE);
+    await ben.waitForOutput('campaigning for');
     ada.kill('SIGSTOP');
     await until('ben works', () => linesOf(file).some((line) => line.startsWith('2 ')));
     const [first] = linesOf(`${file}.pids`).map(Number);
     expect(isAlive(first!)).toBe(false); // its parent is stopped, so the deadline enforcer killed it
     ada.kill('SIGCONT');
-    await ada.says('term 1 is over');
+    await ada.waitForOutput('term 1 is over');
     ben.kill('SIGTERM');
     await ben.ended;
-    const marks = linesOf(file).map((line) => line.split(' ').map(Number) as [number, number]);
-    const lastOfAda = Math.max(...marks.filter(([term]) => term === 1).map(([, at]) => at));
-    const firstOfBen = Math.min(...marks.filter(([term]) => term === 2).map(([, at]) => at));
+    const ticks = linesOf(file).map((line) => line.split(' ').map(Number) as [number, number]);
+    const lastOfAda = Math.max(...ticks.filter(([term]) => term === 1).map(([, at]) => at));
+    const firstOfBen = Math.min(...ticks.filter(([term]) => term === 2).map(([, at]) => at));
     expect(lastOfAda).toBeLessThan(firstOfBen);
   });
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
-import { OUTSIDE } from '../../support/scene.js';
+import { LONG_TIMINGS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from './cli.js';
 
@@ -12,9 +12,9 @@ const ADDRESS = /http:\/\/127\.0\.0\.1:\d+\/?(\?token=\S+)?/;
 
 describe.concurrent('server commands', () => {
   test('console: serves the page until SIGTERM', async ({ cli, scene }) => {
-    const leadership = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
+    const leadership = await scene.candidate({ ...LONG_TIMINGS, id: 'ada' }).lead();
     const serving = cli.start(['console', scene.name, '--port', '0']);
-    await serving.says('Ctrl-C', 'out');
+    await serving.waitForOutput('Ctrl-C', 'out');
     const url = ADDRESS.exec(serving.out)![0];
     expect(url).toContain('token=');
     const page = await fetch(url);
@@ -26,15 +26,15 @@ describe.concurrent('server commands', () => {
   });
 
   test('agent: serves the lease API until SIGINT', async ({ cli, scene }) => {
-    const leadership = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
+    const leadership = await scene.candidate({ ...LONG_TIMINGS, id: 'ada' }).lead();
     const serving = cli.start(['agent', scene.name, '--port', '0', '--json', '--no-token']);
-    await serving.says('url', 'out');
+    await serving.waitForOutput('url', 'out');
     const { url } = JSON.parse(serving.out);
-    const office = await until('the leader', async () => {
+    const status = await until('the leader', async () => {
       const answer = await fetch(`${url}/elections/${scene.name}/leader`);
       return answer.ok && ((await answer.json()) as { holder?: string });
     });
-    expect(office).toMatchObject({ holder: 'ada', term: 1 });
+    expect(status).toMatchObject({ holder: 'ada', term: 1 });
     expect((await fetch(`${url}/elections/another/leader`)).status).toBe(404);
     serving.kill('SIGINT');
     expect((await serving.ended).code).toBe(0);
@@ -57,7 +57,7 @@ describe.concurrent('server commands', () => {
         '0',
         '--json',
       ]);
-      await serving.says('admin', 'out');
+      await serving.waitForOutput('admin', 'out');
       const { zookeeper, admin } = JSON.parse(serving.out) as { zookeeper: string; admin: string };
       return { serving, admin, port: Number(zookeeper.split(':').at(-1)) };
     };
@@ -75,7 +75,7 @@ describe.concurrent('server commands', () => {
     const folder = mkdtempSync(join(tmpdir(), 'tenure-serve-'));
     const start = async () => {
       const serving = cli.start(['serve', '--file', join(folder, 'state.db'), '--zookeeper', '0']);
-      await serving.says('the data is in', 'out');
+      await serving.waitForOutput('the data is in', 'out');
       return { serving, port: Number(/:(\d+);/.exec(serving.out)![1]) };
     };
     const before = await start();
@@ -110,11 +110,11 @@ describe.concurrent('server commands', () => {
   });
 
   test('status: shows the next candidate if there is a roster', async ({ cli, scene }) => {
-    const patient = { ...OUTSIDE, succession: 'seniority', rosterMs: 2_000 } as const;
-    const leadership = await scene.candidate({ ...patient, id: 'ada' }).lead();
+    const timings = { ...LONG_TIMINGS, succession: 'seniority', rosterMs: 2_000 } as const;
+    const leadership = await scene.candidate({ ...timings, id: 'ada' }).lead();
     const stop = new AbortController();
-    const ben = scene.candidate({ ...patient, id: 'ben' });
-    const standing = ben.election.run(() => {}, { signal: stop.signal });
+    const ben = scene.candidate({ ...timings, id: 'ben' });
+    const campaign = ben.election.run(() => {}, { signal: stop.signal });
     await until('both are listed', async () => (await ben.election.roster()).length === 2);
     expect((await cli.run(['status', scene.name])).out).toMatch(/next +ben\n/);
     const { roster } = JSON.parse((await cli.run(['status', scene.name, '--json'])).out);
@@ -123,7 +123,7 @@ describe.concurrent('server commands', () => {
       { id: 'ben', leads: false, present: true },
     ]);
     stop.abort();
-    await standing;
+    await campaign;
     await leadership.resign();
   });
 });

@@ -7,7 +7,7 @@ import { Agent, request } from 'node:http';
 import { describe, expect } from 'vitest';
 import { createTable } from '../../../lib/index.js';
 import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/engine.js';
-import { OUTSIDE, type Scene } from '../../support/scene.js';
+import { LONG_TIMINGS, type Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { type Cli, type Tenure, test } from './cli.js';
 
@@ -28,7 +28,7 @@ interface Served {
 
 async function serve(cli: Cli, args: readonly string[]): Promise<Served> {
   const server = cli.start([...args, '--port', '0', '--json']);
-  await server.says('url', 'out');
+  await server.waitForOutput('url', 'out');
   const { url } = JSON.parse(server.out);
   return {
     server,
@@ -81,7 +81,7 @@ function keepConnection(scene: Scene, url: string): Promise<void> {
 
 describe.concurrent('agent', () => {
   test('answers pending long polls, and exits', async ({ cli, scene }) => {
-    const ada = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
+    const ada = await scene.candidate({ ...LONG_TIMINGS, id: 'ada' }).lead();
     const { server, ask } = await serve(cli, ['agent', '--no-token']);
     const program = randomBytes(12).toString('hex');
     const path = `/elections/${scene.name}`;
@@ -164,7 +164,7 @@ describe.concurrent('console', () => {
     const server = cli.start(['console', 'billing', '--port', '0', '--json'], {
       env: { ...engineEnv(engine.endpoint), TENURE_TABLE: 'tenure' },
     });
-    await server.says('url', 'out');
+    await server.waitForOutput('url', 'out');
     const stream = await openStream(new URL('/events', JSON.parse(server.out).url).href);
     process.kill(engine.pid!, 'SIGSTOP');
     server.kill('SIGTERM');

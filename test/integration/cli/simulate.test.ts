@@ -106,8 +106,8 @@ test.each([
   ['--delay 2s', /--delay must be from 1ms to 750ms, but is "2s"/],
   ['--pace 1ms', /--pace must be from a tenth of the lease.*but is "1ms"/],
   ['billing', /too many arguments/],
-])('%s is refused with an explanation', async (args, said) => {
-  expect((await refusal(args.split(' '))).replaceAll('\n', ' ')).toMatch(said);
+])('%s is refused with an explanation', async (args, message) => {
+  expect((await refusal(args.split(' '))).replaceAll('\n', ' ')).toMatch(message);
 });
 
 test('a usage error exits with 2 and prints no result', async () => {
@@ -125,16 +125,16 @@ test('completion offers the faults', async () => {
 /** The error message for an invalid command line. */
 async function refusal(args: readonly string[]): Promise<string> {
   const program = makeProgram({ exitCode: 0 });
-  let said = '';
+  let message = '';
   const writeErr = (text: string) => {
-    said += text;
+    message += text;
   };
   for (const command of program.commands) command.configureOutput({ writeErr });
   const end = await program.parseAsync(['simulate', ...args], { from: 'user' }).then(
     () => 'it was accepted',
     (error: Error) => error.message,
   );
-  return said + end;
+  return message + end;
 }
 
 test('a violation exits with 1, and prints the command that reproduces it', async () => {

@@ -16,14 +16,14 @@ import { taskKey } from '../../../lib/workforce/tasks/dynamodb.js';
 import type { Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { isAlive, linesOf, PROGRAM, test } from './cli.js';
-import { type Said, tenure as tenureHere } from './in-process.js';
+import { type CliResult, tenure as tenureHere } from './in-process.js';
 
 const tasksTable = `tasks-${process.pid}`;
 
 beforeAll(() => createWorkTable({ client: engineClient(inject('engines').main.endpoint), tableName: tasksTable }));
 
 /** `tenure` in this process, on the scene's table. */
-async function tenure(scene: Scene, args: readonly string[], input = ''): Promise<Said> {
+async function tenure(scene: Scene, args: readonly string[], input = ''): Promise<CliResult> {
   vi.stubEnv('TENURE_TABLE', scene.table.tableName);
   for (const [name, value] of Object.entries(engineEnv(scene.table.endpoint))) vi.stubEnv(name, value);
   const stdin = Readable.from([input]) as unknown as typeof process.stdin;
@@ -75,8 +75,8 @@ describe('without a worker', () => {
 
   test('tasks are submitted, listed, shown and cancelled', async ({ scene }) => {
     const { pool, title } = await poolOf(scene);
-    const said = await tenure(scene, ['submit', title, '[1, 2]', '--key', 'order-17', '--priority', '1']);
-    expect(said).toEqual({ code: 0, out: 'order-17\n', err: '' });
+    const result = await tenure(scene, ['submit', title, '[1, 2]', '--key', 'order-17', '--priority', '1']);
+    expect(result).toEqual({ code: 0, out: 'order-17\n', err: '' });
     const again = await tenure(scene, ['submit', title, '3', '--key', 'order-17', '--json']);
     expect(JSON.parse(again.out)).toEqual({ key: 'order-17', created: false });
     const file = await tenure(scene, ['submit', title, '--file', '-', '--key', 'import'], '{"n": 1}\n\n"two"\n');
@@ -115,10 +115,10 @@ describe('without a worker', () => {
     const { cluster, pool, title } = await poolOf(scene);
     const lines = [5, 3, 4, 1, 2];
     await tenure(scene, ['submit', title, '--file', '-', '--group', 'g', '--ordered'], lines.join('\n'));
-    const begun = new Set();
-    pool.work(await cluster.join(), ({ payload }) => void begun.add(payload));
-    await until('all to start', () => begun.size === lines.length);
-    expect([...begun]).toEqual(lines);
+    const started = new Set();
+    pool.work(await cluster.join(), ({ payload }) => void started.add(payload));
+    await until('all to start', () => started.size === lines.length);
+    expect([...started]).toEqual(lines);
   });
 
   test('invalid input is refused before anything is submitted', async ({ scene }) => {
@@ -139,15 +139,15 @@ describe('without a worker', () => {
     await pool.submit('\u001b[2J\u202e', { key: 'hostile' });
     await pool.submit(1, { key: 'spoilt' });
     const scope = { tableName: tasksTable, cluster: scene.name, pool: 'sums' };
-    const spoil = (key: string, attribute: string, value: string) => {
+    const corrupt = (key: string, attribute: string, value: string) => {
       const { pk, sk } = taskKey(scope, key);
       const update = { UpdateExpression: 'SET #a = :v', ExpressionAttributeNames: { '#a': attribute } };
       const Key = { pk: { S: pk }, sk: { S: sk } };
       const values = { ExpressionAttributeValues: { ':v': { S: value } } };
       return scene.table.client.send(new UpdateItemCommand({ TableName: tasksTable, Key, ...update, ...values }));
     };
-    await spoil('hostile', 'error', '\u001b]0;evil\u0007\nall is well');
-    await spoil('spoilt', 'state', '\u001b[2J');
+    await corrupt('hostile', 'error', '\u001b]0;evil\u0007\nall is well');
+    await corrupt('spoilt', 'state', '\u001b[2J');
     const list = await tenure(scene, ['tasks', title]);
     expect(list).toMatchObject({ code: 1, err: expect.stringContaining('`state` must be') });
     const shown = await tenure(scene, ['task', 'show', title, 'hostile']);
@@ -158,8 +158,8 @@ describe('without a worker', () => {
 
 test('table create --tasks never reuses the elections table', async ({ scene }) => {
   const { tableName } = scene.table;
-  const said = await tenure(scene, ['table', 'create', '--tasks']);
-  expect(said.out).toContain(`Table ${tableName}-work `);
+  const result = await tenure(scene, ['table', 'create', '--tasks']);
+  expect(result.out).toContain(`Table ${tableName}-work `);
   const named = await tenure(scene, ['table', 'create', '--tasks', '--table', tableName]);
   expect(named).toMatchObject({ code: 2, err: expect.stringContaining('not a table of tasks') });
 });
@@ -210,7 +210,7 @@ test('work runs the command for each task, leaves nothing running after SIGKILL,
   expect(await pool.result('text')).toMatchObject({ state: 'done', value: 'seen [1,2]' });
   const error = 'with exit code 3: \u001b[2Jout of paper';
   expect(await pool.result('failing')).toMatchObject({ state: 'failed', error, tries: 1 });
-  await first.says('failing: \\u001b[2Jout of paper');
+  await first.waitForOutput('failing: \\u001b[2Jout of paper');
   expect(first.err).not.toMatch(/[^\P{C}\n]/u);
 
   await pool.submit(null, { key: 'long' });
@@ -225,7 +225,7 @@ test('work runs the command for each task, leaves nothing running after SIGKILL,
   const [before, after] = runs().map((line) => Number(line.split(' ')[1]));
   expect(after).toBeGreaterThan(before!);
   second.kill('SIGTERM');
-  await second.says('stopping when the running tasks finish');
+  await second.waitForOutput('stopping when the running tasks finish');
   expect(isAlive(processOf(1))).toBe(true);
   writeFileSync(`${folder}/go`, '');
   expect(await pool.result('long')).toMatchObject({ state: 'done', value: { gone: 'on' } });

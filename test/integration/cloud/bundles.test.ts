@@ -21,7 +21,7 @@ import { makeApp, makeDemo, Synthesised } from './template.js';
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** The maximum size of each bundle, relative to a bare handler that uses only `client-dynamodb`. */
-const MOST = {
+const MAX_SIZE_RATIO = {
   heartbeater: 0.5,
   watchdog: 0.27,
   publisher: 0.23,
@@ -118,7 +118,7 @@ describe.each(Object.keys(PATHS) as Name[])('the bundle of the %s', (name) => {
   test('stays within its size limit, and exports a handler', () => {
     const [size, least] = [bundle(), bare].map((path) => statSync(path).size / 1024) as [number, number];
     console.log(`${name}: ${size.toFixed(0)} KB, ${(size / least).toFixed(2)} of a bare handler with client-dynamodb`);
-    expect(size / least).toBeLessThan(MOST[name]);
+    expect(size / least).toBeLessThan(MAX_SIZE_RATIO[name]);
     expect(handlerOf(bundle(), template.environment(PATHS[name]))).toBe('function');
   });
 });

@@ -14,7 +14,7 @@ import { expect, test } from 'vitest';
 import { withGateways, withSidecar } from '../../../examples/zookeeper/stack.js';
 import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
 import { Cell, type CellProps } from '../../../lib/cloud/index.js';
-import { Estate } from '../../../lib/cloud/rules/deployment.js';
+import { Deployment } from '../../../lib/cloud/rules/deployment.js';
 import { isAllowed } from '../../../lib/cloud/rules/policies.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
@@ -63,11 +63,16 @@ test('a gateway is allowed exactly its own requests, in its own cell only', asyn
   const role = new Role(stack, 'Elsewhere', { assumedBy: new ServicePrincipal('ec2.amazonaws.com') });
   cell.grantGateway(role);
   const template = new Synthesised(stack);
-  const estate = new Estate([{ name: 'Stack', template: template.json as never }]);
-  const idOf = (path: string) => estate.resources.find(({ logicalId }) => template.name(logicalId) === path)!.id;
+  const deployment = new Deployment([{ name: 'Stack', template: template.json as never }]);
+  const idOf = (path: string) => deployment.resources.find(({ logicalId }) => template.name(logicalId) === path)!.id;
   for (const by of ['Elsewhere', 'Cell/Gateways/Task/TaskRole'].map(idOf)) {
     const may = ({ action, key }: SeenRequest) =>
-      isAllowed(estate, { by, action, on: `{${idOf('Cell/Table')}!Arn}`, context: { 'dynamodb:LeadingKeys': [key] } });
+      isAllowed(deployment, {
+        by,
+        action,
+        on: `{${idOf('Cell/Table')}!Arn}`,
+        context: { 'dynamodb:LeadingKeys': [key] },
+      });
     expect(seen.filter((request) => !may(request))).toEqual([]);
     expect(seen.filter((request) => may({ ...request, key: request.key.replace('shop', 'shop2') }))).toEqual([]);
   }
@@ -136,12 +141,12 @@ test('with a customer managed key, the logs may use it and cdk-nag finds nothing
   makeCell({ encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }), gateways: 3 }, stack);
   const template = new Synthesised(withNag(stack));
   expect(template.only('AWS::ECS::Service').DesiredCount).toBe(3);
-  const estate = new Estate([{ name: 'Stack', region: 'eu-west-1', template: template.json as never }]);
-  const [key] = estate.of('AWS::KMS::Key');
+  const deployment = new Deployment([{ name: 'Stack', region: 'eu-west-1', template: template.json as never }]);
+  const [key] = deployment.of('AWS::KMS::Key');
   const groups = 'arn:aws:logs:eu-west-1:123456789012:log-group:any';
   const context = { 'kms:EncryptionContext:aws:logs:arn': [groups] };
   const request = { by: 'service:logs.eu-west-1.amazonaws.com', action: 'kms:GenerateDataKey', on: `{${key!.id}!Arn}` };
-  expect(isAllowed(estate, { ...request, context })).toBe(true);
+  expect(isAllowed(deployment, { ...request, context })).toBe(true);
 });
 
 test('a shared table must have the right key schema', () => {

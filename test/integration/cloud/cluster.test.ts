@@ -13,7 +13,7 @@ import { Key } from 'aws-cdk-lib/aws-kms';
 import { beforeAll, expect, test } from 'vitest';
 import { shopCluster } from '../../../examples/workforce/stack.js';
 import { LeaseTable, ServerlessElection, TenureCluster } from '../../../lib/cloud/index.js';
-import { Estate } from '../../../lib/cloud/rules/deployment.js';
+import { Deployment } from '../../../lib/cloud/rules/deployment.js';
 import { isAllowed } from '../../../lib/cloud/rules/policies.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
@@ -117,15 +117,15 @@ test('each grant allows exactly the requests that are sent', async () => {
     pool.grantObserve(roles.watcher);
   }
   const template = new Synthesised(stack);
-  const estate = new Estate([{ name: 'Stack', template: template.json as never }]);
-  const idOf = (path: string) => estate.resources.find(({ logicalId }) => template.name(logicalId) === path)!.id;
+  const deployment = new Deployment([{ name: 'Stack', template: template.json as never }]);
+  const idOf = (path: string) => deployment.resources.find(({ logicalId }) => template.name(logicalId) === path)!.id;
   const arns = { Leases: idOf('Shop/Leases/Table'), Work: idOf('Shop/Work') };
   const arnOf = (on: Seen['on']) =>
     on === 'Leases' ? `{${arns.Leases}!Arn}` : on.replace('Work', `{${arns.Work}!Arn}`);
   for (const grantee of GRANTS) {
     const requests = seen.get(grantee)!;
     const may = ({ action, on, key }: Seen) =>
-      isAllowed(estate, { by: idOf(grantee), action, on: arnOf(on), context: { 'dynamodb:LeadingKeys': [key] } });
+      isAllowed(deployment, { by: idOf(grantee), action, on: arnOf(on), context: { 'dynamodb:LeadingKeys': [key] } });
     expect(requests.length, grantee).toBeGreaterThan(0);
     expect(
       requests.filter((request) => !may(request)),

@@ -21,7 +21,7 @@ const make = (props: Partial<ServerlessElectionProps> = {}, region?: string) => 
 const person = (stack: Stack) => new Role(stack, 'Person', { assumedBy: new ServicePrincipal('ec2.amazonaws.com') });
 const BILLING = 'if {"ForAllValues:StringEquals":{"dynamodb:LeadingKeys":["election#billing"]}}';
 const CANDIDATE = `dynamodb:GetItem, dynamodb:UpdateItem, dynamodb:ConditionCheckItem on Election/Leases/Table.Arn ${BILLING}`;
-const MAIL = 'sqs:SendMessage on Election/Leases/Shared/Watchdog/Notices.Arn';
+const SEND_TIMERS = 'sqs:SendMessage on Election/Leases/Shared/Watchdog/Notices.Arn';
 const ROSTER =
   'dynamodb:Query, dynamodb:UpdateItem, dynamodb:DeleteItem on Election/Leases/Table.Arn if ' +
   '{"ForAllValues:StringEquals":{"dynamodb:LeadingKeys":["roster#billing"]}}';
@@ -114,7 +114,7 @@ test('connect(function) sets its environment and its grants', () => {
   election.connect(own, { candidate: 'own' });
   const template = new Synthesised(stack);
   expect(template.environment('Own')).toEqual({ ...ENVIRONMENT, TENURE_CANDIDATE: 'own' });
-  expect(template.permissions().Person).toEqual([CANDIDATE, MAIL]);
+  expect(template.permissions().Person).toEqual([CANDIDATE, SEND_TIMERS]);
 });
 
 test('connect(taskDefinition) reaches all containers, including later ones, and enables crash release', () => {
@@ -135,7 +135,7 @@ test('connect(taskDefinition) reaches all containers, including later ones, and 
   );
   const expected = { ...ENVIRONMENT, TENURE_REQUEST_TIMEOUT_MS: '900' };
   expect(environments).toEqual([{ MINE: '1', ...expected }, expected]);
-  expect(template.permissions()['Task/TaskRole']).toEqual([CANDIDATE, MAIL]);
+  expect(template.permissions()['Task/TaskRole']).toEqual([CANDIDATE, SEND_TIMERS]);
 });
 
 test('only the tasks of a connected service may wake each other', () => {
@@ -151,7 +151,7 @@ test('only the tasks of a connected service may wake each other', () => {
   expect(rule).toMatchObject({ IpProtocol: 'udp', FromPort: 7655, ToPort: 7655 });
   expect(template.text(GroupId)).toContain('Service/SecurityGroup');
   expect(SourceSecurityGroupId).toEqual(GroupId);
-  expect(template.permissions()['Task/TaskRole']?.toSorted()).toEqual([CANDIDATE, ROSTER, MAIL].toSorted());
+  expect(template.permissions()['Task/TaskRole']?.toSorted()).toEqual([CANDIDATE, ROSTER, SEND_TIMERS].toSorted());
   expect(() => election.connect(taskDefinition, { wakePort: 7655 })).toThrow('connect the service itself');
   expect(() => election.connect(service, { wakePort: 0 })).toThrow('must be a port');
 });
@@ -172,14 +172,14 @@ test('connect(grantee) grants permissions and returns the environment', () => {
   const given = election.connect(person(stack), { candidate: 'me' });
   expect(Object.keys(given).sort()).toEqual([...Object.keys(ENVIRONMENT), 'TENURE_CANDIDATE'].sort());
   election.grantObserve(person(makeStack()));
-  expect(new Synthesised(stack).permissions().Person).toEqual([CANDIDATE, MAIL]);
+  expect(new Synthesised(stack).permissions().Person).toEqual([CANDIDATE, SEND_TIMERS]);
 });
 
 test('an order of succession is passed to each connected candidate, with access to the roster', () => {
   const { stack, election } = make({ succession: 'seniority' });
   expect(election.connect(person(stack)).TENURE_SUCCESSION).toBe('seniority');
   const template = new Synthesised(stack);
-  expect(template.permissions().Person).toEqual([CANDIDATE, ROSTER, MAIL]);
+  expect(template.permissions().Person).toEqual([CANDIDATE, ROSTER, SEND_TIMERS]);
 });
 
 test('with an order of succession, a read-only function counts the standbys', () => {

@@ -12,9 +12,9 @@ import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { describe, expect, expectTypeOf, test } from 'vitest';
 import { Monitoring, type MonitoringProps } from '../../../lib/cloud/election/monitoring.js';
 import { Cell, type DashboardSettings, LeaseTable, TenureCluster } from '../../../lib/cloud/index.js';
-import { OFFICE_EVENTS } from '../../../lib/names/leadership-events.js';
+import { LEADERSHIP_EVENTS } from '../../../lib/names/leadership-events.js';
 import { METRICS, type MetricName } from '../../../lib/names/metrics.js';
-import { type Change, OFFICE_EVENT_SCHEMAS } from '../../../lib/serverless/leadership-event.js';
+import { LEADERSHIP_EVENT_SCHEMAS, type LeadershipChange } from '../../../lib/serverless/leadership-event.js';
 import type { MetricSink } from '../../../lib/serverless/meter.js';
 import { makeStack, Synthesised, withNag } from './template.js';
 
@@ -31,7 +31,7 @@ const functionOf = (stack: Stack, id: string) =>
   );
 
 /** Monitors an election that has every optional part. */
-function watch(props: Partial<MonitoringProps> = {}) {
+function monitor(props: Partial<MonitoringProps> = {}) {
   const stack = makeStack();
   const topic = new Topic(stack, 'Pager', { enforceSSL: true });
   const monitoring = new Monitoring(stack, 'Monitoring', {
@@ -148,7 +148,7 @@ describe('the table of metrics', () => {
     expect(TABLE).toEqual(expect.arrayContaining(emitted));
     // The types cover whatever the patterns miss.
     expectTypeOf<Parameters<MetricSink['add']>[0]>().toEqualTypeOf<MetricName>();
-    expectTypeOf<Change['metrics'][number][0]>().toEqualTypeOf<MetricName>();
+    expectTypeOf<LeadershipChange['metrics'][number][0]>().toEqualTypeOf<MetricName>();
   });
 
   test('only one file writes the embedded metric format', () => {
@@ -157,7 +157,7 @@ describe('the table of metrics', () => {
   });
 
   test.each(['always', 'scheduled'] as const)('the dashboard of mode %s shows exactly these metrics', (mode) => {
-    expect(metricsShown(boardOf(watch({ mode }).stack).widgets, 'Tenure')).toEqual(TABLE);
+    expect(metricsShown(boardOf(monitor({ mode }).stack).widgets, 'Tenure')).toEqual(TABLE);
   });
 
   test('the dashboard of an election without any parts shows them too', () => {
@@ -167,7 +167,7 @@ describe('the table of metrics', () => {
   });
 
   test('each alarm watches a single metric of this election', () => {
-    for (const { Namespace, MetricName, Metrics, Dimensions } of Object.values(alarmsOf(watch().stack))) {
+    for (const { Namespace, MetricName, Metrics, Dimensions } of Object.values(alarmsOf(monitor().stack))) {
       expect(Metrics).toBeUndefined();
       if (Namespace === 'AWS/SQS') continue;
       expect(Namespace).toBe('Tenure');
@@ -177,7 +177,7 @@ describe('the table of metrics', () => {
   });
 
   test('each metric has a method with its statistic, whose options cannot change the namespace or dimension', () => {
-    const { monitoring } = watch();
+    const { monitoring } = monitor();
     for (const [name, { statistic }] of Object.entries(METRICS)) {
       const metric = monitoring[`metric${name as MetricName}`]();
       expect(metric).toMatchObject({ namespace: 'Tenure', metricName: name, statistic });
@@ -215,14 +215,14 @@ describe('alarms', () => {
   };
 
   test('fire at these limits', () => {
-    expect(limits(watch().stack)).toEqual(DEFAULT);
+    expect(limits(monitor().stack)).toEqual(DEFAULT);
   });
 
   test('in mode scheduled, noLeader waits longer and flapping is off by default', () => {
     const { Flapping, ...rest } = DEFAULT;
     const NoLeader = rest.NoLeader.replace('3 of 3', '5 of 5');
-    expect(limits(watch({ mode: 'scheduled' }).stack)).toEqual({ ...rest, NoLeader });
-    expect(limits(watch({ mode: 'scheduled', alarms: { flapping: { threshold: 70 } } }).stack)).toMatchObject({
+    expect(limits(monitor({ mode: 'scheduled' }).stack)).toEqual({ ...rest, NoLeader });
+    expect(limits(monitor({ mode: 'scheduled', alarms: { flapping: { threshold: 70 } } }).stack)).toMatchObject({
       Flapping: Flapping.replace('5,', '70,'),
     });
   });
@@ -232,20 +232,20 @@ describe('alarms', () => {
     [{ leaseMs: 900_000 }, '18 of 18', 225_000],
     [{ stepDownMs: 2_000, requestTimeoutMs: 500 }, '3 of 3', 2_500],
   ])('with timings of %j, noLeader needs %s minutes and the margin is %i ms', (timings, minutes, margin) => {
-    const found = limits(watch(timings).stack);
+    const found = limits(monitor(timings).stack);
     expect(found.NoLeader).toContain(`${minutes} periods`);
     expect(found.MarginTooSmall).toContain(`LessThanThreshold ${margin},`);
   });
 
   test('notify the topic when they fire and when they clear', () => {
-    for (const { AlarmActions, OKActions } of Object.values(alarmsOf(watch().stack))) {
+    for (const { AlarmActions, OKActions } of Object.values(alarmsOf(monitor().stack))) {
       expect(AlarmActions).toEqual([{ Ref: expect.stringContaining('Pager') }]);
       expect(OKActions).toEqual(AlarmActions);
     }
   });
 
   test('can each be disabled, tuned and rerouted', () => {
-    const { stack, topic, monitoring } = watch({
+    const { stack, topic, monitoring } = monitor({
       alarms: {
         termFell: false,
         noTick: { topic: [] },
@@ -272,13 +272,13 @@ describe('alarms', () => {
       'noStandby',
       'noTick',
     ]);
-    const elsewhere = watch({ topic: undefined, alarms: { noLeader: { topic: [topic, topic] } } });
+    const elsewhere = monitor({ topic: undefined, alarms: { noLeader: { topic: [topic, topic] } } });
     expect(elsewhere.monitoring.alarms.noLeader).toBeDefined();
     expect(elsewhere.monitoring.alarms.flapping).toBeDefined();
   });
 
   test('a rerouted alarm notifies only its own topic', () => {
-    const { stack, monitoring } = watch({ alarms: false });
+    const { stack, monitoring } = monitor({ alarms: false });
     expect(monitoring.alarms).toEqual({});
     const mail = new Topic(stack, 'Mail');
     const pager = new Topic(stack, 'Other');
@@ -296,18 +296,18 @@ describe('alarms', () => {
   });
 
   test('are omitted if their metric is missing or they would always fire', () => {
-    const bare = watch({ functions: undefined, queues: undefined });
+    const bare = monitor({ functions: undefined, queues: undefined });
     expect(Object.keys(limits(bare.stack)).sort()).toEqual(['Flapping', 'MarginTooSmall', 'TermFell']);
-    const servers = watch({ functions: undefined, candidatesExpected: 2 }).monitoring.alarms;
+    const servers = monitor({ functions: undefined, candidatesExpected: 2 }).monitoring.alarms;
     expect([servers.noLeader, servers.noStandby, servers.noTick].map(Boolean)).toEqual([true, true, false]);
-    expect(watch({ candidatesExpected: 1 }).monitoring.alarms.noStandby).toBeUndefined();
-    expect(watch({ candidatesExpected: 1, alarms: { noStandby: {} } }).monitoring.alarms.noStandby).toBeDefined();
-    expect(watch({ alarms: false }).monitoring.alarms).toEqual({});
+    expect(monitor({ candidatesExpected: 1 }).monitoring.alarms.noStandby).toBeUndefined();
+    expect(monitor({ candidatesExpected: 1, alarms: { noStandby: {} } }).monitoring.alarms.noStandby).toBeDefined();
+    expect(monitor({ alarms: false }).monitoring.alarms).toEqual({});
   });
 
   test('with a standby counter, noStandby uses the count of the roster', () => {
     const stack = makeStack();
-    const called = watch({ functions: { standbyCounter: functionOf(stack, 'RollCall') } });
+    const called = monitor({ functions: { standbyCounter: functionOf(stack, 'RollCall') } });
     expect(limits(called.stack).NoStandby).toBe(
       'Maximum of Standbys LessThanThreshold 1, 5 of 5 periods of 60 s, breaching',
     );
@@ -318,7 +318,7 @@ describe('alarms', () => {
     const titles = boardOf(called.stack).widgets.map(({ properties }) => properties.title);
     expect(titles).toContain('Standbys on the roster');
     expect(titles).not.toContain('Candidates per minute');
-    const both = watch({
+    const both = monitor({
       functions: { standbyCounter: functionOf(stack, 'Other'), heartbeaters: [functionOf(stack, 'A')] },
     });
     expect(limits(both.stack).NoStandby).toContain('Standbys');
@@ -326,20 +326,24 @@ describe('alarms', () => {
     expect(mixed).toContain('can take over, only Lambda candidates');
     expect(mixed.length).toBeLessThanOrEqual(1_024);
     const alone = { functions: { standbyCounter: functionOf(stack, 'Alone') }, candidatesExpected: 1 };
-    expect(watch(alone).monitoring.alarms.noStandby).toBeUndefined();
+    expect(monitor(alone).monitoring.alarms.noStandby).toBeUndefined();
   });
 
   test('a standby counter is refused once noStandby uses another metric', () => {
-    const { stack, monitoring } = watch();
+    const { stack, monitoring } = monitor();
     expect(() => monitoring.addFunctions({ standbyCounter: functionOf(stack, 'Late') })).toThrow(
       'the alarm noStandby already exists and uses the metric Candidates. Pass `standbyCounter` to the constructor',
     );
-    const without = watch({ alarms: { noStandby: false } });
+    const without = monitor({ alarms: { noStandby: false } });
     expect(() => without.monitoring.addFunctions({ standbyCounter: functionOf(without.stack, 'Late') })).not.toThrow();
   });
 
   test('a function added later is monitored, and creates the missing alarms', () => {
-    const { stack, monitoring } = watch({ functions: { heartbeaters: [] }, queues: undefined, candidatesExpected: 0 });
+    const { stack, monitoring } = monitor({
+      functions: { heartbeaters: [] },
+      queues: undefined,
+      candidatesExpected: 0,
+    });
     expect(monitoring.alarms.noTick).toBeUndefined();
     monitoring.addFunctions({ heartbeaters: [functionOf(stack, 'D')] });
     monitoring.addFunctions({ heartbeaters: [functionOf(stack, 'E')], publisher: functionOf(stack, 'F') });
@@ -365,7 +369,7 @@ describe('alarms', () => {
     const all = { heartbeaters: [functionOf(makeStack(), 'A')], standbyCounter: functionOf(makeStack(), 'RollCall') };
     const variants: Partial<MonitoringProps>[] = [{ mode: 'always' }, { mode: 'scheduled' }, { functions: all }];
     for (const variant of variants) {
-      const { stack } = watch({ ...variant, election: 'e'.repeat(64), alarms: { flapping: {} } });
+      const { stack } = monitor({ ...variant, election: 'e'.repeat(64), alarms: { flapping: {} } });
       const template = new Synthesised(stack);
       const alarms = Object.entries(alarmsOf(stack));
       expect(alarms).toHaveLength(7);
@@ -379,7 +383,7 @@ describe('alarms', () => {
   });
 
   test('include the election, the tuned limits and ready-to-run commands', () => {
-    const { stack } = watch({ alarms: { noLeader: { evaluationPeriods: 7 }, flapping: { threshold: 2 } } });
+    const { stack } = monitor({ alarms: { noLeader: { evaluationPeriods: 7 }, flapping: { threshold: 2 } } });
     const template = new Synthesised(stack);
     const text = (name: string) => template.text(alarmsOf(stack)[name]!.AlarmDescription);
     expect(text('NoLeader')).toContain('No leader was seen for 7 minutes');
@@ -408,7 +412,7 @@ describe('the dashboard', () => {
   ];
 
   test.each(variants)('with %s: rows are full, nothing overlaps, and titles are unique', (_, props) => {
-    const { widgets } = boardOf(watch(props).stack);
+    const { widgets } = boardOf(monitor(props).stack);
     const cells = new Set<string>();
     const widths = new Map<number, number>();
     for (const { x, y, width, height, type, properties } of widgets) {
@@ -433,7 +437,7 @@ describe('the dashboard', () => {
   });
 
   test('shows the alarms first, then the leader', () => {
-    const { widgets, start, periodOverride } = boardOf(watch().stack);
+    const { widgets, start, periodOverride } = boardOf(monitor().stack);
     expect([start, periodOverride]).toEqual(['-P1D', 'inherit']);
     expect(widgets.slice(0, 8).map(({ type, properties }) => [type, properties.title])).toEqual([
       ['text', undefined],
@@ -452,18 +456,19 @@ describe('the dashboard', () => {
   test.each(['always', 'scheduled'] as const)(
     'reads the changes of mode %s from fields that the publisher logs',
     (mode) => {
-      const { widgets } = boardOf(watch({ mode }).stack);
+      const { widgets } = boardOf(monitor({ mode }).stack);
       const queries = widgets.filter(({ type }) => type === 'log').map(({ properties }) => properties.query!);
       expect(queries).toHaveLength(2);
       const [now, changes] = queries;
       expect(changes).toContain("SOURCE '/publisher' | fields @timestamp, message, term, holder, previous, reason\n");
       expect(changes).toMatch(/sort @timestamp desc, term desc, beat desc\n\| limit 20$/);
       expect(now).toMatch(/limit 1$/);
-      const logged = new Set(Object.values(OFFICE_EVENT_SCHEMAS).flatMap((schema) => Object.keys(schema.shape)));
+      const logged = new Set(Object.values(LEADERSHIP_EVENT_SCHEMAS).flatMap((schema) => Object.keys(schema.shape)));
       const grammar = ['fields', 'filter', 'sort', 'limit', 'desc', 'and', 'or', 'not', 'in', 'ispresent', 'timestamp'];
       for (const query of queries) {
         expect(query).toContain('election = "billing"');
-        for (const [, text] of query.matchAll(/"(Leader \w+)"/g)) expect(Object.values(OFFICE_EVENTS)).toContain(text);
+        for (const [, text] of query.matchAll(/"(Leader \w+)"/g))
+          expect(Object.values(LEADERSHIP_EVENTS)).toContain(text);
         const [, ...lines] = query.split(' | fields ');
         const words = lines
           .join('')
@@ -476,7 +481,7 @@ describe('the dashboard', () => {
   );
 
   test('marks the step-down time and the alarm thresholds', () => {
-    const { widgets } = boardOf(watch({ alarms: { marginTooSmall: { threshold: 1_700 }, noStandby: false } }).stack);
+    const { widgets } = boardOf(monitor({ alarms: { marginTooSmall: { threshold: 1_700 }, noStandby: false } }).stack);
     const lines = (title: string) =>
       widgets
         .find(({ properties }) => properties.title === title)!
@@ -486,7 +491,7 @@ describe('the dashboard', () => {
   });
 
   test('shows the health of queues, functions, stream and table', () => {
-    const { widgets } = boardOf(watch().stack);
+    const { widgets } = boardOf(monitor().stack);
     const shown = JSON.stringify(widgets);
     for (const name of [
       'ApproximateNumberOfMessagesDelayed',
@@ -506,17 +511,17 @@ describe('the dashboard', () => {
   });
 
   test('can be named, given a time range, extended and disabled', () => {
-    const { stack, monitoring } = watch({ dashboard: { name: 'billing_leader', interval: Duration.hours(3) } });
+    const { stack, monitoring } = monitor({ dashboard: { name: 'billing_leader', interval: Duration.hours(3) } });
     const { widgets } = boardOf(stack);
     const bottom = Math.max(...widgets.map(({ y, height }) => y + height));
     monitoring.dashboard!.addWidgets(new TextWidget({ markdown: 'mine', width: 24, height: 1 }));
-    const more = watch({ dashboard: { name: 'billing_leader', interval: Duration.hours(3) } });
+    const more = monitor({ dashboard: { name: 'billing_leader', interval: Duration.hours(3) } });
     more.monitoring.dashboard!.addWidgets(new TextWidget({ markdown: 'mine', width: 24, height: 1 }));
     const board = boardOf(more.stack);
     expect(board.start).toBe('-PT3H');
     expect(board.widgets.at(-1)).toMatchObject({ y: bottom, properties: { markdown: 'mine' } });
     expect(new Synthesised(more.stack).only('AWS::CloudWatch::Dashboard').DashboardName).toBe('billing_leader');
-    const without = watch({ dashboard: false });
+    const without = monitor({ dashboard: false });
     expect(without.monitoring.dashboard).toBeUndefined();
     expect(new Synthesised(without.stack).of('AWS::CloudWatch::Dashboard')).toEqual({});
   });
@@ -543,8 +548,8 @@ describe.each<[string, (stack: Stack, dashboard?: DashboardSettings) => unknown]
 });
 
 test('cdk-nag finds nothing', () => {
-  expect(() => new Synthesised(withNag(watch().stack))).not.toThrow();
-  expect(() => new Synthesised(withNag(watch({ mode: 'scheduled', topic: undefined }).stack))).not.toThrow();
+  expect(() => new Synthesised(withNag(monitor().stack))).not.toThrow();
+  expect(() => new Synthesised(withNag(monitor({ mode: 'scheduled', topic: undefined }).stack))).not.toThrow();
 });
 
 test.each<[Record<string, unknown>, string]>([
@@ -568,6 +573,6 @@ test.each<[Record<string, unknown>, string]>([
   ],
   [{ dashboard: { name: 'my board' } }, '`dashboard.name` must be letters, digits, `-` and `_`, but is "my board".'],
 ])('%j is refused, with what was expected', (props, message) => {
-  expect(() => watch(props as Partial<MonitoringProps>)).toThrow(message);
-  expect(() => watch(props as Partial<MonitoringProps>)).toThrow('Tenure, at Stack/Monitoring');
+  expect(() => monitor(props as Partial<MonitoringProps>)).toThrow(message);
+  expect(() => monitor(props as Partial<MonitoringProps>)).toThrow('Tenure, at Stack/Monitoring');
 });

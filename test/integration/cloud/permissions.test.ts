@@ -69,7 +69,7 @@ const NETWORK =
   'ec2:AssignPrivateIpAddresses, ec2:UnassignPrivateIpAddresses on *';
 
 /** An election with the user's own VPC, key and permissions boundary. */
-function fortified() {
+function hardened() {
   const stack = makeStack({ region: 'eu-west-1' });
   const election = new ServerlessElection(stack, 'Election', {
     election: 'demo',
@@ -84,7 +84,7 @@ function fortified() {
 }
 
 test('with a VPC and a key, each role may also use those', () => {
-  const { stack } = fortified();
+  const { stack } = hardened();
   const permissions = new Synthesised(stack).permissions();
   const sorted = (lines: string[]) => [...new Set(lines)].sort();
   const found = Object.fromEntries(Object.entries(permissions).map(([role, lines]) => [role, sorted(lines)]));
@@ -117,7 +117,7 @@ test('with a VPC and a key, each role may also use those', () => {
 });
 
 test('no action or resource is a wildcard, except the network interfaces of a VPC', () => {
-  for (const stack of [fortified().stack, makeDemo()]) {
+  for (const stack of [hardened().stack, makeDemo()]) {
     const lines = Object.values(new Synthesised(stack).permissions()).flat();
     // A condition may have a wildcard, to cover all elections of the table.
     const actions = lines.map((line) => line.split(' if ')[0]!);
@@ -126,7 +126,7 @@ test('no action or resource is a wildcard, except the network interfaces of a VP
 });
 
 test('every role has the permissions boundary', () => {
-  const roles = Object.values(new Synthesised(fortified().stack).of('AWS::IAM::Role'));
+  const roles = Object.values(new Synthesised(hardened().stack).of('AWS::IAM::Role'));
   expect(roles).toHaveLength(5);
   for (const { Properties } of roles) {
     expect(JSON.stringify(Properties.PermissionsBoundary)).toContain('policy/PowerUserAccess');
@@ -134,7 +134,7 @@ test('every role has the permissions boundary', () => {
 });
 
 test('no function may write to a queue or table that invokes it, so no invocation loop can form', () => {
-  for (const stack of [fortified().stack, makeDemo()]) {
+  for (const stack of [hardened().stack, makeDemo()]) {
     const template = new Synthesised(stack);
     const permissions = template.permissions();
     const mappings = Object.values(template.of('AWS::Lambda::EventSourceMapping'));
@@ -158,7 +158,7 @@ test('no function may write to a queue or table that invokes it, so no invocatio
 });
 
 test('only Lambda can assume the roles of functions, and only EventBridge Scheduler the role of the tick', () => {
-  for (const [path, { Properties }] of Object.entries(new Synthesised(fortified().stack).of('AWS::IAM::Role'))) {
+  for (const [path, { Properties }] of Object.entries(new Synthesised(hardened().stack).of('AWS::IAM::Role'))) {
     const Service = path.endsWith('/Tick/Role') ? 'scheduler.amazonaws.com' : 'lambda.amazonaws.com';
     expect(Properties.AssumeRolePolicyDocument).toMatchObject({
       Statement: [{ Action: 'sts:AssumeRole', Effect: 'Allow', Principal: { Service } }],

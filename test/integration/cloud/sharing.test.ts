@@ -9,7 +9,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { expect, test } from 'vitest';
 import { LeadershipEvents, LeaseTable, ServerlessElection, SharedParts } from '../../../lib/cloud/index.js';
-import { Estate, type Template } from '../../../lib/cloud/rules/deployment.js';
+import { Deployment, type Template } from '../../../lib/cloud/rules/deployment.js';
 import { isAllowed } from '../../../lib/cloud/rules/policies.js';
 import { makeApp, makeStack, Synthesised } from './template.js';
 
@@ -209,15 +209,15 @@ test('the deployed policies decide who reads the stream, who publishes, and what
     (election) => new ServerlessElection(stack, election, { election, table, candidates: 1 }),
   );
   const { json } = new Synthesised(stack);
-  const estate = new Estate([{ name: 'S', ...env, template: json as Template }]);
+  const deployment = new Deployment([{ name: 'S', ...env, template: json as Template }]);
   const idOf = (construct: { node: { defaultChild?: unknown } }) =>
     String(stack.resolve((construct.node.defaultChild as { logicalId: string }).logicalId));
   const leases = `{S.${idOf(table.table)}!Arn}`;
-  const roles = estate.of('AWS::IAM::Role');
+  const roles = deployment.of('AWS::IAM::Role');
   const whoMay = (action: string, on: string, key?: string) =>
     roles
       .filter(({ id }) =>
-        isAllowed(estate, { by: id, action, on, context: key ? { 'dynamodb:LeadingKeys': [key] } : {} }),
+        isAllowed(deployment, { by: id, action, on, context: key ? { 'dynamodb:LeadingKeys': [key] } : {} }),
       )
       .map(({ metadata }) => String(metadata['aws:cdk:path']).split('/').slice(1, -2).join('/'));
   const watchdog = 'Leases/Shared/Watchdog/Watchdog';
@@ -236,13 +236,13 @@ test('the deployed policies decide who reads the stream, who publishes, and what
   const admin = { by: 'service:any', on: leases };
   const replication =
     'arn:aws:iam::123456789012:role/aws-service-role/replication.dynamodb.amazonaws.com/AWSServiceRoleForDynamoDBReplication';
-  const table1 = estate.of('AWS::DynamoDB::GlobalTable')[0]!;
+  const table1 = deployment.of('AWS::DynamoDB::GlobalTable')[0]!;
   const [policy] = (
     table1.properties.Replicas as { ResourcePolicy: { PolicyDocument: { Statement: object[] } } }[]
   ).map(({ ResourcePolicy }) => ResourcePolicy.PolicyDocument);
   policy!.Statement.push({ Effect: 'Allow', Principal: '*', Action: 'dynamodb:*', Resource: '*' });
   const may = (action: string, who: string, key = 'election#billing') =>
-    isAllowed(estate, { ...admin, action, context: { 'aws:PrincipalArn': [who], 'dynamodb:LeadingKeys': [key] } });
+    isAllowed(deployment, { ...admin, action, context: { 'aws:PrincipalArn': [who], 'dynamodb:LeadingKeys': [key] } });
   const somebody = 'arn:aws:iam::123456789012:role/Admin';
   expect(['PutItem', 'DeleteItem', 'UpdateTimeToLive'].map((one) => may(`dynamodb:${one}`, somebody))).toEqual([
     false,

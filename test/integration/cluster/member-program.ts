@@ -14,6 +14,6 @@ const channel = new SupervisorChannel<string, never>();
 const cluster = new Cluster(options);
 cluster.on('error', ({ message }) => channel.report(message));
 const membership = await cluster.join({ id, registrar: false, peers: {} });
-channel.onEnd(() => {
+channel.onTerminate(() => {
   void membership.leave().then(() => process.exit());
 });

@@ -10,7 +10,7 @@ import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
-import { complaints } from './axe.js';
+import { axeViolations } from './axe.js';
 import { findChromium } from './browser.js';
 import { badContrasts } from './contrast.js';
 import { type PageSettings, Pages } from './pages.js';
@@ -109,7 +109,7 @@ describe.skipIf(chromium === undefined)('the page of a cell', () => {
     async (colorScheme) => {
       const page = await open({ colorScheme, viewport: { width: 390, height: 844 } });
       await until('the tree', async () => (await nodes(page)).length > 0);
-      expect(await complaints(page)).toEqual([]);
+      expect(await axeViolations(page)).toEqual([]);
       expect((await badContrasts(page)).bad).toEqual([]);
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
     },

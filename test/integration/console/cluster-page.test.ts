@@ -5,7 +5,7 @@ import type { ClusterView } from '../../../lib/console/cluster-view.js';
 import { type Console, startConsole } from '../../../lib/console/console.js';
 import { TenureError } from '../../../lib/index.js';
 import { until } from '../../support/until.js';
-import { complaints } from './axe.js';
+import { axeViolations } from './axe.js';
 import { findChromium } from './browser.js';
 import { badContrasts } from './contrast.js';
 import { type PageSettings, Pages } from './pages.js';
@@ -84,7 +84,7 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
     '%s: passes axe, has enough contrast, and does not overflow',
     async (colorScheme) => {
       const page = await open({ colorScheme, viewport: { width: 390, height: 844 } });
-      expect(await complaints(page)).toEqual([]);
+      expect(await axeViolations(page)).toEqual([]);
       const { texts, bad } = await badContrasts(page);
       expect(texts).toBeGreaterThan(40);
       expect(bad).toEqual([]);

@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
 import { createTable, Election } from '../../../lib/index.js';
 import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/engine.js';
-import { OUTSIDE } from '../../support/scene.js';
+import { LONG_TIMINGS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../cli/cli.js';
 import { findChromium } from './browser.js';
@@ -37,9 +37,9 @@ describe.skipIf(chromium === undefined)('the page', () => {
   afterAll(() => pages?.close());
 
   test('of a console that is paused, resumed and closed', async ({ cli, scene }) => {
-    const ada = await scene.candidate({ ...OUTSIDE, id: 'ada' }).lead();
+    const ada = await scene.candidate({ ...LONG_TIMINGS, id: 'ada' }).lead();
     const server = cli.start(['console', scene.name, '--port', '0', '--json']);
-    await server.says('url', 'out');
+    await server.waitForOutput('url', 'out');
     const page = await pages.open(JSON.parse(server.out).url);
     await says(page, /^ada leads term 1$/);
     await noteHeadlines(page);
@@ -64,13 +64,13 @@ describe.skipIf(chromium === undefined)('the page', () => {
     const tableName = 'tenure';
     await createTable({ client, tableName, stream: false });
     // The lease outlasts the pause, so any reported expiry would be false.
-    const patient = { leaseMs: 600_000, renewMs: 10_000, stepDownMs: 200, requestTimeoutMs: 9_000 };
-    const election = new Election({ name: 'billing', tableName, client, id: 'ada', ...patient });
+    const longLease = { leaseMs: 600_000, renewMs: 10_000, stepDownMs: 200, requestTimeoutMs: 9_000 };
+    const election = new Election({ name: 'billing', tableName, client, id: 'ada', ...longLease });
     scene.afterwards(() => election.close());
     const leadership = await election.campaign();
     const env = { ...engineEnv(engine.endpoint), TENURE_TABLE: tableName };
     const server = cli.start(['console', 'billing', '--port', '0', '--json'], { env });
-    await server.says('url', 'out');
+    await server.waitForOutput('url', 'out');
     const page = await pages.open(JSON.parse(server.out).url);
     await says(page, /^ada leads term 1$/);
     await noteHeadlines(page);

@@ -4,7 +4,7 @@ import { startConsole } from '../../../lib/console/console.js';
 import type { ConsoleEvent, EmitEvent } from '../../../lib/console/console-events.js';
 import type { ConsoleSource } from '../../../lib/console/console-source.js';
 import { until } from '../../support/until.js';
-import { complaints } from './axe.js';
+import { axeViolations } from './axe.js';
 import { findChromium } from './browser.js';
 import { drawnToFit, log, Pages, row } from './pages.js';
 
@@ -25,7 +25,7 @@ let pages: Pages;
 const undo: (() => Promise<void>)[] = [];
 
 /** Starts a console whose events the test supplies. */
-async function planted(...events: ConsoleEvent[]) {
+async function scriptedConsole(...events: ConsoleEvent[]) {
   let emit: EmitEvent = () => {};
   const source: ConsoleSource = {
     title: 'planted',
@@ -61,7 +61,7 @@ describe.skipIf(chromium === undefined)('the states of the page', () => {
   afterAll(() => pages?.close());
 
   test('shows a dead leader with its remaining lease, and no leader only after the expiry', async () => {
-    const { url, emit } = await planted(...THREE, ledBy('ada', 1));
+    const { url, emit } = await scriptedConsole(...THREE, ledBy('ada', 1));
     const page = await pages.open(url);
     const headline = () => page.textContent('#headline');
     await until('the leader', async () => (await headline()) === 'ada leads term 1');
@@ -70,18 +70,18 @@ describe.skipIf(chromium === undefined)('the states of the page', () => {
     emit({ is: 'expired', election, at: Date.now(), term: 1, holder: 'ada', text: 'the lease of ada has expired' });
     await until('the end of its lease', async () => (await headline()) === 'No leader');
     expect(await page.textContent('#why')).toContain('The lease of ada, leader of term 1, has expired');
-    expect(await complaints(page)).toEqual([]);
+    expect(await axeViolations(page)).toEqual([]);
   });
 
   test('suggests a command if there is no election', async () => {
-    const page = await pages.open((await planted()).url);
+    const page = await pages.open((await scriptedConsole()).url);
     await until('the headline', async () => (await page.textContent('#headline')) === 'There is no election yet');
     expect(await page.textContent('#to-type')).toBe('tenure run billing -- sleep 600');
-    expect(await complaints(page)).toEqual([]);
+    expect(await axeViolations(page)).toEqual([]);
   });
 
   test('reports an unknown election in the URL, and offers the others', async () => {
-    const { url } = await planted(...THREE, ledBy('ada', 1));
+    const { url } = await scriptedConsole(...THREE, ledBy('ada', 1));
     const page = await pages.open(`${url}&election=payroll`);
     await until(
       'the headline',
@@ -93,7 +93,7 @@ describe.skipIf(chromium === undefined)('the states of the page', () => {
   });
 
   test('marks the data as stale while the table does not answer', async () => {
-    const { url, emit } = await planted(...THREE, ledBy('ada', 1));
+    const { url, emit } = await scriptedConsole(...THREE, ledBy('ada', 1));
     const page = await pages.open(url);
     const at = Date.now();
     emit({ is: 'trouble', election, at, heardAt: at, message: 'the table does not answer', text: 'no answer' });
@@ -102,14 +102,14 @@ describe.skipIf(chromium === undefined)('the states of the page', () => {
     expect(await page.textContent('#why')).toBe('The console is running, but the table does not answer.');
     expect(await page.textContent('#left')).toBe('unknown');
     expect(await page.locator('button[data-action]:enabled').count()).toBe(0);
-    expect(await complaints(page)).toEqual([]);
+    expect(await axeViolations(page)).toEqual([]);
     emit({ is: 'trouble', election, at, text: 'the table answers again' });
     await until('the leader again', async () => (await page.textContent('#headline')) === 'ada leads term 1');
     expect((await log(page))[0]).toContain('the table answers again');
   });
 
   test('keeps the focus and the layout after a key press', async () => {
-    const { url, emit } = await planted(...THREE, ledBy('ada', 1));
+    const { url, emit } = await scriptedConsole(...THREE, ledBy('ada', 1));
     const page = await pages.open(url);
     await page.waitForSelector('#challenge:enabled');
     await drawnToFit(page, '#lanes');

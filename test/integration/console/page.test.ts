@@ -63,9 +63,9 @@ class Stage {
 }
 
 // Suites run concurrently, to wait for their leases in parallel. The tests within a suite run in order.
-const SIDE_BY_SIDE = { concurrent: true };
+const CONCURRENT = { concurrent: true };
 
-describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
+describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
   const stage = new Stage(3);
 
   test.sequential('shows the leader in the headline and the timeline, with the reason, the remaining lease and the successors', async () => {
@@ -153,7 +153,7 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
       const before = await log(page);
       line.cut();
       await page.waitForSelector('#link:not([data-state="live"])');
-      line.mend();
+      line.restore();
       await page.waitForSelector('#link[data-state="live"]');
       await until('heartbeats again', async () => Number.parseFloat((await page.textContent('#left')) ?? '') > 0);
       const after = await log(page);
@@ -217,7 +217,7 @@ describe.skipIf(chromium === undefined)('the page', SIDE_BY_SIDE, () => {
   });
 });
 
-describe.skipIf(chromium === undefined)('the page during a lease expiry', SIDE_BY_SIDE, () => {
+describe.skipIf(chromium === undefined)('the page during a lease expiry', CONCURRENT, () => {
   const stage = new Stage(2);
 
   test.sequential('Kill leads to a failover, which is shown with its duration', async () => {
@@ -256,7 +256,7 @@ describe.skipIf(chromium === undefined)('the page during a lease expiry', SIDE_B
   });
 });
 
-describe.skipIf(chromium === undefined)('the page during a partition', SIDE_BY_SIDE, () => {
+describe.skipIf(chromium === undefined)('the page during a partition', CONCURRENT, () => {
   const stage = new Stage(2);
 
   test.sequential('a partitioned leader keeps running, loses its term, and is a standby after it reconnects', async () => {

@@ -8,7 +8,7 @@ import { openBrowser } from './browser.js';
 const BROKEN = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED|ERR_CONNECTION_RESET|ERR_EMPTY_RESPONSE/;
 
 /** Pages share one renderer process, because a process for each would double their cost. */
-const SPARING = ['--disable-site-isolation-trials', '--renderer-process-limit=1'];
+const SHARED_PROCESS_FLAGS = ['--disable-site-isolation-trials', '--renderer-process-limit=1'];
 
 /** Shared by concurrent users, and closed after the last, because an idle browser was seen to keep a core busy. */
 let browser: Promise<Browser> | undefined;
@@ -22,7 +22,7 @@ export interface PageSettings {
 
 export class Pages {
   /** Errors logged by the pages. Any entry fails the test. */
-  readonly #complaints: string[] = [];
+  readonly #errors: string[] = [];
 
   private constructor(
     private readonly context: BrowserContext,
@@ -32,7 +32,7 @@ export class Pages {
 
   static async start(chromium: string): Promise<Pages> {
     users += 1;
-    browser ??= openBrowser(chromium, SPARING);
+    browser ??= openBrowser(chromium, SHARED_PROCESS_FLAGS);
     const context = await (await browser).newContext();
     return new Pages(context, await context.newPage());
   }
@@ -43,9 +43,9 @@ export class Pages {
     await page.setViewportSize(viewport ?? { width: 1280, height: 1000 });
     await page.emulateMedia(media);
     page.on('console', (message) => {
-      if (message.type() === 'error' && !BROKEN.test(message.text())) this.#complaints.push(message.text());
+      if (message.type() === 'error' && !BROKEN.test(message.text())) this.#errors.push(message.text());
     });
-    page.on('pageerror', (error) => this.#complaints.push(error.message));
+    page.on('pageerror', (error) => this.#errors.push(error.message));
     await page.goto(address);
     await page.waitForSelector('#link[data-state="live"]');
     return page;
@@ -54,7 +54,7 @@ export class Pages {
   /** Closes all pages, and fails if any has logged an error. */
   async clear(): Promise<void> {
     for (const page of this.context.pages()) if (page !== this.first) await page.close();
-    expect(this.#complaints.splice(0)).toEqual([]);
+    expect(this.#errors.splice(0)).toEqual([]);
   }
 
   async close(): Promise<void> {

@@ -2,7 +2,7 @@
  * A source of sample events that covers everything the page can show: twelve candidates, and five minutes of terms,
  * heartbeats, kills, pauses, partitions, challenges and rejected writes. The last term is still running.
  */
-import type { ConsoleEvent, EmitEvent, Passing } from '../../../lib/console/console-events.js';
+import type { ConsoleEvent, EmitEvent, LeaderChangeKind } from '../../../lib/console/console-events.js';
 import type { ConsoleSource } from '../../../lib/console/console-source.js';
 import { sampleCluster } from './sample-cluster.js';
 
@@ -84,7 +84,7 @@ function history(now: number): ConsoleEvent[] {
   ];
 }
 
-const howOf = (isGivenBack: boolean): Passing => (isGivenBack ? 'hand-over' : 'failover');
+const howOf = (isGivenBack: boolean): LeaderChangeKind => (isGivenBack ? 'hand-over' : 'failover');
 
 /** Emits the events of a standby. */
 function asides(

@@ -22,7 +22,7 @@ test('logs a challenge once, even if the next term is observed before the respon
   await until('the leader', () => watched.tracker.current.holder === 'ada');
 
   const answered = watched.challenge();
-  watched.tracker.termBegan({ term: 2, holder: 'ben', leaseMs: 600_000, at: Date.now() }); // As a local candidate would report it.
+  watched.tracker.termStarted({ term: 2, holder: 'ben', leaseMs: 600_000, at: Date.now() }); // As a local candidate would report it.
   await answered;
 
   expect(events.filter(({ is }) => is === 'challenge')).toMatchObject([

@@ -24,7 +24,7 @@ import { ServerlessElection } from '../../../lib/cloud/index.js';
 import { Election } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
-import { OFFICE_EVENTS } from '../../../lib/names/leadership-events.js';
+import { LEADERSHIP_EVENTS } from '../../../lib/names/leadership-events.js';
 import { heartbeater } from '../../../lib/serverless/index.js';
 import { built } from '../../support/built.js';
 import { freshTable, type TestTable, workTableOf } from '../../support/table.js';
@@ -121,12 +121,12 @@ describe('functions', () => {
       'detail-type': type,
       detail: { election: 'consumed', term, beat, ...(holder && { holder }) },
     });
-    const elected = event(OFFICE_EVENTS.elected, 2, 0, 'b');
+    const elected = event(LEADERSHIP_EVENTS.elected, 2, 0, 'b');
     expect(await handler(elected)).toBe('kept');
     expect(await handler(elected)).toBe('older');
-    expect(await handler(event(OFFICE_EVENTS.expired, 1, 7))).toBe('older');
+    expect(await handler(event(LEADERSHIP_EVENTS.expired, 1, 7))).toBe('older');
     expect(await item('consumed')).toMatchObject({ term: 2, beat: 0, holder: 'b' });
-    expect(await handler(event(OFFICE_EVENTS.resigned, 2, 3))).toBe('kept');
+    expect(await handler(event(LEADERSHIP_EVENTS.resigned, 2, 3))).toBe('kept');
     expect(await item('consumed')).toMatchObject({ term: 2, beat: 3, holder: null, change: 'Leader Resigned' });
   });
 });

@@ -7,7 +7,12 @@ import type { AddressInfo, Socket } from 'node:net';
 import { DynamoDBClient, type DynamoDBClientConfig, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { type AnyDynamoDBClient, type Lent, leaseClientConfig, lendClient } from '../../../lib/dynamo/client.js';
+import {
+  type AnyDynamoDBClient,
+  acquireClient,
+  type ClientHandle,
+  leaseClientConfig,
+} from '../../../lib/dynamo/client.js';
 import { until } from '../../support/until.js';
 
 beforeEach(() => {
@@ -19,7 +24,7 @@ afterEach(() => {
 });
 
 const lend = (client?: AnyDynamoDBClient, wanted: { tableName?: string; asGiven?: boolean } = {}, limitMs = 1_500) =>
-  lendClient({ tableName: 't', requestTimeoutMs: limitMs, client, ...wanted });
+  acquireClient({ tableName: 't', requestTimeoutMs: limitMs, client, ...wanted });
 
 describe('is shared', () => {
   let destroyed: number;
@@ -64,8 +69,8 @@ describe('is shared', () => {
 
   test('but each table has its own limiter', () => {
     const [one, again, other] = [lend(), lend(), lend(undefined, { tableName: 'other' })];
-    expect(again.gate).toBe(one.gate);
-    expect(other.gate).not.toBe(one.gate);
+    expect(again.limiter).toBe(one.limiter);
+    expect(other.limiter).not.toBe(one.limiter);
     for (const lent of [one, again, other]) lent.release();
   });
 
@@ -98,7 +103,7 @@ describe('the hidden state of the SDK', () => {
   let requests: IncomingMessage[];
   let sockets: Set<Socket>;
   let opened: number;
-  const lents: Lent[] = [];
+  const lents: ClientHandle[] = [];
 
   beforeEach(async () => {
     requests = [];
@@ -132,7 +137,7 @@ describe('the hidden state of the SDK', () => {
     return lent;
   };
   const get = () => new GetItemCommand({ TableName: 't', Key: { pk: { S: 'a' }, sk: { S: 'b' } } });
-  const sent = (lent: Lent, signal?: AbortSignal) =>
+  const sent = (lent: ClientHandle, signal?: AbortSignal) =>
     lent.client.send(get(), { abortSignal: signal }).then(
       () => 'answered',
       (error: Error) => error.name,
@@ -163,16 +168,16 @@ describe('the hidden state of the SDK', () => {
 
   test('mode `adaptive` is reported for a client that is used unchanged', async () => {
     const lent = lend(theirs({ retryMode: 'adaptive' }), { asGiven: true });
-    expect(await lent.unfit).toMatchObject({ code: 'BadOption', message: expect.stringContaining("'standard'") });
-    expect(await lend(theirs(), { asGiven: true }).unfit).toBeUndefined();
-    expect(await borrowed(theirs({ retryMode: 'adaptive' })).unfit).toBeUndefined(); // its retries are not used
+    expect(await lent.configError).toMatchObject({ code: 'BadOption', message: expect.stringContaining("'standard'") });
+    expect(await lend(theirs(), { asGiven: true }).configError).toBeUndefined();
+    expect(await borrowed(theirs({ retryMode: 'adaptive' })).configError).toBeUndefined(); // its retries are not used
     const unreadable = {
       send: () => Promise.resolve({}),
       config: { retryMode: () => Promise.reject(new Error('no')) },
     };
-    expect(await lend(unreadable as unknown as DynamoDBClient).unfit).toBeUndefined();
+    expect(await lend(unreadable as unknown as DynamoDBClient).configError).toBeUndefined();
     const plain = { send: () => Promise.resolve({}), config: { retryMode: 'adaptive' } };
-    expect(await lend(plain as unknown as DynamoDBClient).unfit).toMatchObject({ code: 'BadOption' });
+    expect(await lend(plain as unknown as DynamoDBClient).configError).toMatchObject({ code: 'BadOption' });
   });
 
   test('connection pool: an application that exhausts its sockets does not delay the lease', async () => {

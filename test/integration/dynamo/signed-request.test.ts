@@ -5,15 +5,15 @@ import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynam
 import { describe, expect, test } from 'vitest';
 import { type SignedRequest, signedRequest } from '../../../lib/dynamo/signed-request.js';
 import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
-import { electionPlace } from '../../../lib/lease/key.js';
-import { AT, by, officeOf, onEachEngine, Stage } from '../../support/lease.js';
+import { electionKeys } from '../../../lib/lease/key.js';
+import { AT, by, LeaseFixture, onEachEngine, ownershipOf } from '../../support/lease.js';
 import { freshTable } from '../../support/table.js';
 
 const CREDENTIALS = { accessKeyId: 'id', secretAccessKey: 'secret' };
 
 const burial = (client: DynamoDBClient, tableName = 't', election = 'billing'): Promise<SignedRequest> =>
   signedRequest(client, (sender) =>
-    new DynamoLeaseStore(sender, tableName, electionPlace(election)).bury({ ...by(officeOf('a')), at: AT }),
+    new DynamoLeaseStore(sender, tableName, electionKeys(election)).bury({ ...by(ownershipOf('a')), at: AT }),
   );
 
 /** Sends it without the SDK or credentials. @returns the HTTP status */
@@ -27,7 +27,7 @@ const send = ({ hostname, port, path, headers, body }: SignedRequest) =>
 
 onEachEngine('a signed request', (endpoint) => {
   test('is not sent when it is signed, and takes effect once when another process sends it', async () => {
-    const stage = new Stage(await freshTable(endpoint));
+    const stage = new LeaseFixture(await freshTable(endpoint));
     await stage.held();
     const request = await burial(stage.table.client, stage.table.tableName, stage.name);
     expect((await stage.store.read())?.holder).toBe('a');

@@ -10,12 +10,12 @@ import {
 } from '@aws-sdk/lib-dynamodb';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { Fence } from '../../../lib/election/fence.js';
-import { Stage } from '../../support/lease.js';
+import { LeaseFixture } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 
 let table: TestTable;
 let documents: DynamoDBDocumentClient;
-let stage: Stage;
+let stage: LeaseFixture;
 let Key: { pk: string; sk: string };
 let TableName: string;
 
@@ -25,7 +25,7 @@ beforeAll(async () => {
   TableName = table.tableName;
 });
 beforeEach(() => {
-  stage = new Stage(table);
+  stage = new LeaseFixture(table);
   Key = { pk: `account-${randomBytes(6).toString('hex')}`, sk: 'x' };
 });
 
@@ -249,8 +249,8 @@ describe('refused()', () => {
     expect(fence.refused(await errorOf(documents.send(new PutCommand(own))))).toBe(false);
     await put(fenceOf(9, 'x', 'another'), 1, { attribute: 'fence:another' });
     expect(fence.refused(await errorOf(documents.send(new PutCommand(own))))).toBe(false);
-    const silent = { ...own, ReturnValuesOnConditionCheckFailure: 'NONE' as const };
-    expect(fence.refused(await errorOf(documents.send(new PutCommand(silent))))).toBe(false);
+    const unreported = { ...own, ReturnValuesOnConditionCheckFailure: 'NONE' as const };
+    expect(fence.refused(await errorOf(documents.send(new PutCommand(unreported))))).toBe(false);
     for (const error of [
       new Error('boom'),
       undefined,

@@ -23,7 +23,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('guarded elections (the
     expect(mine()).toHaveLength(1);
     await a.election.close();
     await until('none is left', () => mine().length === 0);
-    expect([...a.troubles(), ...b.troubles()]).toEqual([]);
+    expect([...a.errorCodes(), ...b.errorCodes()]).toEqual([]);
   });
 
   test('with a custom client have no guardian, report that once, and still lead', async ({ scene }) => {
@@ -33,7 +33,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('guarded elections (the
     const leadership = await a.lead();
     await until('two heartbeats', () => a.seen('heartbeat').length >= 2);
     leadership.assertHeld();
-    expect(a.troubles()).toEqual(['GuardianFailed']);
+    expect(a.errorCodes()).toEqual(['GuardianFailed']);
   });
 });
 
@@ -55,9 +55,9 @@ describe('a guardian cannot run', () => {
     vi.resetModules();
     const { guardianProcess } = await import('../../../lib/election/guardian/guardian-process.js');
     const heard: string[] = [];
-    guardianProcess.enter((why) => heard.push(why));
+    guardianProcess.register((why) => heard.push(why));
     await until('the error', () => heard.length === 1);
-    guardianProcess.enter((why) => heard.push(why));
+    guardianProcess.register((why) => heard.push(why));
     expect(heard[1]).toBe(heard[0]);
     expect(heard[0]).toMatch(expected);
     expect(guardianProcess.pid).toBeUndefined();

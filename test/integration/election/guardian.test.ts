@@ -11,7 +11,7 @@ import { GUARDIAN_PROGRAM } from '../../../lib/election/guardian/guardian-progra
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { bundled } from '../../support/bundled.js';
-import type { GuardedTask, News, Trouble } from '../../support/guarded-program.js';
+import type { GuardedReport, GuardedTask, ProcessFault } from '../../support/guarded-program.js';
 import { type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 
@@ -19,9 +19,9 @@ const PROGRAM = await bundled('guarded-program');
 
 interface Guarded {
   readonly child: ChildProcess;
-  readonly news: News[];
+  readonly reports: GuardedReport[];
   readonly guardian: number;
-  suffer(trouble: Trouble): void;
+  suffer(trouble: ProcessFault): void;
 }
 
 /**
@@ -37,26 +37,28 @@ async function leader(scene: Scene, { before = [] as string[], inThread = false 
   });
   endWithParent(child);
   scene.afterwards(() => child.kill('SIGKILL'));
-  const news: News[] = [];
-  child.on('message', (one: News) => news.push(one));
-  await until('it leads', () => news.includes('leads') && news.includes('heartbeat'));
+  const reports: GuardedReport[] = [];
+  child.on('message', (one: GuardedReport) => reports.push(one));
+  await until('it leads', () => reports.includes('leads') && reports.includes('heartbeat'));
   const guardian =
-    news.flatMap((one) => (typeof one === 'object' && 'guardian' in one ? [one.guardian] : [])).at(-1) ?? 0;
-  return { child, news, guardian, suffer: (trouble) => child.send(trouble, () => {}) };
+    reports.flatMap((one) => (typeof one === 'object' && 'guardian' in one ? [one.guardian] : [])).at(-1) ?? 0;
+  return { child, reports, guardian, suffer: (trouble) => child.send(trouble, () => {}) };
 }
 
 /** Waits for a replacement guardian and for its first request, which it gets after the process has reported its pid. */
-async function nextGuardian({ news }: Guarded): Promise<number> {
-  const guardians = () => news.flatMap((one) => (typeof one === 'object' && 'guardian' in one ? [one.guardian] : []));
+async function nextGuardian({ reports }: Guarded): Promise<number> {
+  const guardians = () =>
+    reports.flatMap((one) => (typeof one === 'object' && 'guardian' in one ? [one.guardian] : []));
   const next = await until('another guardian', () => guardians()[1]);
-  const before = news.length;
-  await until('a heartbeat after that', () => news.includes('heartbeat', before));
+  const before = reports.length;
+  await until('a heartbeat after that', () => reports.includes('heartbeat', before));
   return next;
 }
 
 const reasonOf = async (scene: Scene) => (await scene.item())?.reason?.S;
 const isHeld = async (scene: Scene) => (await scene.item())?.holder !== undefined;
-const buried = (scene: Scene) => until('the lease is released', async () => (await reasonOf(scene)) === 'crashed');
+const releasedByGuardian = (scene: Scene) =>
+  until('the lease is released', async () => (await reasonOf(scene)) === 'crashed');
 
 const stat = (pid: number) => {
   try {
@@ -69,7 +71,7 @@ const gone = (pid: number) => until(`process ${pid} is gone`, () => stat(pid) ==
 
 /** Counts a process's waits. A guardian whose count has increased has checked its parent meanwhile. */
 const waits = (pid: number) => Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(stat(pid) ?? '')?.[1]);
-async function looked({ guardian }: Guarded): Promise<void> {
+async function checkedParent({ guardian }: Guarded): Promise<void> {
   const before = waits(guardian);
   await until('its guardian has checked', () => waits(guardian) >= before + 6);
 }
@@ -78,7 +80,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
   test.for(['abort', 'throw', 'exit'] as const)('a process that dies loses its lease: %s', async (how, { scene }) => {
     const one = await leader(scene);
     one.suffer(how);
-    await buried(scene);
+    await releasedByGuardian(scene);
     expect(await scene.item()).toMatchObject({ dead: { BOOL: true }, transition: { S: 'revoked' } });
     await gone(one.guardian);
   });
@@ -96,39 +98,39 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
   test('a stopped process keeps its lease until it is killed', async ({ scene }) => {
     const one = await leader(scene);
     one.child.kill('SIGSTOP');
-    await looked(one);
+    await checkedParent(one);
     expect(await isHeld(scene)).toBe(true);
     one.child.kill('SIGKILL');
-    await buried(scene);
+    await releasedByGuardian(scene);
   });
 
   test('so does one whose event loop hangs', async ({ scene }) => {
     const one = await leader(scene);
     one.suffer('hang');
-    await until('it hangs', () => one.news.includes('done'));
-    await looked(one);
+    await until('it hangs', () => one.reports.includes('done'));
+    await checkedParent(one);
     expect(await isHeld(scene)).toBe(true);
     one.child.kill('SIGKILL');
-    await buried(scene);
+    await releasedByGuardian(scene);
   });
 
   test('a process whose pipe was closed keeps its lease, and gets another guardian', async ({ scene }) => {
     const one = await leader(scene);
     one.suffer('close the pipe');
-    await looked(one);
+    await checkedParent(one);
     const next = await nextGuardian(one);
     expect(await isHeld(scene)).toBe(true);
     one.child.kill('SIGKILL');
-    await buried(scene);
+    await releasedByGuardian(scene);
     await Promise.all([gone(one.guardian), gone(next)]);
   });
 
   test('a death is detected even if other processes hold the pipe open', async ({ scene }) => {
     const one = await leader(scene);
     one.suffer('lend the pipe');
-    await until('it is lent', () => one.news.includes('done'));
+    await until('it is lent', () => one.reports.includes('done'));
     one.child.kill('SIGKILL');
-    await buried(scene);
+    await releasedByGuardian(scene);
     await gone(one.guardian);
   });
 
@@ -138,7 +140,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     await nextGuardian(one);
     expect(await isHeld(scene)).toBe(true);
     one.child.kill('SIGKILL');
-    await buried(scene);
+    await releasedByGuardian(scene);
   });
 
   // Regression: its timer fired during startup, before it had read its request, so nothing was sent.
@@ -163,8 +165,8 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
   test('the end of a leading worker thread is not a crash, so the lease must expire', async ({ scene }) => {
     const one = await leader(scene, { inThread: true });
     one.suffer('end the thread');
-    await until('the thread has ended', () => one.news.includes('done'));
-    await looked(one);
+    await until('the thread has ended', () => one.reports.includes('done'));
+    await checkedParent(one);
     expect(await isHeld(scene)).toBe(true);
   });
 
@@ -174,23 +176,25 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     await until('its parent is gone', () => one.child.exitCode !== null);
     const pid = Number(/^PPid:\s+(\d+)/m.exec(stat(one.guardian) ?? '')?.[1]);
     scene.afterwards(() => process.kill(pid, 'SIGKILL'));
-    await looked(one);
+    await checkedParent(one);
     expect(await isHeld(scene)).toBe(true);
     process.kill(pid, 'SIGKILL');
-    await buried(scene);
+    await releasedByGuardian(scene);
   });
 
   test('a clean exit leaves no guardian and records no crash', async ({ scene }) => {
     const one = await leader(scene);
     one.suffer('resign');
-    await until('it has closed', () => one.news.includes('done'));
+    await until('it has closed', () => one.reports.includes('done'));
     await gone(one.guardian);
     expect(await reasonOf(scene)).toBe('resigned');
   });
 
   test('PID 1 of a container reports that it has no guardian', async ({ scene }) => {
     const one = await leader(scene, { before: ['unshare', '--user', '--pid', '--fork', '--kill-child'] });
-    const said = one.news.flatMap((news) => (typeof news === 'object' && 'error' in news ? [news.error] : []));
+    const said = one.reports.flatMap((reports) =>
+      typeof reports === 'object' && 'error' in reports ? [reports.error] : [],
+    );
     expect(said.filter((error) => error.startsWith('GuardianFailed'))).toHaveLength(1);
     expect(one.guardian).toBe(0);
   });

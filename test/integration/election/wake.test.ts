@@ -96,7 +96,7 @@ describe.concurrent('standbys that listen', () => {
     await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve));
     const a = scene.candidate({ wake: { port: socket.address().port, host: '127.0.0.1' } });
     await a.lead();
-    expect(a.troubles()).toEqual(['WakeFailed']);
+    expect(a.errorCodes()).toEqual(['WakeFailed']);
   });
 });
 

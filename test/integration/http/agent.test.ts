@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { describe, expect } from 'vitest';
 import { type AgentOptions, startAgent } from '../../../lib/http/agent/agent.js';
-import { OUTSIDE, type Scene, test } from '../../support/scene.js';
+import { LONG_TIMINGS, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost } from './hosts.js';
 
@@ -21,8 +21,8 @@ class Program {
     private readonly election: string,
   ) {}
 
-  campaign(wishes: object = {}) {
-    return this.post('campaign', { leaseMs: 3_000, renewMs: 600, ...wishes });
+  campaign(options: object = {}) {
+    return this.post('campaign', { leaseMs: 3_000, renewMs: 600, ...options });
   }
 
   leadership(waitMs = 0) {
@@ -61,8 +61,8 @@ describe.concurrent('managed candidates', () => {
     expect((await program.campaign({ id: 'q' })).body).toMatchObject({ code: 'Busy' });
     await program.lead();
     await program.post('leadership/proclaim', { term: 1, value: 'two' });
-    const office = await host.ask('GET', `/elections/${scene.name}/leader`);
-    expect(office.body).toMatchObject({ holder: 'p', value: 'two' });
+    const leaderReply = await host.ask('GET', `/elections/${scene.name}/leader`);
+    expect(leaderReply.body).toMatchObject({ holder: 'p', value: 'two' });
     expect((await program.post('leadership/proclaim', { term: 7, value: 'x' })).body).toMatchObject({
       code: 'LeadershipLost',
     });
@@ -84,11 +84,11 @@ describe.concurrent('managed candidates', () => {
     const program = new Program(host, scene.name);
     await program.campaign({ contactMs: 1_500 });
     await program.lead();
-    const asked = performance.now();
+    const sentAt = performance.now();
     const { body } = await program.leadership();
     expect(body.remainingMs).toBeLessThanOrEqual(1_500);
     await until('the vacancy', async () => (await scene.item())?.holder === undefined);
-    expect(performance.now() - asked).toBeGreaterThanOrEqual(body.remainingMs);
+    expect(performance.now() - sentAt).toBeGreaterThanOrEqual(body.remainingMs);
     expect((await program.leadership()).body).toMatchObject({
       held: false,
       ended: 'the program did not ask for 1500 ms',
@@ -103,16 +103,16 @@ describe.concurrent('managed candidates', () => {
     // The client must not time out while its grant expires, however slow the machine.
     await program.campaign({ contactMs: 60_000 });
     await program.lead();
-    const operator = scene.candidate(OUTSIDE);
+    const operator = scene.candidate(LONG_TIMINGS);
     // The grant counts from before the request is sent.
-    const asked = performance.now();
+    const sentAt = performance.now();
     const { body } = await program.leadership();
     expect((await operator.election.challenge()).challenged).toBe(true);
     await until('the leadership change', async () => {
       const item = await scene.item();
       return item?.holder === undefined || Number(item.term?.N) > 1;
     });
-    expect(performance.now() - asked).toBeGreaterThanOrEqual(body.remainingMs);
+    expect(performance.now() - sentAt).toBeGreaterThanOrEqual(body.remainingMs);
     // It keeps campaigning, and wins the next term.
     expect((await program.lead()).term).toBe(2);
   });

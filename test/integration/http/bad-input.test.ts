@@ -16,7 +16,7 @@ type What = keyof typeof OK;
 const ATTEMPT = '16 to 64 random letters, digits, `_` or `-`';
 const ID = 'a string of 1 to 128 bytes';
 const WHOLE = `a whole number from 1 to ${Number.MAX_SAFE_INTEGER}`;
-const lease = (least: number) => `a whole number of milliseconds from ${least} to 900000`;
+const lease = (min: number) => `a whole number of milliseconds from ${min} to 900000`;
 
 /** For each field: invalid values, and the expectation that the error states. */
 const FIELDS: [What, string, unknown[], string][] = [
@@ -84,12 +84,12 @@ describe('fields', () => {
 
   test('timings that cannot survive a lost heartbeat', async ({ scene }) => {
     const host = await agentHost(scene);
-    for (const [what, wishes] of [
+    for (const [what, fields] of [
       ['acquire', OK.acquire],
       ['campaign', OK.campaign],
     ] as const) {
       const reply = await host.ask('POST', `/elections/${scene.name}/${what}`, {
-        ...wishes,
+        ...fields,
         leaseMs: 1_000,
         renewMs: 600,
       });

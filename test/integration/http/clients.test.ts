@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
-import { OUTSIDE, type Scene, test } from '../../support/scene.js';
+import { LONG_TIMINGS, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { file, folder, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
@@ -61,7 +61,7 @@ describe.concurrent('a transfer by an operator', () => {
     const { url } = await agentHost(scene);
     const a = run(scene, ...command(url, scene));
     await until('a heartbeat of a', async () => Number((await scene.item())?.beat?.N) > 0);
-    const operator = scene.candidate({ ...OUTSIDE, id: 'operator' });
+    const operator = scene.candidate({ ...LONG_TIMINGS, id: 'operator' });
     await operator.election.challenge({ to: 'heir' });
     await until('the vacancy', async () => (await scene.item())?.successor?.S === 'heir');
     a.child.kill('SIGTERM');

@@ -25,7 +25,7 @@ function clusterOf(scene: Scene): Cluster {
 }
 
 /** A random `program` id. */
-const drawn = () => randomBytes(12).toString('hex');
+const randomId = () => randomBytes(12).toString('hex');
 
 /** A pool, with helpers for clients that work in it. */
 async function programsOf(scene: Scene) {
@@ -34,7 +34,7 @@ async function programsOf(scene: Scene) {
   scene.afterwards(() => pool.close());
   const path = `/clusters/${scene.name}`;
   const join = async (contactMs: number) => {
-    const program = drawn();
+    const program = randomId();
     await host.ask('POST', `${path}/join`, { program, leaseMs, contactMs });
     return program;
   };
@@ -120,12 +120,12 @@ describe.concurrent('a cluster', () => {
   test('keeps a responsive client as a member, and discovers members round robin', async ({ scene }) => {
     const host = await agentHost(scene);
     const path = `/clusters/${scene.name}`;
-    const [first, second, silent] = [drawn(), drawn(), drawn()];
-    const wishes = { program: first, id: 'py-1', address: '10.0.0.1:80', leaseMs, contactMs: 600_000 };
-    const joined = await host.ask('POST', `${path}/join`, wishes);
+    const [first, second, unresponsive] = [randomId(), randomId(), randomId()];
+    const options = { program: first, id: 'py-1', address: '10.0.0.1:80', leaseMs, contactMs: 600_000 };
+    const joined = await host.ask('POST', `${path}/join`, options);
     expect(joined.body).toMatchObject({ cluster: scene.name, id: 'py-1', contactMs: 600_000 });
-    expect((await host.ask('POST', `${path}/join`, wishes)).body.incarnation).toBe(joined.body.incarnation);
-    expect((await host.ask('POST', `${path}/join`, { ...wishes, id: 'py-9' })).body.code).toBe('Busy');
+    expect((await host.ask('POST', `${path}/join`, options)).body.incarnation).toBe(joined.body.incarnation);
+    expect((await host.ask('POST', `${path}/join`, { ...options, id: 'py-9' })).body.code).toBe('Busy');
     await host.ask('POST', `${path}/join`, { program: second, id: 'py-2', leaseMs, contactMs: 600_000 });
 
     const next = async (query = '') => (await host.ask('GET', `${path}/discover${query}`)).body.member;
@@ -142,11 +142,11 @@ describe.concurrent('a cluster', () => {
     const leaving = await host.ask('POST', `${path}/membership/leave`, { program: second });
     expect(leaving.body).toEqual({ cluster: scene.name, left: true });
     // The agent leaves the cluster for a client that times out.
-    await host.ask('POST', `${path}/join`, { program: silent, id: 'py-3', leaseMs, contactMs: 2_000 });
+    await host.ask('POST', `${path}/join`, { program: unresponsive, id: 'py-3', leaseMs, contactMs: 2_000 });
     await until('its end', async () => (await members()).length === 1);
-    const gone = await host.ask('GET', `${path}/membership?program=${silent}`);
+    const gone = await host.ask('GET', `${path}/membership?program=${unresponsive}`);
     expect(gone).toMatchObject({ status: 409, body: { code: 'MembershipLost' } });
-    expect((await host.ask('GET', `${path}/membership?program=${drawn()}`)).body.code).toBe('NoMember');
+    expect((await host.ask('GET', `${path}/membership?program=${randomId()}`)).body.code).toBe('NoMember');
   });
 
   test('accepts tasks, and returns their results', async ({ scene }) => {
@@ -223,8 +223,8 @@ describe.concurrent('a cluster', () => {
     const last = await join(600_000);
     const { claim: id } = await claim(last);
     const closing = host.close();
-    const said = { program: last, claim: id, value: 'in time' };
-    expect((await host.ask('POST', `${path}/pools/sums/tasks/last/complete`, said)).body.accepted).toBe(true);
+    const completion = { program: last, claim: id, value: 'in time' };
+    expect((await host.ask('POST', `${path}/pools/sums/tasks/last/complete`, completion)).body.accepted).toBe(true);
     await closing;
     expect(await pool.result('last')).toMatchObject({ state: 'done', value: 'in time' });
   });
@@ -234,7 +234,7 @@ describe.concurrent('a cluster', () => {
       const host = await agentHost(scene, served);
       const answers = await Promise.all([
         host.ask('GET', `/clusters/${scene.name}/members`),
-        host.ask('POST', `/clusters/${scene.name}/join`, { program: drawn() }),
+        host.ask('POST', `/clusters/${scene.name}/join`, { program: randomId() }),
         host.ask('POST', `/clusters/${scene.name}/pools/sums/tasks`, { payload: 1 }),
       ]);
       for (const { status, body } of answers)

@@ -68,16 +68,16 @@ export async function agentHost(
 ): Promise<Host & { readonly url: string; close(): Promise<void> }> {
   const { tableName } = scene.table;
   // A long timeout, to tolerate a busy machine.
-  const patience = { requestTimeoutMs: 10_000 };
-  const client = options.client ?? scene.client(undefined, patience.requestTimeoutMs);
+  const timeouts = { requestTimeoutMs: 10_000 };
+  const client = options.client ?? scene.client(undefined, timeouts.requestTimeoutMs);
   // No token by default, so that tests never write to the user's home folder.
   const token = options.tokenFile === undefined ? false : undefined;
-  const agent = await startAgent({ tableName, port: 0, token, ...patience, ...options, client });
+  const agent = await startAgent({ tableName, port: 0, token, ...timeouts, ...options, client });
   scene.afterwards(() => agent.close());
-  return { url: agent.url, close: () => agent.close(), ask: (...request) => askByHttp(agent.url, ...request) };
+  return { url: agent.url, close: () => agent.close(), ask: (...request) => requestByHttp(agent.url, ...request) };
 }
 
-async function askByHttp(
+async function requestByHttp(
   url: string,
   method: string,
   path: string,
@@ -196,10 +196,10 @@ export class Client {
     return this.host.ask('POST', `/elections/${this.election}/${what}`, body);
   }
 
-  async acquire(wishes: object = {}): Promise<ApiReply> {
+  async acquire(options: object = {}): Promise<ApiReply> {
     const { id, attempt } = this;
     const { leaseMs, renewMs } = TIMINGS;
-    const reply = await this.post('acquire', { id, attempt, leaseMs, renewMs, ...wishes });
+    const reply = await this.post('acquire', { id, attempt, leaseMs, renewMs, ...options });
     if (reply.status === 200) Object.assign(this, { term: reply.body.term, beat: reply.body.beat });
     return reply;
   }

@@ -35,8 +35,8 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('on the %
     const beaten = await a.send('heartbeat');
     expect(beaten.body).toMatchObject({ term: 1, beat: 1, holdMs: HOLD_MS, yields: false });
     expect((await a.send('proclaim', { value: { at: '10.0.0.1' } })).status).toBe(200);
-    const office = (await leader()).body;
-    expect(office).toMatchObject({ holder: 'a', term: 1, beat: 2, value: { at: '10.0.0.1' }, takeoverMs: WAIT_MS });
+    const status = (await leader()).body;
+    expect(status).toMatchObject({ holder: 'a', term: 1, beat: 2, value: { at: '10.0.0.1' }, takeoverMs: WAIT_MS });
     expect((await a.send('proclaim')).status).toBe(200);
     expect((await leader()).body).not.toHaveProperty('value');
     expect((await a.send('resign', { to: 'b' })).body).toEqual({ election: scene.name, term: 1, released: true });
@@ -118,17 +118,17 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('on the %
   test('a waiting acquire takes over when the lease expires', async ({ client }) => {
     const [a, b] = [client('a'), client('b')];
     await a.acquire();
-    const began = performance.now();
+    const startedAt = performance.now();
     expect((await b.acquire({ waitMs: 20_000 })).body).toMatchObject({ term: 2, id: 'b' });
-    expect(performance.now() - began).toBeGreaterThanOrEqual(WAIT_MS);
+    expect(performance.now() - startedAt).toBeGreaterThanOrEqual(WAIT_MS);
   });
 
   test('a waiting acquire returns Held after waitMs if the leader is alive', async ({ client }) => {
     const [a, b] = [client('a'), client('b')];
     await a.acquire({ leaseMs: 20_000, renewMs: 4_000 });
-    const began = performance.now();
+    const startedAt = performance.now();
     const reply = await b.acquire({ waitMs: 700 });
-    expect(performance.now() - began).toBeGreaterThanOrEqual(700);
+    expect(performance.now() - startedAt).toBeGreaterThanOrEqual(700);
     expect(reply.body).toMatchObject({ code: 'Held', office: { holder: 'a' } });
   });
 
@@ -136,11 +136,11 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('on the %
     const [a, b] = [client('a'), client('b')];
     await a.acquire({ leaseMs: 20_000, renewMs: 4_000 });
     const { version } = (await b.acquire()).body.office;
-    const began = performance.now();
+    const startedAt = performance.now();
     // The client claims to have observed all but the last 600 ms of a long lease.
     const reply = await b.acquire({ seen: { version, unchangedMs: 20_200 - 600 }, waitMs: 10_000 });
     expect(reply.body).toMatchObject({ term: 2 });
-    expect(performance.now() - began).toBeGreaterThanOrEqual(599);
+    expect(performance.now() - startedAt).toBeGreaterThanOrEqual(599);
   });
 
   test('a waiting acquire takes a released lease immediately', async ({ client }) => {
@@ -198,10 +198,10 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('on the %
     expect((await a.acquire()).body).toMatchObject({ code: 'Held', office: { holder: mine.election.id } });
     await leadership.resign();
     expect((await a.acquire()).body).toMatchObject({ term: leadership.term + 1 });
-    const began = performance.now();
+    const startedAt = performance.now();
     const next = await mine.lead();
     expect(next.term).toBe(leadership.term + 2);
-    expect(performance.now() - began).toBeGreaterThanOrEqual(WAIT_MS - 500); // its observation may have started at the acquire
+    expect(performance.now() - startedAt).toBeGreaterThanOrEqual(WAIT_MS - 500); // its observation may have started at the acquire
     expect((await a.send('heartbeat')).body).toMatchObject({ code: 'LeadershipLost' });
   });
 

@@ -15,8 +15,8 @@ describe.concurrent('long polls', () => {
     async (kind, { scene }) => {
       const host = kind === 'agent' ? await agentHost(scene) : await lambdaHost(scene.table);
       const observe = (query: string) => host.ask('GET', `/elections/${scene.name}/observe?${query}`);
-      const present = (await observe('')).body;
-      expect(present).toMatchObject({ term: 0, change: 'none' });
+      const current = (await observe('')).body;
+      expect(current).toMatchObject({ term: 0, change: 'none' });
       const a = new Client(host, scene.name, 'a');
       const waiting = observe('after=none&waitMs=25000');
       await a.acquire();
@@ -37,9 +37,9 @@ describe.concurrent('long polls', () => {
     const a = new Client(host, scene.name, 'a');
     await a.acquire({ leaseMs: 60_000, renewMs: 10_000 });
     const { change } = (await host.ask('GET', `/elections/${scene.name}/leader`)).body;
-    const began = performance.now();
+    const startedAt = performance.now();
     const reply = await host.ask('GET', `/elections/${scene.name}/observe?after=${change}&waitMs=500`);
-    expect(performance.now() - began).toBeGreaterThanOrEqual(499);
+    expect(performance.now() - startedAt).toBeGreaterThanOrEqual(499);
     expect(reply.body).toMatchObject({ holder: 'a', change });
   });
 });
@@ -85,10 +85,10 @@ describe.concurrent('the event stream', () => {
     await a.send('heartbeat');
     first.cut();
     await first.ended;
-    const offices = first.events.map(({ data }) => JSON.parse(data!) as { term: number; change: string });
-    expect(offices.map(({ term }) => term)).toEqual([0, 1]);
+    const statuses = first.events.map(({ data }) => JSON.parse(data!) as { term: number; change: string });
+    expect(statuses.map(({ term }) => term)).toEqual([0, 1]);
     expect(first.events.map(({ event, id }) => ({ event, id }))).toEqual(
-      offices.map(({ change }) => ({ event: 'office', id: change })),
+      statuses.map(({ change }) => ({ event: 'office', id: change })),
     );
     const last = first.events.at(-1)!.id!;
     const second = follow(url, { 'last-event-id': last });

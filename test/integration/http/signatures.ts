@@ -62,7 +62,7 @@ export async function expectedAuthorization({ method, url, headers, body }: Sent
 }
 
 /** A proxy in front of an agent that, like IAM, forwards only correctly signed requests. */
-export async function signedGate(
+export async function signatureProxy(
   scene: Scene,
   agentUrl: string,
 ): Promise<{ readonly url: string; readonly passed: string[]; readonly refused: string[] }> {

@@ -8,7 +8,7 @@ import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { file, folder, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
-import { CREDENTIALS, CREDENTIALS_ENV, expectedAuthorization, REGION, signedGate } from './signatures.js';
+import { CREDENTIALS, CREDENTIALS_ENV, expectedAuthorization, REGION, signatureProxy } from './signatures.js';
 
 /** A Python with botocore: the system's, or the one that the e2e run installed. */
 const PYTHON = ['python3', join(packageRoot(), '.engines', 'ministack', 'bin', 'python')].find((python) => {
@@ -101,7 +101,7 @@ describe('aws_signer() of tenure.py', () => {
 describe.concurrent('behind a proxy that verifies signatures', () => {
   test('worker.py leads with SIGN=aws, and is rejected without it', async ({ scene, skip }) => {
     if (PYTHON === undefined) return skip(NO_BOTOCORE);
-    const { url, passed, refused } = await signedGate(scene, (await agentHost(scene)).url);
+    const { url, passed, refused } = await signatureProxy(scene, (await agentHost(scene)).url);
     const args = [file('worker.py'), url, scene.name, 'a', join(folder(scene), 'ledger.sqlite')];
     const unsigned = run(scene, PYTHON, args, CREDENTIALS_ENV);
     expect(await unsigned.ended).toBe(1);
@@ -118,7 +118,7 @@ describe.concurrent('behind a proxy that verifies signatures', () => {
 
   test('lease.sh leads with curl options from a file', async ({ scene, skip }) => {
     if (!CURL) return skip('curl 7.75 or later is needed');
-    const { url, passed, refused } = await signedGate(scene, (await agentHost(scene)).url);
+    const { url, passed, refused } = await signatureProxy(scene, (await agentHost(scene)).url);
     const config = join(folder(scene), 'sign.curl');
     const { accessKeyId, secretAccessKey, sessionToken } = CREDENTIALS;
     const options = [

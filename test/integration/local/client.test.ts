@@ -4,9 +4,9 @@ import { promisify } from 'node:util';
 import { describe, expect, test, vi } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { engineClient, engineEnv } from '../../../lib/local/engine/engine.js';
-import { eachOnItsOwn, start } from './helpers.js';
+import { isolateEachTest, start } from './helpers.js';
 
-eachOnItsOwn();
+isolateEachTest();
 
 describe('clients and child processes', () => {
   const credentialsOf = (endpoint: string) => engineClient(endpoint).config.credentials();

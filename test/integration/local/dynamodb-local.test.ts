@@ -3,9 +3,9 @@ import { mkdir, readdir, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { fetchDynamoDbLocal } from '../../../lib/local/engine/dynamodb-local.js';
-import { bareFolder, eachOnItsOwn, program, tempFolder } from './helpers.js';
+import { bareFolder, isolateEachTest, program, tempFolder } from './helpers.js';
 
-eachOnItsOwn();
+isolateEachTest();
 
 /** The SHA-256 of the fake jar, `echo whole`. */
 const WHOLE = '3661291e28107bb940142d346bdb3a86da68415ae7fe451374d403c6037b9fa5';

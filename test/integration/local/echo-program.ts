@@ -3,7 +3,7 @@ import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervi
 
 const channel = new SupervisorChannel<unknown, string>();
 channel.report({ task: givenTask(), engine: process.env.AWS_ENDPOINT_URL_DYNAMODB, mark: process.env.MARK });
-channel.onOrder((command) => {
+channel.onCommand((command) => {
   if (command === 'crash') {
     console.error('about to crash');
     process.exit(3);
@@ -11,7 +11,7 @@ channel.onOrder((command) => {
   if (command === 'finish') channel.close();
   else channel.report({ echo: command });
 });
-channel.onEnd(() => {
+channel.onTerminate(() => {
   channel.report('ending');
   channel.close();
 });

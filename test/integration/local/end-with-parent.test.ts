@@ -5,9 +5,9 @@ import { createInterface } from 'node:readline';
 import { describe, expect, test } from 'vitest';
 import { built } from '../../support/built.js';
 import { until } from '../../support/until.js';
-import { afterwards, eachOnItsOwn, isDead, isGone, tablesAt } from './helpers.js';
+import { afterwards, isDead, isGone, isolateEachTest, tablesAt } from './helpers.js';
 
-eachOnItsOwn();
+isolateEachTest();
 
 describe('the lifetime of an engine', () => {
   /** Starts a parent process that starts an engine, prints its address, and then runs the code in `then`. */

@@ -5,11 +5,11 @@ import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, test, vi } from 'vitest';
 import { findDynamoDbLocal } from '../../../lib/local/engine/dynamodb-local.js';
 import { until } from '../../support/until.js';
-import { afterwards, bareFolder, eachOnItsOwn, isDead, isGone, program, start, tablesAt } from './helpers.js';
+import { afterwards, bareFolder, isDead, isGone, isolateEachTest, program, start, tablesAt } from './helpers.js';
 
 const javaIsHere = !('missing' in (await findDynamoDbLocal()));
 
-eachOnItsOwn();
+isolateEachTest();
 
 describe('starting and stopping', () => {
   test('dynoxide', async () => {

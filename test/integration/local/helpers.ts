@@ -14,7 +14,7 @@ export function afterwards(undo: () => unknown): void {
 }
 
 /** Clears the AWS variables before each test, and runs the cleanups after it. */
-export function eachOnItsOwn(): void {
+export function isolateEachTest(): void {
   beforeEach(() => {
     const ours = /^AWS_(ENDPOINT_URL|ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN|PROFILE|REGION)/;
     for (const name of Object.keys(process.env)) if (ours.test(name)) vi.stubEnv(name, undefined);

@@ -2,11 +2,11 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { ensureInstalled, nodeComplaint, whatIsMissing } from '../../../bin/install.mjs';
+import { ensureInstalled, nodeVersionError, whatIsMissing } from '../../../bin/install.mjs';
 import { packageRoot } from '../../../lib/base/package-root.js';
-import { eachOnItsOwn, program, tempFolder } from './helpers.js';
+import { isolateEachTest, program, tempFolder } from './helpers.js';
 
-eachOnItsOwn();
+isolateEachTest();
 
 const WANTED = {
   '': { name: 'clone' },
@@ -96,7 +96,7 @@ test.each([
   ['20.6.0', undefined],
   ['24.1.0', undefined],
 ])('Node %s is judged', async (version, complaint) => {
-  const found = nodeComplaint(await clone(), version);
+  const found = nodeVersionError(await clone(), version);
   if (complaint === undefined) expect(found).toBeUndefined();
   else expect(found).toMatch(complaint);
 });

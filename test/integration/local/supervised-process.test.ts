@@ -5,9 +5,9 @@ import { programBeside } from '../../../lib/base/thread.js';
 import type { Exit } from '../../../lib/local/process/subprocess.js';
 import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { until } from '../../support/until.js';
-import { afterwards, eachOnItsOwn, isGone } from './helpers.js';
+import { afterwards, isGone, isolateEachTest } from './helpers.js';
 
-eachOnItsOwn();
+isolateEachTest();
 afterEach(() => vi.restoreAllMocks());
 
 const PROGRAM = programBeside(import.meta.url, 'echo-program');
@@ -30,12 +30,12 @@ async function start(options: { program?: string; env?: Record<string, string> }
   return { child, reports, exits, errors };
 }
 
-const begun = ({ reports }: { reports: unknown[] }) => until('the first report', () => reports.length > 0);
+const firstReport = ({ reports }: { reports: unknown[] }) => until('the first report', () => reports.length > 0);
 
 test('receives its task, engine and environment, and answers commands', async () => {
   const started = await start({ env: { MARK: 'x' } });
   const { child, reports } = started;
-  await begun(started);
+  await firstReport(started);
   expect(reports[0]).toEqual({ task: { id: 'ada', lease: 3_000 }, engine: 'http://127.0.0.1:8000', mark: 'x' });
   child.send('hello');
   await until('the answer', () => reports.length > 1);
@@ -45,7 +45,7 @@ test('receives its task, engine and environment, and answers commands', async ()
 
 test('exits cleanly on SIGTERM, and after closing its channel', async () => {
   const [ended, finished] = [await start(), await start()];
-  await Promise.all([begun(ended), begun(finished)]);
+  await Promise.all([firstReport(ended), firstReport(finished)]);
   expect(await ended.child.end('SIGTERM')).toEqual({ code: 0, signal: null });
   expect(ended.reports.at(-1)).toBe('ending');
   expect(ended.child).toMatchObject({ isAlive: false, endRequested: true });
@@ -60,7 +60,7 @@ test('exits cleanly on SIGTERM, and after closing its channel', async () => {
 test('does nothing while paused, and is resumed before SIGTERM', async () => {
   const started = await start();
   const { child, reports } = started;
-  await begun(started);
+  await firstReport(started);
   child.pause();
   child.send('while paused');
   await sleep(200); // Far longer than a message takes, to show that none arrives.
@@ -75,7 +75,7 @@ test('does nothing while paused, and is resumed before SIGTERM', async () => {
 
 test('distinguishes a crash from a requested exit, and keeps the last output', async () => {
   const [crashed, killed] = [await start(), await start()];
-  await Promise.all([begun(crashed), begun(killed)]);
+  await Promise.all([firstReport(crashed), firstReport(killed)]);
   crashed.child.send('crash');
   expect(await crashed.child.exited).toEqual({ code: 3, signal: null });
   await until('its output', () => crashed.child.lastOutput.includes('about to crash'));

@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { canProxy, openTcpProxy, type TcpProxy } from '../../../lib/local/process/tcp-proxy.js';
 import { until } from '../../support/until.js';
-import { afterwards, eachOnItsOwn } from './helpers.js';
+import { afterwards, isolateEachTest } from './helpers.js';
 
-eachOnItsOwn();
+isolateEachTest();
 
 /** Far longer than a local round trip, to show that nothing arrives. */
 const QUIET_MS = 200;
@@ -60,7 +60,7 @@ describe('a proxy', () => {
     await sleep(QUIET_MS);
     expect([engine[0]!.heard(), near.heard()]).toEqual(['before', '']);
     expect([near.socket.readyState, engine[0]!.socket.readyState]).toEqual(['open', 'open']);
-    proxy.mend();
+    proxy.restore();
     await until('both', () => engine[0]!.heard() === 'before, during' && near.heard() === 'answer');
     near.socket.write(', after');
     await until('the rest', () => engine[0]!.heard() === 'before, during, after');
@@ -73,7 +73,7 @@ describe('a proxy', () => {
     near.socket.write('hello');
     await sleep(QUIET_MS);
     expect(engine.map((peer) => peer.heard()).join('')).toBe('');
-    proxy.mend();
+    proxy.restore();
     await until('the greeting', () => engine[0]?.heard() === 'hello');
   });
 
@@ -86,7 +86,7 @@ describe('a proxy', () => {
     near.socket.end('b');
     await sleep(QUIET_MS);
     expect(engine[0]!.heard()).toBe('a');
-    proxy.mend();
+    proxy.restore();
     await until('the late write', () => engine[0]!.heard() === 'ab');
   });
 

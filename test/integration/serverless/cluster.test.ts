@@ -11,7 +11,7 @@ import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { taskWorker } from '../../../lib/serverless/index.js';
 import { CLUSTER_EVENT_SCHEMAS, type MemberEvent } from '../../../lib/serverless/member-event.js';
 import { publishBatch } from '../../../lib/serverless/publishing.js';
-import { countCluster, expireMembersOf, keepRegistry } from '../../../lib/serverless/registrar.js';
+import { actAsRegistrar, countCluster, expireMembersOf } from '../../../lib/serverless/registrar.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
@@ -76,12 +76,12 @@ test.concurrent('if no member is the registrar, the function logs joins and expi
   const dying = clusterOf('kept', { send } as unknown as typeof table.client);
   const dead = await dying.join({ registrar: false }); // its id contains its ECS task id
   const end = new AbortController();
-  const kept = keepRegistry(functions, end.signal);
+  const kept = actAsRegistrar(functions, end.signal);
   await until('both have joined', () => changes.length === 2);
   expect(await countCluster(functions)).toEqual({ members: 2, suspects: 0, silent: 0, isBraked: false, pools: [] });
   isDead = true;
   // A concurrent invocation leaves the work to this one.
-  expect(await keepRegistry(functions, new AbortController().signal)).toBe(false);
+  expect(await actAsRegistrar(functions, new AbortController().signal)).toBe(false);
   expect(await expireMembersOf(functions, TASK)).toEqual([dead.id]);
   expect(await expireMembersOf(functions, 'another')).toEqual([]);
   const left = await until('one has left', () => changes.find(({ what }) => what === 'left'));
@@ -117,7 +117,7 @@ test.concurrent('if no member is the registrar, the function logs joins and expi
 });
 
 test.concurrent('a cluster without members needs no registrar', async () => {
-  expect(await keepRegistry(clusterOf('empty'), new AbortController().signal)).toBe(false);
+  expect(await actAsRegistrar(clusterOf('empty'), new AbortController().signal)).toBe(false);
 });
 
 test.concurrent('an unreadable slot goes to the dead-letter queue with the reason', async () => {

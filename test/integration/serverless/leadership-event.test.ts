@@ -4,15 +4,15 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod/mini';
 import type { Item } from '../../../lib/dynamo/item.js';
 import type { Reply } from '../../../lib/lease/store.js';
-import { OFFICE_EVENTS, type OfficeEventType, VACANCY_EVENTS } from '../../../lib/names/leadership-events.js';
+import { LEADERSHIP_EVENTS, type LeadershipEventType, VACANCY_EVENTS } from '../../../lib/names/leadership-events.js';
 import { METRICS } from '../../../lib/names/metrics.js';
 import {
-  type Change,
   changeOf,
+  LEADERSHIP_EVENT_SCHEMAS,
+  type LeadershipChange,
   type LeadershipEvent,
-  OFFICE_EVENT_SCHEMAS,
 } from '../../../lib/serverless/leadership-event.js';
-import { AT, by, challengerOf, DECLARED, officeOf, Stage } from '../../support/lease.js';
+import { AT, by, challengerOf, LeaseFixture, ownershipOf, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 
 let table: TestTable;
@@ -20,9 +20,9 @@ beforeAll(async () => {
   table = await freshTable();
 });
 
-const schemaOf = (type: OfficeEventType) => z.toJSONSchema(OFFICE_EVENT_SCHEMAS[type], { io: 'input' });
+const schemaOf = (type: LeadershipEventType) => z.toJSONSchema(LEADERSHIP_EVENT_SCHEMAS[type], { io: 'input' });
 const ajv = new Ajv({ strict: true, allErrors: true });
-const validators = new Map(Object.values(OFFICE_EVENTS).map((type) => [type, ajv.compile(schemaOf(type))]));
+const validators = new Map(Object.values(LEADERSHIP_EVENTS).map((type) => [type, ajv.compile(schemaOf(type))]));
 
 /** Validates an event against its schema. */
 function valid(event: LeadershipEvent): LeadershipEvent {
@@ -32,10 +32,10 @@ function valid(event: LeadershipEvent): LeadershipEvent {
 }
 
 /** An election that yields the stream record of each write. */
-class Streamed extends Stage {
+class Streamed extends LeaseFixture {
   #was: Item | undefined;
 
-  async written(write: Promise<Reply>): Promise<Change> {
+  async written(write: Promise<Reply>): Promise<LeadershipChange> {
     expect((await write).applied).toBe(true);
     const now = await this.item();
     const change = changeOf({ dynamodb: { Keys: { pk: now!.pk, sk: now!.sk }, OldImage: this.#was, NewImage: now } });
@@ -50,14 +50,16 @@ class Streamed extends Stage {
   }
 }
 
-const declare = DECLARED;
-const types = ({ events }: Change) => events.map(({ type, detail }) => `${type} ${detail.term}.${detail.beat}`);
-const metric = ({ metrics }: Change, name: string) => metrics.filter(([n]) => n === name).map(([, value]) => value);
+const declare = TERM_SETTINGS;
+const types = ({ events }: LeadershipChange) =>
+  events.map(({ type, detail }) => `${type} ${detail.term}.${detail.beat}`);
+const metric = ({ metrics }: LeadershipChange, name: string) =>
+  metrics.filter(([n]) => n === name).map(([, value]) => value);
 
 describe('the events of each write', () => {
   test('the first election has no predecessor', async () => {
     const s = new Streamed(table);
-    const change = await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
+    const change = await s.written(s.store.create({ office: ownershipOf('a'), declare, at: AT }));
     expect(change.events).toEqual([
       { type: 'Leader Elected', detail: { format: 1, election: s.name, term: 1, beat: 0, at: AT, holder: 'a' } },
     ]);
@@ -69,24 +71,26 @@ describe('the events of each write', () => {
 
   test('heartbeats and proclamations publish nothing', async () => {
     const s = new Streamed(table);
-    await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
+    await s.written(s.store.create({ office: ownershipOf('a'), declare, at: AT }));
     const change = await s.written(
-      s.store.renew({ ...by(officeOf('a')), beat: 1, at: AT + 3_000, proclaim: { value: 1 } }),
+      s.store.renew({ ...by(ownershipOf('a')), beat: 1, at: AT + 3_000, proclaim: { value: 1 } }),
     );
     expect(change).toEqual({ election: s.name, events: [], metrics: [] });
   });
 
   test('a resignation and the next election, with the leaderless time', async () => {
     const s = new Streamed(table);
-    await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
-    const resigned = await s.written(s.store.resign({ ...by(officeOf('a')), beat: 1, at: AT + 100, successor: 'b' }));
+    await s.written(s.store.create({ office: ownershipOf('a'), declare, at: AT }));
+    const resigned = await s.written(
+      s.store.resign({ ...by(ownershipOf('a')), beat: 1, at: AT + 100, successor: 'b' }),
+    );
     expect(resigned.events[0]).toEqual({
       type: 'Leader Resigned',
       detail: { format: 1, election: s.name, term: 1, beat: 1, at: AT + 100, previous: 'a', successor: 'b' },
     });
     expect(resigned.metrics).toEqual([]);
     const seen = await s.record();
-    const next = await s.written(s.store.acquire({ seen, office: officeOf('b', 2), declare, at: AT + 350 }));
+    const next = await s.written(s.store.acquire({ seen, office: ownershipOf('b', 2), declare, at: AT + 350 }));
     expect(next.events[0]!.detail).toMatchObject({
       holder: 'b',
       previous: 'a',
@@ -99,12 +103,12 @@ describe('the events of each write', () => {
 
   test('an expiry by the watchdog, and the next leader', async () => {
     const s = new Streamed(table);
-    await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
+    await s.written(s.store.create({ office: ownershipOf('a'), declare, at: AT }));
     const expired = await s.written(s.store.expire({ seen: await s.record(), at: AT + 10_150 }));
     expect(types(expired)).toEqual(['Leader Expired 1.1']);
     expect(metric(expired, 'Expirations')).toEqual([1]);
     const seen = await s.record();
-    const next = await s.written(s.store.acquire({ seen, office: officeOf('b', 2), declare, at: AT + 10_500 }));
+    const next = await s.written(s.store.acquire({ seen, office: ownershipOf('b', 2), declare, at: AT + 10_500 }));
     expect(types(next)).toEqual(['Leader Elected 2.0']);
     // The leaderless time starts when the lease expires, not when the expiry is recorded.
     expect(next.events[0]!.detail).toMatchObject({ reason: 'expired', withoutLeaderMs: 500, failoverMs: 10_500 });
@@ -114,13 +118,13 @@ describe('the events of each write', () => {
   // Regression: a crash was not counted as a failover.
   test('a crash that the guardian reported, and the next leader', async () => {
     const s = new Streamed(table);
-    const office = officeOf('a');
-    await s.written(s.store.create({ office, mark: 'm', declare, at: AT }));
-    const crashed = await s.written(s.store.bury({ office, marks: { known: ['m'] }, at: AT + 100 }));
+    const streamedElection = ownershipOf('a');
+    await s.written(s.store.create({ office: streamedElection, mark: 'm', declare, at: AT }));
+    const crashed = await s.written(s.store.bury({ office: streamedElection, marks: { known: ['m'] }, at: AT + 100 }));
     expect(types(crashed)).toEqual(['Leader Revoked 1.1']);
     expect(crashed.events[0]!.detail).toMatchObject({ previous: 'a', dead: true });
     const seen = await s.record();
-    const next = await s.written(s.store.acquire({ seen, office: officeOf('b', 2), declare, at: AT + 300 }));
+    const next = await s.written(s.store.acquire({ seen, office: ownershipOf('b', 2), declare, at: AT + 300 }));
     expect(next.events[0]!.detail).toMatchObject({ reason: 'crashed', failoverMs: 300 });
     expect(metric(next, 'FailoverTime')).toEqual([300]);
   });
@@ -128,9 +132,9 @@ describe('the events of each write', () => {
   // Regression: an expiry was never published, because a standby took over without an `expire` write.
   test('a takeover publishes both the implied expiry and the election', async () => {
     const s = new Streamed(table);
-    await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
+    await s.written(s.store.create({ office: ownershipOf('a'), declare, at: AT }));
     const seen = await s.record();
-    const change = await s.written(s.store.acquire({ seen, office: officeOf('b', 2), declare, at: AT + 10_200 }));
+    const change = await s.written(s.store.acquire({ seen, office: ownershipOf('b', 2), declare, at: AT + 10_200 }));
     expect(types(change)).toEqual(['Leader Expired 1.1', 'Leader Elected 2.0']);
     expect(change.events[0]!.detail).toMatchObject({ previous: 'a', at: AT + 10_200 });
     expect(metric(change, 'Expirations')).toEqual([1]);
@@ -139,12 +143,12 @@ describe('the events of each write', () => {
 
   test('a hand-over publishes only the election, with no leaderless time', async () => {
     const s = new Streamed(table);
-    await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
+    await s.written(s.store.create({ office: ownershipOf('a'), declare, at: AT }));
     const challenger = challengerOf('b');
     // Regression: a challenge, which leaves the transition in place, was published as a second election.
     const challenged = await s.written(s.store.challenge({ term: 1, holder: 'a', challenger }));
     expect(challenged.events).toEqual([]);
-    const change = await s.written(s.store.handOver({ ...by(officeOf('a')), challenger, at: AT + 5_000 }));
+    const change = await s.written(s.store.handOver({ ...by(ownershipOf('a')), challenger, at: AT + 5_000 }));
     expect(types(change)).toEqual(['Leader Elected 2.0']);
     expect(change.events[0]!.detail).toMatchObject({
       holder: 'b',
@@ -158,10 +162,10 @@ describe('the events of each write', () => {
   // Regression: a relay every ten minutes fired the flapping alarm.
   test('a relay is not an election of a new leader', async () => {
     const s = new Streamed(table);
-    await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
+    await s.written(s.store.create({ office: ownershipOf('a'), declare, at: AT }));
     const challenger = challengerOf('a');
     await s.written(s.store.challenge({ term: 1, holder: 'a', challenger }));
-    const change = await s.written(s.store.handOver({ ...by(officeOf('a')), challenger, at: AT + 5_000 }));
+    const change = await s.written(s.store.handOver({ ...by(ownershipOf('a')), challenger, at: AT + 5_000 }));
     expect(change.events[0]!.detail).toMatchObject({ relay: true });
     expect(change.metrics).toEqual([
       ['Term', 2],
@@ -172,7 +176,7 @@ describe('the events of each write', () => {
   test('a revocation, with and without confirmed death', async () => {
     for (const dead of [false, true]) {
       const s = new Streamed(table);
-      await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
+      await s.written(s.store.create({ office: ownershipOf('a'), declare, at: AT }));
       const change = await s.written(s.store.revoke({ seen: await s.record(), dead, at: AT + 10 }));
       expect(types(change)).toEqual(['Leader Revoked 1.1']);
       expect(change.events[0]!.detail).toEqual({
@@ -191,8 +195,8 @@ describe('the events of each write', () => {
 
 describe('a malformed record', () => {
   const image = async () => {
-    const s = new Stage(table);
-    await s.store.create({ office: officeOf('a'), declare, at: AT });
+    const s = new LeaseFixture(table);
+    await s.store.create({ office: ownershipOf('a'), declare, at: AT });
     return (await s.item())!;
   };
   const record = (NewImage: Item | undefined, OldImage?: Item, Keys: object = { pk: NewImage?.pk }) => ({
@@ -233,7 +237,7 @@ describe('a malformed record', () => {
 });
 
 describe('the schemas', () => {
-  test.each(Object.values(OFFICE_EVENTS))('of %s is the one in docs/events', async (type) => {
+  test.each(Object.values(LEADERSHIP_EVENTS))('of %s is the one in docs/events', async (type) => {
     const document = { $id: `urn:tenure:${type.toLowerCase().replace(' ', '-')}:1`, title: type, ...schemaOf(type) };
     const file = `../../../docs/events/${type.toLowerCase().replace(' ', '-')}.schema.json`;
     await expect(`${JSON.stringify(document, null, 2)}\n`).toMatchFileSnapshot(file);
@@ -256,13 +260,13 @@ describe('the schemas', () => {
   });
 
   test('every vacancy event is a leadership event', () => {
-    for (const type of VACANCY_EVENTS) expect(Object.values(OFFICE_EVENTS)).toContain(type);
+    for (const type of VACANCY_EVENTS) expect(Object.values(LEADERSHIP_EVENTS)).toContain(type);
     expect(VACANCY_EVENTS).not.toContain('Leader Elected');
   });
 });
 
 test('every metric that is emitted is in the table of metrics', async () => {
   const s = new Streamed(table);
-  const change = await s.written(s.store.create({ office: officeOf('a'), declare, at: AT }));
+  const change = await s.written(s.store.create({ office: ownershipOf('a'), declare, at: AT }));
   for (const [name] of change.metrics) expect(METRICS).toHaveProperty(name);
 });

@@ -8,7 +8,7 @@ import type { DynamoDBStreamEvent, SQSEvent } from 'aws-lambda';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import { ENVIRONMENT } from '../../../lib/names/environment.js';
-import { AT, DECLARED, officeOf, Stage } from '../../support/lease.js';
+import { AT, LeaseFixture, ownershipOf, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable } from '../../support/table.js';
 
 const md5 = (body: string) => createHash('md5').update(body).digest('hex');
@@ -34,7 +34,7 @@ afterAll(() => {
 
 test('neither a timer key nor an owner token is logged, whatever the input', async () => {
   const table = await freshTable();
-  const stage = new Stage(table);
+  const stage = new LeaseFixture(table);
   const url = `http://127.0.0.1:${(cloud.address() as AddressInfo).port}`;
   const environment = {
     AWS_REGION: 'eu-west-1',
@@ -58,9 +58,9 @@ test('neither a timer key nor an owner token is logged, whatever the input', asy
   try {
     const watchdog = await import('../../../lambda/watchdog.js');
     const publisher = await import('../../../lambda/publisher.js');
-    const office = officeOf('a', 1, 'secret-attempt');
+    const office = ownershipOf('a', 1, 'secret-attempt');
     const mark = sealOf('secret-key', { term: 1, beat: 0 });
-    await stage.store.create({ office, mark, declare: DECLARED, at: AT });
+    await stage.store.create({ office, mark, declare: TERM_SETTINGS, at: AT });
     const leader = await stage.item();
 
     const notice = { election: stage.name, key: 'secret-key' };
@@ -72,8 +72,8 @@ test('neither a timer key nor an owner token is logged, whatever the input', asy
     expect(await watchdog.handler({ Records: messages } as unknown as SQSEvent)).toEqual({ batchItemFailures: [] });
     expect((await stage.store.read())?.reason).toBe('expired');
 
-    const spoilt = { ...leader, leaseMs: { S: 'long' } };
-    const images = [leader, spoilt, { ...leader, challenger: { M: { attempt: { S: 'secret-attempt' } } } }, undefined];
+    const corrupt = { ...leader, leaseMs: { S: 'long' } };
+    const images = [leader, corrupt, { ...leader, challenger: { M: { attempt: { S: 'secret-attempt' } } } }, undefined];
     const changes = images.map((NewImage) => ({ dynamodb: { Keys: { pk: leader?.pk }, NewImage } }));
     const batch = { Records: changes } as unknown as DynamoDBStreamEvent;
     expect(await publisher.handler(batch)).toEqual({ batchItemFailures: [] });

@@ -6,8 +6,8 @@ import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
 import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
-import { type DueNotice, heed, parseNotice } from '../../../lib/serverless/watchdog.js';
-import { AT, DECLARED, officeOf, Stage } from '../../support/lease.js';
+import { type DueTimer, handleTimer, parseTimer } from '../../../lib/serverless/watchdog.js';
+import { AT, LeaseFixture, ownershipOf, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 
 const DRIFT = 0.01;
@@ -19,25 +19,26 @@ beforeAll(async () => {
 });
 
 /** An election that `a` leads in term 1, with helpers to renew it and to handle its timers. */
-async function led(leaseMs = DECLARED.leaseMs) {
-  const stage = new Stage(table);
-  const office = officeOf('a');
+async function led(leaseMs = TERM_SETTINGS.leaseMs) {
+  const stage = new LeaseFixture(table);
+  const office = ownershipOf('a');
   const mark = sealOf('key 0', { term: 1, beat: 0 });
-  await stage.store.create({ office, mark, declare: { ...DECLARED, leaseMs }, at: AT });
+  await stage.store.create({ office, mark, declare: { ...TERM_SETTINGS, leaseMs }, at: AT });
   const renew = (beat = 1, key = `key ${beat}`) => {
     const marks = { known: [mark], next: sealOf(key, { term: 1, beat }) };
     return stage.store.renew({ office, marks, beat, at: AT });
   };
-  const due = (waitedMs = WHOLE_MS, key: string | undefined = 'key 0'): DueNotice => ({
+  const due = (waitedMs = WHOLE_MS, key: string | undefined = 'key 0'): DueTimer => ({
     notice: { election: stage.name, key },
     waitedMs,
   });
-  const judge = (notice: DueNotice, clock = realClock) => heed(notice, { store: stage.store, clock, drift: DRIFT });
-  return { stage, office, mark, renew, due, judge };
+  const handle = (notice: DueTimer, clock = realClock) =>
+    handleTimer(notice, { store: stage.store, clock, drift: DRIFT });
+  return { stage, office, mark, renew, due, judge: handle };
 }
 
 /** A clock that records each requested wait and completes it at once. */
-function patientClock(meanwhile: () => Promise<unknown> = async () => {}) {
+function instantClock(meanwhile: () => Promise<unknown> = async () => {}) {
   const waits: number[] = [];
   return {
     waits,
@@ -54,8 +55,8 @@ function patientClock(meanwhile: () => Promise<unknown> = async () => {}) {
 
 describe('a due expiry timer', () => {
   test('expires the lease of a dead leader', async () => {
-    const { stage, due, judge } = await led();
-    expect(await judge(due())).toBe('expired');
+    const { stage, due, judge: handle } = await led();
+    expect(await handle(due())).toBe('expired');
     expect(await stage.store.read()).toMatchObject({
       term: 1,
       beat: 1,
@@ -68,25 +69,25 @@ describe('a due expiry timer', () => {
 
   // Regression: an expiry whose first reply was lost was reported as a renewal.
   test('is void when it is delivered again', async () => {
-    const { due, judge } = await led();
-    expect(await judge(due())).toBe('expired');
-    expect(await judge(due())).toBe('void');
+    const { due, judge: handle } = await led();
+    expect(await handle(due())).toBe('expired');
+    expect(await handle(due())).toBe('void');
   });
 
   test('of an earlier heartbeat is void and writes nothing; only the latest counts', async () => {
-    const { stage, renew, due, judge } = await led();
+    const { stage, renew, due, judge: handle } = await led();
     await renew();
-    expect(await judge(due())).toBe('void');
+    expect(await handle(due())).toBe('void');
     expect(await stage.store.read()).toMatchObject({ holder: 'a', beat: 1 });
-    expect(await judge(due(WHOLE_MS, 'key 1'))).toBe('expired');
+    expect(await handle(due(WHOLE_MS, 'key 1'))).toBe('expired');
   });
 
   test('is void without a record, and after a resignation', async () => {
-    const { stage, office, mark, due, judge } = await led();
+    const { stage, office, mark, due, judge: handle } = await led();
     await stage.store.resign({ office, marks: { known: [mark], next: mark }, beat: 1, at: AT });
-    expect(await judge(due())).toBe('void');
-    const empty = new Stage(table);
-    expect(await heed(due(), { store: empty.store, clock: realClock, drift: DRIFT })).toBe('void');
+    expect(await handle(due())).toBe('void');
+    const empty = new LeaseFixture(table);
+    expect(await handleTimer(due(), { store: empty.store, clock: realClock, drift: DRIFT })).toBe('void');
   });
 });
 
@@ -98,75 +99,75 @@ describe('a forged notice', () => {
     ['the version', ({ term, beat }) => `${term}.${beat}`],
     ['the key of an earlier timer', () => 'key 0'],
   ])('with %s as its key is void, however long it waited', async (_title, make) => {
-    const { stage, renew, due, judge } = await led();
+    const { stage, renew, due, judge: handle } = await led();
     await renew();
     const record = await stage.store.read();
-    expect(await judge(due(1e9, make(record!)))).toBe('void');
+    expect(await handle(due(1e9, make(record!)))).toBe('void');
     expect(await stage.store.read()).toEqual(record);
   });
 
   test('without a key, as older releases send it, is discarded without a read', async () => {
-    const { stage, due, judge } = await led();
+    const { stage, due, judge: handle } = await led();
     const store = { read: vi.fn(), expire: vi.fn() };
     const { notice } = due();
     const unproved = { notice: { election: notice.election }, waitedMs: 1e9 };
-    expect(await heed(unproved, { store, clock: realClock, drift: DRIFT })).toBe('void');
+    expect(await handleTimer(unproved, { store, clock: realClock, drift: DRIFT })).toBe('void');
     expect(store.read).not.toHaveBeenCalled();
-    expect(await judge(unproved)).toBe('void');
+    expect(await handle(unproved)).toBe('void');
     expect((await stage.store.read())?.holder).toBe('a');
   });
 
   // Such a release leaves the previous leader's write nonce in the record.
   test('or a stale one, does not affect a leader that runs an older release', async () => {
-    const { stage, due, judge } = await led();
+    const { stage, due, judge: handle } = await led();
     await table.set(stage.name, 'term', { N: '2' });
-    expect(await judge(due())).toBe('void');
+    expect(await handle(due())).toBe('void');
   });
 
   test('does not affect a record without a write nonce', async () => {
-    const { stage, due, judge } = await led();
+    const { stage, due, judge: handle } = await led();
     const { mark, ...item } = (await stage.item())!;
     await table.put(stage.name, item);
-    expect(await judge(due())).toBe('void');
+    expect(await handle(due())).toBe('void');
   });
 });
 
 describe('an early expiry timer', () => {
   // Regression: a timer sent without its delay deposed a live leader, which allowed two leaders.
   test.each([0, WHOLE_MS - 2_001, -5_000])('after %d ms in its queue is discarded', async (waitedMs) => {
-    const { stage, due, judge } = await led();
-    const { clock, waits } = patientClock();
-    expect(await judge(due(waitedMs), clock)).toBe('early');
+    const { stage, due, judge: handle } = await led();
+    const { clock, waits } = instantClock();
+    expect(await handle(due(waitedMs), clock)).toBe('early');
     expect(waits).toEqual([]);
     expect((await stage.store.read())?.holder).toBe('a');
   });
 
   // Regression: the delay, which has whole seconds, was taken for the full lease.
   test('by up to 2 s is waited out, allowing for clock drift', async () => {
-    const { due, judge } = await led();
-    const { clock, waits } = patientClock();
-    expect(await judge(due(10_000), clock)).toBe('expired');
+    const { due, judge: handle } = await led();
+    const { clock, waits } = instantClock();
+    expect(await handle(due(10_000), clock)).toBe('expired');
     expect(waits[0]).toBeGreaterThan(100);
     expect(waits[0]).toBeLessThan(103);
   });
 
   test('is measured against the lease in the record, not against its own delay', async () => {
-    const { due, judge } = await led(20_000);
-    expect(await judge(due())).toBe('early');
+    const { due, judge: handle } = await led(20_000);
+    expect(await handle(due())).toBe('early');
   });
 
   test('leaves the lease alone if a heartbeat arrives during the wait', async () => {
-    const { stage, renew, due, judge } = await led();
-    const { clock } = patientClock(() => renew());
-    expect(await judge(due(10_000), clock)).toBe('renewed');
+    const { stage, renew, due, judge: handle } = await led();
+    const { clock } = instantClock(() => renew());
+    expect(await handle(due(10_000), clock)).toBe('renewed');
     expect(await stage.store.read()).toMatchObject({ holder: 'a', beat: 1 });
   });
 });
 
 test('an unreadable record is reported as an error', async () => {
-  const { stage, due, judge } = await led();
+  const { stage, due, judge: handle } = await led();
   await table.set(stage.name, 'leaseMs', { S: 'ten' });
-  await expect(judge(due())).rejects.toMatchObject({ code: 'MalformedRecord' });
+  await expect(handle(due())).rejects.toMatchObject({ code: 'MalformedRecord' });
 });
 
 describe('parsing a message', () => {
@@ -180,11 +181,11 @@ describe('parsing a message', () => {
   });
 
   test('returns the timer and its time in the queue', () => {
-    expect(parseNotice(message(NOTICE))).toEqual({ notice: NOTICE, waitedMs: 10_000 });
+    expect(parseTimer(message(NOTICE))).toEqual({ notice: NOTICE, waitedMs: 10_000 });
   });
 
   test('a message of an older release is a timer without a key', () => {
-    expect(parseNotice(message(OLDER))).toEqual({ notice: { election: 'billing' }, waitedMs: 10_000 });
+    expect(parseTimer(message(OLDER))).toEqual({ notice: { election: 'billing' }, waitedMs: 10_000 });
   });
 
   test.each<[string, unknown, RegExp]>([
@@ -197,14 +198,14 @@ describe('parsing a message', () => {
     ['an invalid name', { ...NOTICE, election: 'a#b' }, /election is wrong/],
     ['an unknown field', { ...NOTICE, leaseMs: 1 }, /the body is wrong/],
   ])('%s is refused and quoted', (_title, body, expected) => {
-    expect(parseNotice(message(body))).toEqual({ malformed: expect.stringMatching(expected) });
+    expect(parseTimer(message(body))).toEqual({ malformed: expect.stringMatching(expected) });
   });
 
   // Regression: a message without timestamps counted as having waited forever.
   test.each([[{}], [{ SentTimestamp: '1000' }], [{ ...TIMES, SentTimestamp: 'soon' }]])(
     'times %j are refused',
     (times) => {
-      expect(parseNotice(message(NOTICE, times))).toEqual({ malformed: expect.stringMatching(/two timestamps/) });
+      expect(parseTimer(message(NOTICE, times))).toEqual({ malformed: expect.stringMatching(/two timestamps/) });
     },
   );
 });

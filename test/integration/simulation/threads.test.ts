@@ -6,7 +6,7 @@ import { resolveTimings } from '../../../lib/lease/timing.js';
 import type { Cause } from '../../../lib/simulation/election/failovers.js';
 import { FAULTS, type Fault } from '../../../lib/simulation/election/faults.js';
 import { type SimulationOptions, simulate } from '../../../lib/simulation/election/run.js';
-import type { Task } from '../../../lib/simulation/election/seeds.js';
+import type { SeedRange } from '../../../lib/simulation/election/seeds.js';
 import { NEVER_PLANNED, settingsOf } from '../../../lib/simulation/election/settings.js';
 import { inThreads } from '../../../lib/simulation/election/threads.js';
 import { Totals } from '../../../lib/simulation/election/totals.js';
@@ -21,7 +21,7 @@ const plan = {
 
 async function tallied(file: string, options: SimulationOptions, cores: number) {
   const totals = new Totals();
-  await inThreads<Task>(file, { from: 50, end: 74, options }, (progress) => totals.add(progress), { cores });
+  await inThreads<SeedRange>(file, { from: 50, end: 74, options }, (progress) => totals.add(progress), { cores });
   const { sums, injected, violated, spreads, rest } = totals;
   return { sums, injected, violated, spreads, rest };
 }

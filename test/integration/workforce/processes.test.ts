@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
-import { dealerOf } from '../../../lib/workforce/worker.js';
+import { assignerElectionOf } from '../../../lib/workforce/worker.js';
 import { built } from '../../support/built.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
@@ -17,7 +17,7 @@ const LEASE_MS = 3_000;
 const TASKS = 300;
 
 /** The worker processes of one test, and their reports. */
-class Crew {
+class WorkerProcesses {
   readonly running = new Map<string, SupervisedProcess<WorkerReport, never>>();
   /** How often each task has started. */
   readonly began = new Map<string, number>();
@@ -32,13 +32,13 @@ class Crew {
     private readonly owns: boolean,
   ) {}
 
-  static async of(workers: number, { owns }: { owns: boolean }): Promise<Crew> {
+  static async of(workers: number, { owns }: { owns: boolean }): Promise<WorkerProcesses> {
     const table = await freshTable();
     const tasks = `work-${randomBytes(4).toString('hex')}`;
     await createWorkTable({ client: table.client, tableName: tasks });
-    const crew = new Crew(table, tasks, owns);
-    for (let n = 0; n < workers; n += 1) crew.start();
-    return crew;
+    const fleet = new WorkerProcesses(table, tasks, owns);
+    for (let n = 0; n < workers; n += 1) fleet.start();
+    return fleet;
   }
 
   start(): void {
@@ -64,7 +64,7 @@ class Crew {
   /** The current assigner. */
   leader(): Promise<string> {
     return until('a live assigner', async () => {
-      const holder = (await this.table.item(dealerOf(NAME, 'work')))?.holder?.S;
+      const holder = (await this.table.item(assignerElectionOf(NAME, 'work')))?.holder?.S;
       return holder !== undefined && this.running.has(holder) ? holder : undefined;
     });
   }
@@ -79,23 +79,23 @@ class Crew {
 
 // Concurrent, because both tests mostly wait for leases.
 test.concurrent('workers and their leader are killed: each task has one result, and its effects happen once', async () => {
-  const crew = await Crew.of(4, { owns: false });
-  const { client, tableName } = crew.table;
-  const { began, tasks } = crew;
+  const fleet = await WorkerProcesses.of(4, { owns: false });
+  const { client, tableName } = fleet.table;
+  const { began, tasks } = fleet;
   await using cluster = new Cluster({ name: NAME, tableName, client, leaseMs: LEASE_MS });
   await using pool = new Workforce({ cluster, name: 'work', tableName: tasks, lanes: 16 });
   const keys = await pool.scatter(Array.from({ length: TASKS }, (_, n) => ({ payload: n, key: `task-${n}` })));
 
   const replace = async (id: string) => {
     const seen = began.size;
-    await crew.kill(id);
-    crew.start();
+    await fleet.kill(id);
+    fleet.start();
     await until('work continues', () => began.size > Math.min(TASKS - 1, seen + 20));
   };
   await until('work starts', () => began.size > 20);
-  await replace(await crew.leader());
-  await replace([...crew.running.keys()][0]!);
-  await replace(await crew.leader());
+  await replace(await fleet.leader());
+  await replace([...fleet.running.keys()][0]!);
+  await replace(await fleet.leader());
 
   const results = [];
   for await (const result of pool.gather(keys)) results.push(result);
@@ -113,13 +113,13 @@ test.concurrent('workers and their leader are killed: each task has one result, 
     expect(items.get(`stamped#${key}`)).toMatchObject({ token: expect.any(Number) });
   }
   const again = [...began.values()].filter((times) => times > 1).length;
-  console.log(`${TASKS} tasks, ${again} started more than once, ${crew.errors.length} errors reported`);
-  await crew.end();
+  console.log(`${TASKS} tasks, ${again} started more than once, ${fleet.errors.length} errors reported`);
+  await fleet.end();
 });
 
 test.concurrent('owners are killed and paused: no lane has two owners, and tokens increase', async () => {
-  const crew = await Crew.of(3, { owns: true });
-  const { held, running } = crew;
+  const fleet = await WorkerProcesses.of(3, { owns: true });
+  const { held, running } = fleet;
   /** Waits until every lane has been reported from now on by a running process. */
   const settled = (what: string) => {
     const seen = held.length;
@@ -133,10 +133,10 @@ test.concurrent('owners are killed and paused: no lane has two owners, and token
   stopped.pause();
   await settled('the others have its lanes');
   stopped.resume();
-  await crew.kill(await crew.leader());
-  crew.start();
+  await fleet.kill(await fleet.leader());
+  fleet.start();
   await settled('all lanes have owners again');
-  await crew.end();
+  await fleet.end();
 
   const claims = [...held].sort((a, b) => a.from - b.from);
   for (const [n, claim] of claims.entries()) {

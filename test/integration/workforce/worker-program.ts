@@ -83,7 +83,7 @@ const claim: LaneWork = async ({ number: lane, token, signal, remainingMs }) => 
 const cluster = new Cluster({ name, tableName: leases, leaseMs });
 cluster.on('error', ({ message }) => channel.report({ error: message }));
 const pool = new Workforce({ cluster, name: 'work', tableName: tasks, lanes: 16 });
-channel.onEnd(async () => {
+channel.onTerminate(async () => {
   await pool.close();
   await cluster.close();
   documents.destroy();

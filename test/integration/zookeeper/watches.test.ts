@@ -28,13 +28,13 @@ class Watcher {
 
   constructor(
     private readonly ports: readonly number[],
-    private readonly chance: SeededRandom,
+    private readonly random: SeededRandom,
   ) {}
 
   async run(end: AbortSignal): Promise<void> {
     while (!end.aborted) {
       const client = await this.#connect();
-      while (!end.aborted && this.chance.unit() > 0.05) {
+      while (!end.aborted && this.random.unit() > 0.05) {
         const path = PATHS.find((one) => !this.#watched.has(one));
         if (path === undefined) await sleep(1);
         else await this.#look(client, path);
@@ -44,8 +44,8 @@ class Watcher {
   }
 
   async #connect(): Promise<WireClient> {
-    const client = new WireClient(this.chance.pick(this.ports));
-    client.heard = ({ zxid, body }) => {
+    const client = new WireClient(this.random.pick(this.ports));
+    client.onEvent = ({ zxid, body }) => {
       body.int(); // The type of the event, and the state of the connection.
       body.int();
       this.#watched.delete(body.text());
@@ -71,11 +71,11 @@ class Watcher {
 }
 
 /** Creates, changes and deletes nodes at random. */
-async function write(port: number, chance: SeededRandom): Promise<void> {
+async function write(port: number, random: SeededRandom): Promise<void> {
   const client = await WireClient.connect(port);
   for (let n = 0; n < WRITES; n += 1) {
-    const path = chance.pick(PATHS);
-    const request: Request = chance.pick([
+    const path = random.pick(PATHS);
+    const request: Request = random.pick([
       { ask: 'create', path, data: `${port}.${n}`, acl: [[31, 'world', 'anyone']], mode: 0 },
       { ask: 'setData', path, data: `${port}.${n}`, version: -1 },
       { ask: 'delete', path, version: -1 },

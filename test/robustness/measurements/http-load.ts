@@ -8,7 +8,7 @@ import { Agent, get } from 'node:http';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { packageRoot } from '../../../lib/base/package-root.js';
-import { OUTSIDE } from '../../../lib/election/options.js';
+import { OBSERVER_TIMINGS } from '../../../lib/election/options.js';
 import { createTable, Election } from '../../../lib/index.js';
 import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
@@ -94,7 +94,7 @@ async function measure(server: string, flags: string[], streamPath: string, askP
   await new Promise((resolve) => setTimeout(resolve, seconds * 1_000));
   const readsPerSecond = (reads() - readsBefore) / ((performance.now() - began) / 1_000);
   const id = `${server}-leader`;
-  const election = new Election({ name: ELECTION, tableName: 'tenure', client: direct, id, ...OUTSIDE });
+  const election = new Election({ name: ELECTION, tableName: 'tenure', client: direct, id, ...OBSERVER_TIMINGS });
   const leadership = await election.campaign();
   const elected = performance.now();
   await until('the change on all streams', () => all.every(({ text }) => text.includes(id)), {
@@ -110,7 +110,7 @@ async function measure(server: string, flags: string[], streamPath: string, askP
   const figures = { server, changeMs, readsPerSecond, answersPerSecond: answers / seconds, refused };
   const megabytes = megabytesOf(child);
   child.kill('SIGTERM');
-  await until('its end', () => child.exitCode !== null, { limitMs: 60_000 });
+  await child.exited;
   return { ...figures, megabytes };
 }
 

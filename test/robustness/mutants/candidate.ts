@@ -10,11 +10,11 @@ const health = at('lib/election/term/health.ts');
 const succession = at('lib/election/roster/succession.ts');
 
 /** A win that is only discovered in the record must grant no lease time. */
-const RECOGNISED = 'return this.#won({ record: record!, stamp: undefined,';
+const RECOGNISED = 'return this.#onWin({ record: record!, sentAt: undefined,';
 const recognisedFromNow = (kind: 'bid' | 'challenge') =>
   acquisition(
     RECOGNISED,
-    `return this.#won({ record: record!, stamp: claim.kind === '${kind}' ? this.context.clock.now() : undefined,`,
+    `return this.#onWin({ record: record!, sentAt: claim.kind === '${kind}' ? this.context.clock.now() : undefined,`,
   );
 
 export const CANDIDATE_MUTANTS: readonly Mutant[] = [
@@ -39,7 +39,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     patches: [
       acquisition(
         '    const claim = this.#claims.wonBy(record, this.context.id);',
-        '    if (record?.holder === this.context.id) return this.#won({ record, stamp: this.context.clock.now(), handedOver: false });\n    const claim = this.#claims.wonBy(record, this.context.id);',
+        '    if (record?.holder === this.context.id) return this.#onWin({ record, sentAt: this.context.clock.now(), handedOver: false });\n    const claim = this.#claims.wonBy(record, this.context.id);',
       ),
     ],
     by: seeds(500),
@@ -90,8 +90,8 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     breaks: 'seniority gave',
     patches: [
       succession(
-        'return [...inLine.filter(({ id }) => id !== last), ...inLine.filter(({ id }) => id === last)];',
-        'return inLine;',
+        'return [...sorted.filter(({ id }) => id !== last), ...sorted.filter(({ id }) => id === last)];',
+        'return sorted;',
       ),
       candidate('      else this.roster?.rejoin();\n', ''),
     ],
@@ -103,7 +103,9 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     number: 80,
     name: 'a leaving candidate does not resolve its claims',
     breaks: 'the lease that it won is released',
-    patches: [acquisition('const taken = await this.#leave();', 'const taken = undefined as Won | undefined;')],
+    patches: [
+      acquisition('const taken = await this.#resolveClaims();', 'const taken = undefined as WonTerm | undefined;'),
+    ],
     by: { scenario: 'a candidate leaves after the reply to its acquisition was lost' },
   },
   {
@@ -143,9 +145,15 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     name: 'the standby loop waits for the health check',
     breaks: 'L1',
     patches: [
-      health('  isWell(whenWell: () => void): boolean {', '  async isWell(whenWell: () => void): Promise<boolean> {'),
+      health(
+        '  isHealthy(onHealthy: () => void): boolean {',
+        '  async isHealthy(onHealthy: () => void): Promise<boolean> {',
+      ),
       health('      void this.#check().then((error) => {', '      await this.#check().then((error) => {'),
-      challenges('if (!this.health.isWell(this.wake)) return;', 'if (!(await this.health.isWell(this.wake))) return;'),
+      challenges(
+        'if (!this.health.isHealthy(this.wake)) return;',
+        'if (!(await this.health.isHealthy(this.wake))) return;',
+      ),
     ],
     by: { scenario: 'a health check that hangs' },
   },
@@ -155,8 +163,8 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     breaks: 'b acquired the lease after it was stopped',
     patches: [
       acquisition(
-        'if (this.#courteousFor !== seen.key || stop.isSet) continue;',
-        'if (this.#courteousFor !== seen.key) continue;',
+        'if (this.#staggeredFor !== seen.key || stop.isSet) continue;',
+        'if (this.#staggeredFor !== seen.key) continue;',
       ),
       acquisition('      if (stop.isSet) return undefined;\n', ''),
     ],

@@ -1,40 +1,40 @@
 /** Mutants of upgrades, quotas and restores. */
 import { at, type Mutant } from './mutant.js';
 
-const fold = at('lib/cell/replicated-state.ts');
+const replicatedState = at('lib/cell/replicated-state.ts');
 const operations = at('lib/zookeeper/machine/operations.ts');
 
 const FULL = { scenario: 'a full tree rejects growth, and lets clients free space' };
 const RESTORED = { scenario: 'a restore ends all sessions, even at a running gateway' };
 const MISSED = { scenario: 'an older gateway that has missed an upgrade stops, and writes nothing' };
 
-export const UPKEEP_MUTANTS: readonly Mutant[] = [
+export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
   {
     number: 353,
     name: 'an upgrade does not wait for older gateways',
     breaks: 'C2',
-    patches: [fold('if (this.behind(entry.version).length === 0) ', '')],
+    patches: [replicatedState('if (this.gatewaysBelow(entry.version).length === 0) ', '')],
     by: { scenario: 'an upgrade takes effect only when all gateways know the version' },
   },
   {
     number: 354,
     name: 'a gateway writes after an upgrade that it does not support',
     breaks: 'C2',
-    patches: [fold('this.slot -= 1;', ';')],
+    patches: [replicatedState('this.slot -= 1;', ';')],
     by: MISSED,
   },
   {
     number: 355,
     name: 'a gateway skips an upgrade when it reads it again',
     breaks: 'C2',
-    patches: [fold('this.#mustKnow();\n    const body', 'const body')],
+    patches: [replicatedState('this.#checkVersion();\n    const body', 'const body')],
     by: MISSED,
   },
   {
     number: 356,
     name: 'a snapshot omits the version',
     breaks: 'one that loads it has the version',
-    patches: [fold('yield { version: this.version };', ';')],
+    patches: [replicatedState('yield { version: this.version };', ';')],
     by: { scenario: 'a new cell has the version of its first gateway, also after a snapshot' },
   },
   {
@@ -62,14 +62,14 @@ export const UPKEEP_MUTANTS: readonly Mutant[] = [
     number: 360,
     name: 'zxids and session ids are reused after a restore',
     breaks: 'the next session has skipped the numbers',
-    patches: [fold('this.index += entry.skip;', '')],
+    patches: [replicatedState('this.index += entry.skip;', '')],
     by: RESTORED,
   },
   {
     number: 361,
     name: 'sessions outlive a restore',
     breaks: 'nothing is held',
-    patches: [fold('done(true, this.#endAll(at))', 'done(true)')],
+    patches: [replicatedState('done(true, this.#endAll(at))', 'done(true)')],
     by: RESTORED,
   },
   {

@@ -6,8 +6,8 @@ import { at, type Mutant } from './mutant.js';
 
 const appender = at('lib/cell/appender.ts');
 const cell = at('lib/cell/cell.ts');
-const fold = at('lib/cell/replicated-state.ts');
-const parcel = at('lib/cell/batch.ts');
+const replicatedState = at('lib/cell/replicated-state.ts');
+const batch = at('lib/cell/batch.ts');
 const replica = at('lib/cell/replica.ts');
 const snapshotter = at('lib/cell/snapshot/snapshotter.ts');
 const ring = at('lib/log/ring.ts');
@@ -37,7 +37,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     breaks: 'R3',
     patches: [
       ring("return found === awaited ? 'there' : 'lapped';", "return found === awaited ? 'there' : 'not yet';"),
-      appender('if (found?.slot !== slot) throw new OutOfStep();', 'if (found?.slot !== slot) return;'),
+      appender('if (found?.slot !== slot) throw new OutOfSync();', 'if (found?.slot !== slot) return;'),
     ],
     by: CHAOS,
   },
@@ -45,7 +45,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 304,
     name: 'a slot that was read twice is applied twice',
     breaks: 'had a different state',
-    patches: [replica('if (slot.slot === this.fold.slot + 1)', 'if (slot.slot >= this.fold.slot)')],
+    patches: [replica('if (slot.slot === this.replicated.slot + 1)', 'if (slot.slot >= this.replicated.slot)')],
     by: CHAOS,
   },
   {
@@ -53,7 +53,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     name: 'a duplicated batch is applied twice',
     breaks: 'C2',
     patches: [
-      fold(
+      replicatedState(
         'if (gateway === undefined || seq !== gateway.accepted + 1) return [];',
         'if (gateway === undefined) return [];',
       ),
@@ -66,8 +66,8 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     breaks: 'C2',
     patches: [
       appender(
-        'await log.put({ slot, by, body: { ...parcel, digest: fold.digest } });',
-        'await log.put({ slot, by, body: { ...parcel, digest: fold.digest } }).catch(() => ({ applied: true, found: { slot, by, body: { ...parcel, digest: fold.digest } } }));',
+        'await log.put({ slot, by, body: { ...batch, digest: replicated.digest } });',
+        'await log.put({ slot, by, body: { ...batch, digest: replicated.digest } }).catch(() => ({ applied: true, found: { slot, by, body: { ...batch, digest: replicated.digest } } }));',
       ),
     ],
     by: CHAOS,
@@ -78,11 +78,11 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     breaks: 'the second is',
     patches: [
       appender(
-        'return this.#frozen[0]!;',
-        `const [first] = this.#frozen;
-    for (const { entry, then } of this.#waiting.splice(0)) {
+        'return this.#sealed[0]!;',
+        `const [first] = this.#sealed;
+    for (const { entry, callback } of this.#queue.splice(0)) {
       (first!.entries as unknown[]).push(entry);
-      (this.#answers.thens as unknown[]).push(then);
+      (this.#pending.callbacks as unknown[]).push(callback);
     }
     return first!;`,
       ),
@@ -93,14 +93,14 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 308,
     name: 'an accepted batch is resent forever',
     breaks: 'R1',
-    patches: [appender('this.#frozen[0]!.seq <= accepted', 'this.#frozen[0]!.seq < accepted')],
+    patches: [appender('this.#sealed[0]!.seq <= accepted', 'this.#sealed[0]!.seq < accepted')],
     by: CHAOS,
   },
   {
     number: 309,
     name: 'the commands of a batch are reordered',
     breaks: 'C4',
-    patches: [parcel('this.#entries.push(entry);', 'this.#entries.unshift(entry);')],
+    patches: [batch('this.#entries.push(entry);', 'this.#entries.unshift(entry);')],
     by: CHAOS,
   },
   {
@@ -108,8 +108,11 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     name: 'the id of a gateway that has left is reused',
     breaks: 'C13',
     patches: [
-      fold('this.gateways.set(this.index, {', 'const id = 1 + this.gateways.size;\n    this.gateways.set(id, {'),
-      fold('pieces: [] });\n    return this.index;', 'pieces: [] });\n    return id;'),
+      replicatedState(
+        'this.gateways.set(this.index, {',
+        'const id = 1 + this.gateways.size;\n    this.gateways.set(id, {',
+      ),
+      replicatedState('pieces: [] });\n    return this.index;', 'pieces: [] });\n    return id;'),
     ],
     by: CHAOS,
   },
@@ -117,14 +120,16 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 311,
     name: 'an evicted gateway keeps writing',
     breaks: 'C14',
-    patches: [fold('this.gateways.delete(id);', '')],
+    patches: [replicatedState('this.gateways.delete(id);', '')],
     by: CHAOS,
   },
   {
     number: 312,
     name: 'a gateway is evicted although it has written since',
     breaks: 'C15',
-    patches: [fold('(id !== by && gateway.accepted !== accepted)', '(id !== by && gateway.accepted < accepted)')],
+    patches: [
+      replicatedState('(id !== by && gateway.accepted !== accepted)', '(id !== by && gateway.accepted < accepted)'),
+    ],
     by: CHAOS,
   },
   {
@@ -151,10 +156,10 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     name: 'a command is answered before its events',
     breaks: 'C8',
     patches: [
-      cell('if (events.length > 0) this.#outside(() => this.listener.events(events, index));', ''),
+      cell('if (events.length > 0) this.#callServer(() => this.listener.events(events, index));', ''),
       cell(
-        'if (life.appender.isTrusted) this.#isOpen.set();',
-        'if (events.length > 0) this.#outside(() => this.listener.events(events, index));\n    if (life.appender.isTrusted) this.#isOpen.set();',
+        'if (generation.appender.hasLease) this.#isOpen.set();',
+        'if (events.length > 0) this.#callServer(() => this.listener.events(events, index));\n    if (generation.appender.hasLease) this.#isOpen.set();',
       ),
     ],
     by: CHAOS,
@@ -164,7 +169,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     name: 'a snapshot omits which batches were accepted',
     breaks: 'C10',
     patches: [
-      fold(
+      replicatedState(
         'gateways: [...this.gateways] };',
         'gateways: [...this.gateways].map(([id, one]) => [id, { ...one, accepted: 0 }]) };',
       ),
@@ -175,7 +180,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 330,
     name: 'a snapshot omits the sessions',
     breaks: 'C10',
-    patches: [fold('yield { sessions: sessions.slice(from, from + 1_000) };', 'yield { sessions: [] };')],
+    patches: [replicatedState('yield { sessions: sessions.slice(from, from + 1_000) };', 'yield { sessions: [] };')],
     by: CHAOS,
   },
   {
@@ -183,7 +188,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     name: 'a command sees the clock of the gateway that applies it',
     breaks: 'C2',
     patches: [
-      fold(
+      replicatedState(
         'return { index: this.index, at, session,',
         'return { index: this.index, at: at + performance.now(), session,',
       ),
@@ -194,7 +199,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 332,
     name: 'the fragments of a large command leak into the next one',
     breaks: 'C3',
-    patches: [fold('    gateway.pieces = [];\n', '')],
+    patches: [replicatedState('    gateway.pieces = [];\n', '')],
     by: CHAOS,
   },
   {
@@ -208,7 +213,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 336,
     name: 'the entries of a gateway are applied after it has left',
     breaks: 'C14',
-    patches: [fold('if (gateway !== 0 && !this.gateways.has(gateway)) break;', '')],
+    patches: [replicatedState('if (gateway !== 0 && !this.gateways.has(gateway)) break;', '')],
     by: { scenario: 'no entry of a gateway is applied after it leaves' },
   },
   {
@@ -236,7 +241,9 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 339,
     name: 'a lagging gateway catches up one slot at a time',
     breaks: 'both write',
-    patches: [appender('if (this.#refused > this.replica.fold.gateways.size) await this.replica.catchUp();', '')],
+    patches: [
+      appender('if (this.#lostWrites > this.replica.replicated.gateways.size) await this.replica.catchUp();', ''),
+    ],
     by: TURNS,
   },
   {
@@ -264,7 +271,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 345,
     name: 'a snapshot claims a slot that it does not cover',
     breaks: 'C10',
-    patches: [snapshotter('const at = { slot: fold.slot,', 'const at = { slot: fold.slot + 1,')],
+    patches: [snapshotter('const at = { slot: replicated.slot,', 'const at = { slot: replicated.slot + 1,')],
     by: CHAOS,
   },
   {
@@ -273,8 +280,8 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     breaks: 'had a different state',
     patches: [
       cell(
-        'appender.writing) replica.poke();',
-        'appender.writing) { if (slot < Infinity) replica.fold.slot = slot - 1; replica.poke(); }',
+        'appender.writing) replica.notify();',
+        'appender.writing) { if (slot < Infinity) replica.replicated.slot = slot - 1; replica.notify(); }',
       ),
     ],
     by: { scenario: 'C17: lost, late, duplicated or wrong notifications change nothing' },

@@ -19,7 +19,10 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'a member is expired after half of its lease',
     breaks: 'S13',
     patches: [
-      sightings('this.#judge(sighting, now) ===', 'this.stillMs({ incarnation } as Entry, now) > 5000 || "" ==='),
+      sightings(
+        'this.#judge(observation, now) ===',
+        'this.unchangedMs({ incarnation } as MemberEntry, now) > 5000 || "" ===',
+      ),
     ],
     by: CHAOS,
   },
@@ -34,21 +37,26 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     number: 140,
     name: 'a registrar appends before recording the previous slot',
     breaks: 'the slot has landed',
-    patches: [registrar('if (next?.slot === this.#noted + 1) await this.#note(next);', 'if (next) this.#noted += 1;')],
+    patches: [
+      registrar(
+        'if (next?.slot === this.#recordedSlot + 1) await this.#record(next);',
+        'if (next) this.#recordedSlot += 1;',
+      ),
+    ],
     by: { scenario: 'a slot with a join lands long after the member has left' },
   },
   {
     number: 141,
     name: 'a new registrar continues after the last slot without recording it',
     breaks: 'S19',
-    patches: [registrar('else await this.#note(slot);', 'else this.#noted = slot.slot;')],
+    patches: [registrar('else await this.#record(slot);', 'else this.#recordedSlot = slot.slot;')],
     by: CHAOS,
   },
   {
     number: 142,
     name: 'a member without an item stays in the log forever',
     breaks: 'the slot has landed',
-    patches: [registrar('else if (!isThere) this.#orphans.set', 'else if (isThere === undefined) this.#orphans.set')],
+    patches: [registrar('else if (!hasItem) this.#orphans.set', 'else if (hasItem === undefined) this.#orphans.set')],
     by: { scenario: 'a slot with a join lands long after the member has left' },
   },
   {
@@ -83,7 +91,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     number: 147,
     name: 'no brake on mass expiry',
     breaks: 'S21',
-    patches: [brake('allowed: isPatient ? 0 : Math.min(silent, Math.max(0, share - spent))', 'allowed: silent')],
+    patches: [brake('allowed: isHolding ? 0 : Math.min(silent, Math.max(0, share - spent))', 'allowed: silent')],
     by: { scenario: 'half of the members fail: none is expired for two leases, then a few at a time' },
   },
   {
@@ -131,7 +139,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     patches: [
       registrar(
         'const { found } = await log.put(',
-        "await this.#note({ slot, by: '', body: { changes } });\n    this.#noted = undefined;\n    const { found } = await log.put(",
+        "await this.#record({ slot, by: '', body: { changes } });\n    this.#recordedSlot = undefined;\n    const { found } = await log.put(",
       ),
     ],
     by: CHAOS,
@@ -142,7 +150,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     breaks: 'S13',
     patches: [
       expiry(
-        'held.filter((entry) => this.isStill(entry, now))',
+        'held.filter((entry) => this.isUnchangedForLease(entry, now))',
         'held.filter(({ record }) => now.wall - record.renewedAt > record.leaseMs)',
       ),
     ],
@@ -195,7 +203,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     number: 159,
     name: 'a dead predecessor counts as a rival for the id',
     breaks: 'it has rejoined',
-    patches: [registration('others.some(hasBeaten)', 'others.length > 0')],
+    patches: [registration('others.some(hasRenewed)', 'others.length > 0')],
     by: { scenario: 'a restarted process does not lose its id to its dead predecessor' },
   },
 ];

@@ -4,7 +4,7 @@ import { at, type Mutant } from './mutant.js';
 const guardian = at('lib/simulation/election/guardian.ts');
 const LOOK = 'if (this.parent.alive) return;';
 const table = at('lib/simulation/election/table.ts');
-const BURY = "mine(r, office, marks) ? { ...vacated(r, 'revoked', at), reason: 'crashed'";
+const BURY = "mine(r, office, marks) ? { ...released(r, 'revoked', at), reason: 'crashed'";
 const writes = at('lib/lease/writes.ts');
 const acquisition = at('lib/election/campaign/acquisition.ts');
 const roster = at('lib/election/roster/roster.ts');
@@ -53,8 +53,8 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     breaks: 'simulated',
     patches: [
       writes(
-        'when: [...mine(office, marks), ...READABLE],\n  set: {\n    beat: RAISED,',
-        'when: [...held(office), ...READABLE],\n  set: {\n    beat: RAISED,',
+        'when: [...ownedBy(office, marks), ...WELL_FORMED],\n  set: {\n    beat: INCREMENT,',
+        'when: [...held(office), ...WELL_FORMED],\n  set: {\n    beat: INCREMENT,',
       ),
     ],
     by: { engine: true },
@@ -75,7 +75,9 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 137,
     name: 'every datagram causes a poll',
     breaks: 'S12',
-    patches: [at('lib/election/wake/waker.ts')('if (pauseMs > 0) this.#callOff', 'if (pauseMs < 0) this.#callOff')],
+    patches: [
+      at('lib/election/wake/waker.ts')('if (pauseMs > 0) this.#cancelPoll', 'if (pauseMs < 0) this.#cancelPoll'),
+    ],
     by: { scenario: 'forged datagrams' },
   },
   {
@@ -122,7 +124,12 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 275,
     name: 'an announced release is read before it is acquired',
     breaks: 'b leads before a has its answer',
-    patches: [acquisition('const named = this.#pause.named();', 'const named = this.#pause.named() && undefined;')],
+    patches: [
+      acquisition(
+        'const named = this.#pause.named();',
+        'const announcedRelease = this.#pause.announcedRelease() && undefined;',
+      ),
+    ],
     by: { scenario: 'the next candidate takes a released lease without reading' },
   },
   {
@@ -173,8 +180,8 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     breaks: 'S11',
     patches: [
       acquisition(
-        "const reply = await call(context, 'renew',",
-        "const record = { ...context.view.latest!, ...named, holder: id, attempt: asked.attempt };\n      if (named) return this.#won({ record, stamp: undefined, handedOver: true });\n      const reply = await call(context, 'renew',",
+        "const reply = await sendRequest(context, 'renew',",
+        "const record = { ...context.view.latest!, ...announcedRelease, holder: id, attempt: challenge.attempt };\n      if (announcedRelease) return this.#onWin({ record, sentAt: undefined, handedOver: true });\n      const reply = await sendRequest(context, 'renew',",
       ),
     ],
     by: { scenario: 'a datagram announces a hand-over while the leader is still working' },
@@ -183,7 +190,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 283,
     name: 'a challenger waits for its read to finish before it acts on a datagram',
     breaks: 'b leads at once',
-    patches: [acquisition('await this.#pause.unlessNamed(this.#watcher.look())', 'await this.#watcher.look()')],
+    patches: [acquisition('await this.#pause.unlessNamed(this.#watcher.poll())', 'await this.#watcher.poll()')],
     by: { scenario: "a hand-over while the challenger's read is in flight" },
   },
   {
@@ -191,7 +198,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 284,
     name: 'a crashed leader keeps its position in the wake-up order',
     breaks: 'waited for the turn of a candidate that had crashed',
-    patches: [roster('if (this.#leads) await this.#strikeOffPredecessor();', '')],
+    patches: [roster('if (this.#leads) await this.#evictPredecessor();', '')],
     by: { scenario: 'one crash after another' },
   },
 ];

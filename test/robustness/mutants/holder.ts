@@ -9,7 +9,10 @@ const renewals = at('lib/election/term/renewals.ts');
 const notice = at('lib/election/timers/expiry-timer.ts');
 
 /** The signal relies on a timer instead of checking the clock. */
-const SIGNAL_WITHOUT_A_LOOK = term('get signal(): AbortSignal {\n    this.#look();', 'get signal(): AbortSignal {');
+const SIGNAL_WITHOUT_A_LOOK = term(
+  'get signal(): AbortSignal {\n    this.#checkDeadline();',
+  'get signal(): AbortSignal {',
+);
 const REMAINING = "    return this.#phase.is('leading', 'stopping') ? Math.max(0, this.leftMs()) : 0;";
 
 export const HOLDER_MUTANTS: readonly Mutant[] = [
@@ -17,7 +20,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     number: 13,
     name: 'release before the work stopped',
     breaks: 'while its work went on',
-    patches: [term('if (this.#begun) await anySet(this.#workEnded, this.ended);', '')],
+    patches: [term('if (this.#started) await anySet(this.#workEnded, this.ended);', '')],
     by: seeds(100),
   },
   {
@@ -25,10 +28,10 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     name: 'a renewal with an unknown outcome counts as a success',
     breaks: 'S2',
     patches: [
-      term('  leftMs(): number {', '  restamp(sent: Instant) { this.#stamp = sent; }\n\n  leftMs(): number {'),
+      term('  leftMs(): number {', '  restamp(sent: Instant) { this.#renewedAt = sent; }\n\n  leftMs(): number {'),
       renewals(
-        "    if (fate.is === 'landed') {",
-        "    if (fate.is === 'unclear') (this.term as unknown as { restamp(sent: Instant): void }).restamp(sent);\n    if (fate.is === 'landed') {",
+        "    if (outcome.is === 'landed') {",
+        "    if (outcome.is === 'unclear') (this.term as unknown as { restamp(sent: Instant): void }).restamp(sent);\n    if (outcome.is === 'landed') {",
       ),
     ],
     by: seeds(100),
@@ -37,7 +40,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     number: 16,
     name: 'lease counted from the reply',
     breaks: 'S2',
-    patches: [writes('return { fate, sent, record };', 'return { fate, sent: clock.now(), record };')],
+    patches: [writes('return { outcome, sent, record };', 'return { outcome, sent: clock.now(), record };')],
     by: seeds(1_000, 2_501),
   },
   {
@@ -57,8 +60,8 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     breaks: 'L4',
     patches: [
       outcome(
-        "return record.mark === marks.next ? { is: 'landed', record }",
-        "return record.mark === marks.next ? over('superseded')",
+        "return record.mark === nonces.next ? { is: 'landed', record }",
+        "return record.mark === nonces.next ? over('superseded')",
       ),
     ],
     by: seeds(1_000),
@@ -80,7 +83,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     name: 'leadership cached by a timer',
     breaks: 'S2',
     patches: [
-      term(`    this.#look();\n${REMAINING}`, "    return this.#phase.is('leading') ? 1 : 0;"),
+      term(`    this.#checkDeadline();\n${REMAINING}`, "    return this.#phase.is('leading') ? 1 : 0;"),
       SIGNAL_WITHOUT_A_LOOK,
     ],
     by: seeds(100),
@@ -92,7 +95,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     patches: [
       outcome(
         "  if (applied) return { is: 'landed', record };\n",
-        "  if (applied || (record.attempt === office.attempt && isMine(record.mark))) return { is: 'landed', record };\n",
+        "  if (applied || (record.attempt === ownership.attempt && isMine(record.mark))) return { is: 'landed', record };\n",
       ),
     ],
     by: { scenario: "a revoke takes a heartbeat's counter value" },
@@ -109,10 +112,10 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     name: 'the heartbeat waits for the queue',
     breaks: 'L3',
     patches: [
-      notice('  mail(version: NoticedVersion): string {', '  async mail(version: NoticedVersion) {'),
-      notice('    this.#underWay.add(mailing);', '    this.#underWay.add(mailing);\n    await mailing;'),
+      notice('  send(version: TimerVersion): string {', '  async send(version: TimerVersion) {'),
+      notice('    this.#inFlight.add(sending);', '    this.#inFlight.add(sending);\n    await sending;'),
       writes('        (options, at) => {', '        async (options, at) => {'),
-      writes('this.#marks(mark())', 'this.#marks(await mark())'),
+      writes('this.#nextNonces(mark())', 'this.#nextNonces(await mark())'),
     ],
     by: { scenario: 'a queue that never answers' },
   },
@@ -142,7 +145,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     number: 72,
     name: 'a heartbeat without a reply is not retried before the next is due',
     breaks: 'L4',
-    patches: [renewals('isRetry ? Math.min(this.#retryAt, this.#place) : this.#place', 'this.#place')],
+    patches: [renewals('isRetry ? Math.min(this.#retryAt, this.#dueAt) : this.#dueAt', 'this.#dueAt')],
     by: { scenario: 'outages that a term survives, whatever their phase' },
   },
   {
@@ -152,7 +155,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     patches: [
       renewals(
         '      this.#failures = 0;\n      if (this.term.landed',
-        '      if (this.#failures > 0) this.#place = sent.mono + timings.renewMs;\n      this.#failures = 0;\n      if (this.term.landed',
+        '      if (this.#failures > 0) this.#dueAt = sent.mono + timings.renewMs;\n      this.#failures = 0;\n      if (this.term.landed',
       ),
     ],
     by: { scenario: 'outages that a term survives, whatever their phase' },
@@ -164,8 +167,8 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     breaks: 'an older value replaced a newer one',
     patches: [
       term(
-        '    const landed = this.#proclamation.want(copy);\n    this.#renewals.ask();\n    await landed;',
-        "    const limitMs = this.context.timings.requestTimeoutMs / 2;\n    while (this.mayRenew() && (await this.#writes.renew(limitMs, { value: copy })).fate.is === 'unclear');",
+        '    const landed = this.#proclamation.set(copy);\n    this.#renewals.renewNow();\n    await landed;',
+        "    const limitMs = this.context.timings.requestTimeoutMs / 2;\n    while (this.mayRenew() && (await this.#writes.renew(limitMs, { value: copy })).outcome.is === 'unclear');",
       ),
     ],
     by: { scenario: 'the first write of a proclamation is lost' },
@@ -210,7 +213,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     patches: [
       outcome(
         "  if (applied) return { is: 'landed', record };\n",
-        "  if (applied || showsMine(record, office.holder, office.attempt)) return { is: 'landed', record };\n",
+        "  if (applied || showsOwnAcquisition(record, ownership.holder, ownership.attempt)) return { is: 'landed', record };\n",
       ),
     ],
     by: { scenario: "the leader's clone renews first" },

@@ -5,7 +5,7 @@
 
 import { CANDIDATE_MUTANTS } from './candidate.js';
 import { CELL_MUTANTS } from './cell.js';
-import { UPKEEP_MUTANTS } from './cell-maintenance.js';
+import { MAINTENANCE_MUTANTS } from './cell-maintenance.js';
 import { CLUSTER_MUTANTS } from './cluster.js';
 import { GUARDIAN_MUTANTS } from './guardian.js';
 import { HOLDER_MUTANTS } from './holder.js';
@@ -29,5 +29,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...RECIPE_MUTANTS,
   ...CELL_MUTANTS,
   ...SESSION_MUTANTS,
-  ...UPKEEP_MUTANTS,
+  ...MAINTENANCE_MUTANTS,
 ].sort((a, b) => a.number - b.number);

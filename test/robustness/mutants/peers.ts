@@ -39,7 +39,7 @@ export const PEERS_MUTANTS: readonly Mutant[] = [
     breaks: 'S13',
     patches: [
       expiry(
-        'const silent = held.filter((entry) => this.isStill(entry, now));',
+        'const silent = held.filter((entry) => this.isUnchangedForLease(entry, now));',
         'const silent = held.filter((entry) => [...this.context.suspicionChecks].some((suspects) => suspects(entry.incarnation)));',
       ),
     ],
@@ -75,14 +75,14 @@ export const PEERS_MUTANTS: readonly Mutant[] = [
     number: 268,
     name: 'a replayed datagram is accepted',
     breaks: 'a replayed datagram is dropped',
-    patches: [wire('if (number <= (this.#heard.get(from) ?? 0)) {', 'if (number <= 0) {')],
+    patches: [wire('if (number <= (this.#lastSequence.get(from) ?? 0)) {', 'if (number <= 0) {')],
     by: FORGED,
   },
   {
     number: 269,
     name: 'an isolated member suspects all others',
     breaks: 'it reports nobody',
-    patches: [detector('if (!stoodStill && !isDeaf)', 'if (!stoodStill)')],
+    patches: [detector('if (!wasPaused && !isIsolated)', 'if (!wasPaused)')],
     by: { scenario: 'peers: an isolated member suspects nobody' },
   },
 ];

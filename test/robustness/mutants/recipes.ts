@@ -30,9 +30,9 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     breaks: 'write while',
     patches: [
       readWrite(
-        'const lease = await takeAny(this.#context, waiting, look);\n',
+        'const lease = await takeAny(this.#context, waiting, poll);\n',
         'const early = await this.#readerLeases().catch(() => []);\n' +
-          'const lease = await takeAny(this.#context, waiting, look);\n' +
+          'const lease = await takeAny(this.#context, waiting, poll);\n' +
           'this.#readerLeases = async () => early;\n',
       ),
       readWrite(
@@ -63,7 +63,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 225,
     name: 'a lock is reacquired without ever backing off',
     breaks: 'the other acquires it soon',
-    patches: [lock('await sleep(clock, this.#courtesyMs(), stop);', '')],
+    patches: [lock('await sleep(clock, this.#backoffMs(), stop);', '')],
     by: { scenario: 'a process that keeps reacquiring a mutex does not starve others' },
   },
   {

@@ -3,8 +3,8 @@ import { at, type Mutant } from './mutant.js';
 
 const appender = at('lib/cell/appender.ts');
 const cell = at('lib/cell/cell.ts');
-const fold = at('lib/cell/replicated-state.ts');
-const silence = at('lib/cell/liveness.ts');
+const replicatedState = at('lib/cell/replicated-state.ts');
+const liveness = at('lib/cell/liveness.ts');
 
 const CHAOS = { scenario: 'cells under faults of all kinds' };
 const CUT_OFF = {
@@ -19,28 +19,30 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     number: 313,
     name: 'a gateway is evicted after half of its lease',
     breaks: 'C15',
-    patches: [silence('accepted}`, leaseMs))', 'accepted}`, leaseMs / 2))')],
+    patches: [liveness('accepted}`, leaseMs))', 'accepted}`, leaseMs / 2))')],
     by: CHAOS,
   },
   {
     number: 314,
     name: 'an evicted gateway keeps its sessions',
     breaks: 'R2',
-    patches: [fold('if (session.gateway !== id) continue;', 'if (session.gateway !== -id) continue;')],
+    patches: [replicatedState('if (session.gateway !== id) continue;', 'if (session.gateway !== -id) continue;')],
     by: CHAOS,
   },
   {
     number: 315,
     name: 'a gateway serves until it learns of its eviction',
     breaks: 'C12',
-    patches: [appender('leftOfLease(this.#provenAt, clock.now(), timings) > 0', '(clock, timings) !== undefined')],
+    patches: [
+      appender('remainingLeaseMs(this.#renewedAt, clock.now(), timings) > 0', '(clock, timings) !== undefined'),
+    ],
     by: CUT_OFF,
   },
   {
     number: 316,
     name: 'the lease of a gateway starts at the response to its write',
     breaks: 'C12',
-    patches: [appender('this.#provenAt = this.#sentAt;', 'this.#provenAt = this.context.clock.now();')],
+    patches: [appender('this.#renewedAt = this.#sentAt;', 'this.#renewedAt = this.context.clock.now();')],
     by: CUT_OFF,
   },
   {
@@ -49,8 +51,8 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     breaks: 'C12',
     patches: [
       appender(
-        'leftOfLease(this.#provenAt, clock.now(), timings)',
-        'leftOfLease(this.#provenAt, clock.now(), { ...timings, drift: 0 })',
+        'remainingLeaseMs(this.#renewedAt, clock.now(), timings)',
+        'remainingLeaseMs(this.#renewedAt, clock.now(), { ...timings, drift: 0 })',
       ),
     ],
     by: CUT_OFF,
@@ -60,7 +62,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     name: 'a gateway writes for a session that has moved',
     breaks: 'nor does it write here',
     patches: [
-      fold(
+      replicatedState(
         'return session.gateway === gateway ? undefined : MOVED;',
         'return session.gateway === -gateway ? MOVED : undefined;',
       ),
@@ -71,7 +73,9 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     number: 319,
     name: 'a session expires although it has moved',
     breaks: 'C13',
-    patches: [fold('if (isTheirs || session.epoch !== entry.epoch) return refused(MOVED);', 'void isTheirs;')],
+    patches: [
+      replicatedState('if (isTheirs || session.epoch !== entry.epoch) return refused(MOVED);', 'void isTheirs;'),
+    ],
     by: CHAOS,
   },
   {
@@ -79,9 +83,9 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     name: 'the sessions of a crashed gateway expire at once',
     breaks: 'its session lives',
     patches: [
-      silence(
-        '>= ttlMs * (1 + drift) + (gateway === 0 ? patienceMs : 0)',
-        '>= (gateway === 0 ? patienceMs : ttlMs * (1 + drift))',
+      liveness(
+        '>= ttlMs * (1 + drift) + (gateway === 0 ? staggerMs : 0)',
+        '>= (gateway === 0 ? staggerMs : ttlMs * (1 + drift))',
       ),
     ],
     by: { scenario: 'a client whose gateway crashed has its full timeout to reconnect' },
@@ -91,9 +95,9 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     name: 'a gateway counts its own pause against its sessions',
     breaks: 'its session lives',
     patches: [
-      silence(
-        'Math.min(this.clock.now().mono - this.#lookedAt.mono, 2 * this.everyMs)',
-        '(this.clock.now().mono - this.#lookedAt.mono)',
+      liveness(
+        'Math.min(this.clock.now().mono - this.#checkedAt.mono, 2 * this.intervalMs)',
+        '(this.clock.now().mono - this.#checkedAt.mono)',
       ),
       cell('await sleep(this.context.clock, 0, end);', ''),
     ],
@@ -104,7 +108,10 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     name: 'a client is answered while its session is expiring',
     breaks: 'but not this client',
     patches: [
-      silence('if (heard === undefined || heard.isEnding) return false;', 'if (heard === undefined) return false;'),
+      liveness(
+        'if (activity === undefined || activity.isExpiring) return false;',
+        'if (activity === undefined) return false;',
+      ),
     ],
     by: { scenario: 'a client gets no response while its session is expiring' },
   },
@@ -112,7 +119,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     number: 323,
     name: 'a session expires without the drift margin',
     breaks: 'its session of',
-    patches: [silence('ttlMs * (1 + drift)', 'ttlMs * (drift / drift)')],
+    patches: [liveness('ttlMs * (1 + drift)', 'ttlMs * (drift / drift)')],
     by: HEARD,
   },
   {
@@ -120,7 +127,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     name: 'an ended session can be resumed',
     breaks: 'C11',
     patches: [
-      fold(
+      replicatedState(
         'if (session === undefined || session.hash !== entry.hash) return refused(EXPIRED);',
         `if (session === undefined) {
           this.sessions.set(entry.session, { ttlMs: entry.ttlMs, hash: entry.hash, gateway, epoch: 1 });
@@ -135,7 +142,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     number: 325,
     name: 'a session is taken over without its secret',
     breaks: 'a wrong secret is refused',
-    patches: [fold('session.hash !== entry.hash', 'session.hash === entry.hash + 1')],
+    patches: [replicatedState('session.hash !== entry.hash', 'session.hash === entry.hash + 1')],
     by: TAKEN_OVER,
   },
   {
@@ -143,7 +150,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     name: 'the previous gateway keeps answering a session that has moved',
     breaks: 'and no more here',
     patches: [
-      cell("} else if (this.#served.delete(id)) this.#outside(() => this.listener.sessionLost(id, 'moved'));", '}'),
+      cell("} else if (this.#served.delete(id)) this.#callServer(() => this.listener.sessionLost(id, 'moved'));", '}'),
     ],
     by: TAKEN_OVER,
   },
@@ -151,21 +158,21 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     number: 334,
     name: 'session timeouts keep running during an outage',
     breaks: 'its session lives',
-    patches: [silence('if (isTrusted) this.#counted = this.#now();', 'this.#counted = this.#now();')],
+    patches: [liveness('if (hasLease) this.#counted = this.#now();', 'this.#counted = this.#now();')],
     by: OUTAGE,
   },
   {
     number: 340,
     name: 'clients stay connected to a gateway whose lease has lapsed',
     breaks: 'it has disconnected its clients',
-    patches: [cell('if (wasTrusted && !isTrusted) this.#hangUp();', '')],
+    patches: [cell('if (hadLease && !hasLease) this.#hangUp();', '')],
     by: OUTAGE,
   },
   {
     number: 346,
     name: 'a moved session gets no extra lease',
     breaks: 'its session lives',
-    patches: [silence('(hasMoved ? waitMs(leaseMs, drift) : 0)', '(hasMoved ? 0 * waitMs(leaseMs, drift) : 0)')],
+    patches: [liveness('(hasMoved ? waitMs(leaseMs, drift) : 0)', '(hasMoved ? 0 * waitMs(leaseMs, drift) : 0)')],
     by: { scenario: "a moved session has its full timeout after the previous gateway's last response" },
   },
   {
@@ -173,7 +180,10 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     name: 'a paused gateway responds before it knows whether it was evicted',
     breaks: 'its client was disconnected',
     patches: [
-      cell('if (this.isServing) this.#outside(() => then(outcome));', 'if (this) this.#outside(() => then(outcome));'),
+      cell(
+        'if (this.isServing) this.#callServer(() => callback(outcome));',
+        'if (this) this.#callServer(() => callback(outcome));',
+      ),
     ],
     by: { scenario: 'a paused gateway opens no session after its lease has lapsed' },
   },
@@ -181,7 +191,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     number: 348,
     name: 'session timeouts are capped at the longest lease',
     breaks: 'its session of',
-    patches: [silence('ttlMs * (1 + drift)', 'waitMs(ttlMs, drift)')],
+    patches: [liveness('ttlMs * (1 + drift)', 'waitMs(ttlMs, drift)')],
     by: HEARD,
   },
   {

@@ -13,7 +13,7 @@ const health = at('lib/election/term/health.ts');
 const holdOff = at('lib/election/campaign/hold-off.ts');
 const view = at('lib/election/view.ts');
 
-export const WORLD_MUTANTS: readonly Mutant[] = [
+export const BIASED_RUN_MUTANTS: readonly Mutant[] = [
   {
     number: 57,
     name: 'a standby omits its half of the drift margin',
@@ -67,14 +67,14 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     number: 63,
     name: 'a candidate challenges although its health check fails',
     breaks: 'sent a challenge although its health check fails',
-    patches: [health('if (isFresh) return this.#latest!.well;', 'if (isFresh) return true;')],
+    patches: [health('if (isFresh) return this.#latest!.healthy;', 'if (isFresh) return true;')],
     by: { seeds: 500 },
   },
   {
     number: 64,
     name: 'a leader goes on although its health check fails',
     breaks: 'went on leading although its health check fails',
-    patches: [health('      sick();', '      void sick;')],
+    patches: [health('      onFailure();', '      void onFailure;')],
     by: { seeds: 100 },
   },
   {
@@ -89,7 +89,7 @@ export const WORLD_MUTANTS: readonly Mutant[] = [
     name: 'both clones of a standby start the work of a term',
     breaks: 'began the work of term',
     patches: [
-      fence("fence.mark === undefined || marks.has(fence.mark) ? { is: 'raised' }", "fence ? { is: 'raised' }"),
+      fence("fence.mark === undefined || nonces.has(fence.mark) ? { is: 'raised' }", "fence ? { is: 'raised' }"),
     ],
     by: { scenario: 'two clones of a standby whose acquisition is in flight' },
   },

@@ -29,7 +29,10 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     name: 'renew that may lower or repeat a version',
     breaks: 'simulated',
     patches: [
-      writes("is('beat', 0)] : [...mine(office, marks), below('beat', beat)]", "is('beat', 0)] : mine(office, marks)"),
+      writes(
+        "is('beat', 0)] : [...ownedBy(office, marks), below('beat', beat)]",
+        "is('beat', 0)] : ownedBy(office, marks)",
+      ),
     ],
     by: { engine: true },
   },
@@ -68,7 +71,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     breaks: 'S2',
     patches: [
       watcher('!sameVersion(record, last.record);', 'last.record?.term !== record?.term;'),
-      watcher('key: isNews ? versionKey(record) : last.key', 'key: versionKey(record)'),
+      watcher('key: isNewVersion ? versionKey(record) : last.key', 'key: versionKey(record)'),
     ],
     by: seeds(100),
   },
@@ -95,7 +98,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     number: 11,
     name: 'observation timed from when the read was sent',
     breaks: 'took the reserved lease',
-    patches: [watcher('return this.#seen(record, sent, clock.now());', 'return this.#seen(record, sent, sent);')],
+    patches: [watcher('return this.#observe(record, sent, clock.now());', 'return this.#observe(record, sent, sent);')],
     by: { scenario: 'a slow read shows a released lease' },
   },
   {
@@ -127,8 +130,8 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
         'const watched = since.mono + waitMs((me as unknown as { leaseMs: number }).leaseMs, me.drift);',
       ),
       watcher(
-        'drift: timings.drift, ...standing }',
-        'drift: timings.drift, ...standing, leaseMs: timings.leaseMs } as never',
+        'drift: timings.drift, ...ranking }',
+        'drift: timings.drift, ...ranking, leaseMs: timings.leaseMs } as never',
       ),
     ],
     by: seeds(100),
@@ -151,7 +154,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     breaks: 'S8',
     patches: [
       view(
-        '      if (strong === undefined || strong < this.#sightings) return;\n      this.#rewound(was!, record);',
+        '      if (strong === undefined || strong < this.#versionsSeen) return;\n      this.#rewound(was!, record);',
         '',
       ),
       watcher('if (!view.isOlder(record)) {', 'if (view) {'),
@@ -246,8 +249,8 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     breaks: 'S2',
     patches: [
       watcher(
-        'since: isNews ? at : last.since };',
-        'since: isNews ? { mono: at.mono - Math.max(0, at.wall - (record?.renewedAt ?? at.wall)), wall: at.wall - Math.max(0, at.wall - (record?.renewedAt ?? at.wall)) } : last.since };',
+        'since: isNewVersion ? at : last.since };',
+        'since: isNewVersion ? { mono: at.mono - Math.max(0, at.wall - (record?.renewedAt ?? at.wall)), wall: at.wall - Math.max(0, at.wall - (record?.renewedAt ?? at.wall)) } : last.since };',
       ),
     ],
     by: seeds(100),
@@ -256,7 +259,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     number: 52,
     name: "two proclamations in a row set the standbys' polling interval",
     breaks: 'S12',
-    patches: [at('lib/election/poll-schedule.ts')('Math.min(record.renewMs, most) / 4)', '0)')],
+    patches: [at('lib/election/poll-schedule.ts')('Math.min(record.renewMs, max) / 4)', '0)')],
     by: { scenario: 'proclaims in a row' },
   },
   {

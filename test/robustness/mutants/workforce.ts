@@ -35,7 +35,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 171,
     name: 'a worker acknowledges a revocation before its work has stopped',
     breaks: 'S14',
-    patches: [holder('if (lane.isAtWork || !lane.askedBack.isSet) continue;', 'if (!lane.askedBack.isSet) continue;')],
+    patches: [holder('if (lane.isBusy || !lane.revoked.isSet) continue;', 'if (!lane.revoked.isSet) continue;')],
     by: MOVES,
   },
   {
@@ -51,7 +51,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     breaks: 'it has stopped',
     patches: [
       heldLane(
-        'Math.min(memberMs, leftOfLease(readAt, now, timings))',
+        'Math.min(memberMs, remainingLeaseMs(readAt, now, timings))',
         'Math.max(memberMs, 0 * readAt.mono * now.mono * timings.drift)',
       ),
       holder('isLost ||= isStale || ', 'isLost ||= '),
@@ -69,7 +69,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 175,
     name: 'the token of a lane is the term of the assigner',
     breaks: 'S15',
-    patches: [assigner('deal(plan.lanes, plan.rev + 1, ', 'deal(plan.lanes, leadership.term, ')],
+    patches: [assigner('rebalance(plan.lanes, plan.rev + 1, ', 'rebalance(plan.lanes, leadership.term, ')],
     by: { scenario: 'a worker that leaves the cluster stops before its lanes move' },
   },
   {
@@ -78,8 +78,8 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     breaks: 'S14',
     patches: [
       holder(
-        "else if (verdict === 'revoked') held?.askedBack.set();",
-        "else if (verdict === 'revoked') { held?.askedBack.set(); held?.extend(readAt); }",
+        "else if (verdict === 'revoked') held?.revoked.set();",
+        "else if (verdict === 'revoked') { held?.revoked.set(); held?.extend(readAt); }",
       ),
     ],
     by: { scenario: 'work that does not stop keeps its lane for a lease, and no longer' },
@@ -88,7 +88,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 177,
     name: 'a new assigner does not observe a whole lease itself',
     breaks: 'S14',
-    patches: [waits('before.get(what) ?? now', 'before.get(what) ?? { mono: now.mono - 1e6, wall: now.wall - 1e6 }')],
+    patches: [waits('before.get(key) ?? now', 'before.get(key) ?? { mono: now.mono - 1e6, wall: now.wall - 1e6 }')],
     by: { scenario: 'work that does not stop keeps its lane for a lease, and no longer' },
   },
   {
@@ -102,7 +102,9 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 179,
     name: 'a stuck assigner keeps leading',
     breaks: 'every lane has an owner',
-    patches: [worker('const healthCheck = () => dealer.isWell();', 'const healthCheck = () => dealer !== undefined;')],
+    patches: [
+      worker('const healthCheck = () => assigner.isHealthy();', 'const healthCheck = () => assigner !== undefined;'),
+    ],
     by: { scenario: 'a stuck assigner resigns' },
   },
   {
@@ -111,7 +113,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     breaks: 'S16',
     patches: [
       tasks("[isOpen, is('attempt', attempt), ...READABLE]", "[isOpen, present('attempt'), ...READABLE]"),
-      tasks('either, is, RAISED', 'either, is, present, RAISED'),
+      tasks('either, is, INCREMENT', 'either, is, present, INCREMENT'),
     ],
     by: LATE_END,
   },
@@ -247,7 +249,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 199,
     name: 'a worker starts all fetched tasks before it polls again',
     breaks: 'it is done',
-    patches: [runner('lookedAt > pollMs', 'lookedAt > 1e9')],
+    patches: [runner('polledAt > pollMs', 'polledAt > 1e9')],
     by: { scenario: 'an urgent task overtakes tasks that were fetched before it' },
   },
   {
@@ -275,9 +277,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 203,
     name: 'a retry waits for a time set by a wrong clock',
     breaks: 'all tasks have ended',
-    patches: [
-      at('lib/workforce/tasks/store.ts')("(waits !== '!' && at > now + longestPauseMs(Number(waits)))", 'false'),
-    ],
+    patches: [at('lib/workforce/tasks/store.ts')("(waits !== '!' && at > now + maxBackoffMs(Number(waits)))", 'false')],
     by: { scenario: 'a retry scheduled by a clock that is an hour ahead does not wait an hour' },
   },
   {
@@ -312,7 +312,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 208,
     name: 'a group does not yield to waiting tasks',
     breaks: 'the other task was not the last',
-    patches: [runner(' && this.#turns.hasWaiters', ' && false')],
+    patches: [runner(' && this.#slots.hasWaiters', ' && false')],
     by: { scenario: 'a long group yields to other work, and does not wait for the index' },
   },
   {
@@ -326,7 +326,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 210,
     name: 'an unresponsive worker keeps its lanes while it is a member',
     breaks: 'a has all',
-    patches: [assigner('!sightings.isStill(entry, now) && ', '')],
+    patches: [assigner('!heartbeats.isUnchangedForLease(entry, now) && ', '')],
     by: { scenario: 'the lanes of workers that crashed together move while the brake keeps them as members' },
   },
 ];

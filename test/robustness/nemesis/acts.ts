@@ -19,7 +19,7 @@ export interface Stage {
   readonly ledger: Ledger;
   readonly clocks: Clocks;
   readonly eventLog: EventLog;
-  readonly chance: SeededRandom;
+  readonly random: SeededRandom;
   readonly leaseMs: number;
 }
 
@@ -55,7 +55,7 @@ export class Acts {
   }
 
   async #onProcess(act: OnProcess): Promise<boolean> {
-    const { clocks, eventLog, chance } = this.stage;
+    const { clocks, eventLog, random } = this.stage;
     const slot = this.stage.slots[act.slot]!;
     const { runner } = slot;
     const note = (what: string) => eventLog.note(`${runner.name}: ${what}`);
@@ -92,7 +92,7 @@ export class Acts {
         await this.#wait(act.ms);
         return true;
       case 'clock step':
-        note(`wall clock set to ${await clocks.step(act.slot, chance)} s`);
+        note(`wall clock set to ${await clocks.step(act.slot, random)} s`);
         return true;
       default:
         note(`${act.fault} for ${act.ms.toFixed(0)} ms`);

@@ -23,7 +23,7 @@ const task = givenTask<Task>();
 const channel = new SupervisorChannel<readonly Report[], Order>();
 const { leaseMs, requestTimeoutMs } = task.timings;
 const now = hostClock(task.clock);
-const chance = new SeededRandom(task.seed);
+const random = new SeededRandom(task.seed);
 const journal = new Journal(task.tableName, 2 * requestTimeoutMs);
 const witness = new Witness(now, channel);
 /** The current term of each election. */
@@ -38,16 +38,16 @@ async function work(election: string, leadership: Leadership): Promise<void> {
     witness.report({ is: 'wrote', election, term, by, late, sentAt, outcome: await send() });
   };
   for (let n = 0; !leadership.signal.aborted; n += 1) {
-    if (chance.unit() < HELD_BACK) {
+    if (random.unit() < HELD_BACK) {
       for (const by of ['stamp', 'check'] as const) {
         const ready = journal.prepare(by, election, fence);
-        setTimeout(() => void write(by, true, ready), chance.between(0.5, 3) * leaseMs).unref();
+        setTimeout(() => void write(by, true, ready), random.between(0.5, 3) * leaseMs).unref();
       }
     }
     const by = n % 2 === 0 ? 'stamp' : 'check';
     await write(by, false, journal.prepare(by, election, fence));
     if (n === 0) continue; // each term starts with one write of each kind
-    await sleep(chance.between(0.5, 1.5) * WRITE_EVERY_MS, undefined, { signal: leadership.signal }).catch(() => {});
+    await sleep(random.between(0.5, 1.5) * WRITE_EVERY_MS, undefined, { signal: leadership.signal }).catch(() => {});
   }
 }
 
@@ -85,8 +85,8 @@ function obey(order: Order): void {
   witness.ask(); // in the same event-loop turn, before any timer can end the term
 }
 
-channel.onOrder(obey);
-channel.onEnd(async () => {
+channel.onCommand(obey);
+channel.onTerminate(async () => {
   await Promise.all(elections.map((election) => election.close()));
   witness.close();
   journal.close();

@@ -55,7 +55,7 @@ export class CellClient {
   constructor(
     readonly name: string,
     private readonly shared: Shared,
-    private readonly chance: SeededRandom,
+    private readonly random: SeededRandom,
     /** Also leaves healthy gateways, because faults alone move few watches in a short run. */
     private readonly roams: boolean,
   ) {}
@@ -70,7 +70,7 @@ export class CellClient {
 
   async #visit(signal: AbortSignal): Promise<void> {
     const ports = this.shared.ports();
-    const client = new WireClient(ports.length > 0 ? this.chance.pick(ports) : 0);
+    const client = new WireClient(ports.length > 0 ? this.random.pick(ports) : 0);
     try {
       const beganAt = performance.now();
       const session = this.#session;
@@ -102,8 +102,8 @@ export class CellClient {
       if (this.#writes % 5 < 4) await this.#write(client);
       else {
         await this.#syncAndWatch(client);
-        if (this.roams && this.chance.unit() < 0.5) return;
-        if (this.chance.unit() < 0.5) await this.#askOfWatched('change', set(client, WATCHED));
+        if (this.roams && this.random.unit() < 0.5) return;
+        if (this.random.unit() < 0.5) await this.#askOfWatched('change', set(client, WATCHED));
       }
     }
   }

@@ -146,7 +146,7 @@ export class Checker {
     }
     this.#leading.set(place, term);
     const times = this.#timesOf(election, term);
-    times.begunBy = Math.min(times.begunBy, at.most);
+    times.begunBy = Math.min(times.begunBy, at.max);
     this.#judgeTimes(election);
   }
 
@@ -163,7 +163,7 @@ export class Checker {
   #write({ election, term, by, outcome, sentAt }: ReportOf<'wrote'>): void {
     if (by !== 'check' || outcome !== 'accepted') return;
     const times = this.#timesOf(election, term);
-    times.sentAt = Math.max(times.sentAt, sentAt.least);
+    times.sentAt = Math.max(times.sentAt, sentAt.min);
     this.#judgeTimes(election);
   }
 

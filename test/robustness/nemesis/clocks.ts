@@ -69,14 +69,14 @@ export class Clocks {
   /**
    * @param mayErrInRate false where timestamps identify terms, because they are coarse under a faked monotonic clock
    */
-  async fake(slot: number, chance: SeededRandom, mayErrInRate: boolean): Promise<Fake> {
+  async fake(slot: number, random: SeededRandom, mayErrInRate: boolean): Promise<Fake> {
     const clock = this.of(slot);
     if (clock.kind === 'true' || (clock.kind === 'rate' && !mayErrInRate)) return { env: {}, task: { by: 'hrtime' } };
     if (clock.kind === 'rate') {
       const env = { LD_PRELOAD: this.library!, FAKETIME: `+0 x${clock.rate}` };
       return { env, task: { by: 'uptime', aheadMs: this.ahead! } };
     }
-    await this.step(slot, chance);
+    await this.step(slot, random);
     const env = {
       LD_PRELOAD: this.library!,
       DONT_FAKE_MONOTONIC: '1',
@@ -87,9 +87,9 @@ export class Clocks {
   }
 
   /** Steps a wall clock forward or back, by seconds or hours. @returns the new offset in seconds */
-  async step(slot: number, chance: SeededRandom): Promise<string> {
-    const reach = chance.pick([1, 3, 60, 7200]);
-    const seconds = chance.between(-reach, reach).toFixed(3);
+  async step(slot: number, random: SeededRandom): Promise<string> {
+    const reach = random.pick([1, 3, 60, 7200]);
+    const seconds = random.between(-reach, reach).toFixed(3);
     const offset = seconds.startsWith('-') ? seconds : `+${seconds}`;
     const file = this.#file(slot);
     // Written atomically, through a unique temporary file, because two steps can be concurrent.
@@ -103,7 +103,7 @@ export class Clocks {
   get wereTrue(): boolean {
     if (this.ahead === undefined) return true;
     const now = measureAhead();
-    return now.least <= this.ahead.most && now.most >= this.ahead.least;
+    return now.min <= this.ahead.max && now.max >= this.ahead.min;
   }
 
   close(): Promise<void> {

@@ -19,9 +19,9 @@ import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { until } from '../../support/until.js';
 import { CellClient, judgeWrites, type Shared, WATCHED } from './cell-client.js';
 import { type Fake, sweep } from './clocks.js';
-import { strike } from './inject-faults.js';
+import { injectFaults } from './inject-faults.js';
 import { Network } from './network.js';
-import { PokeNetwork } from './notification-network.js';
+import { NotificationNetwork } from './notification-network.js';
 import { judgeWatches } from './watch-checker.js';
 import type { WorkOptions } from './workforce.js';
 
@@ -29,7 +29,7 @@ const CLIENTS = 6;
 /** Only some, because a roaming client soon blocks on a stopped gateway. */
 const ROAMING = 2;
 /** A restarted gateway reads the whole log, which is slow on a busy machine. */
-const PEACE_LIMIT_MS = 120_000;
+const RECOVERY_LIMIT_MS = 120_000;
 
 export interface GatewayOptions extends WorkOptions {
   /** `program` has a planted bug. Its gateways may never recover, so liveness is not checked. */
@@ -45,24 +45,24 @@ export interface GatewayOutcome {
   readonly violations: readonly string[];
 }
 
-export async function unleashGateways(options: GatewayOptions): Promise<GatewayOutcome> {
+export async function runGateways(options: GatewayOptions): Promise<GatewayOutcome> {
   const { endpoint, processes, leaseMs, seed, signal, isPlanted } = options;
   const tableName = `nemesis-${randomBytes(4).toString('hex')}`;
   const dynamo = engineClient(endpoint);
   await createTable({ client: dynamo, tableName, stream: false });
   dynamo.destroy();
   const network = await Network.open(endpoint, processes, leaseMs, new SeededRandom(seed + 5));
-  const pokes = await PokeNetwork.open(processes);
-  const chance = new SeededRandom(seed);
-  const crew: Place[] = [];
-  const ports = () => crew.flatMap(({ port }) => port ?? []);
+  const pokes = await NotificationNetwork.open(processes);
+  const random = new SeededRandom(seed);
+  const slots: GatewaySlot[] = [];
+  const ports = () => slots.flatMap(({ port }) => port ?? []);
   const shared: Shared = { ports, violations: [], writes: [], newest: 0 };
   const onCrash = (output: string) => shared.violations.push(`R1: a gateway ended by itself: ${output}`);
   for (let slot = 0; slot < processes; slot += 1) {
-    const fake = await options.clocks.fake(slot, chance, true);
+    const fake = await options.clocks.fake(slot, random, true);
     const task = { tableName, leaseMs, advertise: pokes.address(slot) };
     const onReady = ({ pokePort }: GatewayReady) => pokes.listensAt(slot, pokePort);
-    crew.push(new Place(options.program, task, network.endpoint(slot), fake, onReady, onCrash));
+    slots.push(new GatewaySlot(options.program, task, network.endpoint(slot), fake, onReady, onCrash));
   }
   const clients = Array.from(
     { length: CLIENTS },
@@ -75,7 +75,7 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
     const running = clients.map((client) => client.run(anySignal(rest.signal, signal).signal));
     const struck = new AbortController();
     const [faults] = await Promise.all([
-      strike(options, crew, network, chance).finally(() => struck.abort()),
+      injectFaults(options, slots, network, random).finally(() => struck.abort()),
       pokes.strike(new SeededRandom(seed + 6), struck.signal),
     ]);
     signal.throwIfAborted();
@@ -88,7 +88,7 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
     if (checksLiveness()) violations.push(...(await judgeLiveState(clients, shared)));
 
     // Acknowledged writes must be in the table, not only in the memory of the gateways that acknowledged them.
-    await Promise.all(crew.map((place) => place.process.end()));
+    await Promise.all(slots.map((place) => place.process.end()));
     violations.push(...judgeWrites(shared.writes, await storedWrites(endpoint, tableName)));
     violations.push(...judgeWatches(clients));
     const fired = clients.flatMap(({ received }) => received).filter(({ is }) => is === 'event').length;
@@ -97,7 +97,7 @@ export async function unleashGateways(options: GatewayOptions): Promise<GatewayO
     return { writes: shared.writes.length, sessions, faults, watches: { fired, moved }, pokes, violations };
   } finally {
     rest.abort();
-    await Promise.all(crew.map((place) => place.process.end()));
+    await Promise.all(slots.map((place) => place.process.end()));
     pokes.close();
     await network.close();
   }
@@ -108,7 +108,7 @@ async function everyoneWrites({ writes, violations }: Shared): Promise<void> {
   const since = performance.now();
   const served = () =>
     new Set(writes.filter(({ endedAt = 0 }) => endedAt > since).map(({ name }) => name.split('.')[0]));
-  await until('each client is served again', () => served().size === CLIENTS, { limitMs: PEACE_LIMIT_MS }).catch(
+  await until('each client is served again', () => served().size === CLIENTS, { limitMs: RECOVERY_LIMIT_MS }).catch(
     (error: Error) => violations.push(`R1: ${error.message}`),
   );
 }
@@ -118,7 +118,7 @@ async function storedWrites(endpoint: string, tableName: string): Promise<string
   const client = engineClient(endpoint);
   const cell = (await observeCell({ name: 'main', tableName, client, leaseMs: 60_000 }, zookeeper))!;
   try {
-    const { state } = await until('the log to be read', () => cell.observer.look(), { limitMs: PEACE_LIMIT_MS });
+    const { state } = await until('the log to be read', () => cell.observer.read(), { limitMs: RECOVERY_LIMIT_MS });
     return [...(state.at('/log')?.children ?? [])];
   } finally {
     cell.close();
@@ -134,7 +134,7 @@ async function prepare(port: number): Promise<void> {
 
 async function judgeLiveState(clients: readonly CellClient[], { ports, writes }: Shared): Promise<string[]> {
   const shown = () => shownAt(ports()[0]!);
-  const found = await until('a gateway shows what is there', shown, { limitMs: PEACE_LIMIT_MS }).catch(
+  const found = await until('a gateway shows what is there', shown, { limitMs: RECOVERY_LIMIT_MS }).catch(
     (error: Error) => error,
   );
   if (found instanceof Error) return [`R1: ${found.message}`];
@@ -162,7 +162,7 @@ async function childrenOf(client: WireClient, path: string): Promise<string[]> {
 }
 
 /** A slot for one gateway process. */
-class Place {
+class GatewaySlot {
   process: SupervisedProcess<GatewayReady, never>;
   /** Its client port. Undefined while it starts. */
   port: number | undefined;

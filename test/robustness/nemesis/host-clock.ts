@@ -16,13 +16,13 @@ export function hostClock(clock: ClockTask): () => Between {
   if (clock.by === 'hrtime') {
     return () => {
       const at = hostMs();
-      return { least: at, most: at };
+      return { min: at, max: at };
     };
   }
   const { aheadMs } = clock;
   return () => {
     const at = uptimeNow();
-    return { least: at - aheadMs.most, most: at + HUNDREDTH_MS - aheadMs.least };
+    return { min: at - aheadMs.max, max: at + HUNDREDTH_MS - aheadMs.min };
   };
 }
 
@@ -31,13 +31,13 @@ export function hostClock(clock: ClockTask): () => Between {
  * suspended. Each sample narrows the interval.
  */
 export function measureAhead(): Between {
-  let [least, most] = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
+  let [min, max] = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
   for (let n = 0; n < SAMPLES; n += 1) {
     const before = hostMs();
     const at = uptimeNow();
     const after = hostMs();
-    least = Math.max(least, at - after);
-    most = Math.min(most, at + HUNDREDTH_MS - before);
+    min = Math.max(min, at - after);
+    max = Math.min(max, at + HUNDREDTH_MS - before);
   }
-  return { least, most };
+  return { min, max };
 }

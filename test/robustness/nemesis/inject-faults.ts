@@ -10,7 +10,7 @@ const FAULTS = ['kill', 'stop', 'partition', 'deaf', 'half-open', 'storm', 'cloc
 type Fault = (typeof FAULTS)[number];
 
 /** A slot for one process. Whichever process runs there has the slot's connection and clock. */
-export interface Place {
+export interface ProcessSlot {
   readonly process: Pick<SupervisedProcess<never, never>, 'end' | 'pause' | 'resume'>;
   /** Replaces a process that was killed. */
   start(): unknown;
@@ -29,39 +29,39 @@ interface StrikeOptions {
  * duration, so a slow machine does not make the run weaker.
  * @returns how many faults of each kind were injected, including those that hit single requests
  */
-export async function strike(
+export async function injectFaults(
   { leaseMs, clocks, each, signal }: StrikeOptions,
-  crew: readonly Place[],
+  slots: readonly ProcessSlot[],
   network: Network,
-  chance: SeededRandom,
+  random: SeededRandom,
 ): Promise<Record<string, number>> {
   const pause = (leases: number) => sleep(leases * leaseMs, undefined, { signal }).catch(() => {});
-  const pending = FAULTS.flatMap((fault) => Array.from({ length: each }, () => ({ fault, order: chance.unit() })))
+  const pending = FAULTS.flatMap((fault) => Array.from({ length: each }, () => ({ fault, order: random.unit() })))
     .sort((a, b) => a.order - b.order)
     .map(({ fault }) => fault);
   const injected: Record<string, number> = {};
 
   const inject = async (slot: number, fault: Fault) => {
-    const place = crew[slot]!;
+    const place = slots[slot]!;
     injected[fault] = (injected[fault] ?? 0) + 1;
     if (fault === 'kill') {
       await place.process.end('SIGKILL');
       place.start();
     } else if (fault === 'stop') {
       place.process.pause();
-      await pause(chance.between(0.2, 2.5));
+      await pause(random.between(0.2, 2.5));
       place.process.resume();
     } else if (fault === 'clock step') {
-      await clocks.step(slot, chance);
+      await clocks.step(slot, random);
     } else {
       network.cut(slot, fault);
-      await pause(chance.between(0.2, 2.5));
+      await pause(random.between(0.2, 2.5));
       network.cut(slot, undefined);
     }
   };
   const injectAll = async (slot: number) => {
     for (;;) {
-      await pause(chance.between(0.2, 2));
+      await pause(random.between(0.2, 2));
       const next = pending.findIndex((fault) => fault !== 'clock step' || clocks.of(slot).kind === 'skew');
       if (next < 0 || signal.aborted) return;
       await inject(slot, pending.splice(next, 1)[0]!);
@@ -69,7 +69,7 @@ export async function strike(
   };
 
   network.calm(false);
-  await Promise.all(crew.map((_, slot) => injectAll(slot)));
+  await Promise.all(slots.map((_, slot) => injectAll(slot)));
   network.calm(true);
-  return { ...injected, ...network.struck };
+  return { ...injected, ...network.injected };
 }

@@ -13,7 +13,7 @@ import type { FencedBy } from '../../../lib/demo/election/candidate-messages.js'
 import { createTable } from '../../../lib/dynamo/table.js';
 import { Election } from '../../../lib/election/election.js';
 import { parseFence, parseRecord } from '../../../lib/lease/attributes.js';
-import { electionPlace, partitionKey } from '../../../lib/lease/key.js';
+import { electionKeys, partitionKey } from '../../../lib/lease/key.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import type { Checker } from './checker.js';
 import type { EventLog } from './event-log.js';
@@ -75,9 +75,9 @@ export class Ledger {
     for (const { pk, sk, item } of await this.stream.read()) {
       const election = names.get(pk);
       if (election === undefined) continue;
-      if (sk === 'fence') history.changeFence(election, item && parseFence(electionPlace(election), item));
+      if (sk === 'fence') history.changeFence(election, item && parseFence(electionKeys(election), item));
       if (sk !== 'leader') continue;
-      const record = item && parseRecord(electionPlace(election), item);
+      const record = item && parseRecord(electionKeys(election), item);
       if (record === undefined || record.transition !== undefined) {
         const { term, beat, transition, holder } = record ?? {};
         eventLog.note(`record ${term}.${beat} ${transition ?? 'removed'}, holder ${holder ?? 'nobody'}`, election);

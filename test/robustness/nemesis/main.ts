@@ -10,15 +10,15 @@ import { type Engine, quietSdk, startEngine } from '../../../lib/local/engine/en
 import { BadArguments } from '../../../lib/local/process/arguments.js';
 import { bundle } from '../../support/simulation/build.js';
 import { Clocks, missingFaketime } from './clocks.js';
-import { unleashGateways } from './gateways.js';
+import { runGateways } from './gateways.js';
 import type { Peer, PeerName } from './messages.js';
-import { commandOf, type Field, HELP, parseOptions, type Settings } from './options.js';
+import { commandOf, HELP, parseOptions, type RunSize, type Settings } from './options.js';
 import { catches, GATEWAY_PLANT, PLANTS, type Plant, WORK_PLANT } from './plants.js';
 import { type Caught, counted, findings, table, violationsOf } from './report.js';
-import { type Outcome, unleash } from './run.js';
+import { type Outcome, runElections } from './run.js';
 import { electionsFor, leaseFor } from './timings.js';
 import { ROUNDS, warmUp } from './warm.js';
-import { unleashWorkers } from './workforce.js';
+import { runWorkers } from './workforce.js';
 
 const PROGRAM = 'test/robustness/nemesis/candidates.ts';
 const PEER_PROGRAM = 'test/robustness/nemesis/peer.ts';
@@ -33,7 +33,7 @@ const PLANT_PROCESSES = 4;
 const PLANT_ELECTIONS = 8;
 
 /** The resources shared by all runs. */
-interface Ground {
+interface Environment {
   readonly engine: Engine;
   readonly clocks: Clocks;
   readonly signal: AbortSignal;
@@ -54,47 +54,51 @@ async function main(argv: readonly string[]): Promise<number> {
   }
   const missing = missingFaketime();
   if (missing !== undefined) console.log(missing);
-  const engine = await startEngine({ say: console.log, engine: settings.engine });
+  const engine = await startEngine({ onProgress: console.log, engine: settings.engine });
   console.log(engine.line);
   const clocks = await Clocks.open();
   try {
-    return await judge(settings, { engine, clocks, signal: stop.signal });
+    return await runAndCheck(settings, { engine, clocks, signal: stop.signal });
   } finally {
     await clocks.close();
     await engine.stop();
   }
 }
 
-async function judge(settings: Settings, ground: Ground): Promise<number> {
-  const field = await fieldOf(settings, ground, ROUNDS);
-  console.log(commandOf(settings, field));
-  if (settings.workers) return (await judgeWorkers(settings, field, ground)) ? 0 : 1;
-  if (settings.gateways) return (await judgeGateways(settings, field, ground)) ? 0 : 1;
-  if (settings.peer !== undefined) return judgePeer(settings.peer, settings, field, ground);
-  const outcome = await run(settings, field, ground);
+async function runAndCheck(settings: Settings, environment: Environment): Promise<number> {
+  const size = await sizeRun(settings, environment, ROUNDS);
+  console.log(commandOf(settings, size));
+  if (settings.workers) return (await checkWorkers(settings, size, environment)) ? 0 : 1;
+  if (settings.gateways) return (await checkGateways(settings, size, environment)) ? 0 : 1;
+  if (settings.peer !== undefined) return checkPeer(settings.peer, settings, size, environment);
+  const outcome = await run(settings, size, environment);
   const caught: Caught[] = [];
-  for (const plant of PLANTS) caught.push(await plantIn(plant, settings, ground));
+  for (const plant of PLANTS) caught.push(await plantIn(plant, settings, environment));
   const found = findings(outcome);
   if (found !== '') console.log(`\n${found}`);
-  console.log(`\n${table(outcome, field.elections, settings.processes, caught)}\n`);
+  console.log(`\n${table(outcome, size.elections, settings.processes, caught)}\n`);
   const blind = caught.some(({ seconds }) => seconds === undefined);
   if (blind) console.log('A planted bug was not caught, so this run proves nothing.');
   const isGood = violationsOf(outcome) === 0 && outcome.failures.length === 0;
-  if (!isGood) console.log(`A guarantee was violated. To repeat the faults: ${commandOf(settings, field)}`);
+  if (!isGood) console.log(`A guarantee was violated. To repeat the faults: ${commandOf(settings, size)}`);
   return isGood && !blind ? 0 : 1;
 }
 
-async function judgeWorkers({ seed, each }: Settings, { leaseMs }: Field, ground: Ground): Promise<boolean> {
-  const { engine, ...rest } = ground;
+async function checkWorkers(
+  { seed, each }: Settings,
+  { leaseMs }: RunSize,
+  environment: Environment,
+): Promise<boolean> {
+  const { engine, ...rest } = environment;
   const shared = { endpoint: engine.endpoint, leaseMs, ...rest };
   const [correct, faulty] = await Promise.all([bundle(WORKER_PROGRAM), bundle(WORKER_PROGRAM, WORK_PLANT.patches)]);
   try {
-    const outcome = await unleashWorkers({ ...shared, program: correct.file, seed, each, processes: 4 });
+    const outcome = await runWorkers({ ...shared, program: correct.file, seed, each, processes: 4 });
     const { tasks, again, faults, violations } = outcome;
     console.log(`\nworkers: ${tasks} tasks, ${again} started more than once\n  faults: ${counted(faults)}`);
     const isCorrect = reportViolations(violations);
     const isCaught = await hunt(WORK_PLANT, (round) =>
-      unleashWorkers({ ...shared, program: faulty.file, seed: seed + round, each: 1, processes: 2 }),
+      runWorkers({ ...shared, program: faulty.file, seed: seed + round, each: 1, processes: 2 }),
     );
     return isCorrect && isCaught;
   } finally {
@@ -102,20 +106,24 @@ async function judgeWorkers({ seed, each }: Settings, { leaseMs }: Field, ground
   }
 }
 
-async function judgeGateways({ seed, each }: Settings, { leaseMs }: Field, ground: Ground): Promise<boolean> {
-  const { engine, ...rest } = ground;
+async function checkGateways(
+  { seed, each }: Settings,
+  { leaseMs }: RunSize,
+  environment: Environment,
+): Promise<boolean> {
+  const { engine, ...rest } = environment;
   const shared = { endpoint: engine.endpoint, leaseMs, ...rest };
   const build = (plant?: Plant) => bundle(GATEWAY_PROGRAM, plant?.patches, ['lib/zookeeper/snapshot-program.ts']);
   const [correct, faulty] = await Promise.all([build(), build(GATEWAY_PLANT)]);
   try {
-    const outcome = await unleashGateways({ ...shared, program: correct.file, seed, each, processes: 3 });
+    const outcome = await runGateways({ ...shared, program: correct.file, seed, each, processes: 3 });
     const { writes, sessions, faults, watches, pokes, violations } = outcome;
     console.log(`\ngateways: ${writes} writes in ${sessions} sessions\n  faults: ${counted(faults)}`);
     console.log(`  watches: ${watches.fired} fired, ${watches.moved} moved`);
     console.log(`  notifications between gateways: ${pokes.passed} passed, ${pokes.dropped} dropped`);
     const isCorrect = reportViolations(violations);
     const isCaught = await hunt(GATEWAY_PLANT, (round) =>
-      unleashGateways({ ...shared, program: faulty.file, isPlanted: true, seed: seed + round, each: 1, processes: 2 }),
+      runGateways({ ...shared, program: faulty.file, isPlanted: true, seed: seed + round, each: 1, processes: 2 }),
     );
     return isCorrect && isCaught;
   } finally {
@@ -144,11 +152,16 @@ async function hunt(
 }
 
 /** Runs another library under the same faults. Its violations are reported, and do not fail the run. */
-async function judgePeer(system: PeerName, settings: Settings, field: Field, ground: Ground): Promise<number> {
+async function checkPeer(
+  system: PeerName,
+  settings: Settings,
+  size: RunSize,
+  environment: Environment,
+): Promise<number> {
   const packages = await installPeers(console.log);
-  const outcome = await run(settings, field, ground, { system, packages });
+  const outcome = await run(settings, size, environment, { system, packages });
   console.log(
-    `\n${findings(outcome)}\n\n${TITLES[system]}\n${table(outcome, field.elections, settings.processes, [])}\n`,
+    `\n${findings(outcome)}\n\n${TITLES[system]}\n${table(outcome, size.elections, settings.processes, [])}\n`,
   );
   return 0;
 }
@@ -157,52 +170,60 @@ async function judgePeer(system: PeerName, settings: Settings, field: Field, gro
  * The most elections and the shortest lease that this machine can sustain. Measured before each run, because the load
  * varies.
  */
-async function fieldOf(given: Settings, { engine, signal }: Ground, rounds: number, most?: number): Promise<Field> {
+async function sizeRun(
+  given: Settings,
+  { engine, signal }: Environment,
+  rounds: number,
+  maxElections?: number,
+): Promise<RunSize> {
   const answersPerSecond = await warmUp(engine.endpoint, signal, rounds);
-  const elections = Math.min(given.elections ?? electionsFor(answersPerSecond), most ?? Number.POSITIVE_INFINITY);
+  const elections = Math.min(
+    given.elections ?? electionsFor(answersPerSecond),
+    maxElections ?? Number.POSITIVE_INFINITY,
+  );
   const leaseMs = given.leaseMs ?? leaseFor(elections, answersPerSecond);
-  const field = `${elections} elections with a lease of ${leaseMs} ms`;
-  console.log(`${field}: the engine currently answers ${answersPerSecond.toFixed(0)} requests a second`);
+  const size = `${elections} elections with a lease of ${leaseMs} ms`;
+  console.log(`${size}: the engine currently answers ${answersPerSecond.toFixed(0)} requests a second`);
   return { elections, leaseMs };
 }
 
 async function run(
   { seed, seconds, processes }: Settings,
-  field: Field,
-  ground: Ground,
+  size: RunSize,
+  environment: Environment,
   peer?: Peer,
 ): Promise<Outcome> {
-  const { engine, ...rest } = ground;
+  const { engine, ...rest } = environment;
   const program = await bundle(peer === undefined ? PROGRAM : PEER_PROGRAM);
-  const say = (line: string) => console.log(`  ${line}`);
+  const log = (line: string) => console.log(`  ${line}`);
   const where = { program: program.file, endpoint: engine.endpoint, ...rest };
   try {
-    return await unleash({ ...where, ...field, seed, seconds, processes, say, ...(peer && { peer }) });
+    return await runElections({ ...where, ...size, seed, seconds, processes, log, ...(peer && { peer }) });
   } finally {
     await program.remove();
   }
 }
 
-async function plantIn(plant: Plant, settings: Settings, ground: Ground): Promise<Caught> {
+async function plantIn(plant: Plant, settings: Settings, environment: Environment): Promise<Caught> {
   const { name, patches } = plant;
   console.log(`\nplanted: ${name}`);
   // A fresh engine, because retained stream records slow an engine down. This run tests the nemesis itself, so it can
   // use dynoxide, which needs no warm-up.
   const engine = await startEngine({ engine: settings.engine, prefer: 'dynoxide' });
-  const { engine: _, ...rest } = ground;
-  const field = await fieldOf(settings, { ...rest, engine }, ROUNDS, PLANT_ELECTIONS);
+  const { engine: _, ...rest } = environment;
+  const size = await sizeRun(settings, { ...rest, engine }, ROUNDS, PLANT_ELECTIONS);
   const program = await bundle(PROGRAM, patches);
   const { seed } = settings;
   const where = { program: program.file, endpoint: engine.endpoint, ...rest };
   const untilViolated = (violation: string) => catches(plant, violation);
   const effort = { seed, seconds: PLANT_LIMIT_SECONDS, processes: PLANT_PROCESSES, untilViolated };
   try {
-    const outcome = await unleash({ ...where, ...field, ...effort });
+    const outcome = await runElections({ ...where, ...size, ...effort });
     const first = outcome.shown[0]?.violation.sentence;
     const caught = { name, seconds: first === undefined ? undefined : outcome.seconds, by: first?.split(':')[0] ?? '' };
     // Shows the run's activity, to distinguish a blind nemesis from a stalled machine.
     if (first === undefined)
-      console.log(`${findings(outcome)}\n${table(outcome, field.elections, PLANT_PROCESSES, [])}`);
+      console.log(`${findings(outcome)}\n${table(outcome, size.elections, PLANT_PROCESSES, [])}`);
     return caught;
   } finally {
     await program.remove();

@@ -36,12 +36,12 @@ export interface Task {
  */
 export type ClockTask =
   | { readonly by: 'hrtime' }
-  | { readonly by: 'uptime'; readonly aheadMs: { readonly least: number; readonly most: number } };
+  | { readonly by: 'uptime'; readonly aheadMs: { readonly min: number; readonly max: number } };
 
 /** Bounds of an instant on the host's monotonic clock, in ms. */
 export interface Between {
-  readonly least: number;
-  readonly most: number;
+  readonly min: number;
+  readonly max: number;
 }
 
 /** `unknown`: there was no conclusive reply, so the write may have been applied, or may still be. */

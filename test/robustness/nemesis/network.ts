@@ -30,27 +30,27 @@ export type Cut = 'partition' | 'deaf' | 'half-open' | 'storm';
 
 export class Network {
   /** How often each kind was injected. */
-  readonly struck: Partial<Record<Kind, number>> = {};
+  readonly injected: Partial<Record<Kind, number>> = {};
   requests = 0;
   readonly #proxies: FaultProxy[] = [];
   readonly #cuts = new Map<number, Cut>();
-  readonly #underWay = new Set<Promise<unknown>>();
+  readonly #inFlight = new Set<Promise<unknown>>();
   readonly #emptying: NodeJS.Timeout;
   #calm = true;
 
   private constructor(
-    private readonly chance: SeededRandom,
+    private readonly random: SeededRandom,
     private readonly leaseMs: number,
   ) {
     this.#emptying = setInterval(() => this.#emptyLogs(), EMPTIED_EVERY_MS);
   }
 
   /** @param target the engine's endpoint */
-  static async open(target: string, slots: number, leaseMs: number, chance: SeededRandom): Promise<Network> {
-    const network = new Network(chance, leaseMs);
+  static async open(target: string, slots: number, leaseMs: number, random: SeededRandom): Promise<Network> {
+    const network = new Network(random, leaseMs);
     for (let slot = 0; slot < slots; slot += 1) {
       const proxy = await startProxy({ target });
-      proxy.on((request) => network.#harm(slot, request));
+      proxy.on((request) => network.#inject(slot, request));
       network.#proxies.push(proxy);
     }
     return network;
@@ -76,7 +76,7 @@ export class Network {
   /** Resolves when all held requests have been delivered. */
   async settled(): Promise<void> {
     this.#emptyLogs();
-    await Promise.all(this.#underWay);
+    await Promise.all(this.#inFlight);
   }
 
   async close(): Promise<void> {
@@ -84,41 +84,41 @@ export class Network {
     await Promise.all(this.#proxies.map((proxy) => proxy.stop()));
   }
 
-  #harm(slot: number, { op }: SeenRequest): Harm | undefined {
+  #inject(slot: number, { op }: SeenRequest): Harm | undefined {
     this.requests += 1;
     if (this.#calm) return undefined;
     const cut = this.#cuts.get(slot);
     if (cut === 'deaf') return { kind: 'lose-reply', by: 'hang' };
     if (cut === 'half-open') return { kind: 'hang' };
     const often = cut === 'storm' ? STORM : 1;
-    let left = this.chance.unit();
+    let left = this.random.unit();
     for (const kind of TO_REQUESTS) {
       left -= RATES[kind] * often;
       if (left >= 0) continue;
-      this.struck[kind] = (this.struck[kind] ?? 0) + 1;
-      return this.#harmOf(kind, op);
+      this.injected[kind] = (this.injected[kind] ?? 0) + 1;
+      return this.#faultOf(kind, op);
     }
     return undefined;
   }
 
-  #harmOf(kind: Kind, op: string): Harm {
-    const { chance, leaseMs } = this;
+  #faultOf(kind: Kind, op: string): Harm {
+    const { random, leaseMs } = this;
     switch (kind) {
       case 'lost reply':
-        return { kind: 'lose-reply', by: chance.unit() < 0.5 ? 'reset' : 'hang' };
+        return { kind: 'lose-reply', by: random.unit() < 0.5 ? 'reset' : 'hang' };
       case 'late landing':
         // Long after the sender has timed out, within the lease or beyond it.
-        return { kind: 'hold', release: after(chance.between(0.2, 2.5) * leaseMs) };
+        return { kind: 'hold', release: after(random.between(0.2, 2.5) * leaseMs) };
       case 'duplicate':
-        return { kind: 'duplicate', delayMs: chance.between(0, 2) * leaseMs };
+        return { kind: 'duplicate', delayMs: random.between(0, 2) * leaseMs };
       case 'reset':
         return { kind: 'reset' };
       case 'slow':
-        return { kind: 'delay', beforeMs: chance.unit() * 0.2 * leaseMs, afterMs: chance.unit() * 0.2 * leaseMs };
+        return { kind: 'delay', beforeMs: random.unit() * 0.2 * leaseMs, afterMs: random.unit() * 0.2 * leaseMs };
       case 'refused':
         // A write can be applied although it gets a 5xx.
-        if (chance.unit() < 0.4) return { kind: 'throttle' };
-        return { kind: 'error500', applied: op === 'UpdateItem' && chance.unit() < 0.5 };
+        if (random.unit() < 0.4) return { kind: 'throttle' };
+        return { kind: 'error500', applied: op === 'UpdateItem' && random.unit() < 0.5 };
     }
   }
 
@@ -126,8 +126,8 @@ export class Network {
   #emptyLogs(): void {
     for (const { log } of this.#proxies) {
       for (const { landed } of log) {
-        this.#underWay.add(landed);
-        void landed.finally(() => this.#underWay.delete(landed));
+        this.#inFlight.add(landed);
+        void landed.finally(() => this.#inFlight.delete(landed));
       }
       (log as unknown as { length: number }).length = 0;
     }

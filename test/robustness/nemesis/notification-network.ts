@@ -10,7 +10,7 @@ import type { SeededRandom } from '../../../lib/base/seeded-random.js';
 
 const HOST = '127.0.0.1';
 
-export class PokeNetwork {
+export class NotificationNetwork {
   passed = 0;
   dropped = 0;
   readonly #relays: Socket[] = [];
@@ -18,8 +18,8 @@ export class PokeNetwork {
   readonly #ports: (number | undefined)[] = [];
   #isCut: boolean[] = [];
 
-  static async open(slots: number): Promise<PokeNetwork> {
-    const network = new PokeNetwork();
+  static async open(slots: number): Promise<NotificationNetwork> {
+    const network = new NotificationNetwork();
     for (let slot = 0; slot < slots; slot += 1) {
       const relay = createSocket('udp4', (bytes, { port }) => network.#relay(bytes, port, slot));
       network.#relays.push(relay);
@@ -37,10 +37,10 @@ export class PokeNetwork {
   }
 
   /** Partitions a changing random set of gateways, independently of other faults, until it is stopped. */
-  async strike(chance: SeededRandom, signal: AbortSignal): Promise<void> {
+  async strike(random: SeededRandom, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      this.#isCut = this.#relays.map(() => chance.unit() < 1 / 3);
-      await sleep(chance.between(300, 2_000), undefined, { signal }).catch(() => {});
+      this.#isCut = this.#relays.map(() => random.unit() < 1 / 3);
+      await sleep(random.between(300, 2_000), undefined, { signal }).catch(() => {});
     }
     this.#isCut = [];
   }

@@ -1,9 +1,9 @@
 /** Parses the options of `npm run nemesis`. */
 
 import type { EngineName } from '../../../lib/local/engine/engine.js';
-import { oneOf, parseArguments, wholeNumber } from '../../../lib/local/process/arguments.js';
+import { oneOf, parseArguments, parseInteger } from '../../../lib/local/process/arguments.js';
 import { PEERS, type PeerName } from './messages.js';
-import { LEAST_LEASE_MS } from './timings.js';
+import { MIN_LEASE_MS } from './timings.js';
 
 export interface Settings {
   readonly seconds: number;
@@ -49,7 +49,7 @@ export const HELP = `npm run nemesis -- [options]     injects faults into real p
   --seed S        repeats the faults, but not their exact timing (default: random, and printed)
   --elections N   the number of elections, 1 to 500 (default: 32, or fewer on a busy machine)
   --processes N   the number of processes, 2 to 32; each election has three candidates (default 6)
-  --lease MS      the lease, ${LEAST_LEASE_MS} to 60000 (default: the shortest that the machine sustains)
+  --lease MS      the lease, ${MIN_LEASE_MS} to 60000 (default: the shortest that the machine sustains)
   --engine NAME   ${ENGINES.join(', ')} (default: the first that is available)
   --peer NAME     counts another library's violations under the same faults (${PEERS.join(', ')})
   --workers       the workers of a pool, instead of elections
@@ -61,13 +61,9 @@ Exits with 1 if a guarantee was violated or a planted bug was not caught. With -
 /** @throws BadArguments naming what was expected and what came */
 export function parseOptions(argv: readonly string[]): Settings {
   const given = parseArguments(argv, OPTIONS, 'npm run nemesis');
-  const whole = (
-    name: 'seconds' | 'each' | 'seed' | 'elections' | 'processes' | 'lease',
-    least: number,
-    most: number,
-  ) => {
+  const whole = (name: 'seconds' | 'each' | 'seed' | 'elections' | 'processes' | 'lease', min: number, max: number) => {
     const text = given[name];
-    return text === undefined ? undefined : wholeNumber(`--${name}`, text, least, most);
+    return text === undefined ? undefined : parseInteger(`--${name}`, text, min, max);
   };
   return {
     seconds: whole('seconds', 1, 86_400) ?? 60,
@@ -75,7 +71,7 @@ export function parseOptions(argv: readonly string[]): Settings {
     seed: whole('seed', 0, 2 ** 31) ?? Math.floor(Math.random() * 1_000_000),
     elections: whole('elections', 1, 500),
     processes: whole('processes', 2, 32) ?? 6,
-    leaseMs: whole('lease', LEAST_LEASE_MS, 60_000),
+    leaseMs: whole('lease', MIN_LEASE_MS, 60_000),
     engine: oneOf('--engine', given.engine, ENGINES),
     peer: oneOf('--peer', given.peer, PEERS),
     workers: given.workers ?? false,
@@ -85,7 +81,7 @@ export function parseOptions(argv: readonly string[]): Settings {
 }
 
 /** The settings that depend on the machine's speed. */
-export interface Field {
+export interface RunSize {
   readonly elections: number;
   readonly leaseMs: number;
 }
@@ -93,7 +89,7 @@ export interface Field {
 /** The command that repeats this run. */
 export function commandOf(
   { seconds, each, seed, processes, peer, workers, gateways }: Settings,
-  { elections, leaseMs }: Field,
+  { elections, leaseMs }: RunSize,
 ): string {
   const whose = peer === undefined ? '' : ` --peer ${peer}`;
   const start = `npm run nemesis -- --seed ${seed} --lease ${leaseMs}`;

@@ -28,12 +28,12 @@ const channel = new SupervisorChannel<readonly Report[], Order>();
 const { system, packages } = task.peer!;
 const { leaseMs, renewMs, requestTimeoutMs } = task.timings;
 const now = hostClock(task.clock);
-const chance = new SeededRandom(task.seed);
+const random = new SeededRandom(task.seed);
 const journal = new Journal(task.tableName, 2 * requestTimeoutMs);
 const witness = new Witness(now, channel);
 
 /** An integer that is higher for a later term in any process: the time in hundredths of a millisecond. */
-const nameOfTerm = () => Math.round(now().most * 100);
+const nameOfTerm = () => Math.round(now().max * 100);
 
 /** The current term of each election. */
 const leading = new Map<string, number>();
@@ -51,7 +51,7 @@ function stand(election: string): Candidate {
       const sentAt = now();
       const outcome = await journal.prepareUnfenced(election, mine)();
       witness.report({ is: 'wrote', election, term: mine, by: 'stamp', late: false, sentAt, outcome });
-      await sleep(chance.between(0.5, 1.5) * WRITE_EVERY_MS);
+      await sleep(random.between(0.5, 1.5) * WRITE_EVERY_MS);
     }
   };
   const settings = { system, id: task.id, name: election, tableName: task.tableName, leaseMs, heartbeatMs: renewMs };
@@ -73,7 +73,7 @@ function stand(election: string): Candidate {
 
 const standing = new Map(task.elections.map((election) => [election, stand(election)]));
 
-channel.onOrder((order) => {
+channel.onCommand((order) => {
   if (order.do === 'resign') {
     // A candidate that does not lead would only campaign twice.
     if (leading.has(order.election)) void standing.get(order.election)?.resign();
@@ -84,7 +84,7 @@ channel.onOrder((order) => {
     witness.ask();
   }
 });
-channel.onEnd(async () => {
+channel.onTerminate(async () => {
   await Promise.all([...standing.values()].map((each) => each.close()));
   witness.close();
   process.exit();

@@ -18,7 +18,7 @@ export function catches({ breaks }: Pick<Plant, 'breaks'>, violation: string): b
 }
 
 /** The simulator's mutant with this number. */
-function variant(number: number): Omit<Plant, 'breaks'> {
+function mutantOf(number: number): Omit<Plant, 'breaks'> {
   const found = MUTANTS.find((mutant) => mutant.number === number);
   if (found === undefined) throw new Error(`There is no mutant ${number} in test/robustness/mutants.`);
   const { name, patches } = found;
@@ -30,8 +30,8 @@ export const WORK_PLANT: Plant = {
   name: '191 and 200 a task is run twice at once, and both runs count',
   breaks: 'S16', // one result and one effect
   patches: [
-    ...variant(191).patches,
-    ...variant(200).patches,
+    ...mutantOf(191).patches,
+    ...mutantOf(200).patches,
     {
       file: 'lib/workforce/tasks/runner.ts',
       find: 'due.filter((one) => !this.#busy.has(titleOf(one))).map(',
@@ -41,11 +41,11 @@ export const WORK_PLANT: Plant = {
 };
 
 /** For gateways: a write is acknowledged although its outcome is unknown. */
-export const GATEWAY_PLANT: Plant = { ...variant(306), breaks: 'C3' }; // an acknowledged write is stored
+export const GATEWAY_PLANT: Plant = { ...mutantOf(306), breaks: 'C3' }; // an acknowledged write is stored
 
 export const PLANTS: readonly Plant[] = [
-  { ...variant(23), breaks: 'S1' }, // steps down only when a renewal fails
-  { ...variant(7), breaks: 'S4' }, // takeover keeps the term
+  { ...mutantOf(23), breaks: 'S1' }, // steps down only when a renewal fails
+  { ...mutantOf(7), breaks: 'S4' }, // takeover keeps the term
   {
     // Mutant 9 patches the simulated table. This one patches the condition that is really sent.
     name: '9 fenced write without condition',

@@ -80,10 +80,10 @@ export class Runner {
   }
 
   /** If its clock differed from the host's, no timestamp could be compared. */
-  #compareClocks({ least, most }: { least: number; most: number }, began: number): void {
+  #compareClocks({ min, max }: { min: number; max: number }, began: number): void {
     const now = hostMs();
-    if (least <= now && most >= began) return;
-    this.slot.options.onFailure(`the clock of ${this.name} is not the host's: ${least} to ${most}, and it is ${now}.`);
+    if (min <= now && max >= began) return;
+    this.slot.options.onFailure(`the clock of ${this.name} is not the host's: ${min} to ${max}, and it is ${now}.`);
   }
 }
 

@@ -46,7 +46,7 @@ export interface Options {
   /** Ends the run. */
   readonly signal: AbortSignal;
   /** Receives periodic progress reports. */
-  readonly say?: (line: string) => void;
+  readonly log?: (line: string) => void;
 }
 
 export interface Outcome {
@@ -73,7 +73,7 @@ export interface Outcome {
 }
 
 /** Runs the nemesis once, and cleans up. @throws the signal's reason */
-export async function unleash(options: Options): Promise<Outcome> {
+export async function runElections(options: Options): Promise<Outcome> {
   const run = new Run(options);
   try {
     return await run.run();
@@ -90,7 +90,7 @@ class Run {
   readonly #errors: Record<string, number> = {};
   #died = 0;
   readonly #writes = { accepted: 0, refused: 0, unknown: 0 };
-  readonly #chance;
+  readonly #random;
   readonly #elections: string[];
   readonly #stopped = new AbortController();
   readonly #checker = new Checker((violation) => {
@@ -107,7 +107,7 @@ class Run {
   #reading: Promise<void> | undefined;
 
   constructor(private readonly options: Options) {
-    this.#chance = new SeededRandom(options.seed + 2);
+    this.#random = new SeededRandom(options.seed + 2);
     this.#elections = Array.from({ length: options.elections }, (_, n) => `office-${n + 1}`);
     options.signal.addEventListener('abort', () => this.#stopped.abort(), { once: true });
   }
@@ -123,7 +123,7 @@ class Run {
       ledger: this.#ledger!,
       clocks,
       eventLog: this.#eventLog,
-      chance: this.#chance,
+      random: this.#random,
       leaseMs: this.options.leaseMs,
     });
     const reading = new AbortController();
@@ -153,7 +153,7 @@ class Run {
       requests: this.#network!.requests,
       writes: this.#writes,
       terms: this.#terms,
-      faults: { ...acts.done, ...this.#network!.struck },
+      faults: { ...acts.done, ...this.#network!.injected },
       died: this.#died,
       errors: this.#errors,
       seconds: Math.max(0, endedAt - began) / 1000,
@@ -191,7 +191,7 @@ class Run {
             seed: seed + 100 * slot,
             ...(peer && { peer }),
           },
-          fake: await clocks.fake(slot, this.#chance, peer === undefined),
+          fake: await clocks.fake(slot, this.#random, peer === undefined),
           onReport: (runner, report) => this.#see(runner, report),
           onUnexpectedExit: (runner, sentence) => this.#ended(runner, sentence),
           onFailure: (sentence) => this.#failures.push(sentence),
@@ -227,7 +227,7 @@ class Run {
       if (hostMs() - saidAt > 10_000) {
         saidAt = hostMs();
         const { counts, violations } = this.#checker;
-        this.options.say?.(`${counts.elected} terms, ${counts.claims} claims, ${violations} violations`);
+        this.options.log?.(`${counts.elected} terms, ${counts.claims} claims, ${violations} violations`);
       }
       await this.#pause(HISTORY_EVERY_MS);
     }
@@ -283,10 +283,10 @@ class Run {
     if (report.is === 'elected') {
       const how = report.term === 1 ? 'first' : (report.reason ?? 'unknown');
       this.#terms[how] = (this.#terms[how] ?? 0) + 1;
-      this.#eventLog.note(`${name}: elected in term ${report.term}`, report.election, report.at.least);
+      this.#eventLog.note(`${name}: elected in term ${report.term}`, report.election, report.at.min);
     } else if (report.is === 'lost') {
       const { term, reason, election, at } = report;
-      this.#eventLog.note(`${name}: lost term ${term} (${reason})`, election, at.least);
+      this.#eventLog.note(`${name}: lost term ${term} (${reason})`, election, at.min);
     } else if (report.is === 'wrote') {
       this.#writes[report.outcome] += 1;
       if (report.outcome === 'accepted') this.#ledger!.accept(report.election, report.by, report.term);

@@ -72,19 +72,19 @@ export function schedule(field: Field): Act[] {
 }
 
 function actsOnProcesses({ seed, seconds, processes, leaseMs, skewed }: Field): Act[] {
-  const chance = new SeededRandom(seed);
+  const random = new SeededRandom(seed);
   const acts: Act[] = [];
   /** When each process's current fault ends. */
   const busyUntil = Array.from({ length: processes }, () => 0);
-  for (const { atMs, fault } of arrivals(chance, TO_PROCESSES_RATES, seconds)) {
-    const ms = chance.between(...lengths(fault, leaseMs));
+  for (const { atMs, fault } of arrivals(random, TO_PROCESSES_RATES, seconds)) {
+    const ms = random.between(...lengths(fault, leaseMs));
     if (fault === 'clock step') {
-      if (skewed.length > 0) acts.push({ atMs, fault, slot: chance.pick(skewed), ms });
+      if (skewed.length > 0) acts.push({ atMs, fault, slot: random.pick(skewed), ms });
       continue;
     }
     const free = busyUntil.flatMap((until, slot) => (until <= atMs ? [slot] : []));
     if (free.length <= leftAlone(processes)) continue;
-    const slot = chance.pick(free);
+    const slot = random.pick(free);
     // A pause after each fault, so that a restarted process gets to act.
     busyUntil[slot] = atMs + ms + 0.5 * leaseMs;
     acts.push({ atMs, fault, slot, ms });
@@ -93,12 +93,12 @@ function actsOnProcesses({ seed, seconds, processes, leaseMs, skewed }: Field): 
 }
 
 function actsOnLeaders({ seed, seconds, elections }: Field): Act[] {
-  const chance = new SeededRandom(seed + 1);
+  const random = new SeededRandom(seed + 1);
   const rates = Object.fromEntries(
     Object.entries(TO_LEADERS_RATES).map(([fault, rate]) => [fault, rate * elections]),
   ) as typeof TO_LEADERS_RATES;
-  return [...arrivals(chance, rates, seconds)].map(({ atMs, fault }) => {
-    return { atMs, fault, election: Math.floor(chance.unit() * elections) };
+  return [...arrivals(random, rates, seconds)].map(({ atMs, fault }) => {
+    return { atMs, fault, election: Math.floor(random.unit() * elections) };
   });
 }
 
@@ -109,13 +109,13 @@ function lengths(fault: ToProcess, leaseMs: number): [number, number] {
 }
 
 /** Faults at random times, at their configured rates. */
-function* arrivals<F extends string>(chance: SeededRandom, rates: Record<F, number>, seconds: number) {
+function* arrivals<F extends string>(random: SeededRandom, rates: Record<F, number>, seconds: number) {
   const kinds = Object.keys(rates) as F[];
   const rate = kinds.reduce((sum, fault) => sum + rates[fault], 0);
   for (let atMs = 0; ; ) {
-    atMs += (-Math.log(1 - chance.unit()) / rate) * 1000;
+    atMs += (-Math.log(1 - random.unit()) / rate) * 1000;
     if (atMs >= seconds * 1000) return;
-    let left = chance.unit() * rate;
+    let left = random.unit() * rate;
     const fault = kinds.find((kind) => {
       left -= rates[kind];
       return left < 0;

@@ -1,8 +1,8 @@
 /** The timings of a run. They are as short as the machine allows, so that many leases fit into a minute. */
 import { resolveTimings, type Timings } from '../../../lib/lease/timing.js';
 
-export const LEAST_LEASE_MS = 1_800;
-const MOST_LEASE_MS = 6_000;
+export const MIN_LEASE_MS = 1_800;
+const MAX_LEASE_MS = 6_000;
 const STEP_MS = 200;
 /** An election's load: the leader's heartbeats, two standbys' reads, and its journal. */
 const REQUESTS_A_LEASE = 11;
@@ -20,13 +20,13 @@ export function timingsOf(leaseMs: number): Timings {
   return resolveTimings({ leaseMs, ...parts });
 }
 
-const MOST_ELECTIONS = 32;
-const LEAST_ELECTIONS = 4;
+const MAX_ELECTIONS = 32;
+const MIN_ELECTIONS = 4;
 
 /** How many elections this machine can sustain with the longest lease. */
 export function electionsFor(answersPerSecond: number): number {
-  const each = REQUESTS_A_LEASE / (MOST_LEASE_MS / 1000) + REQUESTS_A_SECOND;
-  return Math.min(MOST_ELECTIONS, Math.max(LEAST_ELECTIONS, Math.floor((answersPerSecond * LOAD) / each)));
+  const each = REQUESTS_A_LEASE / (MAX_LEASE_MS / 1000) + REQUESTS_A_SECOND;
+  return Math.min(MAX_ELECTIONS, Math.max(MIN_ELECTIONS, Math.floor((answersPerSecond * LOAD) / each)));
 }
 
 /** The shortest lease that this machine can sustain, given the engine's current throughput. */
@@ -34,5 +34,5 @@ export function leaseFor(elections: number, answersPerSecond: number): number {
   const forHeartbeats = answersPerSecond * LOAD - elections * REQUESTS_A_SECOND;
   const seconds = forHeartbeats > 0 ? (elections * REQUESTS_A_LEASE) / forHeartbeats : Number.POSITIVE_INFINITY;
   const leaseMs = Math.ceil((seconds * 1000) / STEP_MS) * STEP_MS;
-  return Math.min(MOST_LEASE_MS, Math.max(LEAST_LEASE_MS, leaseMs));
+  return Math.min(MAX_LEASE_MS, Math.max(MIN_LEASE_MS, leaseMs));
 }

@@ -55,9 +55,9 @@ export class Witness {
   ask(): void {
     const asked = [...this.#terms.values()].flat();
     if (asked.length === 0) return;
-    const { least: before } = this.now();
+    const { min: before } = this.now();
     const held = asked.filter(({ isHeld }) => isHeld());
-    const { most: after } = this.now();
+    const { max: after } = this.now();
     for (const each of held) {
       if (each.over) this.report({ is: 'revived', election: each.election, term: each.term });
       each.claim = { from: Math.min(each.claim?.from ?? after, after), to: Math.max(each.claim?.to ?? before, before) };

@@ -14,13 +14,13 @@ import { SupervisedProcess } from '../../../lib/local/process/supervised-process
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import type { WorkerReport, WorkerTask } from '../../integration/workforce/worker-program.js';
 import { type Clocks, type Fake, sweep } from './clocks.js';
-import { strike } from './inject-faults.js';
+import { injectFaults } from './inject-faults.js';
 import { Network } from './network.js';
 
 const CLUSTER = 'nemesis';
 /** Each of these submitters sends a batch, waits for its results, and repeats. */
-const ROWS = 3;
-const AT_A_TIME = 20;
+const SUBMITTERS = 3;
+const BATCH_SIZE = 20;
 const RESULTS_LIMIT_MS = 120_000;
 
 export interface WorkOptions {
@@ -45,18 +45,18 @@ export interface WorkOutcome {
   readonly violations: readonly string[];
 }
 
-export async function unleashWorkers(options: WorkOptions): Promise<WorkOutcome> {
+export async function runWorkers(options: WorkOptions): Promise<WorkOutcome> {
   const { endpoint, processes, leaseMs, seed, signal } = options;
   const client = engineClient(endpoint);
   const tableName = `nemesis-${randomBytes(4).toString('hex')}`;
   const tasks = `${tableName}-work`;
   await Promise.all([createTable({ client, tableName }), createWorkTable({ client, tableName: tasks })]);
   const network = await Network.open(endpoint, processes, leaseMs, new SeededRandom(seed + 3));
-  const chance = new SeededRandom(seed);
-  const crew = await Promise.all(
+  const random = new SeededRandom(seed);
+  const slots = await Promise.all(
     Array.from({ length: processes }, async (_, slot) => {
       const task = { id: `worker-${slot + 1}`, cluster: CLUSTER, leases: tableName, tasks, leaseMs, owns: false };
-      return new Place(options, task, network.endpoint(slot), await options.clocks.fake(slot, chance, true));
+      return new WorkerSlot(options, task, network.endpoint(slot), await options.clocks.fake(slot, random, true));
     }),
   );
   const cluster = new Cluster({ name: CLUSTER, tableName, client, leaseMs });
@@ -65,13 +65,13 @@ export async function unleashWorkers(options: WorkOptions): Promise<WorkOutcome>
     const keys: string[] = [];
     const results = new Map<string, string>();
     let isStriking = true;
-    const struck = strike(options, crew, network, chance).finally(() => {
+    const struck = injectFaults(options, slots, network, random).finally(() => {
       isStriking = false;
     });
-    const rows = Array.from({ length: ROWS }, async (_, row) => {
+    const rows = Array.from({ length: SUBMITTERS }, async (_, row) => {
       for (let batch = 0; isStriking; batch += 1) {
         const keyOf = (n: number) => `${row}-${batch}-${n}`;
-        const some = Array.from({ length: AT_A_TIME }, (_, n) => ({ payload: n, key: keyOf(n), ...PATIENT }));
+        const some = Array.from({ length: BATCH_SIZE }, (_, n) => ({ payload: n, key: keyOf(n), ...HIGH_LIMITS }));
         const submitted = await pool.scatter(some);
         keys.push(...submitted);
         await read(pool, submitted, results, signal);
@@ -80,13 +80,13 @@ export async function unleashWorkers(options: WorkOptions): Promise<WorkOutcome>
     const faults = await struck;
     await Promise.all(rows);
     signal.throwIfAborted();
-    await Promise.all(crew.map((place) => place.process.end('SIGTERM')));
+    await Promise.all(slots.map((place) => place.process.end('SIGTERM')));
     await network.settled(); // held requests have been delivered
     const violations = await judge(pool, tasks, keys, results, DynamoDBDocumentClient.from(client));
-    const began = crew.flatMap((place) => place.began);
+    const began = slots.flatMap((place) => place.began);
     return { tasks: keys.length, again: began.length - new Set(began).size, faults, violations };
   } finally {
-    await Promise.all(crew.map((place) => place.process.end()));
+    await Promise.all(slots.map((place) => place.process.end()));
     await network.close();
     await pool.close();
     await cluster.close();
@@ -95,7 +95,7 @@ export async function unleashWorkers(options: WorkOptions): Promise<WorkOutcome>
 }
 
 /** High limits, so that no task is given up because of the faults. */
-const PATIENT = { maxTries: 100, maxDeaths: 100 };
+const HIGH_LIMITS = { maxTries: 100, maxDeaths: 100 };
 
 async function read(pool: Workforce, keys: readonly string[], results: Map<string, string>, signal: AbortSignal) {
   const late = anySignal(signal, AbortSignal.timeout(RESULTS_LIMIT_MS)).signal;
@@ -108,7 +108,7 @@ async function read(pool: Workforce, keys: readonly string[], results: Map<strin
 }
 
 /** A slot for one worker process, with its id, connection and clock. */
-class Place {
+class WorkerSlot {
   process: SupervisedProcess<WorkerReport, never>;
   /** The keys of all tasks that started in this slot. */
   readonly began: string[] = [];

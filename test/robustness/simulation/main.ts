@@ -3,15 +3,15 @@ import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import '../../support/no-aws.js';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { showMs } from '../../../lib/base/durations.js';
+import { formatDuration } from '../../../lib/base/durations.js';
 import {
+  failoverLines,
   grouped,
-  RESTLESS,
-  spreadLines,
+  IDLE_READS_VIOLATION,
+  settingsLines,
   totalsLines,
-  worldLines,
 } from '../../../lib/cli/commands/local/simulate/report.js';
-import { runMany } from '../../../lib/cli/commands/local/simulate/run-seeds.js';
+import { runSeedRange } from '../../../lib/cli/commands/local/simulate/run-seeds.js';
 import { startEngine } from '../../../lib/local/engine/engine.js';
 import { FAULTS, type Fault } from '../../../lib/simulation/election/faults.js';
 import { simulate } from '../../../lib/simulation/election/run.js';
@@ -23,8 +23,8 @@ import { sideBySide } from '../../../spec/programs.js';
 import { bundle, joinPackages, type Packages } from '../../support/simulation/build.js';
 import { isCaughtBy } from '../mutants/mutant.js';
 import { MUTANTS, type Mutant } from '../mutants/mutants.js';
-import { WORLD_MUTANTS } from '../mutants/simulator.js';
-import type { KillTask, Worlds } from './worker.js';
+import { BIASED_RUN_MUTANTS } from '../mutants/simulator.js';
+import type { KillTask, SimulationKind } from './worker.js';
 
 const WORKER = 'test/robustness/simulation/worker.ts';
 /** The worker's imports that are bundled in advance. Any other loads from `node_modules`. */
@@ -35,7 +35,7 @@ const PACKAGES = [
   '@aws-sdk/util-dynamodb',
   'zod/mini',
 ];
-const KINDS: readonly Worlds[] = ['cell', 'cell-with-pokes', 'cluster', 'workforce'];
+const KINDS: readonly SimulationKind[] = ['cell', 'cell-with-pokes', 'cluster', 'workforce'];
 const HELP = `npm run simulate -- [options]     simulates the election, and checks its guarantees after every event
   --seeds N       the number of seeds (default 2000)
   --from S        the first seed (default 1)
@@ -52,28 +52,30 @@ async function simulateMany(seeds: number, from: number, only: readonly Fault[] 
   const built = await bundle(WORKER);
   let totals: Totals;
   try {
-    totals = await runMany<KillTask>(built.file, { from, end: from + seeds, options: { only } }, console.log);
+    totals = await runSeedRange<KillTask>(built.file, { from, end: from + seeds, options: { only } }, console.log);
   } finally {
     await built.remove();
   }
   console.log(
-    [`seeds ${from} to ${from + seeds - 1}`, ...totalsLines(totals), ...spreadLines(totals, false)].join('\n'),
+    [`seeds ${from} to ${from + seeds - 1}`, ...totalsLines(totals), ...failoverLines(totals, false)].join('\n'),
   );
   for (const { seed, violations } of totals.violated.slice(0, 5)) {
     console.log(`\nseed ${seed}:\n  ${violations.join('\n  ')}`);
     const faults = (only ?? []).map((fault) => ` --fault ${JSON.stringify(fault)}`).join('');
     console.log(`  repeat it: npm run simulate -- --seeds 1 --from ${seed} --timeline${faults}`);
   }
-  if (totals.restless) console.log(RESTLESS);
-  return totals.violated.length === 0 && !totals.restless;
+  if (totals.readsTooOften) console.log(IDLE_READS_VIOLATION);
+  return totals.violated.length === 0 && !totals.readsTooOften;
 }
 
-async function simulateWorlds(worlds: Worlds, seeds: number, from: number): Promise<boolean> {
+async function simulateKind(worlds: SimulationKind, seeds: number, from: number): Promise<boolean> {
   const built = await bundle(WORKER);
   try {
     const task = { from, end: from + seeds, worlds };
-    const { sums, violated } = await runMany<KillTask>(built.file, task, console.log);
-    console.log(`seeds ${from} to ${from + seeds - 1}: ${grouped(sums.events)} events in ${showMs(sums.simulatedMs)}`);
+    const { sums, violated } = await runSeedRange<KillTask>(built.file, task, console.log);
+    console.log(
+      `seeds ${from} to ${from + seeds - 1}: ${grouped(sums.events)} events in ${formatDuration(sums.simulatedMs)}`,
+    );
     const repeat = ({ seed }: Violated) => `  repeat it: npm run simulate -- ${worlds} --seeds 1 --from ${seed}`;
     console.log([`seeds with a violation: ${violated.length}`, ...violated.slice(0, 5).map(repeat)].join('\n'));
     return violated.length === 0;
@@ -84,7 +86,7 @@ async function simulateWorlds(worlds: Worlds, seeds: number, from: number): Prom
 
 async function simulateOne(seed: number, only: readonly Fault[] | undefined): Promise<boolean> {
   const { settings, timeline, violations } = await simulate(seed, { only, timeline: true });
-  console.log([`seed ${seed}`, ...worldLines(settings), ...timeline.map(lineOf)].join('\n'));
+  console.log([`seed ${seed}`, ...settingsLines(settings), ...timeline.map(lineOf)].join('\n'));
   console.log(violations.length === 0 ? 'no violation' : violations.join('\n'));
   return violations.length === 0;
 }
@@ -125,7 +127,7 @@ async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promi
 
 /** The mutants that `--only`, `--sample` and `--seed` select. */
 function chosenMutants(): Mutant[] {
-  const all = [...MUTANTS, ...WORLD_MUTANTS];
+  const all = [...MUTANTS, ...BIASED_RUN_MUTANTS];
   const chosen = values.only.map((number) => {
     const mutant = all.find((one) => String(one.number) === number);
     if (mutant === undefined) throw new Error(`There is no mutant ${number}.`);
@@ -182,7 +184,7 @@ function whole(name: string, text: string): number {
   throw new Error(`--${name} must be a whole number from 0 to 999999999, but is ${JSON.stringify(text)}.`);
 }
 
-function kindOf(name: string): Worlds {
+function kindOf(name: string): SimulationKind {
   const kind = KINDS.find((one) => one === name);
   if (kind === undefined)
     throw new Error(`There is no simulation of ${JSON.stringify(name)}. Choose one of: election, ${KINDS.join(', ')}.`);
@@ -204,7 +206,7 @@ async function main(): Promise<boolean> {
   if (positionals[0] === 'mutants') return killAll(chosenMutants());
   const [seeds, from] = [whole('seeds', values.seeds), whole('from', values.from)];
   const [kind = 'election'] = positionals;
-  if (kind !== 'election') return simulateWorlds(kindOf(kind), seeds, from);
+  if (kind !== 'election') return simulateKind(kindOf(kind), seeds, from);
   const only = faultsOf(values.fault);
   return values.timeline ? simulateOne(from, only) : simulateMany(seeds, from, only);
 }

@@ -1,14 +1,14 @@
 /** A worker thread that runs seeds, a directed scenario, or the comparison with a real engine. */
 import { parentPort, workerData } from 'node:worker_threads';
 import {
-  brokenBy,
+  describeException,
   freshProgress,
   type Progress,
-  preparedThread,
+  prepareThread,
   runSeeds,
-  type Task,
+  type SeedRange,
 } from '../../../lib/simulation/election/seeds.js';
-import { chaos as cells, chaosWithPokes } from '../../support/simulation/cell/chaos.js';
+import { chaos as cells, chaosWithNotifications } from '../../support/simulation/cell/chaos.js';
 import { CELL_SCENARIOS } from '../../support/simulation/cell/scenarios.js';
 import { chaos as clusters } from '../../support/simulation/cluster/chaos.js';
 import { PEERS_SCENARIOS } from '../../support/simulation/cluster/peers/scenarios.js';
@@ -19,18 +19,18 @@ import { RECIPE_SCENARIOS } from '../../support/simulation/recipes/scenarios.js'
 import { chaos as workforces } from '../../support/simulation/workforce/chaos.js';
 import { WORKFORCE_SCENARIOS } from '../../support/simulation/workforce/scenarios.js';
 
-export interface KillTask extends Task {
+export interface KillTask extends SeedRange {
   /** Runs this directed scenario instead of seeds. */
   readonly scenario?: string;
   /** Compares with the engine at this endpoint instead. */
   readonly endpoint?: string;
   /** Simulates this part instead of elections. */
-  readonly worlds?: Worlds;
+  readonly worlds?: SimulationKind;
 }
 
-export type Worlds = keyof typeof CHAOS;
+export type SimulationKind = keyof typeof CHAOS;
 
-const CHAOS = { cell: cells, 'cell-with-pokes': chaosWithPokes, cluster: clusters, workforce: workforces };
+const CHAOS = { cell: cells, 'cell-with-pokes': chaosWithNotifications, cluster: clusters, workforce: workforces };
 
 const ALL_SCENARIOS = {
   ...SCENARIOS,
@@ -48,31 +48,35 @@ async function play(scenario: string, endpoint: string | undefined): Promise<rea
       ? await ALL_SCENARIOS[scenario]!.play()
       : await differences({ operations: 1_000, seed: 1, endpoint });
   } catch (error) {
-    return [brokenBy(error)];
+    return [describeException(error)];
   }
 }
 
-async function runWorlds(worlds: Worlds, { from, end, step }: Task, tell: (progress: Progress) => void): Promise<void> {
+async function runKind(
+  worlds: SimulationKind,
+  { from, end, step }: SeedRange,
+  report: (progress: Progress) => void,
+): Promise<void> {
   for (let seed = from; seed < end; seed += step) {
     const progress = { ...freshProgress(), seeds: 1 };
     try {
       const { world } = await CHAOS[worlds](seed);
-      tell({ ...progress, events: world.events, simulatedMs: Math.round(world.now) });
+      report({ ...progress, events: world.events, simulatedMs: Math.round(world.now) });
     } catch (error) {
-      tell({ ...progress, violated: [{ seed, violations: [brokenBy(error)] }] });
+      report({ ...progress, violated: [{ seed, violations: [describeException(error)] }] });
     }
   }
-  tell({ ...freshProgress(), done: true });
+  report({ ...freshProgress(), done: true });
 }
 
 async function work(task: KillTask): Promise<void> {
-  const tell = (progress: Progress) => parentPort!.postMessage(progress);
-  if (task.worlds !== undefined) return runWorlds(task.worlds, task, tell);
-  if (task.scenario === undefined) return runSeeds(task, tell);
+  const report = (progress: Progress) => parentPort!.postMessage(progress);
+  if (task.worlds !== undefined) return runKind(task.worlds, task, report);
+  if (task.scenario === undefined) return runSeeds(task, report);
   const violations = await play(task.scenario, task.endpoint);
   const violated = violations.length > 0 ? [{ seed: task.scenario, violations }] : [];
-  tell({ ...freshProgress(), seeds: 1, violated, done: true });
+  report({ ...freshProgress(), seeds: 1, violated, done: true });
 }
 
-preparedThread();
+prepareThread();
 void work(workerData as KillTask);

@@ -2,13 +2,13 @@
  * Stryker's test command: runs seeds, then every directed scenario, in one thread. Exits with 1 if the mutant was
  * caught.
  */
-import { preparedThread, runSeeds } from '../../../lib/simulation/election/seeds.js';
+import { prepareThread, runSeeds } from '../../../lib/simulation/election/seeds.js';
 import { SCENARIOS } from '../../support/simulation/election/scenarios.js';
 
 /** Most planned mutants are caught within 15 seeds. More would slow down every survivor. */
 const SEEDS = 150;
 
-preparedThread();
+prepareThread();
 const caught = (by: string) => {
   console.log(by);
   process.exit(1);

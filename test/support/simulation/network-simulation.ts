@@ -1,11 +1,11 @@
 /** The base of the cluster, pool, recipe and cell simulations: processes on the simulated network, and virtual time. */
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { Fault } from '../../../lib/simulation/election/faults.js';
-import { calm } from '../../../lib/simulation/election/settings.js';
+import { faultFree } from '../../../lib/simulation/election/settings.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import type { Machine } from '../../../lib/simulation/kernel/machine.js';
 import type { Link, Networked } from '../../../lib/simulation/kernel/network.js';
-import { World } from '../../../lib/simulation/kernel/scheduler.js';
+import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
 
 /** One process, as the network sees it. */
 export interface Node {
@@ -13,8 +13,8 @@ export interface Node {
   readonly link: Link;
 }
 
-export abstract class NetworkWorld {
-  readonly world: World;
+export abstract class NetworkSimulation {
+  readonly world: Scheduler;
   protected readonly network: Networked;
   /** The default timeout of {@link until}, in leases. */
   protected readonly mostLeases: number = 60;
@@ -28,8 +28,8 @@ export abstract class NetworkWorld {
     protected readonly leaseMs: number,
     rates: Partial<Record<Fault, number>> = {},
   ) {
-    this.world = new World(new SeededRandom(seed));
-    const settings = { ...calm(leaseMs), maxDelayMs: 20, faults: { ...calm(leaseMs).faults, ...rates } };
+    this.world = new Scheduler(new SeededRandom(seed));
+    const settings = { ...faultFree(leaseMs), maxDelayMs: 20, faults: { ...faultFree(leaseMs).faults, ...rates } };
     const table = new Table(this.world, () => {});
     this.network = { world: this.world, table, settings, ceased: this.#ceased, injected: {} };
   }

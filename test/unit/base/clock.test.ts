@@ -2,7 +2,7 @@
 import { getEventListeners } from 'node:events';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { type Clock, every, realClock, sleep } from '../../../lib/base/clock.js';
-import { realChance } from '../../../lib/base/random.js';
+import { systemRandom } from '../../../lib/base/random.js';
 
 /** A clock whose timers the test fires and counts. */
 function manual() {
@@ -114,11 +114,11 @@ describe('the real clock', () => {
 });
 
 test('random numbers are in range, and tokens are unique', () => {
-  const units = Array.from({ length: 1_000 }, () => realChance.unit());
+  const units = Array.from({ length: 1_000 }, () => systemRandom.unit());
   expect(Math.min(...units)).toBeGreaterThanOrEqual(0);
   expect(Math.max(...units)).toBeLessThan(1);
   expect(new Set(units).size).toBeGreaterThan(990);
-  const attempts = new Set(Array.from({ length: 1_000 }, () => realChance.attempt()));
+  const attempts = new Set(Array.from({ length: 1_000 }, () => systemRandom.attempt()));
   expect(attempts.size).toBe(1_000);
   expect([...attempts].every((attempt) => /^[\w-]{16}$/.test(attempt))).toBe(true);
 });

@@ -4,16 +4,16 @@ import { realClock } from '../../../lib/base/clock.js';
 import { Limiter } from '../../../lib/base/limiter.js';
 import type { Context } from '../../../lib/election/context.js';
 import { Emitter } from '../../../lib/election/events.js';
-import { call } from '../../../lib/election/request.js';
+import { sendRequest } from '../../../lib/election/request.js';
 
 /** Requests that the test completes by hand. */
-function requests(gate: Limiter) {
+function requests(limiter: Limiter) {
   const sent: string[] = [];
   const end = new Map<string, () => void>();
-  const send = (name: string, whose: 'leader' | 'other') =>
-    gate.enter(whose, () => {
+  const send = (name: string, priority: 'leader' | 'other') =>
+    limiter.enter(priority, () => {
       sent.push(name);
-      end.set(name, () => gate.leave(whose));
+      end.set(name, () => limiter.leave(priority));
     });
   const settle = (name: string) => end.get(name)!();
   return { sent, send, settle };
@@ -62,7 +62,7 @@ test("standbys' reads proceed beside heartbeats while a permit is free", () => {
 
 test('a request that fails, throws or times out releases its permit', async () => {
   const timings = { requestTimeoutMs: 10 } as Context['timings'];
-  const context = { gate: new Limiter(1), clock: realClock, emitter: new Emitter(), timings } as Context;
+  const context = { limiter: new Limiter(1), clock: realClock, emitter: new Emitter(), timings } as Context;
   const lost = [
     () => Promise.reject(new Error('lost')),
     () => {
@@ -71,8 +71,8 @@ test('a request that fails, throws or times out releases its permit', async () =
     () => new Promise(() => {}),
   ];
   for (const send of lost)
-    await expect(call(context, 'acquire', send)).rejects.toMatchObject({ code: 'RequestFailed' });
-  expect(await call(context, 'acquire', async () => 'answered')).toBe('answered');
+    await expect(sendRequest(context, 'acquire', send)).rejects.toMatchObject({ code: 'RequestFailed' });
+  expect(await sendRequest(context, 'acquire', async () => 'answered')).toBe('answered');
 });
 
 test('an operation that takes all permits runs alone, and is not overtaken', async () => {

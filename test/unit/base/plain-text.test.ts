@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { show } from '../../../lib/base/errors.js';
-import { isPlain, plainText, visible } from '../../../lib/base/plain-text.js';
+import { escapeInvisible, isPlain, plainText } from '../../../lib/base/plain-text.js';
 
 test.each([
   ['an escape sequence', 'a\u001b[2Jb', 'a\\u001b[2Jb'],
@@ -15,14 +15,14 @@ test.each([
   ['tag characters', 'a\u{e0041}', 'a\\udb40\\udc41'],
   ['a lone surrogate', '\ud800', '\\ud800'],
 ])('%s is shown', (_, hostile, shown) => {
-  expect(visible(hostile)).toBe(shown);
+  expect(escapeInvisible(hostile)).toBe(shown);
   expect(plainText(hostile)).toBe(shown);
   expect(isPlain(hostile)).toBe(false);
 });
 
 test('plain text in any language is unchanged', () => {
   for (const text of ['worker-1', 'Übung № 5', 'עובד', '工人 7', 'a b "c" \\ $(d)', '🚀']) {
-    expect(visible(text)).toBe(text);
+    expect(escapeInvisible(text)).toBe(text);
     expect(isPlain(text)).toBe(true);
   }
 });
@@ -39,7 +39,7 @@ test('long text is truncated, and truncation is idempotent', () => {
 test('escaped JSON is equivalent', () => {
   fc.assert(
     fc.property(fc.jsonValue({ stringUnit: 'binary', maxDepth: 2 }), (value) => {
-      const shown = visible(JSON.stringify(value));
+      const shown = escapeInvisible(JSON.stringify(value));
       expect(isPlain(shown)).toBe(true);
       expect(JSON.parse(shown)).toEqual(JSON.parse(JSON.stringify(value)));
     }),

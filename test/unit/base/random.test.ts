@@ -2,17 +2,17 @@
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { expect, test, vi } from 'vitest';
-import { realChance } from '../../../lib/base/random.js';
-import { ownId } from '../../../lib/election/candidate-id.js';
+import { systemRandom } from '../../../lib/base/random.js';
+import { defaultId } from '../../../lib/election/candidate-id.js';
 
 test.skipIf(process.platform === 'win32')('ids and tokens are read from the kernel when they are used', () => {
   let reads = 0;
   const read = vi.spyOn(fs, 'readSync').mockImplementation((_, bytes) => (bytes as Buffer).fill(++reads).length);
   syncBuiltinESMExports();
   try {
-    expect(realChance.attempt()).toBe(Buffer.alloc(12, 1).toString('base64url'));
-    expect(realChance.attempt()).toBe(Buffer.alloc(12, 2).toString('base64url'));
-    expect(ownId()).toMatch(/-03030303$/);
+    expect(systemRandom.attempt()).toBe(Buffer.alloc(12, 1).toString('base64url'));
+    expect(systemRandom.attempt()).toBe(Buffer.alloc(12, 2).toString('base64url'));
+    expect(defaultId()).toMatch(/-03030303$/);
   } finally {
     read.mockRestore();
     syncBuiltinESMExports();

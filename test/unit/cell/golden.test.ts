@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Entry } from '../../../lib/cell/batch.js';
 import type { Machine } from '../../../lib/cell/machine.js';
-import { Fold } from '../../../lib/cell/replicated-state.js';
+import { ReplicatedState } from '../../../lib/cell/replicated-state.js';
 import type { Outcome } from '../../../lib/cell/types.js';
 import type { Slot } from '../../../lib/log/store.js';
 import { zookeeper } from '../../../lib/zookeeper/machine/machine.js';
@@ -41,15 +41,15 @@ describe.each(GOLDEN)('the golden log $name', ({ machine, file, ran, all }) => {
     readonly slots: readonly Slot[];
     readonly state: readonly unknown[];
   };
-  const newFold = () => new Fold('the golden log', machine);
-  const saved = (fold: ReturnType<typeof newFold>) => JSON.parse(JSON.stringify([...fold.save()]));
+  const newFold = () => new ReplicatedState('the golden log', machine);
+  const saved = (replicated: ReturnType<typeof newFold>) => JSON.parse(JSON.stringify([...replicated.save()]));
 
   test('replays to the same state, slot by slot', () => {
-    const fold = newFold();
-    fold.isCompared = true;
+    const replicated = newFold();
+    replicated.verifyDigests = true;
     const kinds = new Set<string>();
-    for (const slot of golden.slots) fold.apply(slot, ({ entry, outcome }) => kinds.add(ran(entry, outcome)));
-    expect(saved(fold)).toEqual(golden.state);
+    for (const slot of golden.slots) replicated.apply(slot, ({ entry, outcome }) => kinds.add(ran(entry, outcome)));
+    expect(saved(replicated)).toEqual(golden.state);
     expect([...kinds].sort().join(', ')).toBe(all);
   });
 
@@ -59,17 +59,17 @@ describe.each(GOLDEN)('the golden log $name', ({ machine, file, ran, all }) => {
       for (const slot of golden.slots.slice(0, at)) first.apply(slot, () => {});
       const next = newFold();
       for (const part of saved(first)) next.restore(part);
-      next.isCompared = true;
+      next.verifyDigests = true;
       for (const slot of golden.slots.slice(at)) next.apply(slot, () => {});
       expect(saved(next)).toEqual(golden.state);
     }
   });
 
   test('an unknown entry is rejected, and changes nothing', () => {
-    const fold = newFold();
+    const replicated = newFold();
     const [slot] = golden.slots as [Slot];
     const later = { ...slot, body: { ...(slot.body as object), entries: [{ do: 'later' }] } };
-    expect(() => fold.apply(later, () => {})).toThrow(expect.objectContaining({ code: 'MalformedRecord' }));
-    expect(fold.slot).toBe(0);
+    expect(() => replicated.apply(later, () => {})).toThrow(expect.objectContaining({ code: 'MalformedRecord' }));
+    expect(replicated.slot).toBe(0);
   });
 });

@@ -1,20 +1,20 @@
 /** The CLI's pure parts: durations, columns, colours, help and error messages. */
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
-import { showMs } from '../../../lib/base/durations.js';
+import { formatDuration } from '../../../lib/base/durations.js';
 import {
+  availabilityOf,
   changeLine,
   leaseLeftMs,
-  officeJson,
   stateOf,
-  whenFree,
+  statusJson,
 } from '../../../lib/cli/commands/election/leader-state.js';
 import { Failure } from '../../../lib/cli/failure.js';
 import { parseDurationMs } from '../../../lib/cli/option-values.js';
 import { explainError } from '../../../lib/cli/output/explain-error.js';
 import { inColumns, styleOf } from '../../../lib/cli/output/style.js';
 import { makeProgram } from '../../../lib/cli/program.js';
-import { officeOf } from '../../../lib/election/leader-status.js';
+import { leaderStatusOf } from '../../../lib/election/leader-status.js';
 import { TenureError } from '../../../lib/index.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 
@@ -46,7 +46,7 @@ test.each([
   [99 * 3_600_000, '4 d 3 h'],
   [-1_000, '-1.0 s'],
 ])('%i ms are shown as %s', (ms, text) => {
-  expect(showMs(ms)).toBe(text);
+  expect(formatDuration(ms)).toBe(text);
 });
 
 test('columns align, and styling does not affect their widths', () => {
@@ -116,18 +116,18 @@ describe('a leader status', () => {
     acquiredAt: 1_000,
     renewedAt: 5_000,
   };
-  const office = (changes: Partial<LeaseRecord> = {}, wall = 7_000) =>
-    officeOf('billing', { ...record, ...changes }, wall);
+  const status = (changes: Partial<LeaseRecord> = {}, wall = 7_000) =>
+    leaderStatusOf('billing', { ...record, ...changes }, wall);
   const vacant = { holder: undefined, previous: 'ada', vacatedAt: 6_000 };
 
   test('has a state and a remaining lease', () => {
-    expect(stateOf(officeOf('billing', undefined, 0))).toBe('new');
-    expect(stateOf(office())).toBe('led');
-    expect(leaseLeftMs(office())).toBe(8_000);
-    expect(stateOf(office({}, 15_000))).toBe('silent');
-    expect(stateOf(office(vacant))).toBe('vacant');
-    expect(leaseLeftMs(office(vacant))).toBeUndefined();
-    expect(leaseLeftMs(office({ leaseMs: 10 ** 9 }, 5_000))).toBe(900_000); // capped at the maximum lease
+    expect(stateOf(leaderStatusOf('billing', undefined, 0))).toBe('new');
+    expect(stateOf(status())).toBe('led');
+    expect(leaseLeftMs(status())).toBe(8_000);
+    expect(stateOf(status({}, 15_000))).toBe('silent');
+    expect(stateOf(status(vacant))).toBe('vacant');
+    expect(leaseLeftMs(status(vacant))).toBeUndefined();
+    expect(leaseLeftMs(status({ leaseMs: 10 ** 9 }, 5_000))).toBe(900_000); // capped at the maximum lease
   });
 
   test.each([
@@ -139,22 +139,22 @@ describe('a leader status', () => {
     [{ reason: 'resigned', successor: 'ben' }, 'reserved for ben for 6000 ms'],
     [{ reason: 'revoked', successor: 'ben' }, 'may be alive'],
   ])('tells when the lease is available after %j', (changes, text) => {
-    expect(whenFree(office({ ...vacant, ...changes }))).toContain(text);
+    expect(availabilityOf(status({ ...vacant, ...changes }))).toContain(text);
   });
 
   test('is described in one line', () => {
-    expect(changeLine(office())).toBe('ada leads term 4 (first leader)');
-    expect(changeLine(office({ previous: 'ben', reason: 'revoked', dead: true, value: 1 }))).toBe(
+    expect(changeLine(status())).toBe('ada leads term 4 (first leader)');
+    expect(changeLine(status({ previous: 'ben', reason: 'revoked', dead: true, value: 1 }))).toBe(
       'ada leads term 4 (after ben: revoked, dead), proclaims 1',
     );
-    expect(changeLine(office({ ...vacant, reason: 'resigned', successor: 'ben' }))).toBe(
+    expect(changeLine(status({ ...vacant, reason: 'resigned', successor: 'ben' }))).toBe(
       'no leader after term 4 of ada (resigned; reserved for ben)',
     );
   });
 
   test('omits the owner token of a challenger', () => {
     const challenger = { id: 'ben', attempt: 'secret', rank: 1, why: '', stands: true };
-    expect(JSON.stringify(officeJson(office({ challenger })))).not.toContain('secret');
+    expect(JSON.stringify(statusJson(status({ challenger })))).not.toContain('secret');
   });
 });
 

@@ -2,70 +2,70 @@
 import { expect, test, vi } from 'vitest';
 import { sleep } from '../../../lib/base/clock.js';
 import type { MemberChange, Target } from '../../../lib/cluster/index.js';
-import { ClusterWorld } from '../../support/simulation/cluster/simulation.js';
+import { ClusterSimulation } from '../../support/simulation/cluster/simulation.js';
 
 async function scene() {
-  const world = new ClusterWorld(1);
-  const process = world.start('a', { registrar: false });
-  await world.until('it is a member', () => process.membership !== undefined);
-  return { world, cluster: process.cluster, me: process.membership! };
+  const sim = new ClusterSimulation(1);
+  const process = sim.start('a', { registrar: false });
+  await sim.until('it is a member', () => process.membership !== undefined);
+  return { world: sim, cluster: process.cluster, me: process.membership! };
 }
 
 test('the last set() during a rejoin wins', async () => {
-  const { world, cluster, me } = await scene();
-  world.outage = true;
-  await world.until('its lease has run out', () => me.remainingMs() === 0);
+  const { world: sim, cluster, me } = await scene();
+  sim.outage = true;
+  await sim.until('its lease has run out', () => me.remainingMs() === 0);
   const setting = [];
   for (const address of 'abcdef') {
     setting.push(me.set({ address }));
-    await world.pass(430);
+    await sim.pass(430);
   }
-  world.outage = false;
-  await world.answer(Promise.all(setting));
-  const members = await world.answer(cluster.members());
+  sim.outage = false;
+  await sim.answer(Promise.all(setting));
+  const members = await sim.answer(cluster.members());
   expect(members.find(({ incarnation }) => incarnation === me.incarnation)?.address).toBe('f');
 });
 
 test.each(['leave', 'join'])('close waits for a %s in flight', async (call) => {
-  const { world, cluster, me } = await scene();
+  const { world: sim, cluster, me } = await scene();
   const leaving = me.leave();
   if (call === 'join') {
-    await world.answer(leaving);
+    await sim.answer(leaving);
     cluster.join({ id: 'b', registrar: false }).catch(() => {});
-    while (world.living().length === 0) await world.pass(1);
+    while (sim.memberIds().length === 0) await sim.pass(1);
   }
-  expect(await world.answer(cluster.close().then(() => world.living()))).toEqual([]);
+  expect(await sim.answer(cluster.close().then(() => sim.memberIds()))).toEqual([]);
 });
 
 test('a watch that cannot be resumed reports the gap, even if the cluster is empty', async () => {
-  const { world, cluster, me } = await scene();
-  await world.answer(me.leave());
+  const { world: sim, cluster, me } = await scene();
+  await sim.answer(me.leave());
   const changes = cluster.watch({ from: 64_000 });
   const first = changes.next();
-  await world.pass(2_000);
-  world.start('b');
-  expect((await world.answer(first)).value).toMatchObject({ what: 'joined', gap: true });
-  world.start('c');
-  expect((await world.answer(changes.next())).value).toMatchObject({ what: 'joined', gap: false });
+  await sim.pass(2_000);
+  sim.start('b');
+  expect((await sim.answer(first)).value).toMatchObject({ what: 'joined', gap: true });
+  sim.start('c');
+  expect((await sim.answer(changes.next())).value).toMatchObject({ what: 'joined', gap: false });
 });
 
 test('round-robin stays fair when a caller alternates between zones', async () => {
-  const { world, cluster } = await scene();
+  const { world: sim, cluster } = await scene();
   const ids = ['x1', 'y1', 'x2', 'y2'];
-  await world.answer(Promise.all(ids.map((id) => cluster.join({ id, zone: id[0], registrar: false }))));
+  await sim.answer(Promise.all(ids.map((id) => cluster.join({ id, zone: id[0], registrar: false }))));
   const chosen = [];
-  for (const zone of 'xyxy') chosen.push((await world.answer(cluster.discover({ zone })))?.member.id);
+  for (const zone of 'xyxy') chosen.push((await sim.answer(cluster.discover({ zone })))?.member.id);
   expect(new Set(chosen)).toEqual(new Set(ids));
 });
 
 test('with two-choices, a slow member gets few requests until it catches up', async () => {
-  const { world, cluster } = await scene();
-  await world.answer(Promise.all([...'bcd'].map((id) => cluster.join({ id, registrar: false }))));
+  const { world: sim, cluster } = await scene();
+  await sim.answer(Promise.all([...'bcd'].map((id) => cluster.join({ id, registrar: false }))));
   const unanswered: Target[] = [];
   const sharesOf = async (slow?: string) => {
     const requests: Record<string, number> = { a: 0, b: 0, c: 0, d: 0 };
     for (let n = 0; n < 400; n += 1) {
-      const target = (await world.answer(cluster.discover({ by: 'two-choices' })))!;
+      const target = (await sim.answer(cluster.discover({ by: 'two-choices' })))!;
       requests[target.member.id]! += 1;
       if (target.member.id === slow) unanswered.push(target);
       else target[Symbol.dispose]();
@@ -80,41 +80,41 @@ test('with two-choices, a slow member gets few requests until it catches up', as
 });
 
 test('with two-choices, a single member gets all requests', async () => {
-  const { world, cluster } = await scene();
-  const discovered = async () => (await world.answer(cluster.discover({ by: 'two-choices' })))?.member.id;
+  const { world: sim, cluster } = await scene();
+  const discovered = async () => (await sim.answer(cluster.discover({ by: 'two-choices' })))?.member.id;
   expect([await discovered(), await discovered()]).toEqual(['a', 'a']);
 });
 
 test('a watch resumed at its first cursor does not repeat changes made during its snapshot', async () => {
-  const { world, cluster } = await scene();
-  world.start('registrar');
-  const leaver = world.start('leaver', { registrar: false });
-  await world.until('all views converge', () => world.living().length === 3 && world.agrees());
+  const { world: sim, cluster } = await scene();
+  sim.start('registrar');
+  const leaver = sim.start('leaver', { registrar: false });
+  await sim.until('all views converge', () => sim.memberIds().length === 3 && sim.hasConverged());
   const { store } = cluster.context;
   vi.spyOn(store, 'list').mockImplementationOnce(async () => {
     await leaver.membership!.leave();
-    world.start('during');
+    sim.start('during');
     await sleep(cluster.context.clock, 5_000);
     return store.list();
   });
   const heard: MemberChange[] = [];
   const changes = cluster.watch();
-  while (heard.at(-1)?.cursor === undefined) heard.push((await world.answer(changes.next())).value!);
-  world.start('later');
-  heard.push((await world.answer(cluster.watch({ from: heard.at(-1)!.cursor }).next())).value!);
+  while (heard.at(-1)?.cursor === undefined) heard.push((await sim.answer(changes.next())).value!);
+  sim.start('later');
+  heard.push((await sim.answer(cluster.watch({ from: heard.at(-1)!.cursor }).next())).value!);
   expect(heard.map(({ member }) => member.id).sort()).toEqual(['a', 'during', 'later', 'registrar']);
 });
 
 test('discovery uses the cached members when the table is unresponsive', async () => {
-  const { world, cluster } = await scene();
-  const discovered = async () => (await world.answer(cluster.discover({ zone: 'x' })))?.member.id;
+  const { world: sim, cluster } = await scene();
+  const discovered = async () => (await sim.answer(cluster.discover({ zone: 'x' })))?.member.id;
   await discovered();
-  await world.answer(cluster.join({ id: 'b', zone: 'x', registrar: false }));
-  await world.pass(5_000);
+  await sim.answer(cluster.join({ id: 'b', zone: 'x', registrar: false }));
+  await sim.pass(5_000);
   expect(await discovered()).toBe('b'); // a responsive table is waited for
-  world.processes[0]!.script = (what) => (what === 'list' ? { answers: false } : undefined);
-  await world.pass(5_000);
-  const began = world.world.now;
+  sim.processes[0]!.script = (what) => (what === 'list' ? { answers: false } : undefined);
+  await sim.pass(5_000);
+  const began = sim.world.now;
   expect([await discovered(), await discovered()]).toEqual(['b', 'b']);
-  expect(world.world.now - began).toBeLessThan(500);
+  expect(sim.world.now - began).toBeLessThan(500);
 });

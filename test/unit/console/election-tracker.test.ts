@@ -20,25 +20,25 @@ const begun = (term: number, holder: string, at: number, rest: { previous?: stri
 describe('the tracker of an election', () => {
   test('emits each change once, and never an older one after a newer one', () => {
     const { events, tracker } = tracked();
-    tracker.termBegan(begun(1, 'ada', 1_000));
-    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.termStarted(begun(1, 'ada', 1_000));
+    tracker.termStarted(begun(1, 'ada', 1_000));
     tracker.heartbeat({ term: 1, beat: 2, at: 2_000 });
     tracker.heartbeat({ term: 1, beat: 2, at: 2_001 });
     tracker.heartbeat({ term: 1, beat: 1, at: 1_500 });
     tracker.vacated({ term: 1, previous: 'ada', reason: 'resigned', at: 2_500 });
     tracker.heartbeat({ term: 1, beat: 3, at: 2_600 });
-    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.termStarted(begun(1, 'ada', 1_000));
     tracker.vacated({ term: 1, previous: 'ada', reason: 'resigned', at: 2_500 });
     expect(events.map(({ is }) => is)).toEqual(['term', 'heartbeat', 'vacancy']);
   });
 
   test('measures the time without a leader from the expiry or the release', () => {
     const { events, tracker } = tracked();
-    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.termStarted(begun(1, 'ada', 1_000));
     tracker.heartbeat({ term: 1, beat: 1, at: 1_900 });
-    tracker.termBegan(begun(2, 'ben', 5_000, { previous: 'ada', reason: 'expired' }));
+    tracker.termStarted(begun(2, 'ben', 5_000, { previous: 'ada', reason: 'expired' }));
     tracker.vacated({ term: 2, previous: 'ben', reason: 'resigned', at: 6_000 });
-    tracker.termBegan(begun(3, 'cleo', 6_040, { previous: 'ben', reason: 'resigned' }));
+    tracker.termStarted(begun(3, 'cleo', 6_040, { previous: 'ben', reason: 'resigned' }));
     const passings = events.flatMap((event) => (event.is === 'term' ? [event.passed] : []));
     expect(passings).toEqual([
       undefined,
@@ -53,9 +53,9 @@ describe('the tracker of an election', () => {
 
   test('counts a crash that a guardian reported as a failover, with the lease free immediately', () => {
     const { events, tracker } = tracked();
-    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.termStarted(begun(1, 'ada', 1_000));
     tracker.vacated({ term: 1, previous: 'ada', reason: 'crashed', dead: true, at: 1_900 });
-    tracker.termBegan(begun(2, 'ben', 2_000, { previous: 'ada', reason: 'crashed' }));
+    tracker.termStarted(begun(2, 'ben', 2_000, { previous: 'ada', reason: 'crashed' }));
     expect(events[1]).toMatchObject({ is: 'vacancy', why: expect.stringMatching(/crashed.*acquired immediately/) });
     expect(events[2]).toMatchObject({
       why: 'ada crashed, 100 ms earlier',
@@ -65,7 +65,7 @@ describe('the tracker of an election', () => {
 
   test("reports an expiry once, when a read after the lease's end shows no heartbeat", () => {
     const { events, tracker } = tracked();
-    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.termStarted(begun(1, 'ada', 1_000));
     for (const at of [3_999, 4_000, 4_100]) tracker.checkExpiry(at);
     tracker.heartbeat({ term: 1, beat: 1, at: 4_200 });
     for (const at of [7_100, 7_200]) tracker.checkExpiry(at);
@@ -82,15 +82,15 @@ describe('the tracker of an election', () => {
 
   test('reports unobserved terms, and measures no gap across them', () => {
     const { events, tracker } = tracked();
-    tracker.termBegan(begun(1, 'ada', 1_000));
-    tracker.termBegan(begun(4, 'ben', 9_000, { previous: 'cleo', reason: 'expired' }));
+    tracker.termStarted(begun(1, 'ada', 1_000));
+    tracker.termStarted(begun(4, 'ben', 9_000, { previous: 'cleo', reason: 'expired' }));
     expect(events[1]).toMatchObject({ passed: undefined });
     expect(events[1]?.why).toContain('2 terms before it went unobserved');
   });
 
   test('reports a confirmation of death that follows the revoke', () => {
     const { events, tracker } = tracked();
-    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.termStarted(begun(1, 'ada', 1_000));
     tracker.vacated({ term: 1, previous: 'ada', reason: 'revoked', at: 2_000 });
     tracker.vacated({ term: 1, previous: 'ada', reason: 'revoked', dead: true, at: 2_000 });
     tracker.vacated({ term: 1, previous: 'ada', reason: 'revoked', dead: true, at: 2_000 });
@@ -104,7 +104,7 @@ describe('the tracker of an election', () => {
 
   test('reports each challenge once, and a second one of the same term', () => {
     const { events, tracker } = tracked();
-    tracker.termBegan(begun(1, 'ada', 1_000));
+    tracker.termStarted(begun(1, 'ada', 1_000));
     for (const id of ['ben', 'ben', 'cleo']) {
       tracker.challenged({ term: 1, holder: 'ada', challenger: { id, why: 'deploy', rank: 1, stands: true } }, 2_000);
     }
@@ -162,11 +162,11 @@ describe('the history', () => {
 
   test('wakes a waiting page', async () => {
     const history = new EventHistory();
-    const waiting = history.more(0, new AbortController().signal);
+    const waiting = history.waitForMore(0, new AbortController().signal);
     history.add(note('a'));
     await waiting;
     const stop = new AbortController();
-    const unanswered = history.more(1, stop.signal);
+    const unanswered = history.waitForMore(1, stop.signal);
     stop.abort();
     await unanswered;
   });

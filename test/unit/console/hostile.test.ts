@@ -10,7 +10,7 @@ import { leadershipOf, nextInLine, State } from '../../../lib/console/public/sta
 import { WatchedElection } from '../../../lib/console/watched-election.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { Election } from '../../../lib/index.js';
-import { spoilt, UNSEEN } from '../../support/hostile.js';
+import { corrupted, INVISIBLE } from '../../support/hostile.js';
 
 const numRuns = Number(process.env.FUZZ_RUNS ?? 300);
 const seed = Number(process.env.FUZZ_SEED ?? 20_261_220);
@@ -40,12 +40,12 @@ async function eventsOf(item: Item): Promise<ConsoleEvent[]> {
 }
 
 test(`hostile records, ${numRuns} times from seed ${seed}`, { timeout: 60_000 + 50 * numRuns }, async () => {
-  const property = fc.asyncProperty(spoilt(good), async (item) => {
+  const property = fc.asyncProperty(corrupted(good), async (item) => {
     const events = await eventsOf(item);
     const page = new State();
     for (const event of events) {
       expect(JSON.stringify(event).length).toBeLessThan(MAX_CHARACTERS);
-      for (const text of Object.values(event)) if (typeof text === 'string') expect(text).not.toMatch(UNSEEN);
+      for (const text of Object.values(event)) if (typeof text === 'string') expect(text).not.toMatch(INVISIBLE);
       page.apply(event);
     }
     for (const known of page.elections.values()) {

@@ -35,14 +35,14 @@ const GOOD: Reported[] = [
 
 function judge(...history: Reported[]): string[] {
   const invariants = new Invariants(timings);
-  for (const [id, report] of history) invariants.see(id, report);
+  for (const [id, report] of history) invariants.check(id, report);
   return invariants.violations;
 }
 
 describe('the invariants of the candidates', () => {
   test('a valid history has no violations, and its evidence is counted', () => {
     const invariants = new Invariants(timings);
-    for (const [id, report] of GOOD) invariants.see(id, report);
+    for (const [id, report] of GOOD) invariants.check(id, report);
     invariants.failover('SIGKILL of ada', 3_050);
     expect(invariants.violations).toEqual([]);
     expect(invariants.counts).toEqual({ claims: 4, terms: 2, ends: 1, writes: 4, failovers: 1 });

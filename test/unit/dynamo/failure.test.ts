@@ -1,9 +1,10 @@
 /** Classification of SDK errors by code, and as permanent or transient. */
 import { expect, test } from 'vitest';
 import { TenureError } from '../../../lib/base/errors.js';
-import { failureOf } from '../../../lib/dynamo/failure.js';
+import { classifyError } from '../../../lib/dynamo/failure.js';
 
-const failed = (name: string, message: string) => failureOf('The request', Object.assign(new Error(message), { name }));
+const failed = (name: string, message: string) =>
+  classifyError('The request', Object.assign(new Error(message), { name }));
 
 test.each([
   ['ResourceNotFoundException', 'Requested resource not found', 'TableMissing', true],
@@ -42,9 +43,9 @@ test('the message has the request, the cause and the remedy, in complete sentenc
 });
 
 test('a thrown non-error is shown, and a TenureError is passed through', () => {
-  expect(failureOf('The request', 'gone').message).toBe(
+  expect(classifyError('The request', 'gone').message).toBe(
     'The request failed with string: "gone". Its outcome is unknown; it will be retried.',
   );
   const known = new TenureError('RecordTooLarge', 'too large');
-  expect(failureOf('The request', known)).toBe(known);
+  expect(classifyError('The request', known)).toBe(known);
 });

@@ -2,7 +2,7 @@
  * Challenges: which ones make a leader hand over, how they are corrected, and how a leaving candidate withdraws them.
  */
 import { describe, expect } from 'vitest';
-import { judge, OPERATOR_RANK, RELAY_RANK } from '../../../lib/election/campaign/challenge-rules.js';
+import { OPERATOR_RANK, RELAY_RANK, shouldYield } from '../../../lib/election/campaign/challenge-rules.js';
 import { isChallenge } from '../../support/requests.js';
 import { gate, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
@@ -21,7 +21,7 @@ test.each([
   ['a lower priority', 4, 'c', 'priority', false],
   ['the highest possible priority', 1_000_000, 'c', 'priority', true],
 ] as const)('%s', (_, rank, id, yieldTo, yields) => {
-  expect(judge(challenger(rank, id), { id: 'me', priority: 5, yieldTo })).toBe(yields);
+  expect(shouldYield(challenger(rank, id), { id: 'me', priority: 5, yieldTo })).toBe(yields);
 });
 
 const SLOW = { leaseMs: 6_000, renewMs: 1_800, stepDownMs: 300, requestTimeoutMs: 900 };
@@ -41,7 +41,7 @@ describe('a challenge by a process that is not campaigning', () => {
       return found.holder === undefined && found;
     });
     expect(office).toMatchObject({ term: 1, successor: 'right', reason: 'resigned' });
-    expect(a.troubles()).toEqual([]);
+    expect(a.errorCodes()).toEqual([]);
     await a.election.close();
     await leading;
   });
@@ -50,13 +50,13 @@ describe('a challenge by a process that is not campaigning', () => {
   test('backs off if the release keeps being refused', async ({ scene }) => {
     const client = scene.client();
     const send = client.send.bind(client) as (command: object, options: object) => Promise<unknown>;
-    const stand = async (command: { input: Record<string, unknown> }, options: object) => {
-      const isVacating = /#vacatedAt/.test(String(command.input.UpdateExpression));
+    const stub = async (command: { input: Record<string, unknown> }, options: object) => {
+      const isRelease = /#vacatedAt/.test(String(command.input.UpdateExpression));
       const refused = { ConditionExpression: `#holder = #beat AND ${command.input.ConditionExpression}` };
-      if (isVacating) Object.assign(command.input, refused); // another attribute fails the condition
+      if (isRelease) Object.assign(command.input, refused); // another attribute fails the condition
       return send(command, options);
     };
-    const a = scene.candidate({ client: Object.assign(client, { send: stand }) });
+    const a = scene.candidate({ client: Object.assign(client, { send: stub }) });
     const operator = scene.candidate(SLOW);
     const leading = a.election.run(untilAborted);
     await until('a leads', () => a.election.state === 'leading');
@@ -64,7 +64,7 @@ describe('a challenge by a process that is not campaigning', () => {
     await until('the lease has expired', () => a.seen('released').length > 0);
     expect(a.seen('released')[0]).toEqual({ term: 1, released: false });
     expect(a.requests.filter(({ operation }) => operation === 'resign').length).toBeLessThan(15);
-    expect(a.troubles()).toContain('RefusedUnchanged');
+    expect(a.errorCodes()).toContain('RefusedUnchanged');
     await a.election.close();
     await leading;
   });
@@ -80,14 +80,14 @@ describe('a candidate that leaves', () => {
     const a = scene.candidate(RARE_HEARTBEATS);
     const leadership = await a.lead();
     const b = scene.candidate({ via: proxy, ...RARE_HEARTBEATS });
-    const standing = b.election.run(untilAborted);
+    const campaigning = b.election.run(untilAborted);
     await until('b is a standby', () => b.election.state === 'standby');
     const late = proxy.next(isChallenge, { kind: 'delay', beforeMs: 800 });
     const challenging = b.election.challenge();
     await late.happened;
     await b.election.close();
     expect(await challenging).toMatchObject({ challenged: true });
-    await standing;
+    await campaigning;
     expect(await scene.item()).toMatchObject({ holder: { S: 'a' } });
     expect(await scene.item()).not.toHaveProperty('challenger');
     expect(await leadership.resign()).toEqual({ released: true });
@@ -102,7 +102,7 @@ describe('a candidate that leaves', () => {
     const first = gate();
     const late = proxy.next(isChallenge, { kind: 'hold', release: first.release });
     const b = scene.candidate({ via: proxy, priority: 1, ...RARE_HEARTBEATS });
-    const standing = b.election.run(untilAborted);
+    const campaigning = b.election.run(untilAborted);
     await late.happened; // the second try gets a reply
     await until('the second try', () => proxy.log.filter(isChallenge).length === 2);
     await Promise.all(proxy.log.filter((one) => isChallenge(one) && !one.fault).map(({ landed }) => landed));
@@ -111,7 +111,7 @@ describe('a candidate that leaves', () => {
     first.open();
     await late.landed;
     await closing;
-    await standing;
+    await campaigning;
     expect(await scene.item()).not.toHaveProperty('challenger');
     expect(await leadership.resign()).toEqual({ released: true });
     expect(a.seen('challenged')).toEqual([]);
@@ -125,13 +125,13 @@ describe('an unresponsive table', () => {
     const a = scene.candidate(RARE_HEARTBEATS);
     const leadership = await a.lead();
     const b = scene.candidate({ via: proxy, priority: 1, ...RARE_HEARTBEATS });
-    const standing = b.election.run(untilAborted);
+    const campaigning = b.election.run(untilAborted);
     await until('it has challenged', () => proxy.log.some(isChallenge));
     proxy.on(() => ({ kind: 'hang' }));
     await b.election.close();
-    await standing;
-    const looks = b.requests.filter(({ operation, outcome }) => operation === 'withdraw' && outcome === 'unknown');
-    expect(looks.length).toBeLessThanOrEqual(4);
+    await campaigning;
+    const reads = b.requests.filter(({ operation, outcome }) => operation === 'withdraw' && outcome === 'unknown');
+    expect(reads.length).toBeLessThanOrEqual(4);
     leadership.assertHeld();
   });
 });

@@ -3,7 +3,7 @@
  * directly. The simulation runs real pairs of clones.
  */
 import { describe, expect } from 'vitest';
-import { realChance } from '../../../lib/base/random.js';
+import { systemRandom } from '../../../lib/base/random.js';
 import { isCreate, isHeartbeat, isRaise, isResign } from '../../support/requests.js';
 import { gate, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
@@ -114,9 +114,9 @@ describe('resumed()', () => {
 test('every write of a holder has a new nonce', async ({ scene }) => {
   const drawn: string[] = [];
   const chance = {
-    unit: realChance.unit,
+    unit: systemRandom.unit,
     attempt: () => {
-      drawn.push(realChance.attempt());
+      drawn.push(systemRandom.attempt());
       return drawn.at(-1)!;
     },
   };

@@ -3,7 +3,7 @@ import { describe, expect, vi } from 'vitest';
 import type { Work } from '../../../lib/election/term/work.js';
 import { manualClock } from '../../support/manual-clock.js';
 import { isHeartbeat } from '../../support/requests.js';
-import { gate, longer, OUTSIDE, type Scene, untilAborted } from '../../support/scene.js';
+import { gate, LONG_TIMINGS, longer, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -11,20 +11,20 @@ import { test } from '../../support/virtual-scene.js';
 async function leaderOf(scene: Scene, work: Work) {
   const proxy = await scene.proxy();
   const { clock, pass } = manualClock();
-  const a = scene.candidate({ via: proxy, effects: { clock }, ...OUTSIDE });
+  const a = scene.candidate({ via: proxy, effects: { clock }, ...LONG_TIMINGS });
   const stop = new AbortController();
   const running = a.election.run(work, { signal: stop.signal });
   await until('a leads', () => pass(5).then(() => a.election.state === 'leading'));
-  await pass((await a.office()).acquiredAt! + OUTSIDE.renewMs - clock.now().wall);
+  await pass((await a.office()).acquiredAt! + LONG_TIMINGS.renewMs - clock.now().wall);
   await until('a heartbeat', () => a.seen('heartbeat').length === 1);
   /** When the release was sent, in ms after that heartbeat. */
-  const vacatedAfterMs = async () => {
+  const releasedAfterMs = async () => {
     await running;
     expect(proxy.log.filter(isHeartbeat)).toHaveLength(1);
     expect(a.seen('released')).toEqual([{ term: 1, released: true }]);
     return (await a.office()).vacatedAt! - a.seen('heartbeat')[0]!.sentAt;
   };
-  return { a, stop, pass, vacatedAfterMs };
+  return { a, stop, pass, vacatedAfterMs: releasedAfterMs };
 }
 
 describe('a timed close', () => {
@@ -32,15 +32,20 @@ describe('a timed close', () => {
   // heartbeat.
   test('stops the work 250 ms before the next heartbeat is due, and releases when it is due', async ({ scene }) => {
     const stopped = vi.fn();
-    const { a, stop, pass, vacatedAfterMs } = await leaderOf(scene, (led) => untilAborted(led).then(stopped));
+    const {
+      a,
+      stop,
+      pass,
+      vacatedAfterMs: releasedAfterMs,
+    } = await leaderOf(scene, (led) => untilAborted(led).then(stopped));
     stop.abort();
     const stops: number[] = [];
-    for (const ms of [0, OUTSIDE.renewMs - 251, 1, 249, 1]) {
+    for (const ms of [0, LONG_TIMINGS.renewMs - 251, 1, 249, 1]) {
       await pass(ms);
       stops.push(stopped.mock.calls.length);
     }
     expect(stops).toEqual([0, 0, 1, 1, 1]);
-    expect(await vacatedAfterMs()).toBe(OUTSIDE.renewMs); // when every phase-locked standby polls
+    expect(await releasedAfterMs()).toBe(LONG_TIMINGS.renewMs); // when every phase-locked standby polls
     expect(a.seen('lost').map(({ reason }) => reason)).toEqual(['closed']);
   });
 
@@ -62,19 +67,23 @@ describe('a timed close', () => {
 
   test('stops the work at once if less than 250 ms remain', async ({ scene }) => {
     const stopped = vi.fn();
-    const { a, pass, vacatedAfterMs } = await leaderOf(scene, (led) => untilAborted(led).then(stopped));
-    await pass(OUTSIDE.renewMs - 200);
+    const {
+      a,
+      pass,
+      vacatedAfterMs: releasedAfterMs,
+    } = await leaderOf(scene, (led) => untilAborted(led).then(stopped));
+    await pass(LONG_TIMINGS.renewMs - 200);
     void a.election.close();
     await until('the work sees its signal', () => pass(0).then(() => stopped.mock.calls.length === 1));
     await pass(200);
-    expect(await vacatedAfterMs()).toBe(OUTSIDE.renewMs);
+    expect(await releasedAfterMs()).toBe(LONG_TIMINGS.renewMs);
   });
 
   test('resign() from within the work releases without waiting', async ({ scene }) => {
-    const a = scene.candidate({ ...OUTSIDE, leaseMs: 900_000, renewMs: 300_000 });
-    const byHand = await a.lead();
+    const a = scene.candidate({ ...LONG_TIMINGS, leaseMs: 900_000, renewMs: 300_000 });
+    const manual = await a.lead();
     const closing = a.election.close();
-    const resigned = byHand.resign();
+    const resigned = manual.resign();
     await until('the release, long before the next heartbeat is due', () => a.seen('released').length === 1);
     expect(await resigned).toEqual({ released: true });
     await closing;
@@ -82,11 +91,11 @@ describe('a timed close', () => {
 
   test('work that ends early does not move the release forward', async ({ scene }) => {
     const end = gate();
-    const { a, pass, vacatedAfterMs } = await leaderOf(scene, () => end.release);
+    const { a, pass, vacatedAfterMs: releasedAfterMs } = await leaderOf(scene, () => end.release);
     void a.election.close();
     end.open();
-    for (const ms of [0, OUTSIDE.renewMs - 250, 249, 1]) await pass(ms);
-    expect(await vacatedAfterMs()).toBe(OUTSIDE.renewMs);
+    for (const ms of [0, LONG_TIMINGS.renewMs - 250, 249, 1]) await pass(ms);
+    expect(await releasedAfterMs()).toBe(LONG_TIMINGS.renewMs);
   });
 
   test('ends with the lease if the table is unreachable', async ({ scene }) => {
@@ -108,7 +117,7 @@ describe('a timed close', () => {
     await until('a leads', () => a.election.state === 'leading');
     await a.election.close();
     await running;
-    expect(a.troubles()).toEqual(['WorkOverran']);
+    expect(a.errorCodes()).toEqual(['WorkOverran']);
     expect(a.seen('lost')).toHaveLength(1);
     expect((await scene.item())?.holder).toEqual({ S: 'a' }); // not released while the work continues
   });

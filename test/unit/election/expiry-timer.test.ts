@@ -1,17 +1,17 @@
 /** Expiry timers: which writes send one, when, and that no write waits for one. */
 import { describe, expect } from 'vitest';
-import { noticeDelayS, sealOf } from '../../../lib/election/timers/expiry-timer.js';
+import { sealOf, timerDelayS } from '../../../lib/election/timers/expiry-timer.js';
 import type { ExpiryTimer, ExpiryTimerSender } from '../../../lib/index.js';
 import { isCreate, isHeartbeat } from '../../support/requests.js';
 import { gate, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-type Mailed = ExpiryTimer & { delayS: number; at: number };
+type SentTimer = ExpiryTimer & { delayS: number; at: number };
 
 /** A queue that records its messages. */
-function mailbox(then: () => Promise<void> = async () => {}): { mailed: Mailed[]; post: ExpiryTimerSender } {
-  const mailed: Mailed[] = [];
+function fakeQueue(then: () => Promise<void> = async () => {}): { mailed: SentTimer[]; post: ExpiryTimerSender } {
+  const mailed: SentTimer[] = [];
   const post: ExpiryTimerSender = async (notice, delayS) => {
     mailed.push({ ...notice, delayS, at: performance.now() });
     await then();
@@ -20,7 +20,7 @@ function mailbox(then: () => Promise<void> = async () => {}): { mailed: Mailed[]
 }
 
 /** The timers whose key matches the record's current version. */
-async function provedBy(mailed: readonly Mailed[], scene: Scene): Promise<readonly Mailed[]> {
+async function provedBy(mailed: readonly SentTimer[], scene: Scene): Promise<readonly SentTimer[]> {
   const { term, beat, mark } = (await scene.item())!;
   return mailed.filter(({ key }) => sealOf(key, { term: Number(term?.N), beat: Number(beat?.N) }) === mark?.S);
 }
@@ -32,14 +32,14 @@ test.each([
   [889_999, 0.01, 898],
   [889_999, 0.25, 900],
 ])('a lease of %d ms, drift %d: a delay of %d s', (leaseMs, drift, delayS) => {
-  expect(noticeDelayS(leaseMs, drift)).toBe(delayS);
+  expect(timerDelayS(leaseMs, drift)).toBe(delayS);
 });
 
 describe('notices', () => {
   // The acquisition needs one too, because a leader can die before its first heartbeat.
   test('every write that starts or extends a lease sends a timer for its version', async ({ scene }) => {
     const proxy = await scene.proxy();
-    const { mailed, post } = mailbox();
+    const { mailed, post } = fakeQueue();
     const a = scene.candidate({ via: proxy, effects: { post } });
     const held = gate();
     const first = proxy.next(isHeartbeat, { kind: 'hold', release: held.release });
@@ -62,7 +62,7 @@ describe('notices', () => {
 
   // Otherwise an unavailable queue would cost the lease.
   test('an unresponsive queue delays nothing', async ({ scene }) => {
-    const { mailed, post } = mailbox(() => new Promise(() => {}));
+    const { mailed, post } = fakeQueue(() => new Promise(() => {}));
     const a = scene.candidate({ effects: { post } });
     await a.lead();
     await until('five heartbeats', () => a.seen('heartbeat').length >= 5);
@@ -71,7 +71,7 @@ describe('notices', () => {
   });
 
   test('a failing queue is reported, and does not affect the lease', async ({ scene }) => {
-    const { post } = mailbox(async () => {
+    const { post } = fakeQueue(async () => {
       throw new Error('no such queue');
     });
     const a = scene.candidate({ effects: { post } });
@@ -83,7 +83,7 @@ describe('notices', () => {
   });
 
   test('a hand-over sends a timer for the new term', async ({ scene }) => {
-    const { mailed, post } = mailbox();
+    const { mailed, post } = fakeQueue();
     const a = scene.candidate({ effects: { post } });
     const newcomer = await scene.proxy();
     const held = gate();
@@ -105,7 +105,7 @@ describe('notices', () => {
 
   test('tryRun() waits for timers in flight, because Lambda freezes a handler that has returned', async ({ scene }) => {
     const held = gate();
-    const { mailed, post } = mailbox(() => held.release);
+    const { mailed, post } = fakeQueue(() => held.release);
     const a = scene.candidate({ effects: { post } });
     let done = false;
     const trying = a.election
@@ -121,7 +121,7 @@ describe('notices', () => {
   });
 
   test('a lease longer than the maximum delay gets no timers, and that is reported once', async ({ scene }) => {
-    const { mailed, post } = mailbox();
+    const { mailed, post } = fakeQueue();
     const a = scene.candidate({ leaseMs: 890_000, effects: { post } });
     await a.lead();
     await until('two heartbeats', () => a.seen('heartbeat').length >= 2);

@@ -67,14 +67,14 @@ describe('one check', () => {
         answer = resolve;
       });
     });
-    const sick = vi.fn();
-    const watching = new Health(context).watch(new Latch(), sick);
+    const onFailure = vi.fn();
+    const watching = new Health(context).watch(new Latch(), onFailure);
     await pass(3_000);
     await pass(999);
-    expect([signal?.aborted, sick.mock.calls.length]).toEqual([false, 0]);
+    expect([signal?.aborted, onFailure.mock.calls.length]).toEqual([false, 0]);
     await pass(1);
     await watching;
-    expect([signal?.aborted, sick.mock.calls.length]).toEqual([true, 1]);
+    expect([signal?.aborted, onFailure.mock.calls.length]).toEqual([true, 1]);
     expect(errors).toEqual([expect.objectContaining({ message: expect.stringContaining('longer than its 1000 ms') })]);
     answer(true);
   });
@@ -91,34 +91,34 @@ describe('asking', () => {
     );
     const { context, pass } = setUp(check);
     const health = new Health(context);
-    const whenWell = vi.fn();
-    expect(health.isWell(whenWell)).toBe(false);
-    expect(health.isWell(whenWell)).toBe(false);
+    const onHealthy = vi.fn();
+    expect(health.isHealthy(onHealthy)).toBe(false);
+    expect(health.isHealthy(onHealthy)).toBe(false);
     expect(check).toHaveBeenCalledOnce(); // one at a time
     answer(true);
     await pass(0);
-    expect([whenWell.mock.calls.length, health.isWell(whenWell), check.mock.calls.length]).toEqual([1, true, 1]);
+    expect([onHealthy.mock.calls.length, health.isHealthy(onHealthy), check.mock.calls.length]).toEqual([1, true, 1]);
     await pass(3_000); // the result is a period old
-    expect([health.isWell(whenWell), check.mock.calls.length]).toEqual([false, 2]);
+    expect([health.isHealthy(onHealthy), check.mock.calls.length]).toEqual([false, 2]);
   });
 
   test('is false after a check fails or hangs, and checks again after a period', async () => {
     const check = vi.fn(() => false as unknown);
     const { context, pass } = setUp(check);
     const health = new Health(context);
-    const whenWell = vi.fn();
-    health.isWell(whenWell);
+    const onHealthy = vi.fn();
+    health.isHealthy(onHealthy);
     await pass(0);
-    expect([health.isWell(whenWell), check.mock.calls.length]).toEqual([false, 1]);
+    expect([health.isHealthy(onHealthy), check.mock.calls.length]).toEqual([false, 1]);
     check.mockReturnValue(new Promise(() => {}));
     await pass(3_000);
-    expect(health.isWell(whenWell)).toBe(false);
+    expect(health.isHealthy(onHealthy)).toBe(false);
     await pass(1_000);
-    expect([health.isWell(whenWell), check.mock.calls.length, whenWell.mock.calls.length]).toEqual([false, 2, 0]);
+    expect([health.isHealthy(onHealthy), check.mock.calls.length, onHealthy.mock.calls.length]).toEqual([false, 2, 0]);
   });
 
   test('is true if there is no check', () => {
-    expect(new Health(setUp(undefined).context).isWell(() => {})).toBe(true);
+    expect(new Health(setUp(undefined).context).isHealthy(() => {})).toBe(true);
   });
 });
 
@@ -127,16 +127,16 @@ describe('watching', () => {
     const answers = [true, true, false, false];
     const check = vi.fn(() => answers.shift());
     const { context, pass, errors } = setUp(check);
-    const sick = vi.fn();
-    const watching = new Health(context).watch(new Latch(), sick);
+    const onFailure = vi.fn();
+    const watching = new Health(context).watch(new Latch(), onFailure);
     await pass(2_999);
     expect(check).toHaveBeenCalledTimes(0);
     await pass(1);
     await pass(3_000);
-    expect([check.mock.calls.length, sick.mock.calls.length]).toEqual([2, 0]);
+    expect([check.mock.calls.length, onFailure.mock.calls.length]).toEqual([2, 0]);
     await pass(3_000);
     await watching;
-    expect([check.mock.calls.length, sick.mock.calls.length]).toEqual([3, 1]);
+    expect([check.mock.calls.length, onFailure.mock.calls.length]).toEqual([3, 1]);
     expect(errors).toEqual([expect.objectContaining({ code: 'HealthCheckFailed' })]);
   });
 
@@ -149,14 +149,14 @@ describe('watching', () => {
         }),
     );
     const over = new Latch();
-    const sick = vi.fn();
-    const watching = new Health(context).watch(over, sick);
+    const onFailure = vi.fn();
+    const watching = new Health(context).watch(over, onFailure);
     await pass(3_000);
     over.set();
     fail();
     await pass(0); // the failure arrived after the watch had stopped
     await watching;
-    expect([sick.mock.calls.length, errors, timers.size]).toEqual([0, [], 0]);
+    expect([onFailure.mock.calls.length, errors, timers.size]).toEqual([0, [], 0]);
   });
 
   test('ends while it waits for the next check', async () => {

@@ -174,7 +174,7 @@ describe('delayed writes', () => {
     });
     expect((await leading).term).toBe(2);
     expect(b.seen('elected')).toEqual([{ term: 2, id: b.election.id }]);
-    expect(b.troubles()).toEqual([]);
+    expect(b.errorCodes()).toEqual([]);
   });
 
   // Work that started on the remainder of a lease would have to stop at once, or would overrun it.
@@ -337,7 +337,7 @@ describe('partitions and outages', () => {
     const b = scene.candidate({ via: proxy, ...long });
     const leadership = await a.lead();
     const stop = new AbortController();
-    const standing = b.election.campaign({ signal: stop.signal }).catch((error: unknown) => error);
+    const campaigning = b.election.campaign({ signal: stop.signal }).catch((error: unknown) => error);
     await until('b watches', () => b.seen('office').length === 1);
     proxy.partition(true);
     await until('two heartbeats are missed', () => a.seen('error').length >= 2);
@@ -348,6 +348,6 @@ describe('partitions and outages', () => {
     expect(a.seen('lost').concat(b.seen('lost'))).toEqual([]);
     expect(b.seen('elected')).toEqual([]);
     stop.abort();
-    await standing;
+    await campaigning;
   });
 });

@@ -2,7 +2,7 @@
 import { describe, expect } from 'vitest';
 import type { LeaderStatus } from '../../../lib/index.js';
 import { isHeartbeat, isRead } from '../../support/requests.js';
-import { type Candidate, OUTSIDE, TIMINGS } from '../../support/scene.js';
+import { type Candidate, LONG_TIMINGS, TIMINGS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -44,7 +44,7 @@ describe('leader()', () => {
   });
 
   test('reports a missing table', async ({ scene }) => {
-    const a = scene.candidate({ tableName: 'no-such-table', ...OUTSIDE });
+    const a = scene.candidate({ tableName: 'no-such-table', ...LONG_TIMINGS });
     await expect(a.election.leader()).rejects.toMatchObject({ code: 'TableMissing' });
   });
 });
@@ -131,12 +131,12 @@ describe('observe()', () => {
     const second = await b.lead();
     await until('the other', () => watching.reported.at(-1)?.term === second.term);
     const stop = new AbortController();
-    const standing = a.election.campaign({ signal: stop.signal }).catch(() => {});
+    const campaigning = a.election.campaign({ signal: stop.signal }).catch(() => {});
     await until('it is a standby', () => a.election.state === 'standby');
     await second.proclaim('seen by a standby');
     await until('the value', () => watching.reported.at(-1)?.value === 'seen by a standby');
     stop.abort();
-    await standing;
+    await campaigning;
     await second.proclaim('seen when idle');
     await until('the value', () => watching.reported.at(-1)?.value === 'seen when idle');
     await watching.stop();

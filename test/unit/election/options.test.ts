@@ -7,8 +7,8 @@ import { checkId } from '../../../lib/election/candidate-id.js';
 import type { ElectionOptions } from '../../../lib/election/options.js';
 import { resolveOptions } from '../../../lib/election/options.js';
 
-const LEAST = { name: 'billing', tableName: 'tenure' };
-const resolve = (options: object) => resolveOptions({ ...LEAST, ...options } as ElectionOptions);
+const MINIMAL = { name: 'billing', tableName: 'tenure' };
+const resolve = (options: object) => resolveOptions({ ...MINIMAL, ...options } as ElectionOptions);
 const refuse = (options: object, named: string, shown?: string) => {
   const words = shown === undefined ? [named] : [named, shown];
   for (const word of words) {
@@ -19,9 +19,9 @@ const refuse = (options: object, named: string, shown?: string) => {
 };
 
 test('missing or undefined options get their defaults', () => {
-  const { id, ...settings } = resolveOptions(LEAST);
+  const { id, ...settings } = resolveOptions(MINIMAL);
   expect(settings).toEqual({
-    ...LEAST,
+    ...MINIMAL,
     client: undefined,
     timings: { leaseMs: 10_000, renewMs: 3_000, stepDownMs: 1_000, requestTimeoutMs: 1_500, drift: 0.01 },
     value: undefined,
@@ -39,7 +39,7 @@ test('missing or undefined options get their defaults', () => {
     wake: undefined,
   });
   expect(Buffer.byteLength(id)).toBeLessThanOrEqual(128);
-  expect(resolveOptions(LEAST).id, 'two candidates of one process').not.toBe(id);
+  expect(resolveOptions(MINIMAL).id, 'two candidates of one process').not.toBe(id);
   const names = [
     'client',
     'leaseMs',

@@ -10,7 +10,7 @@ import type { Leadership } from '../../../lib/election/term/leadership.js';
 import { SimulatedStore } from '../../../lib/simulation/election/store.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import { Machine } from '../../../lib/simulation/kernel/machine.js';
-import { World } from '../../../lib/simulation/kernel/scheduler.js';
+import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
 import { CALM } from '../../support/simulation/election/scenarios.js';
 
 const TIMINGS = [
@@ -26,9 +26,9 @@ async function outageOf(
   ms: number,
   phase: number,
   how: 'hangs' | 'fails',
-  stand: (election: Election) => unknown = (election) => election.campaign(),
+  campaign: (election: Election) => unknown = (election) => election.campaign(),
 ) {
-  const world = new World(new SeededRandom(1 + phase));
+  const world = new Scheduler(new SeededRandom(1 + phase));
   const endings: (string | undefined)[] = [];
   const table = new Table(world, (_, is) => is?.holder === undefined && endings.push(is?.reason));
   const machine = new Machine(world, 1, 0);
@@ -42,7 +42,7 @@ async function outageOf(
   const landed: number[] = [];
   election.on('lost', ({ reason }) => lost.push(reason));
   election.on('heartbeat', () => landed.push(world.now));
-  void stand(election);
+  void campaign(election);
   const beginsAt = 3 * timings.renewMs + (phase / PHASES) * timings.renewMs;
   await world.runUntil(beginsAt, () => {});
   store.script = () => (how === 'hangs' ? { answers: false } : { answers: false, breaksAfterMs: 1 });
@@ -76,16 +76,16 @@ describe.each(TIMINGS)('with $leaseMs / $renewMs ms', (timings) => {
     const untilItSteppedDown = leaseMs * 0.99 - stepDownMs / 2 - renewMs / 2;
     const work = ({ signal }: Leadership) =>
       new Promise<void>((done) => signal.addEventListener('abort', () => done()));
-    const stand = (election: Election) => election.run(work);
-    const { endings } = await outageOf(timings, untilItSteppedDown, PHASES / 2, 'fails', stand);
+    const campaign = (election: Election) => election.run(work);
+    const { endings } = await outageOf(timings, untilItSteppedDown, PHASES / 2, 'fails', campaign);
     expect(endings[0]).toBe('expired');
   });
 
   test('heartbeats keep their schedule after an outage', async () => {
     const { landed, endsAt } = await outageOf(timings, promised(timings) - 1, 7, 'fails');
-    const places = landed.map((at) => at % timings.renewMs);
-    const after = places.filter((_, n) => landed[n]! > endsAt + timings.renewMs);
+    const dueTimes = landed.map((at) => at % timings.renewMs);
+    const after = dueTimes.filter((_, n) => landed[n]! > endsAt + timings.renewMs);
     expect(after.length).toBeGreaterThan(0);
-    for (const place of after) expect(Math.abs(place - places[0]!)).toBeLessThan(20);
+    for (const place of after) expect(Math.abs(place - dueTimes[0]!)).toBeLessThan(20);
   });
 });

@@ -8,11 +8,11 @@ import { Election, type ElectionOptions } from '../../../lib/index.js';
 import { SimulatedStore } from '../../../lib/simulation/election/store.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import { Machine } from '../../../lib/simulation/kernel/machine.js';
-import { World } from '../../../lib/simulation/kernel/scheduler.js';
+import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
 import { CALM } from '../../support/simulation/election/directed.js';
 
 function setUp() {
-  const world = new World(new SeededRandom(1));
+  const world = new Scheduler(new SeededRandom(1));
   const table = new Table(world, () => {});
   const network = { world, table, settings: CALM, ceased: { faults: true }, injected: {} };
   const candidate = (options: Partial<ElectionOptions>) => {

@@ -33,8 +33,8 @@ describe('a record that cannot be read', () => {
       const before = await scene.item();
       const a = scene.candidate();
       const leading = a.lead();
-      await until('the error, repeatedly', () => a.troubles().length >= 3);
-      expect(new Set(a.troubles())).toEqual(new Set([code]));
+      await until('the error, repeatedly', () => a.errorCodes().length >= 3);
+      expect(new Set(a.errorCodes())).toEqual(new Set([code]));
       const reported = a.seen('error').find((error) => error.code === code);
       expect(reported?.details.item).toMatchObject({ attempt: '(hidden)' });
       expect(inspect(reported)).not.toContain('ghost-attempt');
@@ -54,11 +54,11 @@ describe('a record that cannot be read', () => {
     await until('a leads', () => terms.length === 1);
     const good = (await scene.item())!;
     await scene.table.set(scene.name, 'leaseMs', { S: 'long' });
-    const spoilt = await scene.item();
+    const corrupted = await scene.item();
     await until('the loss', () => a.seen('lost').length === 1);
     expect(a.seen('lost')[0]?.reason).toBe('expired');
     expect(a.seen('error').map(({ code }) => code)).toContain('MalformedRecord');
-    expect(await scene.item()).toEqual(spoilt);
+    expect(await scene.item()).toEqual(corrupted);
     await scene.table.set(scene.name, 'leaseMs', good.leaseMs!);
     await until('a leads again', () => terms.length === 2);
     expect(terms).toEqual([1, 2]);
@@ -154,7 +154,7 @@ describe('a fence that is ahead', () => {
     const late = gate();
     const raise = proxy.next(isRaise, { kind: 'hold', release: late.release });
     const stop = new AbortController();
-    const standing = a.election.campaign({ signal: stop.signal }).catch((error: unknown) => error);
+    const campaigning = a.election.campaign({ signal: stop.signal }).catch((error: unknown) => error);
     await raise.happened;
     await scene.dead({ term: { N: '2' }, holder: { S: 'later' } });
     await scene.table.put(scene.name, { term: { N: '2' }, attempt: { S: 'of the later one' } }, 'fence');
@@ -162,11 +162,11 @@ describe('a fence that is ahead', () => {
     late.open();
     await until('it has tried to read', () => proxy.log.filter((one) => isRead(one) && one.fault).length >= 2);
     await until('it is a standby again', () => a.seen('released').length > 0);
-    expect(a.troubles()).toEqual([]);
+    expect(a.errorCodes()).toEqual([]);
     expect(a.seen('elected')).toEqual([]);
     expect((await scene.item())?.holder).toEqual({ S: 'later' });
     blind();
     stop.abort(new Error('enough'));
-    await standing;
+    await campaigning;
   });
 });

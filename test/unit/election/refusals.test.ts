@@ -2,12 +2,12 @@
 import { expect, vi } from 'vitest';
 import { TenureError } from '../../../lib/base/errors.js';
 import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
-import { electionPlace } from '../../../lib/lease/key.js';
+import { electionKeys } from '../../../lib/lease/key.js';
 import type { Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-const storeOf = ({ table, name }: Scene) => new DynamoLeaseStore(table.client, table.tableName, electionPlace(name));
+const storeOf = ({ table, name }: Scene) => new DynamoLeaseStore(table.client, table.tableName, electionKeys(name));
 
 test.for(['held', 'already revoked'])(
   'a revoke that an unchanged record keeps refusing fails with RefusedUnchanged: %s',

@@ -3,7 +3,7 @@ import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { rosterKey } from '../../../lib/election/roster/roster-store.js';
 import type { ElectionEvents } from '../../../lib/index.js';
-import { type Candidate, type CandidateOptions, OUTSIDE, type Scene, untilAborted } from '../../support/scene.js';
+import { type Candidate, type CandidateOptions, LONG_TIMINGS, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -12,7 +12,7 @@ const LINE = { ...PATIENT, succession: 'seniority', rosterMs: 2_000, staggerMs: 
 
 type Reported = ElectionEvents['roster'];
 
-class Standing {
+class RunningCandidate {
   readonly reported: Reported[] = [];
   /** When its last successful roster read started. */
   lookedAt = 0;
@@ -41,48 +41,48 @@ class Standing {
 }
 
 /** Starts the candidates one at a time, so that their seniority is in this order. */
-async function standInOrder(scene: Scene, count: number, options: CandidateOptions = {}): Promise<Standing[]> {
-  const standing: Standing[] = [];
+async function startInOrder(scene: Scene, count: number, options: CandidateOptions = {}): Promise<RunningCandidate[]> {
+  const candidates: RunningCandidate[] = [];
   for (let n = 0; n < count; n += 1) {
-    const one = new Standing(scene.candidate({ ...LINE, ...options }));
-    standing.push(one);
+    const one = new RunningCandidate(scene.candidate({ ...LINE, ...options }));
+    candidates.push(one);
     await until(`${n} is listed`, () => one.line.length === n + 1);
     if (n === 0) await until('the first leads', () => one.candidate.seen('elected').length === 1);
   }
-  for (const one of standing) await until('all see all', () => one.line.length === count);
-  return standing;
+  for (const one of candidates) await until('all see all', () => one.line.length === count);
+  return candidates;
 }
 
 const leader = async (scene: Scene) => (await scene.item())?.holder?.S;
 
 describe('seniority', () => {
   test('leadership passes on in order, and the former leader moves to the back', async ({ scene }) => {
-    const standing = await standInOrder(scene, 3);
-    const outside = scene.candidate({ ...OUTSIDE, id: 'outside' });
+    const candidates = await startInOrder(scene, 3);
+    const outside = scene.candidate({ ...LONG_TIMINGS, id: 'outside' });
     expect((await outside.election.roster()).map(({ id }) => id)).toEqual(['a', 'b', 'c']);
-    const offices: (string | undefined)[] = [await leader(scene)];
+    const leaders: (string | undefined)[] = [await leader(scene)];
     for (let n = 0; n < 2; n += 1) {
-      const from = offices.at(-1);
+      const from = leaders.at(-1);
       const { challenged } = await outside.election.challenge({ why: 'next, please' });
       expect(challenged).toBe(true);
       await until('another leads', async () => ![from, undefined].includes(await leader(scene)));
-      offices.push(await leader(scene));
+      leaders.push(await leader(scene));
       // The last leader has a new seniority number, and every candidate has seen it.
       await until(
         'the last leader is last in the line',
         async () => (await outside.election.roster()).at(-1)?.id === from,
       );
       const since = performance.now();
-      await until('all know', () => standing.every(({ lookedAt }) => lookedAt > since));
+      await until('all know', () => candidates.every(({ lookedAt }) => lookedAt > since));
     }
-    expect(offices).toEqual(['a', 'b', 'c']);
-    await Promise.all(standing.map((one) => one.stop()));
+    expect(leaders).toEqual(['a', 'b', 'c']);
+    await Promise.all(candidates.map((one) => one.stop()));
   });
 
   // Otherwise each failover would wait for every candidate that ever died.
   test('a dead candidate is eventually skipped, and the leader removes its entry', async ({ scene }) => {
-    const [a, b] = await standInOrder(scene, 2, { rosterMs: 1_000 });
-    const outside = scene.candidate({ ...OUTSIDE, id: 'outside' });
+    const [a, b] = await startInOrder(scene, 2, { rosterMs: 1_000 });
+    const outside = scene.candidate({ ...LONG_TIMINGS, id: 'outside' });
     const aliveAt = Date.now() - 60_000;
     const gone = { seq: { N: '1' }, beat: { N: '9' }, priority: { N: '0' }, order: { S: 'seniority' } };
     const times = { everyMs: { N: '100' }, joinedAt: { N: `${aliveAt}` }, aliveAt: { N: `${aliveAt}` } };
@@ -101,8 +101,8 @@ describe('seniority', () => {
 
 describe('joining and leaving', () => {
   test('a candidate that closes leaves the roster at once, and the others see it', async ({ scene }) => {
-    const [a, b, c] = await standInOrder(scene, 3);
-    const outside = scene.candidate({ ...OUTSIDE, id: 'outside' });
+    const [a, b, c] = await startInOrder(scene, 3);
+    const outside = scene.candidate({ ...LONG_TIMINGS, id: 'outside' });
     await b!.candidate.election.close();
     expect((await outside.election.roster()).map(({ id }) => id)).toEqual(['a', 'c']);
     await until('a sees it', () => a!.reported.some(({ left }) => left.includes('b')));
@@ -114,7 +114,7 @@ describe('joining and leaving', () => {
 
   test('a campaign is on the roster until its leadership is over', async ({ scene }) => {
     const a = scene.candidate({ ...LINE, value: { address: '10.0.0.7' }, priority: 3 });
-    const outside = scene.candidate({ ...OUTSIDE, id: 'outside' });
+    const outside = scene.candidate({ ...LONG_TIMINGS, id: 'outside' });
     const leadership = await a.lead();
     const member = await until('it is listed', async () => (await outside.election.roster())[0]);
     expect(member).toMatchObject({ id: 'a', leads: true, present: true, priority: 3, value: { address: '10.0.0.7' } });
@@ -123,7 +123,7 @@ describe('joining and leaving', () => {
   });
 
   test('without `succession`, nobody is listed and no roster requests are sent', async ({ scene }) => {
-    const a = scene.candidate(OUTSIDE);
+    const a = scene.candidate(LONG_TIMINGS);
     await (await a.lead()).resign();
     expect(await a.election.roster()).toEqual([]);
     expect(a.requests.filter(({ operation }) => operation === 'roster')).toEqual([]);
@@ -136,17 +136,17 @@ describe('a roster failure', () => {
     const refuse = () => Promise.reject(new Error('not allowed'));
     const roster = { draw: refuse, keep: refuse, list: refuse, remove: refuse };
     const a = scene.candidate({ ...LINE, rosterMs: 100, effects: { roster } });
-    const standing = new Standing(a);
+    const candidates = new RunningCandidate(a);
     await until('it leads', () => a.seen('elected').length === 1);
     await until('errors', () => a.seen('error').filter(({ message }) => message.includes('roster')).length >= 3);
     expect(a.seen('lost')).toEqual([]);
-    await standing.stop();
+    await candidates.stop();
   });
 
   test('a malformed entry is reported, and the other entries are still used', async ({ scene }) => {
     const key = { pk: { S: rosterKey(scene.name) }, sk: { S: 'candidate#spoiled' } };
     await scene.table.client.send(new PutItemCommand({ TableName: scene.table.tableName, Item: key }));
-    const [a, b] = await standInOrder(scene, 2);
+    const [a, b] = await startInOrder(scene, 2);
     expect(a!.candidate.seen('error').some(({ code }) => code === 'MalformedRecord')).toBe(true);
     await a!.stop();
     await until('b leads', () => b!.candidate.seen('elected').length === 1);

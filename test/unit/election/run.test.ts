@@ -2,7 +2,7 @@
 import { describe, expect } from 'vitest';
 import type { Leadership, TenureError } from '../../../lib/index.js';
 import { isResign } from '../../support/requests.js';
-import { gate, longer, OUTSIDE, TIMINGS, untilAborted } from '../../support/scene.js';
+import { gate, LONG_TIMINGS, longer, TIMINGS, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -35,7 +35,7 @@ describe('run', () => {
       'idle',
     ]);
     expect(a.seen('lost')).toEqual([{ term: 1, id: 'a', reason: 'closed' }]);
-    expect(a.troubles()).toEqual([]);
+    expect(a.errorCodes()).toEqual([]);
   });
 
   test('does not campaign if its signal is already aborted', async ({ scene }) => {
@@ -77,7 +77,7 @@ describe('run', () => {
     const stop = new AbortController();
     const running = a.election.run(work, { signal: stop.signal });
     await until('the resignation', () => a.seen('released').length === 1);
-    expect(a.troubles()).toEqual(['WorkFailed']);
+    expect(a.errorCodes()).toEqual(['WorkFailed']);
     expect(a.seen('error').find(({ code }) => code === 'WorkFailed')?.message).toContain('broken');
     expect(a.seen('lost')[0]?.reason).toBe('resigned');
     expect(await a.office()).toMatchObject({ holder: undefined, reason: 'resigned' });
@@ -98,7 +98,7 @@ describe('run', () => {
     await until('a leads', () => a.election.state === 'leading');
     stop.abort();
     await running;
-    expect(a.troubles()).toEqual([]);
+    expect(a.errorCodes()).toEqual([]);
   });
 
   // Otherwise two runs of the work could overlap.
@@ -110,13 +110,13 @@ describe('run', () => {
     const b = scene.candidate();
     const end = gate();
     let working = 0;
-    let most = 0;
+    let max = 0;
     const terms: number[] = [];
     const stop = new AbortController();
     const running = a.election.run(
       async (leadership) => {
         working += 1;
-        most = Math.max(most, working);
+        max = Math.max(max, working);
         terms.push(leadership.term);
         if (terms.length === 1) await end.release;
         else await untilAborted(leadership);
@@ -128,7 +128,7 @@ describe('run', () => {
     proxy.partition(true);
     const next = await b.lead();
     proxy.partition(false);
-    await until('the report', () => a.troubles().includes('WorkOverran'));
+    await until('the report', () => a.errorCodes().includes('WorkOverran'));
     const reads = a.requests.length;
     await until('b renews', () => b.seen('heartbeat').length >= 3);
     await next.resign();
@@ -137,7 +137,7 @@ describe('run', () => {
     end.open();
     await until('a works again', () => terms.length === 2);
     expect(terms).toEqual([1, 3]);
-    expect(most).toBe(1);
+    expect(max).toBe(1);
     stop.abort();
     await running;
   });
@@ -147,12 +147,12 @@ describe('run', () => {
     const a = scene.candidate();
     let closing: Promise<void> | undefined;
     let working = false;
-    const vacatedDuringWork: boolean[] = [];
+    const releasedDuringWork: boolean[] = [];
     a.election.on('elected', () => {
       closing = a.election.close();
     });
     a.election.on('request', ({ operation }) => {
-      if (operation === 'resign') vacatedDuringWork.push(working);
+      if (operation === 'resign') releasedDuringWork.push(working);
     });
     await a.election.run(async (leadership) => {
       working = true;
@@ -161,7 +161,7 @@ describe('run', () => {
       working = false;
     });
     await closing;
-    expect(vacatedDuringWork).not.toContain(true);
+    expect(releasedDuringWork).not.toContain(true);
     expect(a.seen('lost')).toHaveLength(1);
   });
 
@@ -273,7 +273,7 @@ describe('events and close', () => {
   // Timely step-down: no listener can prevent or reorder a demotion.
   test('elected and lost alternate, whatever the listeners do', async ({ scene }) => {
     const a = scene.candidate();
-    const operator = scene.candidate(OUTSIDE);
+    const operator = scene.candidate(LONG_TIMINGS);
     const order: string[] = [];
     const off = a.election.on('elected', () => {
       throw new Error('a listener that throws');
@@ -294,7 +294,7 @@ describe('events and close', () => {
     stop.abort();
     await running;
     expect(order).toEqual([1, 2, 3, 4].flatMap((term) => [`elected ${term}`, `lost ${term}`]));
-    expect(a.troubles().filter((code) => code === 'ListenerFailed').length).toBe(8);
+    expect(a.errorCodes().filter((code) => code === 'ListenerFailed').length).toBe(8);
   });
 
   test('an error without a listener is dropped, and off() removes a listener', async ({ scene }) => {
@@ -425,7 +425,7 @@ describe('the health check', () => {
       health.fall();
       expect((await next).term).toBe(2);
       expect(stopped).toBe(true);
-      expect(a.troubles()).toEqual(['HealthCheckFailed']);
+      expect(a.errorCodes()).toEqual(['HealthCheckFailed']);
       expect(a.seen('lost')[0]?.reason).toBe('resigned');
       stop.abort();
       await running;
@@ -447,6 +447,6 @@ describe('the health check', () => {
     const after = checks;
     await scene.candidate().lead();
     expect(checks).toBe(after);
-    expect(a.troubles()).toEqual([]);
+    expect(a.errorCodes()).toEqual([]);
   });
 });

@@ -21,7 +21,7 @@ test('the steady state has one write per heartbeat, and at most 1.2 reads per he
   const b = scene.candidate({ via: toStandby, ...timings });
   const leadership = await a.lead();
   const stop = new AbortController();
-  const standing = b.election.campaign({ signal: stop.signal }).catch(() => {});
+  const campaigning = b.election.campaign({ signal: stop.signal }).catch(() => {});
   const beats = () => a.seen('heartbeat').length;
   await until('the standby has locked on', () => beats() >= 12);
   const counts = () => ({ writes: toLeader.log.filter(isWrite).length, reads: toStandby.log.filter(isRead).length });
@@ -36,7 +36,7 @@ test('the steady state has one write per heartbeat, and at most 1.2 reads per he
   expect(toLeader.log.filter(isHeartbeat).length).toBeGreaterThanOrEqual(42);
   leadership.assertHeld();
   stop.abort();
-  await standing;
+  await campaigning;
 });
 
 // Guards against serialized heartbeats, a mutex held during a request, and a leak per election.

@@ -3,8 +3,14 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Instant } from '../../../lib/base/clock.js';
 import { Claims } from '../../../lib/election/campaign/claims.js';
-import { advance, isStillDue, nextLook, periodMs, restingMs } from '../../../lib/election/poll-schedule.js';
-import { type Contender, isFree, namedVacancy, plan, trustedSince } from '../../../lib/election/takeover-plan.js';
+import { advance, idlePollMs, isStillDue, nextPoll, periodMs } from '../../../lib/election/poll-schedule.js';
+import {
+  type Contender,
+  isFree,
+  planTakeover,
+  predictRelease,
+  trustedSince,
+} from '../../../lib/election/takeover-plan.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import { waitMs } from '../../../lib/lease/timing.js';
 
@@ -31,17 +37,19 @@ const vacant = (change: Partial<LeaseRecord>): LeaseRecord => ({
 const since = at(1_000);
 /** Finds the earliest time at which `me` tries to acquire. */
 const from = (record: LeaseRecord | undefined, changes: Partial<Contender> = {}): number => {
-  const answer = plan(record, since, since, { ...me, ...changes }, 0);
+  const answer = planTakeover(record, since, since, { ...me, ...changes }, 0);
   if (answer.do === 'contend') return since.mono;
   const then = at(answer.until);
-  expect(plan(record, since, then, { ...me, ...changes }, 0).do, 'at the predicted time').toBe('contend');
-  expect(plan(record, since, at(answer.until - 1e-6), { ...me, ...changes }, 0).do, 'and not earlier').toBe('wait');
+  expect(planTakeover(record, since, then, { ...me, ...changes }, 0).do, 'at the predicted time').toBe('contend');
+  expect(planTakeover(record, since, at(answer.until - 1e-6), { ...me, ...changes }, 0).do, 'and not earlier').toBe(
+    'wait',
+  );
   return answer.until;
 };
 
 describe('when a candidate tries to acquire', () => {
   test('no record: at once', () => {
-    expect(plan(undefined, since, at(9_999), me, 0.5)).toEqual({ do: 'contend', delayMs: 25 });
+    expect(planTakeover(undefined, since, at(9_999), me, 0.5)).toEqual({ do: 'contend', delayMs: 25 });
   });
 
   test.each<[string, LeaseRecord, number]>([
@@ -76,7 +84,7 @@ describe('when a candidate tries to acquire', () => {
     ['the release was already seen', vacant({ reason: 'resigned' }), 4, 9, false],
     ['nothing was seen', undefined, 4, 8, false],
   ])('whether an announced release is plausible: %s', (_, record, term, beat, may) => {
-    const named = namedVacancy(record, { term, beat });
+    const named = predictRelease(record, { term, beat });
     expect(named && from(named)).toBe(may ? since.mono : undefined);
   });
 
@@ -102,7 +110,7 @@ describe('when a candidate tries to acquire', () => {
     fc.assert(
       fc.property(arb, ({ waited, ...change }) => {
         const record = { ...held, ...change };
-        if (plan(record, since, at(since.mono + waited), me, 0).do === 'wait') return;
+        if (planTakeover(record, since, at(since.mono + waited), me, 0).do === 'wait') return;
         if (!isFree(record)) expect(waited).toBeGreaterThanOrEqual(waitMs(record.leaseMs, me.drift) - 1e-6);
       }),
     );
@@ -110,8 +118,8 @@ describe('when a candidate tries to acquire', () => {
 });
 
 describe('courtesy', () => {
-  const courtesy = (record: LeaseRecord | undefined, changes: Partial<Contender> = {}, unit = 0) => {
-    const answer = plan(record, since, at(100_000), { ...me, ...changes }, unit);
+  const staggerDelay = (record: LeaseRecord | undefined, changes: Partial<Contender> = {}, unit = 0) => {
+    const answer = planTakeover(record, since, at(100_000), { ...me, ...changes }, unit);
     return answer.do === 'contend' ? answer.delayMs : Number.NaN;
   };
 
@@ -124,14 +132,14 @@ describe('courtesy', () => {
     [0, 9, 0],
   ])('after a leader of priority %d, priority %d waits %d ms', (theirs, mine, ms) => {
     const record = vacant({ reason: 'resigned', priority: theirs });
-    expect(courtesy(record, { priority: mine })).toBe(ms);
-    expect(courtesy(held && { ...held, priority: theirs }, { priority: mine })).toBe(ms);
+    expect(staggerDelay(record, { priority: mine })).toBe(ms);
+    expect(staggerDelay(held && { ...held, priority: theirs }, { priority: mine })).toBe(ms);
   });
 
   test('has up to 50 ms of jitter, except for the named successor', () => {
-    expect(courtesy(vacant({ reason: 'expired' }), {}, 0.5)).toBe(25);
-    expect(courtesy(vacant({ reason: 'resigned', successor: 'me', priority: 9 }), {}, 0.9)).toBe(0);
-    expect(courtesy(held, { staggerMs: 0 }, 0.999)).toBeLessThan(50);
+    expect(staggerDelay(vacant({ reason: 'expired' }), {}, 0.5)).toBe(25);
+    expect(staggerDelay(vacant({ reason: 'resigned', successor: 'me', priority: 9 }), {}, 0.9)).toBe(0);
+    expect(staggerDelay(held, { staggerMs: 0 }, 0.999)).toBeLessThan(50);
   });
 });
 
@@ -145,29 +153,29 @@ describe('waiting for expiry', () => {
 });
 
 describe('the next poll', () => {
-  const look = (mono: number, change = {}) => ({ sent: at(mono), unchangedAt: undefined, reread: false, ...change });
+  const poll = (mono: number, change = {}) => ({ sent: at(mono), unchangedAt: undefined, reread: false, ...change });
   const seen = { ...held, renewedAt: WALL + 900 };
-  const phase = advance(undefined, seen, look(1_000));
+  const phase = advance(undefined, seen, poll(1_000));
 
   test('uses renewedAt for a first estimate, if it is consistent with the polls', () => {
     expect(phase.anchor).toBe(900);
-    expect(nextLook(phase, seen, 1_000, 0)).toEqual({ at: 3_900, reread: false });
+    expect(nextPoll(phase, seen, 1_000, 0)).toEqual({ at: 3_900, reread: false });
     const ahead = { ...held, renewedAt: WALL + 99_000 };
-    expect(advance(undefined, ahead, look(1_000)).anchor).toBe(1_000);
+    expect(advance(undefined, ahead, poll(1_000)).anchor).toBe(1_000);
     const ancient = { ...held, renewedAt: WALL - 3_600_000 };
-    expect(advance(undefined, ancient, look(1_000)).anchor).toBe(1_000);
+    expect(advance(undefined, ancient, poll(1_000)).anchor).toBe(1_000);
   });
 
   test('is the next scheduled time in the future, however late the poller is', () => {
-    expect(nextLook(phase, seen, 3_900, 0).at).toBe(6_900);
-    expect(nextLook(phase, seen, 33_000, 0).at).toBe(33_900);
+    expect(nextPoll(phase, seen, 3_900, 0).at).toBe(6_900);
+    expect(nextPoll(phase, seen, 33_000, 0).at).toBe(33_900);
   });
 
   test('is repeated after 50, 100, 200 ... ms, but never past the next scheduled time', () => {
     const gaps: number[] = [];
     let sent = 3_900;
     for (let rereads = 1; ; rereads += 1) {
-      const next = nextLook(phase, seen, sent, rereads);
+      const next = nextPoll(phase, seen, sent, rereads);
       gaps.push(next.at - sent);
       sent = next.at;
       if (!next.reread) break;
@@ -178,48 +186,48 @@ describe('the next poll', () => {
 
   test('moves earlier while it finds the heartbeat, and to the middle of the gap after it was too early', () => {
     const next = { ...held, beat: 8, renewedAt: WALL + 3_900 };
-    const early = advance(phase, next, look(3_960, { unchangedAt: 3_910, reread: true }));
+    const early = advance(phase, next, poll(3_960, { unchangedAt: 3_910, reread: true }));
     expect(early.anchor).toBe(3_935);
-    const late = advance(phase, next, look(3_950, { unchangedAt: 1_000 }));
+    const late = advance(phase, next, poll(3_950, { unchangedAt: 1_000 }));
     expect(late.anchor).toBe(3_900 - phase.stepMs);
   });
 
   test('a new leader has its own schedule', () => {
     const other = { ...held, term: 5, beat: 0, attempt: 'y', renewedAt: WALL + 5_000 };
-    expect(advance(phase, other, look(5_100)).steps).toEqual([]);
+    expect(advance(phase, other, poll(5_100)).steps).toEqual([]);
   });
 
   test('a stray heartbeat does not shift the schedule, and the scheduled one is still expected', () => {
     const second = { ...held, beat: 8, renewedAt: WALL + 3_900 };
-    const usual = advance(phase, second, look(3_910, { unchangedAt: 1_000 }));
+    const usual = advance(phase, second, poll(3_910, { unchangedAt: 1_000 }));
     const proclaimed = { ...held, beat: 9, renewedAt: WALL + 5_900 };
-    const place = nextLook(usual, second, 3_910, 0).at;
-    const stray = advance(usual, proclaimed, look(place, { unchangedAt: 3_910 }));
+    const place = nextPoll(usual, second, 3_910, 0).at;
+    const stray = advance(usual, proclaimed, poll(place, { unchangedAt: 3_910 }));
     expect(stray.anchor).toBe(usual.anchor);
     expect(isStillDue(stray, 3_000, place)).toBe(true);
     expect(isStillDue(stray, 3_000, place - 100), 'nothing is expected before the scheduled time').toBe(false);
     const inTurn = { ...held, beat: 10, renewedAt: WALL + 6_900 };
-    const back = advance(stray, inTurn, look(place + 50, { unchangedAt: place }));
+    const back = advance(stray, inTurn, poll(place + 50, { unchangedAt: place }));
     expect(Math.abs(back.anchor - 6_900)).toBeLessThan(100);
     expect(isStillDue(back, 3_000, place + 50)).toBe(false);
   });
 
   test('follows a leader whose schedule has changed permanently', () => {
-    let rhythm = phase;
+    let schedule = phase;
     for (const [index, landed] of [3_900, 6_900, 9_900, 14_400, 17_400, 20_400].entries()) {
       const next = { ...held, beat: 8 + index, renewedAt: WALL + landed };
-      rhythm = advance(rhythm, next, look(landed + 20, { unchangedAt: landed - 20, reread: true }));
+      schedule = advance(schedule, next, poll(landed + 20, { unchangedAt: landed - 20, reread: true }));
     }
-    expect(Math.abs(nextLook(rhythm, held, 20_420, 0).at - 23_400)).toBeLessThan(100);
+    expect(Math.abs(nextPoll(schedule, held, 20_420, 0).at - 23_400)).toBeLessThan(100);
   });
 
   test('a burst of proclamations is not taken for the schedule', () => {
-    let rhythm = phase;
+    let schedule = phase;
     for (const [index, ms] of [2, 4, 7].entries()) {
       const next = { ...held, beat: 8 + index, renewedAt: WALL + 900 + ms };
-      rhythm = advance(rhythm, next, look(1_000 + 20 * ms));
-      expect(nextLook(rhythm, next, 2_000, 1).at - 2_000).toBeGreaterThanOrEqual(50);
-      expect(periodMs(rhythm, next)).toBe(750);
+      schedule = advance(schedule, next, poll(1_000 + 20 * ms));
+      expect(nextPoll(schedule, next, 2_000, 1).at - 2_000).toBeGreaterThanOrEqual(50);
+      expect(periodMs(schedule, next)).toBe(750);
     }
   });
 
@@ -228,10 +236,10 @@ describe('the next poll', () => {
     fc.assert(
       fc.property(arb, (declared) => {
         const record = { ...seen, ...declared };
-        const most = Math.max(10, Math.min(declared.leaseMs, 900_000) / 2);
-        for (const ms of [periodMs(advance(undefined, record, look(1_000)), record), restingMs(record)]) {
+        const max = Math.max(10, Math.min(declared.leaseMs, 900_000) / 2);
+        for (const ms of [periodMs(advance(undefined, record, poll(1_000)), record), idlePollMs(record)]) {
           expect(ms).toBeGreaterThanOrEqual(10);
-          expect(ms).toBeLessThanOrEqual(most);
+          expect(ms).toBeLessThanOrEqual(max);
         }
       }),
     );

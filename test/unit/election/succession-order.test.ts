@@ -5,12 +5,12 @@ import type { Member } from '../../../lib/election/roster/roster-store.js';
 import {
   goneAfterMs,
   isPresent,
-  look,
   rosterOf,
-  type Seen,
   succession,
+  type TrackedMember,
+  trackMembers,
 } from '../../../lib/election/roster/succession.js';
-import { plan } from '../../../lib/election/takeover-plan.js';
+import { planTakeover } from '../../../lib/election/takeover-plan.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import { ORDERS } from '../../../lib/names/succession.js';
 
@@ -73,8 +73,9 @@ describe('the order', () => {
 });
 
 describe('liveness', () => {
-  const seen = (known: ReadonlyMap<string, Seen>, members: Member[], now: number) => look(known, members, now);
-  const present = (known: ReadonlyMap<string, Seen>, now: number) =>
+  const seen = (known: ReadonlyMap<string, TrackedMember>, members: Member[], now: number) =>
+    trackMembers(known, members, now);
+  const present = (known: ReadonlyMap<string, TrackedMember>, now: number) =>
     [...known.values()].filter((one) => isPresent(one, now)).map((one) => one.member.id);
 
   test('a candidate is alive if it sent a heartbeat within three of its intervals, by the reader’s clock', () => {
@@ -109,30 +110,30 @@ describe('the stagger delay', () => {
     ...{ term: 1, beat: 0, holder: 'x', attempt: 'x', leaseMs: 1_000, renewMs: 300, priority: 9 },
     ...{ acquiredAt: 0, renewedAt: 0 },
   };
-  const courtesy = (
+  const staggerDelay = (
     position: number | undefined,
     record: LeaseRecord | undefined = held,
     unit = 0,
     isWoken = false,
   ) => {
     const me = { isWoken, id: 'me', priority: 8, staggerMs: 100, drift: 0.01, holdOffUntil: 0, position };
-    const decided = plan(record, { mono: 0, wall: 0 }, { mono: 5_000, wall: 5_000 }, me, unit);
+    const decided = planTakeover(record, { mono: 0, wall: 0 }, { mono: 5_000, wall: 5_000 }, me, unit);
     if (decided.do !== 'contend') throw new Error(decided.do);
     return decided.delayMs;
   };
 
   test('depends on the position, up to five, or on the priority if there is no order', () => {
-    expect([0, 1, 4, 5, 60, undefined].map((position) => courtesy(position))).toEqual([0, 100, 400, 500, 500, 100]);
-    expect(courtesy(0, held, 0.999)).toBeLessThan(50);
-    expect(courtesy(0, held, 0.999, true)).toBe(0); // woken by a datagram
+    expect([0, 1, 4, 5, 60, undefined].map((position) => staggerDelay(position))).toEqual([0, 100, 400, 500, 500, 100]);
+    expect(staggerDelay(0, held, 0.999)).toBeLessThan(50);
+    expect(staggerDelay(0, held, 0.999, true)).toBe(0); // woken by a datagram
   });
 
   test('is zero if there is no record, or if the lease is reserved for the candidate', () => {
-    expect(plan(undefined, { mono: 0, wall: 0 }, { mono: 0, wall: 0 }, { ...me(4) }, 0)).toMatchObject({
+    expect(planTakeover(undefined, { mono: 0, wall: 0 }, { mono: 0, wall: 0 }, { ...me(4) }, 0)).toMatchObject({
       delayMs: 0,
     });
     const { holder, ...vacancy } = held;
-    expect(courtesy(4, { ...vacancy, reason: 'resigned', successor: 'me' })).toBe(0);
+    expect(staggerDelay(4, { ...vacancy, reason: 'resigned', successor: 'me' })).toBe(0);
   });
 
   const me = (position: number) => ({ id: 'me', priority: 0, staggerMs: 100, drift: 0.01, holdOffUntil: 0, position });

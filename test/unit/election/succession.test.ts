@@ -1,12 +1,12 @@
 /** Which candidate leads next: successors, hold-off, priority, challenges and revokes. */
 import { describe, expect } from 'vitest';
 import { isChallenge, isHandOver, isRevoke } from '../../support/requests.js';
-import { type Candidate, gate, longer, OUTSIDE, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
+import { type Candidate, gate, LONG_TIMINGS, longer, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
 /** Campaigns with run(), and returns the means to stop it. */
-function stand(candidate: Candidate): { stop(): Promise<void> } {
+function startCampaign(candidate: Candidate): { stop(): Promise<void> } {
   const stop = new AbortController();
   const running = candidate.election.run(untilAborted, { signal: stop.signal });
   return {
@@ -25,13 +25,13 @@ describe('a successor', () => {
   test('gets the lease, because the other candidates honour the reservation', async ({ scene }) => {
     const [a, b, c, d] = [scene.candidate(), scene.candidate(), scene.candidate(), scene.candidate()];
     const leadership = await a.lead();
-    const standing = [b, c, d].map(stand);
+    const standbys = [b, c, d].map(startCampaign);
     await Promise.all([b, c, d].map(watches));
     expect(await leadership.resign({ to: 'c' })).toEqual({ released: true });
     await until('a successor leads', () => [b, c, d].some(({ seen }) => seen('elected').length > 0));
     expect(c.seen('elected')).toEqual([{ term: 2, id: 'c' }]);
     expect((await scene.item())?.successor).toBeUndefined(); // the acquire removes it
-    await Promise.all(standing.map((one) => one.stop()));
+    await Promise.all(standbys.map((one) => one.stop()));
   });
 
   // Otherwise a dead successor would stall the election forever.
@@ -39,7 +39,7 @@ describe('a successor', () => {
     const a = scene.candidate();
     const b = scene.candidate();
     const leadership = await a.lead();
-    const standing = stand(b);
+    const standbys = startCampaign(b);
     await watches(b);
     await leadership.resign({ to: 'nobody' });
     const vacantAt = performance.now();
@@ -47,7 +47,7 @@ describe('a successor', () => {
     await until('b leads', () => b.seen('elected').length === 1);
     // Counted from when b first saw the release, which may be just before `a` got its reply.
     expect(elected(b) - vacantAt).toBeGreaterThan(2 * TIMINGS.renewMs - 300);
-    await standing.stop();
+    await standbys.stop();
   });
 
   test('that named itself has no hold-off', async ({ scene }) => {
@@ -63,11 +63,11 @@ describe('a successor', () => {
 describe('an operator names the successor', () => {
   test('the lease is reserved for it, and it leads next', async ({ scene }) => {
     const slow = longer(2.5);
-    const [a, operator] = [scene.candidate(slow), scene.candidate({ ...OUTSIDE, id: 'operator' })];
+    const [a, operator] = [scene.candidate(slow), scene.candidate({ ...LONG_TIMINGS, id: 'operator' })];
     const [b, c] = [scene.candidate({ ...slow, id: 'b' }), scene.candidate({ ...slow, id: 'c' })];
-    const first = stand(a);
+    const first = startCampaign(a);
     await until('a leads', () => a.seen('elected').length === 1);
-    const standing = [first, stand(b), stand(c)];
+    const standbys = [first, startCampaign(b), startCampaign(c)];
     await Promise.all([watches(b), watches(c)]);
     const asked = await operator.election.challenge({ to: 'c', why: 'a is drained' });
     expect(asked).toMatchObject({ challenged: true, office: { challenger: { to: 'c', stands: false } } });
@@ -82,21 +82,21 @@ describe('an operator names the successor', () => {
     const periodOf = (at: number) => Math.floor((at - acquiredAt! + 20) / slow.renewMs);
     expect(periodOf(vacancy.vacatedAt!)).toBeGreaterThan(periodOf(vacancy.renewedAt!));
     await expect(operator.election.challenge({ to: 'c' })).rejects.toMatchObject({ code: 'BadOption' }); // it leads
-    await Promise.all(standing.map((one) => one.stop()));
+    await Promise.all(standbys.map((one) => one.stop()));
   });
 
   test('an absent successor delays the others by at most two heartbeats', async ({ scene }) => {
-    const [a, operator] = [scene.candidate(), scene.candidate({ ...OUTSIDE, id: 'operator' })];
+    const [a, operator] = [scene.candidate(), scene.candidate({ ...LONG_TIMINGS, id: 'operator' })];
     const b = scene.candidate({ id: 'b' });
-    const first = stand(a);
+    const first = startCampaign(a);
     await until('a leads', () => a.seen('elected').length === 1);
-    const standing = [first, stand(b)];
+    const standbys = [first, startCampaign(b)];
     await watches(b);
     await operator.election.challenge({ to: 'nobody' });
     await until('b leads', () => b.seen('elected').length === 1);
     const vacancy = b.seen('office').find(({ holder, term }) => holder === undefined && term === 1);
     expect(vacancy).toMatchObject({ successor: 'nobody' });
-    await Promise.all(standing.map((one) => one.stop()));
+    await Promise.all(standbys.map((one) => one.stop()));
   });
 });
 
@@ -125,13 +125,13 @@ describe('hold-off', () => {
     const b = scene.candidate({ leaseMs: 20_000 });
     await (await a.lead()).resign();
     const began = performance.now();
-    const standing = stand(a);
+    const standbys = startCampaign(a);
     const second = await b.lead();
     await until('a sees it', () => a.seen('office').at(-1)?.term === second.term);
     await second.resign();
     await until('a leads', () => a.seen('elected').length === 2);
     expect(performance.now() - began).toBeLessThan(18_000);
-    await standing.stop();
+    await standbys.stop();
   });
 });
 
@@ -141,7 +141,7 @@ describe('priority', () => {
     const high = scene.candidate({ priority: 3, staggerMs: 1_500 });
     const low = scene.candidate({ priority: 2, staggerMs: 1_500 });
     const leadership = await leader.lead();
-    const standing = [stand(low), stand(high)];
+    const standbys = [startCampaign(low), startCampaign(high)];
     await Promise.all([watches(low), watches(high)]);
     await leadership.resign();
     low.election.wake();
@@ -149,29 +149,29 @@ describe('priority', () => {
     await until('a leader', () => low.seen('elected').length + high.seen('elected').length > 0);
     expect(high.seen('elected')).toHaveLength(1);
     expect(low.requests.filter(({ kind }) => kind === 'write')).toEqual([]);
-    await Promise.all(standing.map((one) => one.stop()));
+    await Promise.all(standbys.map((one) => one.stop()));
   });
 
   test('a lower priority that is alone leads after its stagger delay', async ({ scene }) => {
     const leader = scene.candidate({ priority: 9 });
     const low = scene.candidate({ priority: 0, staggerMs: 100 });
     const leadership = await leader.lead();
-    const standing = stand(low);
+    const standbys = startCampaign(low);
     await watches(low);
     await leadership.resign();
     const vacantAt = performance.now();
     await until('the lower one leads', () => low.seen('elected').length === 1);
     expect(elected(low) - vacantAt).toBeGreaterThan(450); // five steps at most
-    await standing.stop();
+    await standbys.stop();
   });
 
   test("a leader that yields to 'priority' hands over to a higher priority in one write", async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, ...longer(2), yieldTo: 'priority', value: 'of a' });
     const b = scene.candidate({ priority: 2, value: 'of b', leaseMs: 6_000, renewMs: 1_400 });
-    const one = stand(a);
+    const one = startCampaign(a);
     await until('a leads', () => a.seen('elected').length === 1);
-    const two = stand(b);
+    const two = startCampaign(b);
     await until('b leads', () => b.seen('elected').length === 1);
     expect(a.seen('challenged')).toMatchObject([{ term: 1, yields: true, challenger: { id: 'b', rank: 2 } }]);
     expect(a.seen('lost')).toEqual([{ term: 1, id: 'a', reason: 'yielded' }]);
@@ -196,7 +196,7 @@ describe('priority', () => {
     const a = scene.candidate();
     const b = scene.candidate({ via: proxy, priority: 5 });
     const leadership = await a.lead();
-    const standing = stand(b);
+    const standbys = startCampaign(b);
     await until('the challenge', () => a.seen('challenged').length === 1);
     expect(a.seen('challenged')[0]).toMatchObject({ yields: false });
     const from = a.seen('heartbeat').length;
@@ -207,23 +207,24 @@ describe('priority', () => {
     expect(a.seen('challenged')).toHaveLength(1); // each challenge is evaluated once
     await leadership.resign();
     await until('b leads', () => b.seen('elected').length === 1);
-    await standing.stop();
+    await standbys.stop();
   });
 
   test('candidates that are unhealthy, or of equal or lower priority, do not challenge', async ({ scene }) => {
     const a = scene.candidate({ priority: 5, yieldTo: 'priority' });
     const equal = scene.candidate({ priority: 5 });
     const lower = scene.candidate({ priority: 4 });
-    const ill = scene.candidate({ priority: 9, healthCheck: () => false });
+    const unhealthy = scene.candidate({ priority: 9, healthCheck: () => false });
     const leadership = await a.lead();
-    const standing = [equal, lower, ill].map(stand);
-    await Promise.all([equal, lower, ill].map(watches));
+    const standbys = [equal, lower, unhealthy].map(startCampaign);
+    await Promise.all([equal, lower, unhealthy].map(watches));
     const from = a.seen('heartbeat').length;
     await until('heartbeats', () => a.seen('heartbeat').length >= from + 4);
     leadership.assertHeld();
     expect(a.seen('challenged')).toEqual([]);
-    for (const one of [equal, lower, ill]) expect(one.requests.filter(({ kind }) => kind === 'write')).toEqual([]);
-    await Promise.all(standing.map((one) => one.stop()));
+    for (const one of [equal, lower, unhealthy])
+      expect(one.requests.filter(({ kind }) => kind === 'write')).toEqual([]);
+    await Promise.all(standbys.map((one) => one.stop()));
   });
 
   // A hand-over to the first challenger would be refused forever, because the record names the stronger one.
@@ -238,9 +239,9 @@ describe('priority', () => {
     const stop = new AbortController();
     const running = a.election.run(() => end.release, { signal: stop.signal });
     await until('a leads', () => a.seen('elected').length === 1);
-    const two = stand(b);
+    const two = startCampaign(b);
     await until('a yields to b', () => a.seen('challenged').length === 1);
-    const three = stand(c);
+    const three = startCampaign(c);
     await until('c challenges', async () => (await scene.item())?.challenger?.M?.id?.S === 'c', { everyMs: 5 });
     stop.abort(); // it must not campaign again
     end.open();
@@ -260,7 +261,7 @@ describe('priority', () => {
     const b = scene.candidate({ via: proxy, priority: 3 });
     proxy.on((request) => (isChallenge(request) ? { kind: 'drop-request' } : undefined));
     const leadership = await a.lead();
-    const standing = stand(b);
+    const standbys = startCampaign(b);
     await until('the error', () => b.seen('error').length > 0);
     const from = a.seen('heartbeat').length;
     await until('heartbeats', () => a.seen('heartbeat').length >= from + 3);
@@ -268,7 +269,7 @@ describe('priority', () => {
     leadership.assertHeld();
     await leadership.resign();
     await until('b leads', () => b.seen('elected').length === 1);
-    await standing.stop();
+    await standbys.stop();
   });
 
   test('if the leader dies with a challenge in its record, the challenger takes over after the lease', async ({
@@ -287,7 +288,7 @@ describe('priority', () => {
 describe('operators', () => {
   test('a challenger that is campaigning gets the lease', async ({ scene }) => {
     const a = scene.candidate();
-    const b = scene.candidate(OUTSIDE);
+    const b = scene.candidate(LONG_TIMINGS);
     const leadership = await a.lead();
     const next = b.lead();
     await watches(b);
@@ -303,8 +304,8 @@ describe('operators', () => {
 
   test('a challenger that is not campaigning makes the leader release and hold off', async ({ scene }) => {
     const a = scene.candidate();
-    const operator = scene.candidate(OUTSIDE);
-    const standing = stand(a);
+    const operator = scene.candidate(LONG_TIMINGS);
+    const standbys = startCampaign(a);
     await until('a leads', () => a.seen('elected').length === 1);
     expect(await operator.election.challenge()).toMatchObject({ challenged: true, office: { holder: 'a' } });
     await until('the release', () => a.seen('released').length === 1);
@@ -315,8 +316,8 @@ describe('operators', () => {
     await until('a leads again, because there is no other candidate', () => a.seen('elected').length === 2);
     expect(elected(a)).toBeLessThan(vacantAt);
     expect(a.times('elected')[1]! - vacantAt).toBeGreaterThan(TIMINGS.leaseMs - 300);
-    await standing.stop();
-    expect(await scene.candidate({ name: `${scene.name}-none`, ...OUTSIDE }).election.challenge()).toMatchObject({
+    await standbys.stop();
+    expect(await scene.candidate({ name: `${scene.name}-none`, ...LONG_TIMINGS }).election.challenge()).toMatchObject({
       challenged: false,
       office: { term: 0 },
     });
@@ -330,10 +331,10 @@ describe('operators', () => {
     const a = scene.candidate({ via: proxy });
     const b = scene.candidate();
     const leadership = await a.lead();
-    const standing = stand(b);
+    const standbys = startCampaign(b);
     await watches(b);
     proxy.partition(true); // it cannot learn that it was revoked
-    expect(await scene.candidate(OUTSIDE).election.revoke({ term: 1, holder: 'a' })).toMatchObject({
+    expect(await scene.candidate(LONG_TIMINGS).election.revoke({ term: 1, holder: 'a' })).toMatchObject({
       revoked: true,
       office: { holder: undefined, reason: 'revoked', dead: false, previous: 'a' },
     });
@@ -343,13 +344,13 @@ describe('operators', () => {
     expect(elected(b) - revokedAt).toBeGreaterThan(WAIT_MS - 100);
     expect(() => leadership.assertHeld()).toThrow();
     expect(a.times('lost')[0]).toBeLessThan(elected(b));
-    await standing.stop();
+    await standbys.stop();
   });
 
   test('a revoke that does not arrive is retried, and finally fails', async ({ scene }) => {
     await scene.dead();
     const proxy = await scene.proxy();
-    const { election } = scene.candidate({ via: proxy, ...OUTSIDE });
+    const { election } = scene.candidate({ via: proxy, ...LONG_TIMINGS });
     const take = proxy.on((request) => (isRevoke(request) ? { kind: 'drop-request' } : undefined));
     await expect(election.revoke({ term: 1, holder: 'ghost' })).rejects.toMatchObject({ code: 'RequestFailed' });
     take();
@@ -360,7 +361,7 @@ describe('operators', () => {
   test('revoke with `dead` frees the lease at once, and `dead` can be added later', async ({ scene }) => {
     await scene.dead({ leaseMs: { N: '60000' }, renewMs: { N: '10000' } });
     const a = scene.candidate();
-    const { election } = scene.candidate(OUTSIDE);
+    const { election } = scene.candidate(LONG_TIMINGS);
     expect(await election.revoke({ term: 1, holder: 'another' })).toMatchObject({ revoked: false });
     expect(await election.revoke({ term: 2, holder: 'ghost' })).toMatchObject({ revoked: false });
     expect(await election.revoke({ term: 1, holder: 'ghost' })).toMatchObject({

@@ -1,14 +1,14 @@
 /** The decision of tryRun() for each kind of record. Wall clocks are only hints here. */
 import { describe, expect, test } from 'vitest';
 import { buildOf, withBuild } from '../../../lib/election/campaign/claims.js';
-import { judgeWoken, type Verdict, type Woken } from '../../../lib/election/campaign/try-run.js';
+import { decideTry, type TryCaller, type TryDecision } from '../../../lib/election/campaign/try-run.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 
 const NOW = 1_800_000_000_000;
 const LEASE = 10_000;
-const ME: Woken = { id: 'me', build: undefined, relayAfterMs: undefined, reservedMs: undefined, seenBefore: false };
-const RELAY: Woken = { ...ME, relayAfterMs: 700_000 };
-const DUTY: Woken = { ...ME, reservedMs: 150_000 };
+const ME: TryCaller = { id: 'me', build: undefined, relayAfterMs: undefined, reservedMs: undefined, seenBefore: false };
+const RELAY: TryCaller = { ...ME, relayAfterMs: 700_000 };
+const SCHEDULED: TryCaller = { ...ME, reservedMs: 150_000 };
 
 const held = (parts: Partial<LeaseRecord> = {}): LeaseRecord => ({
   term: 7,
@@ -26,18 +26,18 @@ const vacant = (parts: Partial<LeaseRecord> = {}): LeaseRecord => ({
   ...held({ reason: 'resigned', previous: 'other', vacatedAt: NOW - 500, ...parts }),
   holder: undefined,
 });
-const STAND: Verdict = { do: 'stand', pauseMs: 0 };
+const CAMPAIGN: TryDecision = { do: 'stand', pauseMs: 0 };
 const leave = { do: 'leave', why: expect.any(String) };
 
 describe('a record that is held', () => {
-  test.each<[string, LeaseRecord, Woken, Verdict | typeof leave]>([
+  test.each<[string, LeaseRecord, TryCaller, TryDecision | typeof leave]>([
     ['a fresh lease: gives up, and names the leader', held(), ME, { do: 'leave', why: 'other leads term 7' }],
     ['renewed exactly a lease ago: gives up', held({ renewedAt: NOW - LEASE }), ME, leave],
-    ['renewed more than a lease ago: campaigns', held({ renewedAt: NOW - LEASE - 1 }), ME, STAND],
+    ['renewed more than a lease ago: campaigns', held({ renewedAt: NOW - LEASE - 1 }), ME, CAMPAIGN],
     ['renewed slightly in the future: gives up', held({ renewedAt: NOW + LEASE }), ME, leave],
-    ['renewed more than a lease in the future: campaigns', held({ renewedAt: NOW + LEASE + 1 }), ME, STAND],
-    ['an absurd lease is capped at the maximum', held({ leaseMs: 1e12, renewedAt: NOW - 900_001 }), ME, STAND],
-    ['this version was seen before: campaigns', held(), { ...ME, seenBefore: true }, STAND],
+    ['renewed more than a lease in the future: campaigns', held({ renewedAt: NOW + LEASE + 1 }), ME, CAMPAIGN],
+    ['an absurd lease is capped at the maximum', held({ leaseMs: 1e12, renewedAt: NOW - 900_001 }), ME, CAMPAIGN],
+    ['this version was seen before: campaigns', held(), { ...ME, seenBefore: true }, CAMPAIGN],
     ['its own id, but it is not a relay: gives up', held({ holder: 'me', acquiredAt: 0 }), ME, leave],
     ['a recent earlier process: gives up', held({ holder: 'me', acquiredAt: NOW - 700_999 }), RELAY, leave],
     [
@@ -71,29 +71,29 @@ describe('a record that is held', () => {
       leave,
     ],
     ["another candidate's build is ignored", held({ attempt: 'a.v1' }), { ...RELAY, build: 'v2' }, leave],
-    ['its own id, but unresponsive: campaigns', held({ holder: 'me', renewedAt: NOW - LEASE - 1 }), RELAY, STAND],
+    ['its own id, but unresponsive: campaigns', held({ holder: 'me', renewedAt: NOW - LEASE - 1 }), RELAY, CAMPAIGN],
   ])('%s', (_title, record, me, verdict) => {
-    expect(judgeWoken(record, NOW, me)).toEqual(verdict);
+    expect(decideTry(record, NOW, me)).toEqual(verdict);
   });
 });
 
 describe('a released lease', () => {
-  test.each<[string, LeaseRecord | undefined, Woken, Verdict | typeof leave]>([
-    ['no record: campaigns', undefined, ME, STAND],
-    ['after a long term: campaigns', vacant(), ME, STAND],
-    ['after an expiry: campaigns', vacant({ reason: 'expired', acquiredAt: NOW - 600 }), ME, STAND],
-    ['revoked: campaigns, and waits as a standby', vacant({ reason: 'revoked' }), ME, STAND],
-    ['reserved for another: campaigns, and waits as a standby', vacant({ successor: 'x' }), ME, STAND],
-    ['reserved for another, with `reservedMs`: gives up', vacant({ successor: 'x' }), DUTY, leave],
-    ['for 150 s', vacant({ successor: 'x', vacatedAt: NOW - 150_000 }), DUTY, leave],
-    ['but not after `reservedMs`', vacant({ successor: 'x', vacatedAt: NOW - 150_001 }), DUTY, STAND],
+  test.each<[string, LeaseRecord | undefined, TryCaller, TryDecision | typeof leave]>([
+    ['no record: campaigns', undefined, ME, CAMPAIGN],
+    ['after a long term: campaigns', vacant(), ME, CAMPAIGN],
+    ['after an expiry: campaigns', vacant({ reason: 'expired', acquiredAt: NOW - 600 }), ME, CAMPAIGN],
+    ['revoked: campaigns, and waits as a standby', vacant({ reason: 'revoked' }), ME, CAMPAIGN],
+    ['reserved for another: campaigns, and waits as a standby', vacant({ successor: 'x' }), ME, CAMPAIGN],
+    ['reserved for another, with `reservedMs`: gives up', vacant({ successor: 'x' }), SCHEDULED, leave],
+    ['for 150 s', vacant({ successor: 'x', vacatedAt: NOW - 150_000 }), SCHEDULED, leave],
+    ['but not after `reservedMs`', vacant({ successor: 'x', vacatedAt: NOW - 150_001 }), SCHEDULED, CAMPAIGN],
     [
       'nor if the release is further than that in the future',
       vacant({ successor: 'x', vacatedAt: NOW + 150_001 }),
-      DUTY,
-      STAND,
+      SCHEDULED,
+      CAMPAIGN,
     ],
-    ['reserved for itself: campaigns', vacant({ successor: 'me', acquiredAt: NOW - 600 }), DUTY, STAND],
+    ['reserved for itself: campaigns', vacant({ successor: 'me', acquiredAt: NOW - 600 }), SCHEDULED, CAMPAIGN],
     [
       'after a term shorter than a lease: waits one lease from the release',
       vacant({ acquiredAt: NOW - 2_500 }),
@@ -106,17 +106,17 @@ describe('a released lease', () => {
       ME,
       { do: 'stand', pauseMs: LEASE - 500 },
     ],
-    ['its own term, which was lost: campaigns', vacant({ previous: 'me', reason: 'expired' }), ME, STAND],
-    ['released long ago: campaigns', vacant({ acquiredAt: NOW - 62_000, vacatedAt: NOW - 60_000 }), ME, STAND],
+    ['its own term, which was lost: campaigns', vacant({ previous: 'me', reason: 'expired' }), ME, CAMPAIGN],
+    ['released long ago: campaigns', vacant({ acquiredAt: NOW - 62_000, vacatedAt: NOW - 60_000 }), ME, CAMPAIGN],
     [
       'released in the future: waits at most one lease',
       vacant({ acquiredAt: NOW + 58_000, vacatedAt: NOW + 60_000 }),
       ME,
       { do: 'stand', pauseMs: LEASE },
     ],
-    ['without a release time: counts from the last heartbeat', vacant({ vacatedAt: undefined }), ME, STAND],
+    ['without a release time: counts from the last heartbeat', vacant({ vacatedAt: undefined }), ME, CAMPAIGN],
   ])('%s', (_title, record, me, verdict) => {
-    expect(judgeWoken(record, NOW, me)).toEqual(verdict);
+    expect(decideTry(record, NOW, me)).toEqual(verdict);
   });
 });
 

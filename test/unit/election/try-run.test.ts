@@ -3,7 +3,7 @@ import { describe, expect } from 'vitest';
 import type { Leadership } from '../../../lib/index.js';
 import { leaderOnly } from '../../../lib/serverless/index.js';
 import { isCreate, isRaise, isRead, isWrite } from '../../support/requests.js';
-import { gate, longer, OUTSIDE, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
+import { gate, LONG_TIMINGS, longer, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -21,7 +21,7 @@ describe('tryRun()', () => {
   });
 
   test('returns after one read if there is a leader', async ({ scene }) => {
-    const [a, b] = [scene.candidate(OUTSIDE), scene.candidate(OUTSIDE)];
+    const [a, b] = [scene.candidate(LONG_TIMINGS), scene.candidate(LONG_TIMINGS)];
     await a.lead();
     const tried = await b.election.tryRun(nothing);
     expect(tried).toMatchObject({ led: false, why: 'a leads term 1', office: { holder: 'a', term: 1 } });
@@ -83,14 +83,14 @@ describe('tryRun()', () => {
   });
 
   test('throws TableMissing without trying to acquire', async ({ scene }) => {
-    const a = scene.candidate({ ...OUTSIDE, tableName: 'no-such-table' });
+    const a = scene.candidate({ ...LONG_TIMINGS, tableName: 'no-such-table' });
     await expect(a.election.tryRun(nothing)).rejects.toMatchObject({ code: 'TableMissing' });
     expect(a.seen('error')[0]).toMatchObject({ code: 'TableMissing' });
     expect(a.requests.filter(({ kind }) => kind === 'write')).toEqual([]);
   });
 
   test('its signal stops the work at once, and the lease is released when the work has ended', async ({ scene }) => {
-    const a = scene.candidate(OUTSIDE);
+    const a = scene.candidate(LONG_TIMINGS);
     const stop = new AbortController();
     const { release, open } = gate();
     let given: Leadership | undefined;
@@ -286,11 +286,11 @@ describe('a call', () => {
     const proxy = await scene.proxy();
     const client = scene.client(proxy);
     const send = client.send.bind(client) as (command: object, options: object) => Promise<unknown>;
-    const stand = (command: object, options: object) =>
+    const stub = (command: object, options: object) =>
       command.constructor.name === 'UpdateItemCommand'
         ? Promise.reject(Object.assign(new Error('no'), { name: 'AccessDeniedException' }))
         : send(command, options);
-    const a = scene.candidate({ client: Object.assign(client, { send: stand }), ...OUTSIDE });
+    const a = scene.candidate({ client: Object.assign(client, { send: stub }), ...LONG_TIMINGS });
     await expect(a.election.campaign()).rejects.toMatchObject({ code: 'AccessDenied' });
     expect(proxy.log.filter((one) => isRead(one)).length).toBeLessThanOrEqual(4); // two reads of the record, and one of the fence
   });
@@ -324,6 +324,6 @@ describe('an election', () => {
     await until('heartbeats', () => a.seen('heartbeat').length >= 2);
     leadership.assertHeld();
     expect(proxy.log.filter(isWrite).length).toBeGreaterThan(2);
-    expect(a.troubles()).toContain('NoticeFailed');
+    expect(a.errorCodes()).toContain('NoticeFailed');
   });
 });

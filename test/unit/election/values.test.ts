@@ -10,7 +10,7 @@ import { test } from '../../support/virtual-scene.js';
 /** DynamoDB's error if an index has `value` as its key. The local engines do not check this. */
 function refusing(client: DynamoDBClient): DynamoDBClient {
   const send = client.send.bind(client) as (command: object, options: object) => Promise<unknown>;
-  const stand = async (
+  const stub = async (
     command: { input: { ExpressionAttributeValues?: Record<string, { M?: unknown }> } },
     options: object,
   ) => {
@@ -19,7 +19,7 @@ function refusing(client: DynamoDBClient): DynamoDBClient {
       'One or more parameter values were invalid: Type mismatch for Index Key value Expected: S Actual: M IndexName: by-value';
     throw Object.assign(new Error(message), { name: 'ValidationException' });
   };
-  return Object.assign(client, { send: stand });
+  return Object.assign(client, { send: stub });
 }
 
 describe('a table with an index on `value`', () => {

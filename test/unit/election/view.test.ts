@@ -4,19 +4,19 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
 import { withoutSecrets } from '../../../lib/base/redaction.js';
 import { Emitter } from '../../../lib/election/events.js';
-import { type LeaderStatus, officeOf, sameOffice } from '../../../lib/election/leader-status.js';
+import { type LeaderStatus, leaderStatusOf, sameLeadership } from '../../../lib/election/leader-status.js';
 import { View } from '../../../lib/election/view.js';
 import { compareVersions, type LeaseRecord } from '../../../lib/lease/record.js';
 
 let view: View;
-let offices: LeaderStatus[];
+let statuses: LeaderStatus[];
 let errors: TenureError[];
 beforeEach(() => {
   const emitter = new Emitter();
   view = new View('billing', { now: () => ({ mono: 0, wall: 5_000 }), after: () => () => {} }, emitter);
-  offices = [];
+  statuses = [];
   errors = [];
-  emitter.on('office', (office) => offices.push(office));
+  emitter.on('office', (office) => statuses.push(office));
   emitter.on('error', (error) => errors.push(error));
 });
 
@@ -32,17 +32,17 @@ const at = (term: number, beat: number, change: Partial<LeaseRecord> = {}): Leas
   renewedAt: 2_000,
   ...change,
 });
-const reported = () => offices.map(({ term, beat, holder }) => [term, beat, holder]);
+const reported = () => statuses.map(({ term, beat, holder }) => [term, beat, holder]);
 
 describe('is reported', () => {
   test('the first read, even if there is no record', () => {
-    expect([view.offices, view.latest]).toEqual([0, undefined]);
+    expect([view.changes, view.latest]).toEqual([0, undefined]);
     view.see(undefined);
-    expect(offices).toEqual([
+    expect(statuses).toEqual([
       expect.objectContaining({ election: 'billing', term: 0, holder: undefined, ageMs: undefined }),
     ]);
     view.see(undefined);
-    expect(view.offices).toBe(1);
+    expect(view.changes).toBe(1);
   });
 
   test('each change of leader, with its age by the local wall clock', () => {
@@ -54,7 +54,7 @@ describe('is reported', () => {
       [1, 1, undefined],
       [2, 0, 'leader-2'],
     ]);
-    expect(offices[2]).toMatchObject({
+    expect(statuses[2]).toMatchObject({
       ageMs: 3_000,
       reason: 'resigned',
       previous: 'leader-1',
@@ -69,11 +69,11 @@ describe('is reported', () => {
     view.see(at(1, 1, { value: { url: 'a' } }));
     view.see(at(1, 1, { value: { url: 'a' }, challenger }));
     expect(view.latest?.challenger).toEqual(challenger);
-    expect(view.offices).toBe(1);
+    expect(view.changes).toBe(1);
     view.see(at(1, 2, { value: { url: 'b' } }));
     view.see(at(1, 3, { holder: undefined, reason: 'revoked' }));
     view.see(at(1, 4, { holder: undefined, reason: 'revoked', dead: true }));
-    expect(view.offices).toBe(4);
+    expect(view.changes).toBe(4);
   });
 
   test('the last of several rapid changes', () => {
@@ -98,7 +98,7 @@ describe('ignores older versions', () => {
 
   test('a strong read that was sent before something newer was seen', () => {
     view.see(at(3, 2));
-    const mark = view.mark();
+    const mark = view.readToken();
     view.see(at(3, 3)); // the reply of a write overtakes it
     view.see(at(3, 1), mark);
     expect([view.latest?.beat, errors]).toEqual([3, []]);
@@ -133,11 +133,11 @@ describe('a table that was restored', () => {
     ['to nothing', undefined, 'RecordVanished', 'there is none'],
   ])('%s is an error, and observing continues from there', (_, found, code, words) => {
     view.see(at(3, 2));
-    view.see(found, view.mark());
+    view.see(found, view.readToken());
     expect(errors).toEqual([expect.objectContaining({ code, details: withoutSecrets({ was: at(3, 2), found }) })]);
     expect(errors[0]?.message).toContain(words);
     expect(view.latest).toEqual(found);
-    view.see(found, view.mark());
+    view.see(found, view.readToken());
     expect(errors).toHaveLength(1);
     const next = at(found?.term ?? 1, (found?.beat ?? 0) + 1);
     view.see(next);
@@ -146,7 +146,7 @@ describe('a table that was restored', () => {
 
   test('to the same version with another owner token is reported as a change', () => {
     view.see(at(3, 2));
-    view.see(at(3, 2, { attempt: 'again', holder: 'other' }), view.mark());
+    view.see(at(3, 2, { attempt: 'again', holder: 'other' }), view.readToken());
     expect(reported().at(-1)).toEqual([3, 2, 'other']);
   });
 });
@@ -165,7 +165,7 @@ describe('waiting for a change', () => {
 
 test('statuses are compared by the fields that users act on', () => {
   const base = at(1, 0, { value: { a: [1] } });
-  expect(sameOffice(base, { ...at(1, 9, { value: { a: [1] } }), renewedAt: 9 })).toBe(true);
+  expect(sameLeadership(base, { ...at(1, 9, { value: { a: [1] } }), renewedAt: 9 })).toBe(true);
   for (const change of [
     { term: 2 },
     { attempt: 'z' },
@@ -175,8 +175,8 @@ test('statuses are compared by the fields that users act on', () => {
     { successor: 'z' },
     { value: 1 },
   ]) {
-    expect(sameOffice(base, { ...base, ...change }), JSON.stringify(change)).toBe(false);
+    expect(sameLeadership(base, { ...base, ...change }), JSON.stringify(change)).toBe(false);
   }
-  expect(sameOffice(undefined, undefined)).toBe(true);
-  expect(officeOf('e', undefined, 1)).toMatchObject({ term: 0, beat: 0, dead: false });
+  expect(sameLeadership(undefined, undefined)).toBe(true);
+  expect(leaderStatusOf('e', undefined, 1)).toMatchObject({ term: 0, beat: 0, dead: false });
 });

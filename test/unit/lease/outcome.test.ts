@@ -2,7 +2,7 @@
  * The outcome of a holder's write after a lost response, a duplicated request, the end of its term, or a clone's write.
  */
 import { describe, expect, test } from 'vitest';
-import { endOf, fateOfRelease, fateOfRenewal, showsMine } from '../../../lib/lease/outcome.js';
+import { endReasonOf, outcomeOfRelease, outcomeOfRenewal, showsOwnAcquisition } from '../../../lib/lease/outcome.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import type { Reply } from '../../../lib/lease/store.js';
 
@@ -25,7 +25,7 @@ const gone: Reply = { applied: false, record: undefined };
 const vacant = (reason: string | undefined, beat = 7) => refused({ holder: undefined, reason, beat });
 
 describe('a renewal with beat 7', () => {
-  const fate = (reply: Reply) => fateOfRenewal(me, marks, reply, isMine);
+  const fate = (reply: Reply) => outcomeOfRenewal(me, marks, reply, isMine);
 
   test('that was applied has succeeded', () => {
     expect(fate({ applied: true, record: record() })).toEqual({ is: 'landed', record: record() });
@@ -75,7 +75,7 @@ describe('a renewal with beat 7', () => {
 });
 
 describe('a resignation or a hand-over', () => {
-  const fate = (reply: Reply) => fateOfRelease(me, reply, isMine);
+  const fate = (reply: Reply) => outcomeOfRelease(me, reply, isMine);
 
   test('that was applied has succeeded', () => {
     const vacancy = record({ holder: undefined, reason: 'resigned' });
@@ -108,7 +108,7 @@ describe('a resignation or a hand-over', () => {
 });
 
 test('a current term has no end reason', () => {
-  expect(endOf(me, record())).toBeUndefined();
+  expect(endReasonOf(me, record())).toBeUndefined();
 });
 
 test.each([
@@ -118,5 +118,5 @@ test.each([
   ['our owner token with another holder', record({ holder: 'other' }), 'mine', false],
   ['no record', undefined, 'mine', false],
 ])('an acquisition is recognised by owner token and holder: %s', (_, shown, attempt, mine) => {
-  expect(showsMine(shown, 'me', attempt)).toBe(mine);
+  expect(showsOwnAcquisition(shown, 'me', attempt)).toBe(mine);
 });

@@ -5,7 +5,7 @@ import { NumberValueImpl as NumberValue } from '@aws-sdk/util-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { type Item, itemBytes, plain, toItem } from '../../../lib/dynamo/item.js';
 import { parseFence, parseRecord } from '../../../lib/lease/attributes.js';
-import { electionPlace } from '../../../lib/lease/key.js';
+import { electionKeys } from '../../../lib/lease/key.js';
 import { compareVersions, type LeaseRecord, versionKey } from '../../../lib/lease/record.js';
 import { checkFits, copyValue } from '../../../lib/lease/value.js';
 
@@ -52,14 +52,14 @@ describe('an item', () => {
       challenger: { id: 'c', attempt: 'y', rank: -1, why: '', stands: false },
       transition: 'elected',
     };
-    expect(parseRecord(electionPlace('e'), toItem({ format: 1, ...full }))).toEqual(full);
-    expect(Object.keys(parseRecord(electionPlace('e'), toItem({ format: 1, ...record })))).toEqual(Object.keys(record));
-    expect(parseFence(electionPlace('e'), toItem({ term: 3, attempt: 'x' }))).toEqual({ term: 3, attempt: 'x' });
+    expect(parseRecord(electionKeys('e'), toItem({ format: 1, ...full }))).toEqual(full);
+    expect(Object.keys(parseRecord(electionKeys('e'), toItem({ format: 1, ...record })))).toEqual(Object.keys(record));
+    expect(parseFence(electionKeys('e'), toItem({ term: 3, attempt: 'x' }))).toEqual({ term: 3, attempt: 'x' });
   });
 
   test('that is malformed is shown whole, with what was expected and found', () => {
     const item = { ...toItem({ format: 1, ...record }), leaseMs: { S: 'ten' } };
-    expect(() => parseRecord(electionPlace('billing'), item)).toThrow(
+    expect(() => parseRecord(electionKeys('billing'), item)).toThrow(
       expect.objectContaining({
         code: 'MalformedRecord',
         message: expect.stringMatching(
@@ -69,13 +69,13 @@ describe('an item', () => {
       }),
     );
     const { attempt: _, ...without } = toItem({ format: 1, ...record });
-    expect(() => parseRecord(electionPlace('billing'), without)).toThrow(
+    expect(() => parseRecord(electionKeys('billing'), without)).toThrow(
       '`attempt` must be a string of 1 to 128 bytes (S), but is nothing',
     );
   });
 
   test('of a newer format names both formats', () => {
-    expect(() => parseRecord(electionPlace('billing'), toItem({ format: 7 }))).toThrow(
+    expect(() => parseRecord(electionKeys('billing'), toItem({ format: 7 }))).toThrow(
       expect.objectContaining({ code: 'NewerFormat', message: expect.stringMatching(/format 7.*format 1.*untouched/) }),
     );
   });
@@ -115,7 +115,7 @@ describe('sizes', () => {
   });
 
   test('a record of 1 KB or more is rejected with its size', () => {
-    const longest = (bytes: number) => checkFits(electionPlace('e'), { ...record, previous: 'p'.repeat(bytes) });
+    const longest = (bytes: number) => checkFits(electionKeys('e'), { ...record, previous: 'p'.repeat(bytes) });
     const rest = 1024 - itemBytes(toItem({ pk: 'election#e', sk: 'leader', format: 1, ...record, previous: '' }));
     expect(() => longest(rest - 1)).not.toThrow();
     expect(() => longest(rest)).toThrow(

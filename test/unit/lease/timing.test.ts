@@ -3,11 +3,11 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
 import {
+  checkExpiry,
   elapsedForHolder,
   holdMs,
-  judgeWatch,
-  leftOfLease,
   MAX_LEASE_MS,
+  remainingLeaseMs,
   resolveTimings,
   type Timings,
   waitMs,
@@ -58,9 +58,10 @@ describe('hold and wait', () => {
         const holderRate = 1 + drift * holder;
         const standbyRate = 1 + drift * standby;
         const on = (rate: number, real: number) => ({ mono: start + rate * real, wall: start + rate * real });
-        const leads = (real: number) => leftOfLease(on(holderRate, 0), on(holderRate, real), { leaseMs, drift }) > 0;
+        const leads = (real: number) =>
+          remainingLeaseMs(on(holderRate, 0), on(holderRate, real), { leaseMs, drift }) > 0;
         const since = on(standbyRate, delay);
-        const takes = (real: number) => judgeWatch(since, on(standbyRate, real), leaseMs, drift) === 'expired';
+        const takes = (real: number) => checkExpiry(since, on(standbyRate, real), leaseMs, drift) === 'expired';
         const latestLead = holdMs(leaseMs, drift) / holderRate;
         expect(takes(latestLead - 0.001) && leads(latestLead - 0.001)).toBe(false);
         expect(takes(delay + leaseMs * (1 - 1e-9) - 0.001)).toBe(false);
@@ -87,7 +88,7 @@ describe("a holder's elapsed time", () => {
     });
     fc.assert(
       fc.property(instant, instant, leases, (from, to, leaseMs) => {
-        const left = leftOfLease(from, to, { leaseMs, drift: 0.01 });
+        const left = remainingLeaseMs(from, to, { leaseMs, drift: 0.01 });
         expect(left).toBeLessThanOrEqual(holdMs(leaseMs, 0.01) - (to.mono - from.mono));
         expect(left).toBeLessThanOrEqual(holdMs(leaseMs, 0.01) - (to.wall - from.wall));
       }),
@@ -96,7 +97,7 @@ describe("a holder's elapsed time", () => {
 
   test('the time left reaches zero when the lease ends', () => {
     const timings = { leaseMs: 10_000, drift: 0.01 };
-    const at = (ms: number) => leftOfLease({ mono: 0, wall: 0 }, { mono: ms, wall: ms }, timings);
+    const at = (ms: number) => remainingLeaseMs({ mono: 0, wall: 0 }, { mono: ms, wall: ms }, timings);
     expect([at(0), at(9_899), at(9_900), at(9_901)]).toEqual([9_900, 1, 0, -1]);
   });
 });
@@ -111,21 +112,21 @@ describe("a reader's verdict", () => {
     ['a wall clock set back restarts the wait', 3_000, -5_000, 'restart'],
     ['a suspended machine counts monotonic time', 200, 3_600_000, 'watching'],
   ])('%s', (_, mono, wall, verdict) => {
-    expect(judgeWatch({ mono: 7, wall: 9 }, { mono: 7 + mono, wall: 9 + wall }, 10_000, 0.01)).toBe(verdict);
+    expect(checkExpiry({ mono: 7, wall: 9 }, { mono: 7 + mono, wall: 9 + wall }, 10_000, 0.01)).toBe(verdict);
   });
 
   test('never expires before the wait is over by its own monotonic clock', () => {
     const ms = fc.integer({ min: 0, max: 2_000_000 });
     fc.assert(
       fc.property(leases, drifts, ms, ms, (leaseMs, drift, mono, wall) => {
-        const verdict = judgeWatch({ mono: 0, wall: 0 }, { mono, wall }, leaseMs, drift);
+        const verdict = checkExpiry({ mono: 0, wall: 0 }, { mono, wall }, leaseMs, drift);
         if (verdict === 'expired') expect(mono).toBeGreaterThanOrEqual(leaseMs * (1 + drift) - 1e-6);
       }),
     );
   });
 
   test("a lease of a year expires after the protocol's maximum", () => {
-    expect(judgeWatch({ mono: 0, wall: 0 }, { mono: 909_000, wall: 909_000 }, 3.2e10, 0.01)).toBe('expired');
+    expect(checkExpiry({ mono: 0, wall: 0 }, { mono: 909_000, wall: 909_000 }, 3.2e10, 0.01)).toBe('expired');
   });
 });
 

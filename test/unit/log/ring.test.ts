@@ -1,14 +1,14 @@
 /** Ring arithmetic and the search for the newest slot, checked against an explicit ring. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { findNewest, judgeFound, placeIn, slotBefore } from '../../../lib/log/ring.js';
+import { findNewest, positionOf, slotBefore, slotState } from '../../../lib/log/ring.js';
 
 /** The slot at each position after this many appends. */
 function ringAfter(ring: number, slots: number): (number | undefined)[] {
   const places: (number | undefined)[] = Array.from({ length: ring });
   for (let slot = 1; slot <= slots; slot += 1) {
-    expect(places[placeIn(ring, slot)]).toBe(slotBefore(ring, slot));
-    places[placeIn(ring, slot)] = slot;
+    expect(places[positionOf(ring, slot)]).toBe(slotBefore(ring, slot));
+    places[positionOf(ring, slot)] = slot;
   }
   return places;
 }
@@ -53,5 +53,5 @@ test.each([
   [7, 7, 'there'],
   [7, 11, 'lapped'],
 ])('a reader that awaits slot %s and finds %s: %s', (awaited, found, verdict) => {
-  expect(judgeFound(awaited, found)).toBe(verdict);
+  expect(slotState(awaited, found)).toBe(verdict);
 });

@@ -15,14 +15,14 @@ const elected = (term: number, at: number): Report => ({
   election,
   term,
   reason: 'expired',
-  at: { least: at, most: at + 10 },
+  at: { min: at, max: at + 10 },
 });
 const lost = (term: number, at: number): Report => ({
   is: 'lost',
   election,
   term,
   reason: 'expired',
-  at: { least: at, most: at + 10 },
+  at: { min: at, max: at + 10 },
 });
 const held = (term: number, from: number, to: number): Report => ({ is: 'held', election, term, from, to });
 const wrote = (term: number, by: FencedBy, sentAt: number): Report => ({
@@ -31,7 +31,7 @@ const wrote = (term: number, by: FencedBy, sentAt: number): Report => ({
   term,
   by,
   late: true,
-  sentAt: { least: sentAt, most: sentAt + 10 },
+  sentAt: { min: sentAt, max: sentAt + 10 },
   outcome: 'accepted',
 });
 const record = (term: number, beat: number, holder: string | undefined, more: Partial<LeaseRecord> = {}) =>

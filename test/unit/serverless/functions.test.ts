@@ -2,10 +2,10 @@
 import { describe, expect, vi } from 'vitest';
 import type { Leadership } from '../../../lib/index.js';
 import { METRICS } from '../../../lib/names/metrics.js';
-import { buryMalformed } from '../../../lib/serverless/dead-letters.js';
+import { sendMalformed } from '../../../lib/serverless/dead-letters.js';
 import { parseWake, relayAfterMs } from '../../../lib/serverless/heartbeater.js';
 import { heartbeater, leaderOnly, type MetricName, type MetricSink, meter } from '../../../lib/serverless/index.js';
-import { beforeTheEnd } from '../../../lib/serverless/lambda.js';
+import { shutdownSignal } from '../../../lib/serverless/lambda.js';
 import { type Candidate, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
@@ -31,7 +31,7 @@ const vacancy = (election: string, type = 'Leader Expired') => ({
   detail: { format: 1, election, term: 3, beat: 7, at: 1, previous: 'x' },
 });
 
-function notebook() {
+function recordingSink() {
   const values: [MetricName, number][] = [];
   let flushes = 0;
   const flush = () => {
@@ -74,10 +74,10 @@ describe('the trigger of a heartbeater', () => {
 
   test('a malformed event goes to `onMalformed`, and causes no request', async ({ scene }) => {
     const a = scene.candidate();
-    const buried: unknown[] = [];
-    const handler = handlerOf(a, () => {}, { onMalformed: (event: unknown) => void buried.push(event) });
+    const deadLetters: unknown[] = [];
+    const handler = handlerOf(a, () => {}, { onMalformed: (event: unknown) => void deadLetters.push(event) });
     expect(await handler('garbage', invocation())).toMatchObject({ led: false, why: expect.stringMatching(/garbage/) });
-    expect(buried).toEqual(['garbage']);
+    expect(deadLetters).toEqual(['garbage']);
     await expect(handlerOf(a, untilAborted)('garbage', invocation())).rejects.toMatchObject({ code: 'BadOption' });
     expect(a.requests).toEqual([]);
     expect(await handler({}, invocation())).toMatchObject({ led: true }); // the next valid event is handled
@@ -88,10 +88,10 @@ describe('the trigger of a heartbeater', () => {
   }) => {
     const a = scene.candidate();
     vi.stubEnv('TENURE_MODE', 'duty');
-    const onDuty = heartbeater(() => {}, { election: a.election });
+    const scheduled = heartbeater(() => {}, { election: a.election });
     vi.stubEnv('TENURE_MODE', undefined);
     const always = heartbeater(() => {}, { election: a.election });
-    expect(await onDuty(vacancy(scene.name, 'Leader Resigned'), invocation())).toMatchObject({ led: false });
+    expect(await scheduled(vacancy(scene.name, 'Leader Resigned'), invocation())).toMatchObject({ led: false });
     expect(await always(vacancy(scene.name, 'Leader Resigned'), invocation())).toMatchObject({ led: true });
     await expect(heartbeater(() => {})({}, invocation())).rejects.toThrow(/TENURE_ELECTION must be set/);
     vi.unstubAllEnvs();
@@ -125,7 +125,7 @@ describe('a heartbeater', () => {
   test('returns at once if there is a leader, and reports itself and the leader', async ({ scene }) => {
     const [a, b] = [scene.candidate(PATIENT), scene.candidate(PATIENT)];
     await a.lead();
-    const { sink, values, flushes } = notebook();
+    const { sink, values, flushes } = recordingSink();
     const result = await handlerOf(b, untilAborted, { sink })(TICK, invocation());
     expect(result).toEqual({ led: false, why: 'a leads term 1' });
     expect(values).toEqual([
@@ -218,7 +218,7 @@ describe('leaderOnly()', () => {
     });
     await expect(failing({}, invocation())).rejects.toThrow(RangeError);
     expect(await a.office()).toMatchObject({ holder: undefined, successor: 'a' });
-    expect(a.troubles()).toEqual([]);
+    expect(a.errorCodes()).toEqual([]);
     expect(await only(a, () => 'again')({}, invocation())).toBe('again');
   });
 
@@ -227,7 +227,7 @@ describe('leaderOnly()', () => {
     const a = scene.candidate(PATIENT);
     const endless = only(a, () => new Promise(() => {}));
     await expect(endless({}, invocation(4_000))).rejects.toThrow(/did not stop when its signal aborted/);
-    await until('the report', () => a.troubles().includes('WorkOverran'));
+    await until('the report', () => a.errorCodes().includes('WorkOverran'));
   });
 
   test('the work is aborted before the invocation times out', async ({ scene }) => {
@@ -244,7 +244,7 @@ describe('leaderOnly()', () => {
 
 test('the shutdown margin is a quarter of the time, and at most 10 s', async () => {
   const asked: number[] = [];
-  const end = beforeTheEnd({
+  const end = shutdownSignal({
     getRemainingTimeInMillis: () => {
       asked.push(1);
       return 40;
@@ -252,7 +252,7 @@ test('the shutdown margin is a quarter of the time, and at most 10 s', async () 
   });
   await until('the end', () => end.signal.aborted, { everyMs: 1 });
   expect(asked).toHaveLength(1);
-  const far = beforeTheEnd({ getRemainingTimeInMillis: () => 900_000 });
+  const far = shutdownSignal({ getRemainingTimeInMillis: () => 900_000 });
   expect(far.signal.aborted).toBe(false);
   far.cancel();
 });
@@ -263,7 +263,7 @@ describe('the meter', () => {
   }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
-    const { sink, of, values, flushes } = notebook();
+    const { sink, of, values, flushes } = recordingSink();
     const stop = meter(a.election, sink);
     const leadership = await a.lead();
     await until('two heartbeats', () => a.seen('heartbeat').length >= 2);
@@ -295,7 +295,7 @@ describe('the meter', () => {
         return () => {};
       },
     };
-    const [leader, standby, called] = [notebook(), notebook(), notebook()];
+    const [leader, standby, called] = [recordingSink(), recordingSink(), recordingSink()];
     meter(a.election, leader.sink, { clock });
     meter(b.election, standby.sink, { clock });
     meter(a.election, called.sink, { clock, alive: false });
@@ -309,7 +309,7 @@ describe('the meter', () => {
 
   test('other errors are not counted', async ({ scene }) => {
     const a = scene.candidate({ tableName: 'no-such-table' });
-    const { sink, values } = notebook();
+    const { sink, values } = recordingSink();
     meter(a.election, sink);
     await expect(a.election.tryRun(() => {})).rejects.toThrow();
     expect(a.seen('error').length).toBeGreaterThan(0);
@@ -318,7 +318,7 @@ describe('the meter', () => {
 
   test('counts a term that decreased', async ({ scene }) => {
     const a = scene.candidate();
-    const { sink, of } = notebook();
+    const { sink, of } = recordingSink();
     meter(a.election, sink);
     await a.election.tryRun(() => {});
     await a.election.tryRun(() => {}, { successor: 'a' });
@@ -329,22 +329,22 @@ describe('the meter', () => {
 });
 
 describe('malformed input goes to the dead-letter queue', () => {
-  const bury = async (what: unknown, reason = 'because') => {
+  const deadLetter = async (what: unknown, reason = 'because') => {
     const sent: { body: string; attributes: Record<string, string> }[] = [];
-    await buryMalformed(async (body, attributes) => void sent.push({ body, attributes }), what, 'watchdog', reason);
+    await sendMalformed(async (body, attributes) => void sent.push({ body, attributes }), what, 'watchdog', reason);
     return sent[0]!;
   };
 
   test('complete, with its source and the reason', async () => {
-    expect(await bury('{"a":')).toEqual({ body: '{"a":', attributes: { source: 'watchdog', reason: 'because' } });
-    expect((await bury({ a: [1, 'ü'] })).body).toBe('{"a":[1,"ü"]}');
+    expect(await deadLetter('{"a":')).toEqual({ body: '{"a":', attributes: { source: 'watchdog', reason: 'because' } });
+    expect((await deadLetter({ a: [1, 'ü'] })).body).toBe('{"a":[1,"ü"]}');
   });
 
   // Regression: SQS rejected the message, so the malformed input was retried until it blocked the shard.
   test('as text that SQS accepts: never empty, without control characters, and with a bounded reason', async () => {
-    expect((await bury('')).body).toBe('""');
-    expect((await bury(undefined)).body).toBe('undefined');
-    expect((await bury('a\u0000b\uffff\n\ud800')).body).toBe('a\\u0000b\\uffff\n\ufffd');
-    expect((await bury('x', 'r'.repeat(5_000))).attributes.reason).toHaveLength(1_000);
+    expect((await deadLetter('')).body).toBe('""');
+    expect((await deadLetter(undefined)).body).toBe('undefined');
+    expect((await deadLetter('a\u0000b\uffff\n\ud800')).body).toBe('a\\u0000b\\uffff\n\ufffd');
+    expect((await deadLetter('x', 'r'.repeat(5_000))).attributes.reason).toHaveLength(1_000);
   });
 });

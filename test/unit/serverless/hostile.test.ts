@@ -13,11 +13,11 @@ import { isTenureError } from '../../../lib/base/errors.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import { parseRecord } from '../../../lib/lease/attributes.js';
-import { electionPlace } from '../../../lib/lease/key.js';
+import { electionKeys } from '../../../lib/lease/key.js';
 import { changeOf, type LeadershipEvent } from '../../../lib/serverless/leadership-event.js';
 import { publishBatch } from '../../../lib/serverless/publishing.js';
-import { heed, parseNotice } from '../../../lib/serverless/watchdog.js';
-import { spoilt, texts } from '../../support/hostile.js';
+import { handleTimer, parseTimer } from '../../../lib/serverless/watchdog.js';
+import { corrupted, texts } from '../../support/hostile.js';
 
 const numRuns = Number(process.env.FUZZ_RUNS ?? 1_000);
 const seed = Number(process.env.FUZZ_SEED ?? 20_261_218);
@@ -41,7 +41,7 @@ const GOOD: Item = {
   transition: S('elected'),
 };
 
-const records = spoilt(() => GOOD);
+const records = corrupted(() => GOOD);
 const names = fc.oneof({ arbitrary: fc.constant('billing'), weight: 5 }, texts);
 
 const changed = (name: string, NewImage: Item, OldImage?: Item) => ({
@@ -49,7 +49,7 @@ const changed = (name: string, NewImage: Item, OldImage?: Item) => ({
 });
 
 /** A message about hostile input must fit in a log line and contain no secret. */
-function isFitToSay(text: string): void {
+function isSafeToLog(text: string): void {
   expect(text.length).toBeLessThan(2_000);
   expect(text).not.toContain('secret-');
 }
@@ -62,19 +62,19 @@ function bus() {
     if (!isFine || event.type === undefined) throw Object.assign(new Error('invalid'), { name: 'ThrottlingException' });
     taken.push(event);
   };
-  const buried: string[] = [];
-  const deadLetter = async (_record: unknown, reason: string) => void buried.push(reason);
-  return { taken, buried, to: { put, deadLetter, count: () => {}, failed: () => {} } };
+  const deadLetters: string[] = [];
+  const deadLetter = async (_record: unknown, reason: string) => void deadLetters.push(reason);
+  return { taken, buried: deadLetters, to: { put, deadLetter, count: () => {}, failed: () => {} } };
 }
 
 describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENCE_MS }, () => {
   test('a record is parsed, or refused with a one-line error', () => {
     const property = fc.property(records, (item) => {
       try {
-        parseRecord(electionPlace('billing'), item);
+        parseRecord(electionKeys('billing'), item);
       } catch (error) {
         if (!isTenureError(error)) throw error;
-        isFitToSay(error.message);
+        isSafeToLog(error.message);
         expect(JSON.stringify(error.details).length).toBeLessThan(20_000);
         expect(JSON.stringify(error.details)).not.toContain('secret-');
       }
@@ -84,12 +84,12 @@ describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENC
 
   test('a change yields valid events or a reason, and the next election is still published', async () => {
     const property = fc.asyncProperty(names, records, fc.option(records), async (name, now, was) => {
-      const { taken, buried, to } = bus();
+      const { taken, buried: deadLetters, to } = bus();
       const victim = changed('victim', GOOD);
       expect(await publishBatch([changed(name, now, was ?? undefined), victim], to)).toBeUndefined();
       expect(taken.at(-1)).toMatchObject({ type: 'Leader Elected', detail: { election: 'victim', holder: 'a' } });
       for (const { detail } of taken) expect(JSON.stringify(detail).length).toBeLessThan(4_096);
-      for (const reason of buried) isFitToSay(reason);
+      for (const reason of deadLetters) isSafeToLog(reason);
     });
     await fc.assert(property, { numRuns, seed });
   });
@@ -101,16 +101,16 @@ describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENC
     );
     const bodies = fc.oneof(texts, notices.map(json), fc.record({ election: names, key: texts }).map(json));
     const times = fc.option(fc.constantFrom('0', '1000', '-1', 'soon', '99999999999'), { nil: undefined });
-    const read = async () => parseRecord(electionPlace('billing'), GOOD);
+    const read = async () => parseRecord(electionKeys('billing'), GOOD);
     const expire = () => Promise.reject(new Error('a forged timer expired a lease'));
     const property = fc.asyncProperty(bodies, times, times, async (body, sent, received) => {
       const attributes = {
         ...(sent !== undefined && { SentTimestamp: sent }),
         ...(received !== undefined && { ApproximateFirstReceiveTimestamp: received }),
       };
-      const due = parseNotice({ messageId: 'm', body, attributes });
-      if ('malformed' in due) isFitToSay(due.malformed);
-      else expect(await heed(due, { store: { read, expire }, clock: realClock, drift: 0.01 })).toBe('void');
+      const due = parseTimer({ messageId: 'm', body, attributes });
+      if ('malformed' in due) isSafeToLog(due.malformed);
+      else expect(await handleTimer(due, { store: { read, expire }, clock: realClock, drift: 0.01 })).toBe('void');
     });
     await fc.assert(property, { numRuns, seed });
   });
@@ -128,10 +128,10 @@ describe('a poison record goes to the dead-letter queue and blocks nothing', () 
     ['an oversized value', 'billing', { value: S('v'.repeat(380_000)) }],
     ['an invalid election name', 'bill#ing', {}],
   ])('%s', async (_title, name, poison) => {
-    const { taken, buried, to } = bus();
+    const { taken, buried: deadLetters, to } = bus();
     const rest = await publishBatch([changed(name, { ...GOOD, ...poison }), changed('victim', GOOD)], to);
     expect([rest, taken.map(({ detail }) => detail.election)]).toEqual([undefined, ['victim']]);
-    expect(buried).toHaveLength('transition' in poison ? 0 : 1); // an unknown transition may come from a later release
+    expect(deadLetters).toHaveLength('transition' in poison ? 0 : 1); // an unknown transition may come from a later release
   });
 
   test('an event that the bus rejects permanently blocks nothing, even if the dead-letter queue fails too', async () => {

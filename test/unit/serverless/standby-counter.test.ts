@@ -1,14 +1,14 @@
 /** The standby counter counts live standbys, and emits nothing if it cannot read the roster. */
 import { describe, expect } from 'vitest';
 import type { MetricName, MetricSink } from '../../../lib/serverless/index.js';
-import { callRoll, type Present } from '../../../lib/serverless/standby-counter.js';
-import { type Candidate, type CandidateOptions, OUTSIDE, type Scene, untilAborted } from '../../support/scene.js';
+import { countStandbys, type StandbyCount } from '../../../lib/serverless/standby-counter.js';
+import { type Candidate, type CandidateOptions, LONG_TIMINGS, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
 /** A candidate counts as gone after three times `rosterMs` without a renewal. */
 const LINE = { leaseMs: 15_000, renewMs: 1_500, succession: 'seniority', rosterMs: 2_000 } as const;
-const PATIENCE = { everyMs: 100 };
+const PATIENCE = { intervalMs: 100 };
 
 /** Campaigns until the test ends or its signal aborts. */
 function stand(scene: Scene, options: CandidateOptions = {}): { candidate: Candidate; stop(): Promise<void> } {
@@ -25,7 +25,7 @@ function stand(scene: Scene, options: CandidateOptions = {}): { candidate: Candi
 }
 
 function caller(scene: Scene, options: CandidateOptions = {}) {
-  const { election } = scene.candidate({ ...OUTSIDE, id: 'roll-call', ...options });
+  const { election } = scene.candidate({ ...LONG_TIMINGS, id: 'roll-call', ...options });
   const emitted: [MetricName, number][] = [];
   let flushes = 0;
   const sink: MetricSink = {
@@ -34,10 +34,10 @@ function caller(scene: Scene, options: CandidateOptions = {}) {
       flushes += 1;
     },
   };
-  return { call: () => callRoll(election, sink), emitted, flushes: () => flushes };
+  return { call: () => countStandbys(election, sink), emitted, flushes: () => flushes };
 }
 
-const shows = (what: string, call: () => Promise<Present>, standbys: number) =>
+const shows = (what: string, call: () => Promise<StandbyCount>, standbys: number) =>
   until(what, async () => ((await call()).standbys.length === standbys ? true : undefined), PATIENCE);
 
 describe('the standby counter', () => {

@@ -1,6 +1,6 @@
 /** Release on crash: which stopped task revokes which leader, and when that confirms its death. */
 import { describe, expect } from 'vitest';
-import { buryLeader, parseTaskState, type TaskState } from '../../../lib/serverless/task-stopped.js';
+import { parseTaskState, revokeStoppedLeader, type TaskState } from '../../../lib/serverless/task-stopped.js';
 import { test } from '../../support/virtual-scene.js';
 
 const TASK = '3eb5301983c54a0e8c2ee4f3bb6a4e4f';
@@ -64,8 +64,8 @@ describe('the leader', () => {
     for (const id of [`task-${TASK}-0a1b2c3d`, `task-${TASK}`, TASK]) {
       const leader = scene.candidate({ id });
       const { term } = await leader.lead();
-      const undertaker = scene.candidate({ id: 'undertaker' });
-      expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({ revoked: true });
+      const handler = scene.candidate({ id: 'undertaker' });
+      expect(await revokeStoppedLeader(handler.election, FARGATE)).toMatchObject({ revoked: true });
       expect(await leader.office()).toMatchObject({
         term,
         holder: undefined,
@@ -73,18 +73,18 @@ describe('the leader', () => {
         previous: id,
         dead: true,
       });
-      expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({ revoked: false }); // a duplicate event
+      expect(await revokeStoppedLeader(handler.election, FARGATE)).toMatchObject({ revoked: false }); // a duplicate event
     }
   });
 
   test('on an EC2 instance is revoked without proof of its death, which can be added later', async ({ scene }) => {
     const leader = scene.candidate({ id: `task-${TASK}-1` });
     await leader.lead();
-    const undertaker = scene.candidate({ id: 'undertaker' });
-    const burial = await buryLeader(undertaker.election, { ...FARGATE, isProof: false });
-    expect(burial).toMatchObject({ revoked: true, why: expect.stringMatching(/must expire first/) });
+    const handler = scene.candidate({ id: 'undertaker' });
+    const outcome = await revokeStoppedLeader(handler.election, { ...FARGATE, isProof: false });
+    expect(outcome).toMatchObject({ revoked: true, why: expect.stringMatching(/must expire first/) });
     expect(await leader.office()).toMatchObject({ reason: 'revoked', dead: false });
-    expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({ revoked: true });
+    expect(await revokeStoppedLeader(handler.election, FARGATE)).toMatchObject({ revoked: true });
     expect(await leader.office()).toMatchObject({ reason: 'revoked', dead: true });
   });
 
@@ -92,18 +92,20 @@ describe('the leader', () => {
   test('is left alone if its task is another one or has not stopped', async ({ scene }) => {
     const leader = scene.candidate({ id: `task-${TASK}0-1` });
     await leader.lead();
-    const undertaker = scene.candidate({ id: 'undertaker' });
-    expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({
+    const handler = scene.candidate({ id: 'undertaker' });
+    expect(await revokeStoppedLeader(handler.election, FARGATE)).toMatchObject({
       revoked: false,
       why: expect.stringMatching(/is not the leader/),
     });
-    expect(await buryLeader(undertaker.election, { ...FARGATE, stopped: false })).toMatchObject({ revoked: false });
+    expect(await revokeStoppedLeader(handler.election, { ...FARGATE, stopped: false })).toMatchObject({
+      revoked: false,
+    });
     expect((await leader.office()).holder).toBe(`task-${TASK}0-1`);
   });
 
   test('is not affected if there is no record', async ({ scene }) => {
-    const undertaker = scene.candidate({ id: 'undertaker' });
-    expect(await buryLeader(undertaker.election, FARGATE)).toMatchObject({
+    const handler = scene.candidate({ id: 'undertaker' });
+    expect(await revokeStoppedLeader(handler.election, FARGATE)).toMatchObject({
       revoked: false,
       why: expect.stringMatching(/nobody is/),
     });

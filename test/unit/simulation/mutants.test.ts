@@ -1,11 +1,11 @@
 /** Running the mutants takes minutes, so this only checks that their patches still apply. */
 import { expect, test } from 'vitest';
 import { MUTANTS } from '../../robustness/mutants/mutants.js';
-import { WORLD_MUTANTS } from '../../robustness/mutants/simulator.js';
+import { BIASED_RUN_MUTANTS } from '../../robustness/mutants/simulator.js';
 import { GATEWAY_PLANT, PLANTS, WORK_PLANT } from '../../robustness/nemesis/plants.js';
 import { patched } from '../../support/simulation/build.js';
 
-const all = [...MUTANTS, ...WORLD_MUTANTS];
+const all = [...MUTANTS, ...BIASED_RUN_MUTANTS];
 
 test("every mutant's patches apply", async () => {
   const faults = await Promise.all(

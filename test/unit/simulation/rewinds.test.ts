@@ -10,7 +10,7 @@ import { observed } from '../../../lib/simulation/election/observed-leadership.j
 import { simulate } from '../../../lib/simulation/election/run.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import { Machine } from '../../../lib/simulation/kernel/machine.js';
-import { World } from '../../../lib/simulation/kernel/scheduler.js';
+import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
 import { CALM } from '../../support/simulation/election/scenarios.js';
 
 const LEASE_MS = CALM.leaseMs;
@@ -38,7 +38,7 @@ describe('runs with only these faults', () => {
 
 /** A checker that is fed events directly, without candidates. */
 function staged(faults: Partial<Record<Fault, number>> = {}) {
-  const world = new World(new SeededRandom(1));
+  const world = new Scheduler(new SeededRandom(1));
   const checker = new Checker(world, { ...CALM, faults: { ...CALM.faults, ...faults } }, () => {});
   const table = new Table(world, (was, is) => checker.changed(was, is));
   const records = (record: Partial<LeaseRecord>) => table.update((r) => ({ ...r!, ...record }));
@@ -59,7 +59,7 @@ const TERM: LeaseRecord = {
 };
 
 /** A leadership that never ends, as a buggy election would produce. */
-function leads(world: World, { holder = 'nobody', term, attempt }: LeaseRecord) {
+function leads(world: Scheduler, { holder = 'nobody', term, attempt }: LeaseRecord) {
   const check = () => ({ ConditionCheck: { ExpressionAttributeValues: { ':attempt': attempt } } });
   const leadership = {
     id: holder,
@@ -94,7 +94,7 @@ describe('a leader from before a rewind', () => {
     table.raise({ term: 2, attempt: 'of b', mark: 'm' });
     checker.led(leads(world, second), table);
     await pass(afterMs);
-    checker.ask(table);
+    checker.check(table);
     return checker.violations;
   }
 
@@ -118,7 +118,7 @@ test('two leaders of the same epoch are never excused', async () => {
     table.raise({ term: record.term, attempt: record.attempt, mark: 'm' });
     checker.led(leads(world, record), table);
   }
-  checker.ask(table);
+  checker.check(table);
   expect(checker.violations.join()).toMatch(/S1: .*at once/);
 });
 

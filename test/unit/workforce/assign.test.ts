@@ -1,15 +1,15 @@
 /** Properties of lane assignment, for arbitrary plans and workers. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { assign, assignWarily, deal } from '../../../lib/workforce/lanes/assign.js';
+import { assign, assignAvoidingSuspects, rebalance } from '../../../lib/workforce/lanes/assign.js';
 import type { Lane } from '../../../lib/workforce/lanes/plan.js';
 
 const WORKERS = ['a', 'b', 'c', 'd', 'e'];
 const some = fc.uniqueArray(fc.constantFrom(...WORKERS), { minLength: 1 });
 const owners = fc.array(fc.option(fc.constantFrom(...WORKERS), { nil: undefined }), { minLength: 1, maxLength: 12 });
 
-const countsOf = (dealt: readonly (string | undefined)[], workers: readonly string[]) =>
-  workers.map((worker) => dealt.filter((owner) => owner === worker).length);
+const countsOf = (assigned: readonly (string | undefined)[], workers: readonly string[]) =>
+  workers.map((worker) => assigned.filter((owner) => owner === worker).length);
 
 /** The minimum number of moves, by trying every distribution of the remainder. */
 function fewestMoves(now: readonly (string | undefined)[], workers: readonly string[]): number {
@@ -28,12 +28,12 @@ describe('assign', () => {
   test('is balanced within one, minimizes moves, and is stable', () => {
     fc.assert(
       fc.property(owners, some, (now, workers) => {
-        const dealt = assign(now, workers);
-        const counts = countsOf(dealt, workers);
+        const assigned = assign(now, workers);
+        const counts = countsOf(assigned, workers);
         expect(counts.reduce((a, b) => a + b)).toBe(now.length);
         expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
-        expect(dealt.filter((owner, n) => owner !== now[n]).length).toBe(fewestMoves(now, workers));
-        expect(assign(dealt, [...workers].reverse())).toEqual(dealt);
+        expect(assigned.filter((owner, n) => owner !== now[n]).length).toBe(fewestMoves(now, workers));
+        expect(assign(assigned, [...workers].reverse())).toEqual(assigned);
       }),
     );
   });
@@ -44,19 +44,23 @@ describe('assign', () => {
 
   test('suspected workers keep their lanes, and get no more while another worker is eligible', () => {
     fc.assert(
-      fc.property(owners, some, some, (now, workers, doubted) => {
-        const isDoubted = (worker: string) => doubted.includes(worker);
-        const dealt = assignWarily(now, workers, isDoubted);
-        expect(assignWarily(dealt, workers, isDoubted)).toEqual(dealt);
-        const others = workers.filter((worker) => !isDoubted(worker));
+      fc.property(owners, some, some, (now, workers, suspects) => {
+        const isSuspected = (worker: string) => suspects.includes(worker);
+        const assigned = assignAvoidingSuspects(now, workers, isSuspected);
+        expect(assignAvoidingSuspects(assigned, workers, isSuspected)).toEqual(assigned);
+        const others = workers.filter((worker) => !isSuspected(worker));
         if (others.length === 0) return;
-        const gained = dealt.filter((owner, n) => owner !== now[n]);
+        const gained = assigned.filter((owner, n) => owner !== now[n]);
         expect(gained.filter((owner) => !others.includes(owner!))).toEqual([]);
-        const counts = countsOf(dealt, others);
+        const counts = countsOf(assigned, others);
         expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
       }),
     );
-    expect(assignWarily(['a', 'b', undefined], ['a', 'b'], (worker) => worker === 'a')).toEqual(['a', 'b', 'b']);
+    expect(assignAvoidingSuspects(['a', 'b', undefined], ['a', 'b'], (worker) => worker === 'a')).toEqual([
+      'a',
+      'b',
+      'b',
+    ]);
   });
 });
 
@@ -65,7 +69,7 @@ describe('deal', () => {
 
   test('assigns free lanes, with the revision of the plan as their token', () => {
     const lanes: Lane[] = [{ token: 0 }, { owner: 'dead', token: 3 }, { owner: 'a', token: 2 }];
-    expect(deal(lanes, 9, ['a', 'b', 'c'], ({ owner }) => owner === 'dead')).toEqual([
+    expect(rebalance(lanes, 9, ['a', 'b', 'c'], ({ owner }) => owner === 'dead')).toEqual([
       { owner: 'b', token: 9 },
       { owner: 'c', token: 9 },
       { owner: 'a', token: 2 },
@@ -77,13 +81,13 @@ describe('deal', () => {
       { owner: 'a', token: 1 },
       { owner: 'a', token: 1 },
     ];
-    const asked = deal(lanes, 2, ['a', 'b'], never)!;
+    const asked = rebalance(lanes, 2, ['a', 'b'], never)!;
     expect(asked).toEqual([
       { owner: 'a', token: 1 },
       { owner: 'a', token: 1, drain: 2 },
     ]);
-    expect(deal(asked, 3, ['a', 'b'], never)).toBeUndefined(); // until it has stopped
-    expect(deal(asked, 3, ['a', 'b'], ({ drain }) => drain === 2)).toEqual([
+    expect(rebalance(asked, 3, ['a', 'b'], never)).toBeUndefined(); // until it has stopped
+    expect(rebalance(asked, 3, ['a', 'b'], ({ drain }) => drain === 2)).toEqual([
       { owner: 'a', token: 1 },
       { owner: 'b', token: 3 },
     ]);
@@ -91,12 +95,12 @@ describe('deal', () => {
 
   test('a revoked lane that is no longer needed elsewhere returns under a new token', () => {
     const asked: Lane[] = [{ owner: 'a', token: 1, drain: 2 }];
-    expect(deal(asked, 3, ['a'], never)).toBeUndefined();
-    expect(deal(asked, 3, ['a'], () => true)).toEqual([{ owner: 'a', token: 3 }]);
+    expect(rebalance(asked, 3, ['a'], never)).toBeUndefined();
+    expect(rebalance(asked, 3, ['a'], () => true)).toEqual([{ owner: 'a', token: 3 }]);
   });
 
   test('changes nothing without eligible workers', () => {
-    expect(deal([{ owner: 'a', token: 1 }], 2, [], never)).toBeUndefined();
+    expect(rebalance([{ owner: 'a', token: 1 }], 2, [], never)).toBeUndefined();
   });
 
   test('never takes a lane from a live owner in one step, only increases tokens, and converges to balance', () => {
@@ -106,7 +110,7 @@ describe('deal', () => {
         let lanes: readonly Lane[] = Array.from({ length: size }, () => ({ token: 0 }));
         let rev = 1;
         const go = (workers: readonly string[], isFree: (lane: Lane) => boolean) => {
-          const next = deal(lanes, rev + 1, workers, isFree);
+          const next = rebalance(lanes, rev + 1, workers, isFree);
           if (next === undefined) return false;
           rev += 1;
           for (const [n, lane] of next.entries()) {

@@ -1,16 +1,16 @@
 /** A lane is reassigned only after its previous owner has stopped, at every timing and with the maximum clock drift. */
 import { describe, expect, test } from 'vitest';
 import type { Instant } from '../../../lib/base/clock.js';
-import { Waits } from '../../../lib/lease/observed-age.js';
+import { AgeTracker } from '../../../lib/lease/observed-age.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
-import { isFree, type Owner } from '../../../lib/workforce/lanes/assign.js';
-import { judgeLane, leftOfLane } from '../../../lib/workforce/lanes/held-lane.js';
+import { isFree, type OwnerState } from '../../../lib/workforce/lanes/assign.js';
+import { judgeLane, laneRemainingMs } from '../../../lib/workforce/lanes/held-lane.js';
 import { type Lane, STOPPED } from '../../../lib/workforce/lanes/plan.js';
 
 const LEASE_MS = 10_000;
 const DRIFT = 0.01;
 const OWNED: Lane = { owner: 'm1.w', token: 3 };
-const ASKED: Lane = { ...OWNED, drain: 7 };
+const REVOKED: Lane = { ...OWNED, drain: 7 };
 
 const leaseOf = (record: Partial<LeaseRecord>): LeaseRecord =>
   ({ term: 1, beat: 4, attempt: 'a', leaseMs: LEASE_MS, ...record }) as LeaseRecord;
@@ -18,25 +18,25 @@ const living = leaseOf({ holder: 'm' });
 const at = (ms: number): Instant => ({ mono: ms, wall: ms });
 
 describe('a lane is free', () => {
-  const cases: [string, Lane, number, Owner['lease'], 'now' | 'after a lease' | 'never'][] = [
+  const cases: [string, Lane, number, OwnerState['lease'], 'now' | 'after a lease' | 'never'][] = [
     ['if it was never assigned', { token: 0 }, 0, 'gone', 'now'],
     ['not while its owner is alive', OWNED, 0, living, 'never'],
     ['not because its owner acknowledged an earlier revocation', OWNED, 9, living, 'never'],
     ['if its owner has stopped permanently', OWNED, STOPPED, living, 'now'],
-    ['if it was revoked, once its owner acknowledges', ASKED, 7, living, 'now'],
-    ['if it was revoked, and its owner does not acknowledge', ASKED, 6, living, 'after a lease'],
+    ['if it was revoked, once its owner acknowledges', REVOKED, 7, living, 'now'],
+    ['if it was revoked, and its owner does not acknowledge', REVOKED, 6, living, 'after a lease'],
     ['if its owner was expired', OWNED, 0, leaseOf({ reason: 'expired' }), 'now'],
     ['if its owner is known to have crashed', OWNED, 0, leaseOf({ reason: 'revoked', dead: true }), 'now'],
     ['if its owner was superseded, and may not know it', OWNED, 0, leaseOf({ reason: 'revoked' }), 'after a lease'],
     ['if its owner left without acknowledging', OWNED, 0, leaseOf({ reason: 'resigned' }), 'after a lease'],
     ['not while the item of its owner is malformed', OWNED, 0, 'unknown', 'never'],
-    ['if it was revoked from an owner whose item is malformed', ASKED, 0, 'unknown', 'after a lease'],
+    ['if it was revoked from an owner whose item is malformed', REVOKED, 0, 'unknown', 'after a lease'],
     ['if the item of its owner was deleted', OWNED, 0, 'gone', 'now'],
   ];
   test.each(cases)('%s', (_, lane, ackedRevision, lease, when) => {
-    const waits = new Waits(DRIFT);
+    const waits = new AgeTracker(DRIFT);
     const free = (ms: number) =>
-      isFree(lane, 0, { ack: { ackedRevision, busyLanes: [1] }, lease }, LEASE_MS, waits.look(at(ms)));
+      isFree(lane, 0, { ack: { ackedRevision, busyLanes: [1] }, lease }, LEASE_MS, waits.beginRead(at(ms)));
     expect(free(5)).toBe(when === 'now');
     expect(free(5 + LEASE_MS)).toBe(when === 'now');
     expect(free(6 + LEASE_MS * (1 + DRIFT))).toBe(when !== 'never');
@@ -44,14 +44,14 @@ describe('a lane is free', () => {
 
   test('not while its owner is busy on it, even if other lanes are released', () => {
     const owner = { ack: { ackedRevision: 7, busyLanes: [3] }, lease: living };
-    const free = (number: number) => isFree(ASKED, number, owner, LEASE_MS, () => false);
+    const free = (number: number) => isFree(REVOKED, number, owner, LEASE_MS, () => false);
     expect([free(3), free(4)]).toEqual([false, true]);
   });
 
   test('only after a whole lease of continuous observation', () => {
-    const waits = new Waits(DRIFT);
-    const free = (ms: number, lane = ASKED) =>
-      isFree(lane, 0, { ack: undefined, lease: living }, LEASE_MS, waits.look(at(ms)));
+    const waits = new AgeTracker(DRIFT);
+    const free = (ms: number, lane = REVOKED) =>
+      isFree(lane, 0, { ack: undefined, lease: living }, LEASE_MS, waits.beginRead(at(ms)));
     free(0);
     free(5_000, OWNED);
     expect(free(11_000)).toBe(false);
@@ -59,8 +59,9 @@ describe('a lane is free', () => {
   });
 
   test('not when only one of the two clocks has advanced', () => {
-    const waits = new Waits(DRIFT);
-    const free = (now: Instant) => isFree(ASKED, 0, { ack: undefined, lease: living }, LEASE_MS, waits.look(now));
+    const waits = new AgeTracker(DRIFT);
+    const free = (now: Instant) =>
+      isFree(REVOKED, 0, { ack: undefined, lease: living }, LEASE_MS, waits.beginRead(now));
     free(at(0));
     expect(free({ mono: 11_000, wall: 1_000 })).toBe(false);
   });
@@ -76,29 +77,30 @@ describe('at every timing of a drain, the owner has stopped before the lane is f
   const grid = rates.flatMap((owner) => rates.map((leader) => ({ owner, leader })));
 
   test.each(grid)('owner at $owner, leader at $leader', (rate) => {
-    let least = Number.POSITIVE_INFINITY;
+    let minSlack = Number.POSITIVE_INFINITY;
     for (let drainedAt = 0; drainedAt <= 2_000; drainedAt += 125) {
       for (const owner of lates)
-        for (const leader of lates) least = Math.min(least, slack(drainedAt, rate, owner, leader));
+        for (const leader of lates) minSlack = Math.min(minSlack, slack(drainedAt, rate, owner, leader));
     }
-    expect(least).toBeGreaterThanOrEqual(0);
-    expect(least).toBeLessThan(4_000); // the wait is no longer than necessary
+    expect(minSlack).toBeGreaterThanOrEqual(0);
+    expect(minSlack).toBeLessThan(4_000); // the wait is no longer than necessary
   });
 
   /** How long the lane is idle between the two owners, in ms of real time. */
   function slack(drainedAt: number, rate: { owner: number; leader: number }, ownerLate: number, leaderLate: number) {
-    const served = (t: number): Lane => (t >= drainedAt ? ASKED : OWNED);
+    const served = (t: number): Lane => (t >= drainedAt ? REVOKED : OWNED);
     let readAt = at(0);
     for (let sent = 0; sent <= 20_000; sent += 1_000) {
       if (judgeLane('m1.w', served(sent + ownerLate)) === 'mine') readAt = at(sent * rate.owner);
     }
     let stopsAt = 0;
-    while (leftOfLane(readAt, at(stopsAt * rate.owner), { leaseMs: LEASE_MS, drift: DRIFT }, 1e9) > 0) stopsAt += 100;
-    const waits = new Waits(DRIFT);
+    while (laneRemainingMs(readAt, at(stopsAt * rate.owner), { leaseMs: LEASE_MS, drift: DRIFT }, 1e9) > 0)
+      stopsAt += 100;
+    const waits = new AgeTracker(DRIFT);
     for (let sent = 0; ; sent += 100) {
       const now = at((sent + leaderLate) * rate.leader);
       const lane = served(sent + leaderLate / 2);
-      if (isFree(lane, 0, { ack: undefined, lease: living }, LEASE_MS, waits.look(now)))
+      if (isFree(lane, 0, { ack: undefined, lease: living }, LEASE_MS, waits.beginRead(now)))
         return sent + leaderLate - stopsAt + 100;
     }
   }
@@ -139,16 +141,16 @@ describe('a free lane has no running work, in any order of read, response, ackno
     for (const owner of rates) {
       for (const leader of rates) {
         const left = (t: number) =>
-          leftOfLane(at(0), at(t * owner), { leaseMs: LEASE_MS, drift: DRIFT }, Number.POSITIVE_INFINITY);
-        const isAtWork = (t: number) => left(t) > 0 && (t < answered || t < stops);
-        const waits = new Waits(DRIFT);
+          laneRemainingMs(at(0), at(t * owner), { leaseMs: LEASE_MS, drift: DRIFT }, Number.POSITIVE_INFINITY);
+        const isBusy = (t: number) => left(t) > 0 && (t < answered || t < stops);
+        const waits = new AgeTracker(DRIFT);
         const isFreeAt = (t: number) => {
           const ack = { ackedRevision: t < lands ? 0 : 7, busyLanes: [] };
-          return isFree(ASKED, 0, { ack, lease: living }, LEASE_MS, waits.look(at(t * leader)));
+          return isFree(REVOKED, 0, { ack, lease: living }, LEASE_MS, waits.beginRead(at(t * leader)));
         };
         let t = 0;
         for (; !isFreeAt(t); t += 50) expect(t).toBeLessThan(1.1 * FREE_AT);
-        expect(isAtWork(t)).toBe(false);
+        expect(isBusy(t)).toBe(false);
         expect(Math.abs(t - free)).toBeLessThanOrEqual(2 * DRIFT * LEASE_MS);
       }
     }
@@ -157,7 +159,7 @@ describe('a free lane has no running work, in any order of read, response, ackno
 
 test('a worker owns a lane no longer than it is a member', () => {
   const timings = { leaseMs: LEASE_MS, drift: DRIFT };
-  expect(leftOfLane(at(0), at(1_000), timings, 500)).toBe(500);
-  expect(leftOfLane(at(0), at(1_000), timings, 1e9)).toBe(8_900);
-  expect(leftOfLane(at(0), { mono: 0, wall: 11_000 }, timings, 1e9)).toBeLessThan(0); // the machine was suspended
+  expect(laneRemainingMs(at(0), at(1_000), timings, 500)).toBe(500);
+  expect(laneRemainingMs(at(0), at(1_000), timings, 1e9)).toBe(8_900);
+  expect(laneRemainingMs(at(0), { mono: 0, wall: 11_000 }, timings, 1e9)).toBeLessThan(0); // the machine was suspended
 });

@@ -2,52 +2,52 @@
 import { BatchExecuteStatementCommand, type BatchStatementRequest, type QueryInput } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { LEASE_MS } from '../../support/simulation/cluster/table.js';
-import { crew, OWNS } from '../../support/simulation/workforce/setup.js';
-import { type Hand, LANES, WorkWorld } from '../../support/simulation/workforce/simulation.js';
+import { OWNS, workforceOf } from '../../support/simulation/workforce/setup.js';
+import { LANES, type WorkerProcess, WorkforceSimulation } from '../../support/simulation/workforce/simulation.js';
 
 test.each([
   ['tasks', 'QueryCommand open'],
   ['lanes', 'registrar other'],
 ] as const)('a worker with many lanes limits its concurrent requests: %s', async (does, request) => {
-  const world = new WorkWorld(1);
-  world.lanes = 100;
+  const sim = new WorkforceSimulation(1);
+  sim.lanes = 100;
   let open = 0;
-  const hand = world.hire('a', { does });
-  hand.script = (what) => {
-    if (what !== request || !hand.worker?.lanes.length) return undefined;
+  const node = sim.addWorker('a', { does });
+  node.script = (what) => {
+    if (what !== request || !node.worker?.lanes.length) return undefined;
     open += 1;
     return 'hangs';
   };
-  await world.until('it sends requests', () => open > 0);
+  await sim.until('it sends requests', () => open > 0);
   expect(open).toBeLessThanOrEqual(32);
 });
 
 test('concurrent submissions are limited', async () => {
-  const world = new WorkWorld(1);
-  const hand = world.hire('a');
+  const sim = new WorkforceSimulation(1);
+  const node = sim.addWorker('a');
   let open = 0;
-  hand.script = (what) => (what === 'UpdateItemCommand task' && ++open ? 'hangs' : undefined);
-  for (let n = 0; n < 100; n += 1) void hand.pool.submit(n);
-  await world.until('it submits', () => open > 0);
+  node.script = (what) => (what === 'UpdateItemCommand task' && ++open ? 'hangs' : undefined);
+  for (let n = 0; n < 100; n += 1) void node.pool.submit(n);
+  await sim.until('it submits', () => open > 0);
   expect(open).toBeLessThanOrEqual(64);
 });
 
 test('a worker whose query takes longer than a poll still fills its concurrency', async () => {
-  const world = new WorkWorld(1);
-  const hand = world.hire('a', { concurrency: 3 });
-  const { tasks, cluster } = hand.pool.context;
+  const sim = new WorkforceSimulation(1);
+  const node = sim.addWorker('a', { concurrency: 3 });
+  const { tasks, cluster } = node.pool.context;
   const due = tasks.due.bind(tasks);
   tasks.due = (...asked) =>
     new Promise<void>((go) => cluster.clock.after(2 * cluster.pollMs, go)).then(() => due(...asked));
-  await world.answer(hand.pool.scatter([1, 2, 3].map(() => ({ payload: {} }))));
-  await world.until('one has started', () => world.runs.size > 0);
-  await world.pass(cluster.pollMs);
-  expect(world.runs.size).toBe(3);
+  await sim.answer(node.pool.scatter([1, 2, 3].map(() => ({ payload: {} }))));
+  await sim.until('one has started', () => sim.runs.size > 0);
+  await sim.pass(cluster.pollMs);
+  expect(sim.runs.size).toBe(3);
 });
 
 test('a closed worker leaves no timer, even after a malformed task', async () => {
-  const world = new WorkWorld(1);
-  const { pool, cluster, machine } = world.hire('a');
+  const sim = new WorkforceSimulation(1);
+  const { pool, cluster, machine } = sim.addWorker('a');
   let [faults, rung] = [0, 0];
   const { after } = machine.clock;
   machine.clock.after = (ms, run) =>
@@ -58,47 +58,47 @@ test('a closed worker leaves no timer, even after a malformed task', async () =>
   cluster.on('error', () => {
     faults += 1;
   });
-  await world.answer(pool.submit({}, { key: 'x', delayMs: 1_000 }));
-  Object.assign(world.work.items.get('task#shop#work#x task')!, { tries: { S: 'many' } });
-  await world.until('it is reported', () => faults > 0);
-  await world.answer(pool.close().then(() => cluster.close()));
+  await sim.answer(pool.submit({}, { key: 'x', delayMs: 1_000 }));
+  Object.assign(sim.work.items.get('task#shop#work#x task')!, { tries: { S: 'many' } });
+  await sim.until('it is reported', () => faults > 0);
+  await sim.answer(pool.close().then(() => cluster.close()));
   rung = 0;
-  await world.pass(100_000);
+  await sim.pass(100_000);
   expect(rung).toBe(0);
 });
 
 test('a worker that cannot start writes nothing, even when it is closed', async () => {
-  const world = new WorkWorld(1);
-  const { pool } = world.hire('a', {
+  const sim = new WorkforceSimulation(1);
+  const { pool } = sim.addWorker('a', {
     script: (what) => (what === 'QueryCommand open' ? { answers: false } : undefined),
   });
-  await world.pass(25_000);
-  await world.answer(pool.close());
-  expect([...world.work.items.keys()].filter((key) => key.includes('#worker#'))).toEqual([]);
+  await sim.pass(25_000);
+  await sim.answer(pool.close());
+  expect([...sim.work.items.keys()].filter((key) => key.includes('#worker#'))).toEqual([]);
 });
 
 const plainTasks = (length: number) => Array.from({ length }, () => ({ payload: { isPlain: true } }));
-const tasksIn = ({ work }: WorkWorld) => [...work.items.values()].filter(({ sk }) => sk!.S === 'task').length;
+const tasksIn = ({ work }: WorkforceSimulation) => [...work.items.values()].filter(({ sk }) => sk!.S === 'task').length;
 
 test('a list with one invalid task submits none, wherever that task is', async () => {
-  const world = new WorkWorld(1);
-  const { pool } = world.hire('a');
+  const sim = new WorkforceSimulation(1);
+  const { pool } = sim.addWorker('a');
   const scattered = pool.scatter([...plainTasks(5_000), { payload: 'x'.repeat(9_000) }]);
   const message = expect.stringContaining('Task 5000 of the list');
-  await expect(world.answer(scattered)).rejects.toMatchObject({ code: 'RecordTooLarge', message });
-  await world.pass(5_000);
-  expect(tasksIn(world)).toBe(0);
+  await expect(sim.answer(scattered)).rejects.toMatchObject({ code: 'RecordTooLarge', message });
+  await sim.pass(5_000);
+  expect(tasksIn(sim)).toBe(0);
 });
 
 /** Makes the table accept only the first statements of each batch, and respond to the rest with `others`. */
-function takeOnly({ work }: WorkWorld, most: number, others: object | undefined): void {
+function takeOnly({ work }: WorkforceSimulation, max: number, others: object | undefined): void {
   const serve = work.serve.bind(work);
   work.serve = (command) => {
     const { Statements } = command.input as { Statements?: BatchStatementRequest[] };
     if (Statements === undefined) return serve(command);
-    const taken = new BatchExecuteStatementCommand({ Statements: Statements.slice(0, most) });
+    const taken = new BatchExecuteStatementCommand({ Statements: Statements.slice(0, max) });
     const { Responses } = serve(taken) as { Responses: object[] };
-    return { Responses: [...Responses, ...Statements.slice(most).flatMap(() => others ?? [])] };
+    return { Responses: [...Responses, ...Statements.slice(max).flatMap(() => others ?? [])] };
   };
 }
 
@@ -108,25 +108,25 @@ test.each([
   ['throttles', THROTTLED],
   ['omits the responses to', undefined],
 ])('all tasks are stored by a table that %s most of each batch', async (_, others) => {
-  const world = new WorkWorld(1);
-  takeOnly(world, 2, others);
-  await world.answer(world.hire('a').pool.scatter(plainTasks(60)));
-  expect(tasksIn(world)).toBe(60);
+  const sim = new WorkforceSimulation(1);
+  takeOnly(sim, 2, others);
+  await sim.answer(sim.addWorker('a').pool.scatter(plainTasks(60)));
+  expect(tasksIn(sim)).toBe(60);
 });
 
 test.each([false, true])(
   'a scatter completes on a table that accepts five tasks a second (ordered: %s)',
   async (ordered) => {
-    const world = new WorkWorld(1);
-    const hand = world.hire('a');
+    const sim = new WorkforceSimulation(1);
+    const node = sim.addWorker('a');
     let freeAt = 0;
     const takes = () => {
-      if (world.world.now < freeAt) return false;
-      freeAt = world.world.now + 200;
+      if (sim.world.now < freeAt) return false;
+      freeAt = sim.world.now + 200;
       return true;
     };
-    const serve = world.work.serve.bind(world.work);
-    world.work.serve = (command) => {
+    const serve = sim.work.serve.bind(sim.work);
+    sim.work.serve = (command) => {
       const { Statements, TransactItems } = command.input as {
         Statements?: BatchStatementRequest[];
         TransactItems?: [];
@@ -137,148 +137,146 @@ test.each([false, true])(
         (serve(new BatchExecuteStatementCommand({ Statements: [one] })) as { Responses: object[] }).Responses;
       return { Responses: Statements.flatMap((one) => (takes() ? answerTo(one) : THROTTLED)) };
     };
-    await world.answer(
-      hand.pool.scatter(plainTasks(200).map((task, n) => ({ ...task, ordered, group: `g${n % 50}` }))),
-    );
-    expect(tasksIn(world)).toBe(200);
+    await sim.answer(node.pool.scatter(plainTasks(200).map((task, n) => ({ ...task, ordered, group: `g${n % 50}` }))));
+    expect(tasksIn(sim)).toBe(200);
   },
 );
 
 test('a scatter gives up on a table that accepts nothing, and sends nothing afterwards', async () => {
-  const world = new WorkWorld(1);
-  takeOnly(world, 0, THROTTLED);
-  const hand = world.hire('a');
-  await expect(world.answer(hand.pool.scatter(plainTasks(500)))).rejects.toMatchObject({ code: 'RequestFailed' });
+  const sim = new WorkforceSimulation(1);
+  takeOnly(sim, 0, THROTTLED);
+  const node = sim.addWorker('a');
+  await expect(sim.answer(node.pool.scatter(plainTasks(500)))).rejects.toMatchObject({ code: 'RequestFailed' });
   const sent: string[] = [];
-  hand.script = (what) => void sent.push(what);
-  await world.pass(30_000);
+  node.script = (what) => void sent.push(what);
+  await sim.pass(30_000);
   expect(sent.filter((what) => what.startsWith('BatchExecuteStatement'))).toEqual([]);
 });
 
 test('running tasks in one lane do not enlarge the queries of other lanes', async () => {
-  const world = new WorkWorld(1);
-  const { pool } = world.hire('a', { concurrency: 20 });
-  const serve = world.work.serve.bind(world.work);
+  const sim = new WorkforceSimulation(1);
+  const { pool } = sim.addWorker('a', { concurrency: 20 });
+  const serve = sim.work.serve.bind(sim.work);
   const limits = new Map<string, number>();
-  world.work.serve = (command) => {
+  sim.work.serve = (command) => {
     const { IndexName, Limit, ExpressionAttributeValues } = command.input as QueryInput;
     if (IndexName !== undefined) limits.set(ExpressionAttributeValues![':lane']!.S!, Limit!);
     return serve(command);
   };
-  await world.answer(pool.scatter(Array(10).fill({ payload: { takesMs: 60_000 }, group: 'one' })));
-  await world.until('all run', () => world.runs.size === 10);
-  await world.pass(3_000);
+  await sim.answer(pool.scatter(Array(10).fill({ payload: { takesMs: 60_000 }, group: 'one' })));
+  await sim.until('all run', () => sim.runs.size === 10);
+  await sim.pass(3_000);
   expect([...limits.values()].sort()).toEqual([...Array(LANES - 1).fill(20), 30]);
 });
 
 test('many submitters to one ordered group do not livelock', async () => {
-  const world = new WorkWorld(1);
+  const sim = new WorkforceSimulation(1);
   let transactions = 0;
   const script = (what: string) => {
     if (what.startsWith('TransactWriteItems')) transactions += 1;
     return undefined;
   };
-  const hands = [...'abcdefghijkl'].map((id) => world.hire(id, { script }));
+  const hands = [...'abcdefghijkl'].map((id) => sim.addWorker(id, { script }));
   const ofHand = () => plainTasks(10).map((task) => ({ ...task, group: 'g', ordered: true }));
-  await world.answer(Promise.all(hands.map(({ pool }) => pool.scatter(ofHand()))));
-  expect(transactions / tasksIn(world)).toBeLessThan(3); // each attempt costs six write units, even if it is refused
+  await sim.answer(Promise.all(hands.map(({ pool }) => pool.scatter(ofHand()))));
+  expect(transactions / tasksIn(sim)).toBeLessThan(3); // each attempt costs six write units, even if it is refused
 });
 
 test('urgent tasks that share a lane all start before the others', async () => {
-  const world = new WorkWorld(1);
-  const hand = world.hire('a');
-  await world.until('it works', () => hand.worker !== undefined);
-  await world.answer(hand.worker!.close());
+  const sim = new WorkforceSimulation(1);
+  const node = sim.addWorker('a');
+  await sim.until('it works', () => node.worker !== undefined);
+  await sim.answer(node.worker!.close());
   const urgent = plainTasks(40).map((task, n) => ({ ...task, key: `urgent-${n}`, group: 'one', priority: 1 as const }));
-  await world.answer(hand.pool.scatter([...plainTasks(100), ...urgent]));
-  await world.pass(1_000);
-  void world.employ(hand);
-  await world.until('all have started', () => world.runs.size === 140);
+  await sim.answer(node.pool.scatter([...plainTasks(100), ...urgent]));
+  await sim.pass(1_000);
+  void sim.startWorker(node);
+  await sim.until('all have started', () => sim.runs.size === 140);
   // Three are claimed at a time, and their responses may be reordered.
-  expect([...world.runs.keys()].findLastIndex((key) => key.startsWith('urgent'))).toBeLessThan(43);
+  expect([...sim.runs.keys()].findLastIndex((key) => key.startsWith('urgent'))).toBeLessThan(43);
 });
 
 test('a suspect task is not claimed alongside others, whose crashes would count against it', async () => {
-  const world = new WorkWorld(1);
-  const hand = world.hire('a');
-  await world.answer(world.submit(hand, 'long', { takesMs: 20_000 }));
-  await world.until('one runs', () => world.runs.has('long'));
-  await world.answer(hand.pool.submit({}, { key: 'suspect', delayMs: 1_000 }));
-  Object.assign(world.work.items.get('task#shop#work#suspect task')!, { claims: { N: '2' } });
-  await world.pass(10_000);
-  expect(world.task('suspect')).toMatchObject({ token: '0', claims: '2' });
-  await world.until('it is done', () => world.task('suspect').state === 'done');
+  const sim = new WorkforceSimulation(1);
+  const node = sim.addWorker('a');
+  await sim.answer(sim.submit(node, 'long', { takesMs: 20_000 }));
+  await sim.until('one runs', () => sim.runs.has('long'));
+  await sim.answer(node.pool.submit({}, { key: 'suspect', delayMs: 1_000 }));
+  Object.assign(sim.work.items.get('task#shop#work#suspect task')!, { claims: { N: '2' } });
+  await sim.pass(10_000);
+  expect(sim.task('suspect')).toMatchObject({ token: '0', claims: '2' });
+  await sim.until('it is done', () => sim.task('suspect').state === 'done');
 });
 
 test("a crashed worker's task restarts within lease + 1.5 s", async () => {
   const lateSeeds: number[] = [];
   for (let seed = 1; seed <= 40; seed += 1) {
-    const world = new WorkWorld(seed);
-    const outOfStep = () => world.pass(world.world.random.between(0, 3_000));
+    const sim = new WorkforceSimulation(seed);
+    const outOfStep = () => sim.pass(sim.world.random.between(0, 3_000));
     for (const id of 'abc') {
-      world.hire(id, { concurrency: 20 });
+      sim.addWorker(id, { concurrency: 20 });
       await outOfStep();
     }
-    await world.until('all have lanes', () => world.isOwned() && world.hands.every((one) => one.worker?.lanes.length));
+    await sim.until('all have lanes', () => sim.isOwned() && sim.workers.every((one) => one.worker?.lanes.length));
     const tasks = Array.from({ length: 20 }, (_, n) => ({ key: `t${n}`, payload: { takesMs: 60_000 } })); // some in each lane
-    await world.answer(world.hands[0]!.pool.scatter(tasks));
-    await world.until('all run', () => world.runs.size === 20);
+    await sim.answer(sim.workers[0]!.pool.scatter(tasks));
+    await sim.until('all run', () => sim.runs.size === 20);
     await outOfStep();
-    const killedAt = world.world.now;
-    world.kill(world.hands[2]!);
-    await world.until('one restarts', () => [...world.runs.values()].includes(2));
-    if (world.world.now - killedAt > LEASE_MS + 1_500) lateSeeds.push(seed);
+    const killedAt = sim.world.now;
+    sim.kill(sim.workers[2]!);
+    await sim.until('one restarts', () => [...sim.runs.values()].includes(2));
+    if (sim.world.now - killedAt > LEASE_MS + 1_500) lateSeeds.push(seed);
   }
   expect(lateSeeds).toEqual([]);
 });
 
 /** How often this worker reads the plan in this many seconds. */
-async function readsOfPlan(world: WorkWorld, hand: Hand, seconds: number): Promise<number> {
+async function readsOfPlan(sim: WorkforceSimulation, node: WorkerProcess, seconds: number): Promise<number> {
   let reads = 0;
-  hand.script = (what) => {
+  node.script = (what) => {
     if (what === 'GetItemCommand plan') reads += 1;
     return undefined;
   };
-  await world.pass(seconds * 1_000);
+  await sim.pass(seconds * 1_000);
   return reads;
 }
 
-const isExpiring = ({ work }: WorkWorld) => work.items.get('cluster#shop pool#work#plan')!.expiring!.BOOL;
+const isExpiring = ({ work }: WorkforceSimulation) => work.items.get('cluster#shop pool#work#plan')!.expiring!.BOOL;
 
 test.each(['the unresponsive worker stays dead', 'the assigner crashes too'])(
   'workers poll the plan faster while a lease is expiring, and normally afterwards: %s',
   async (how) => {
-    const [world, leader, reader, silent] = await crew(4, OWNS);
-    expect(await readsOfPlan(world, reader!, 30)).toBeLessThanOrEqual(30);
-    world.kill(silent!);
-    await world.until('the plan is marked as expiring', () => isExpiring(world) === true);
-    if (how === 'the assigner crashes too') world.kill(leader!);
-    expect(await readsOfPlan(world, reader!, 4)).toBeGreaterThan(4);
-    await world.pass(6 * LEASE_MS);
-    expect(world.isOwned()).toBe(true);
-    expect(await readsOfPlan(world, reader!, 30)).toBeLessThanOrEqual(30);
+    const [sim, leader, reader, silent] = await workforceOf(4, OWNS);
+    expect(await readsOfPlan(sim, reader!, 30)).toBeLessThanOrEqual(30);
+    sim.kill(silent!);
+    await sim.until('the plan is marked as expiring', () => isExpiring(sim) === true);
+    if (how === 'the assigner crashes too') sim.kill(leader!);
+    expect(await readsOfPlan(sim, reader!, 4)).toBeGreaterThan(4);
+    await sim.pass(6 * LEASE_MS);
+    expect(sim.isOwned()).toBe(true);
+    expect(await readsOfPlan(sim, reader!, 30)).toBeLessThanOrEqual(30);
   },
 );
 
 test('in a pool of more than fifty workers, a crash adds no reads of the plan', async () => {
-  const world = new WorkWorld(1);
-  world.lanes = 51;
-  for (let n = 0; n < 51; n += 1) world.hire(`w${n}`, OWNS);
-  await world.until('all have a lane', () => world.hands.every(({ owned }) => owned.size === 1));
-  const [reader, silent] = world.hands.slice(-2);
-  world.kill(silent!);
-  expect(await readsOfPlan(world, reader!, 15)).toBeLessThanOrEqual(16);
-  expect(world.isOwned()).toBe(true);
+  const sim = new WorkforceSimulation(1);
+  sim.lanes = 51;
+  for (let n = 0; n < 51; n += 1) sim.addWorker(`w${n}`, OWNS);
+  await sim.until('all have a lane', () => sim.workers.every(({ owned }) => owned.size === 1));
+  const [reader, silent] = sim.workers.slice(-2);
+  sim.kill(silent!);
+  expect(await readsOfPlan(sim, reader!, 15)).toBeLessThanOrEqual(16);
+  expect(sim.isOwned()).toBe(true);
 });
 
 test('a worker restarted under its id takes no lane from the others', async () => {
   for (let delayMs = 0; delayMs < 1_000; delayMs += 200) {
-    const [world, ...hands] = await crew(3, OWNS);
+    const [sim, ...hands] = await workforceOf(3, OWNS);
     const before = hands.slice(0, 2).map(({ owned }) => [...owned]);
-    world.kill(hands[2]!);
-    await world.pass(delayMs);
-    const restarted = world.hire('c', OWNS);
-    await world.until('it has a lane', () => {
+    sim.kill(hands[2]!);
+    await sim.pass(delayMs);
+    const restarted = sim.addWorker('c', OWNS);
+    await sim.until('it has a lane', () => {
       for (const [n, lanes] of before.entries()) expect([...hands[n]!.owned]).toEqual(expect.arrayContaining(lanes));
       return restarted.owned.size > 0;
     });

@@ -4,12 +4,16 @@ import { describe, expect, test, vi } from 'vitest';
 import { Workforce, type WorkforceOptions } from '../../../lib/workforce/index.js';
 import type { Handler } from '../../../lib/workforce/tasks/claim.js';
 import type { SubmitOptions } from '../../../lib/workforce/tasks/submission.js';
-import { type Hand, LANES, WorkWorld } from '../../support/simulation/workforce/simulation.js';
+import { LANES, type WorkerProcess, WorkforceSimulation } from '../../support/simulation/workforce/simulation.js';
 
 /** A pool whose only worker runs one task at a time. */
-async function scene(): Promise<{ world: WorkWorld; hand: Hand; in: <T>(promise: Promise<T>) => Promise<T> }> {
-  const world = new WorkWorld(1);
-  const hand = world.hire('a', { concurrency: 1 });
+async function scene(): Promise<{
+  world: WorkforceSimulation;
+  hand: WorkerProcess;
+  in: <T>(promise: Promise<T>) => Promise<T>;
+}> {
+  const world = new WorkforceSimulation(1);
+  const hand = world.addWorker('a', { concurrency: 1 });
   await world.until('every lane has an owner', () => world.isOwned());
   return { world, hand, in: (promise) => world.answer(promise) };
 }
@@ -159,7 +163,7 @@ test('a closing worker waits for its tasks, and hands back those still running a
 
 describe('invalid input', () => {
   test('of a workforce', () => {
-    const { cluster } = new WorkWorld(1).start('a');
+    const { cluster } = new WorkforceSimulation(1).start('a');
     const make = (options: object) => () =>
       new Workforce({ cluster, name: 'work', tableName: 'tasks', ...options } as WorkforceOptions);
     expect(make({ cluster: {} })).toThrow(bad('`cluster` must be a Cluster'));

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { Parcel } from '../../../lib/cell/batch.js';
+import type { Batch } from '../../../lib/cell/batch.js';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import type { Slot } from '../../../lib/log/store.js';
@@ -19,7 +19,7 @@ const GOLDEN = JSON.parse(readFileSync(new URL('./golden-log-1.json', import.met
 };
 
 const commandsIn = (slots: readonly Slot[]) =>
-  slots.flatMap(({ body }) => (body as Parcel).entries.flatMap((one) => (one.do === 'run' ? [one.command] : [])));
+  slots.flatMap(({ body }) => (body as Batch).entries.flatMap((one) => (one.do === 'run' ? [one.command] : [])));
 
 test("a client's requests become the commands of the golden log", async () => {
   const memory = cellInMemory();

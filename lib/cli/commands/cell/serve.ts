@@ -9,7 +9,7 @@ import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { parseDurationMs, parsePort } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
-import { newsOnly } from '../../output/terminal.js';
+import { repeatFilter } from '../../output/terminal.js';
 import { untilTerminated } from '../../process/termination.js';
 import { checkCellTable } from './misplaced-cell.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOption } from './protocols.js';
@@ -54,7 +54,7 @@ async function serve(call: CommandCall<ServeFlags>): Promise<number> {
   const { protocol, host, cell, file, lease, admin } = options;
   if (cell !== undefined && file !== undefined) throw usage('--cell and --file exclude each other: choose one place.');
   const where = file === undefined ? connection : { tableName: 'cells', place: `in ${file}` };
-  const isNews = newsOnly();
+  const isNews = repeatFilter();
   const common: GatewayOptions = {
     ...(lease !== undefined && { leaseMs: parseDurationMs('--lease', lease) }),
     host,

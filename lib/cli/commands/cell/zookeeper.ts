@@ -116,7 +116,7 @@ function addCommands(cell: Command, toAction: ToAction): void {
 }
 
 async function importTree(call: CommandCall<ImportFlags>): Promise<number> {
-  const { words, options, connection, print, json } = call;
+  const { args: words, options, connection, print, json } = call;
   const { cell: name, user, lease, cutOver, undo } = options;
   if (cutOver && undo) throw usage('--cut-over and --undo exclude each other.');
   const [, host, port] = /^(.+):(\d{1,5})$/.exec(words[0]!) ?? [];

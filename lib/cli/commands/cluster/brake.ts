@@ -1,6 +1,6 @@
 /** `tenure brake release <cluster>`: expires all unresponsive members, however many there are. */
 import type { Command } from 'commander';
-import { showMs } from '../../../base/durations.js';
+import { formatDuration } from '../../../base/durations.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { terminationSignal } from '../../process/termination.js';
@@ -25,7 +25,7 @@ export function registerBrake(program: Command, toAction: ToAction): void {
     .action(toAction(release));
 }
 
-async function release({ words, connection, options, print, note, json }: CommandCall<object>): Promise<number> {
+async function release({ args: words, connection, options, print, note, json }: CommandCall<object>): Promise<number> {
   await using cluster = await connection.cluster(words[0]!);
   const signal = terminationSignal();
   note(`tenure: Watching the members of ${cluster.name} for one lease.`);
@@ -36,6 +36,6 @@ async function release({ words, connection, options, print, note, json }: Comman
   if (options.json) json({ expired: ids });
   else if (isInterrupted) note('tenure: Interrupted: no member was expired.');
   else if (ids.length === 0) print('All members are responsive: none was expired.');
-  else print(`Expired after ${showMs(performance.now() - began)} without a heartbeat: ${ids.join(', ')}.`);
+  else print(`Expired after ${formatDuration(performance.now() - began)} without a heartbeat: ${ids.join(', ')}.`);
   return isInterrupted ? EXIT.timedOut : EXIT.done;
 }

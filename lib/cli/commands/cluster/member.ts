@@ -9,7 +9,7 @@ const SUMMARIES = {
   up: 'clear the override',
 } as const;
 
-type Said = keyof typeof SUMMARIES;
+type StatusArgument = keyof typeof SUMMARIES;
 
 interface MemberOptions {
   readonly why?: string;
@@ -24,7 +24,7 @@ export function registerMember(program: Command, toAction: ToAction): void {
         'watchers see the change. The process keeps running and stays a member. The override belongs to the id, so ' +
         'it survives a restart.',
     );
-  for (const status of Object.keys(SUMMARIES) as Said[]) {
+  for (const status of Object.keys(SUMMARIES) as StatusArgument[]) {
     const command = member
       .command(status)
       .summary(SUMMARIES[status])
@@ -41,8 +41,8 @@ export function registerMember(program: Command, toAction: ToAction): void {
 }
 
 async function override(
-  { words, connection, options, print, note, json }: CommandCall<MemberOptions>,
-  status: Said,
+  { args: words, connection, options, print, note, json }: CommandCall<MemberOptions>,
+  status: StatusArgument,
 ): Promise<number> {
   const [name, id] = words as [string, string];
   await using cluster = await connection.cluster(name);

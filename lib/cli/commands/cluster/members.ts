@@ -1,6 +1,6 @@
 /** `tenure members <cluster>`: lists the members, or follows membership changes with --watch. */
 import type { Command } from 'commander';
-import { showMs } from '../../../base/durations.js';
+import { formatDuration } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { Member, MemberChange, Override } from '../../../cluster/index.js';
 import { MAX_REASON_BYTES } from '../../../cluster/override.js';
@@ -30,7 +30,15 @@ export function registerMembers(program: Command, toAction: ToAction): void {
 
 const HEAD = ['ID', 'STATUS', 'ADDRESS', 'ZONE', 'FOR', 'METADATA'];
 
-async function list({ words, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
+async function list({
+  args: words,
+  connection,
+  options,
+  print,
+  note,
+  json,
+  style,
+}: CommandCall<object>): Promise<number> {
   await using cluster = await connection.cluster(words[0]!);
   const malformed: string[] = [];
   cluster.on('error', ({ message }) => malformed.push(message));
@@ -48,12 +56,20 @@ async function list({ words, connection, options, print, note, json, style }: Co
 
 function overrideLine({ id, status, why, setAt }: Override, members: readonly Member[]): string {
   const absent = members.some((member) => member.id === id) ? '' : ' (not currently a member)';
-  const ago = setAt === undefined ? '' : ` ${showMs(Math.max(0, Date.now() - setAt))} ago`;
+  const ago = setAt === undefined ? '' : ` ${formatDuration(Math.max(0, Date.now() - setAt))} ago`;
   const reason = why === undefined ? '.' : `: ${plainText(why, MAX_REASON_BYTES)}`;
   return `An operator set ${plainText(id, MAX_COLUMN_CHARS)}${absent} to ${status}${ago}${reason}`;
 }
 
-async function watch({ words, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
+async function watch({
+  args: words,
+  connection,
+  options,
+  print,
+  note,
+  json,
+  style,
+}: CommandCall<object>): Promise<number> {
   await using cluster = await connection.cluster(words[0]!);
   cluster.on('error', (error) => note(`tenure: ${explainError(error, connection).message}`));
   for await (const change of cluster.watch({ signal: terminationSignal() })) {
@@ -67,12 +83,12 @@ const changeLine = ({ what, member, why }: MemberChange): string =>
   [
     what.padEnd('changed'.length),
     plainText(member.id, MAX_COLUMN_CHARS),
-    what === 'left' ? (why ?? '') : said(member).join('  '),
+    what === 'left' ? (why ?? '') : detailsOf(member).join('  '),
   ]
     .join('  ')
     .trimEnd();
 
-const said = ({ status, address, zone, metadata }: Member): string[] =>
+const detailsOf = ({ status, address, zone, metadata }: Member): string[] =>
   [status, address ?? '', zone ?? '', ...pairs(metadata)]
     .filter(Boolean)
     .map((text) => plainText(text, MAX_COLUMN_CHARS));
@@ -82,5 +98,9 @@ const pairs = (metadata: Member['metadata']): string[] =>
 
 function row({ id, status, address, zone, joinedAt, metadata }: Member): string[] {
   const texts = [id, status, address ?? '-', zone ?? '-'].map((text) => plainText(text, MAX_COLUMN_CHARS));
-  return [...texts, showMs(Math.max(0, Date.now() - joinedAt)), plainText(pairs(metadata).join(' '), MAX_COLUMN_CHARS)];
+  return [
+    ...texts,
+    formatDuration(Math.max(0, Date.now() - joinedAt)),
+    plainText(pairs(metadata).join(' '), MAX_COLUMN_CHARS),
+  ];
 }

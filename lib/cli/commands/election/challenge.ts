@@ -1,13 +1,13 @@
 /** `tenure challenge` and `tenure resign`: ask the leader to step down. Every leader yields to an operator. */
 
 import type { Command } from 'commander';
-import { showMs } from '../../../base/durations.js';
+import { formatDuration } from '../../../base/durations.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
 import { changeLine } from './leader-state.js';
-import { outcomePrinter, pollOffice } from './operator-command.js';
+import { outcomePrinter, pollLeader } from './operator-command.js';
 
 interface ChallengeOptions {
   readonly why?: string;
@@ -37,31 +37,39 @@ async function challenge(
   { why, wait = false, timeout }: ChallengeOptions,
 ): Promise<number> {
   const limitMs = timeout === undefined ? undefined : parseDurationMs('--timeout', timeout);
-  await using election = call.connection.election(call.words[0]!);
+  await using election = call.connection.election(call.args[0]!);
   const before = await election.leader();
-  const answer = outcomePrinter(call, 'asked', 'ended');
+  const printOutcome = outcomePrinter(call, 'asked', 'ended');
   if (before.holder === undefined) {
-    answer('nobody', before, `${election.name} has no leader: ${changeLine(before)}.`);
+    printOutcome('nobody', before, `${election.name} has no leader: ${changeLine(before)}.`);
     return EXIT.nobody;
   }
-  const { challenged, office } = await election.challenge({ why });
+  const { challenged, office: status } = await election.challenge({ why });
   if (!challenged) {
-    answer('changed', office, `The leader of ${election.name} has just changed: ${changeLine(office)}. Try again.`);
+    printOutcome(
+      'changed',
+      status,
+      `The leader of ${election.name} has just changed: ${changeLine(status)}. Try again.`,
+    );
     return EXIT.nobody;
   }
   const leader = `${before.holder}, leader of ${election.name} in term ${before.term},`;
   if (!wait) {
-    answer('asked', office, `${leader} was asked to step down.`);
+    printOutcome('asked', status, `${leader} was asked to step down.`);
     return EXIT.done;
   }
-  const patienceMs = limitMs ?? (before.leaseMs ?? 0) + (before.renewMs ?? 0);
+  const timeoutMs = limitMs ?? (before.leaseMs ?? 0) + (before.renewMs ?? 0);
   const hasEnded = ({ term, holder }: LeaderStatus) => term !== before.term || holder !== before.holder;
-  const after = await pollOffice(election, patienceMs, hasEnded);
+  const after = await pollLeader(election, timeoutMs, hasEnded);
   if (after === undefined) {
-    answer('timed out', office, `${leader} was asked to step down, but still leads after ${showMs(patienceMs)}.`);
+    printOutcome(
+      'timed out',
+      status,
+      `${leader} was asked to step down, but still leads after ${formatDuration(timeoutMs)}.`,
+    );
     return EXIT.timedOut;
   }
-  answer('ended', after, `${leader} stepped down: ${changeLine(after)}.`);
+  printOutcome('ended', after, `${leader} stepped down: ${changeLine(after)}.`);
   return EXIT.done;
 }
 

@@ -23,7 +23,7 @@ export function registerHistory(program: Command, toAction: ToAction): void {
     .action(toAction(history));
 }
 
-async function history({ words, connection, options, print, note, json }: CommandCall<object>): Promise<number> {
+async function history({ args: words, connection, options, print, note, json }: CommandCall<object>): Promise<number> {
   const name = words[0]!;
   await using election = connection.election(name); // validates the name
   const { events, malformed } = await allChanges(connection, election.name);

@@ -1,10 +1,10 @@
 /** Leadership changes from the table's stream, for `history` and `status`. */
-import { showMs, showTime } from '../../../base/durations.js';
+import { formatDuration, formatTime } from '../../../base/durations.js';
 import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { Connection } from '../../connection.js';
-import { type Reading, recordsOf } from './stream-reader.js';
+import { type ReadOptions, recordsOf } from './stream-reader.js';
 
-const WHOLE: Reading = { newestFirst: false, emptyPages: 5 };
+const FULL_READ: ReadOptions = { newestFirst: false, emptyPages: 5 };
 /** The time that `status` may spend reading the stream. */
 const LAST_LIMIT_MS = 1_500;
 
@@ -18,7 +18,7 @@ export interface Changes {
 /** All changes of the last 24 hours. */
 export async function allChanges(connection: Connection, election: string): Promise<Changes> {
   const collected = await collector();
-  for await (const records of recordsOf(connection, election, WHOLE)) for (const one of records) collected.add(one);
+  for await (const records of recordsOf(connection, election, FULL_READ)) for (const one of records) collected.add(one);
   return collected.changes();
 }
 
@@ -26,19 +26,19 @@ export async function allChanges(connection: Connection, election: string): Prom
 export async function lastChanges(
   connection: Connection,
   election: string,
-  most: number,
+  max: number,
 ): Promise<readonly LeadershipEvent[] | undefined> {
   const collected = await collector();
   const signal = AbortSignal.timeout(LAST_LIMIT_MS);
   try {
     for await (const records of recordsOf(connection, election, { newestFirst: true, emptyPages: 2, signal })) {
       for (const one of records) collected.add(one);
-      if (collected.size >= most) break;
+      if (collected.size >= max) break;
     }
   } catch {
     if (collected.size === 0) return undefined;
   }
-  return collected.changes().events.slice(-most);
+  return collected.changes().events.slice(-max);
 }
 
 type Collector = { add(record: unknown): void; readonly size: number; changes(): Changes };
@@ -70,7 +70,7 @@ export const changeJson = ({ type, detail }: LeadershipEvent) => ({ type, ...det
 
 /** A change as a table row: time, term and description. */
 export function changeRow({ type, detail }: LeadershipEvent): string[] {
-  return [showTime(detail.at), `term ${detail.term}`, sentence({ type, detail })];
+  return [formatTime(detail.at), `term ${detail.term}`, sentence({ type, detail })];
 }
 
 function sentence({ type, detail }: LeadershipEvent): string {
@@ -84,6 +84,6 @@ function sentence({ type, detail }: LeadershipEvent): string {
   if (type === 'Leader Revoked') return `${d.previous} was revoked${d.dead ? ', confirmed dead' : ''}`;
   if (d.relay) return `${d.holder} continues in its next runner`;
   const before = d.previous === undefined ? 'first leader' : `after ${d.previous}: ${d.reason ?? 'no reason given'}`;
-  const gap = d.withoutLeaderMs === undefined ? '' : `, ${showMs(d.withoutLeaderMs)} without a leader`;
+  const gap = d.withoutLeaderMs === undefined ? '' : `, ${formatDuration(d.withoutLeaderMs)} without a leader`;
   return `${d.holder} was elected (${before}${gap})`;
 }

@@ -16,7 +16,7 @@ import {
   deadlineIn,
   leftUntil,
 } from '../../process/deadline-enforcer-client.js';
-import { type Ended, ProcessGroup } from '../../process/process-group.js';
+import { type ExitStatus, ProcessGroup } from '../../process/process-group.js';
 
 export interface LeaderCommandOptions {
   readonly command: readonly string[];
@@ -28,7 +28,7 @@ export interface LeaderCommandOptions {
 }
 
 /** How the command ended: it exited by itself, or leadership was lost. */
-export type CommandEnd = { readonly ended: Ended } | { readonly lost: LostReason; readonly killed: boolean };
+export type CommandEnd = { readonly ended: ExitStatus } | { readonly lost: LostReason; readonly killed: boolean };
 
 export class LeaderCommand {
   #group: ProcessGroup | undefined;
@@ -63,15 +63,15 @@ export class LeaderCommand {
     const group = new ProcessGroup(this.options.command, this.#environment(leadership.term));
     this.#group = group;
     guardianProcess.killFirst(group.pid);
-    const stopListening = this.election.on('heartbeat', () => this.#keepDeadline(group, leadership));
+    const stopListening = this.election.on('heartbeat', () => this.#extendDeadline(group, leadership));
     try {
       // The command must not start until the enforcer has its deadline.
-      await Promise.race([this.#keepDeadline(group, leadership), anySet(leadership.signal)]);
+      await Promise.race([this.#extendDeadline(group, leadership), anySet(leadership.signal)]);
       if (!leadership.signal.aborted) {
         note(`running ${this.options.command[0]} (process ${group.pid})`);
-        group.go();
+        group.start();
       }
-      return await this.#untilTheEnd(group, leadership, note);
+      return await this.#waitForEnd(group, leadership, note);
     } finally {
       stopListening();
       this.enforcer.release(group.pid);
@@ -80,7 +80,7 @@ export class LeaderCommand {
     }
   }
 
-  async #untilTheEnd(
+  async #waitForEnd(
     group: ProcessGroup,
     leadership: Leadership,
     note: (sentence: string) => void,
@@ -90,7 +90,7 @@ export class LeaderCommand {
     // Reading the signal checks the clock, so a command that the enforcer killed does not count as having exited by
     // itself.
     if (first !== undefined && !leadership.signal.aborted) {
-      if (group.isThere()) {
+      if (group.isAlive()) {
         note('the command exited and left processes in its group: stopping them');
         await group.end(this.options.graceMs);
       }
@@ -116,7 +116,7 @@ export class LeaderCommand {
     return Math.max(0, Math.min(graceMs, leftUntil(this.#deadline) - killMs / 2));
   }
 
-  async #keepDeadline(group: ProcessGroup, leadership: Leadership): Promise<void> {
+  async #extendDeadline(group: ProcessGroup, leadership: Leadership): Promise<void> {
     const left = leadership.remainingMs();
     if (left <= 0) return;
     this.#deadline = deadlineIn(left - this.options.killMs / 2);

@@ -12,12 +12,12 @@ import { endingOf } from '../../../names/reasons.js';
  * - `vacant`: the last term has ended.
  * - `new`: no leader was ever elected.
  */
-export type OfficeState = 'led' | 'silent' | 'vacant' | 'new';
+export type LeadershipState = 'led' | 'silent' | 'vacant' | 'new';
 
-export function stateOf(office: LeaderStatus): OfficeState {
-  if (office.term === 0) return 'new';
-  if (office.holder === undefined) return 'vacant';
-  return (leaseLeftMs(office) ?? 0) > 0 ? 'led' : 'silent';
+export function stateOf(status: LeaderStatus): LeadershipState {
+  if (status.term === 0) return 'new';
+  if (status.holder === undefined) return 'vacant';
+  return (leaseLeftMs(status) ?? 0) > 0 ? 'led' : 'silent';
 }
 
 /** An estimate of the remaining lease, from two hosts' clocks. Undefined if there is no holder. */
@@ -27,27 +27,27 @@ export function leaseLeftMs({ holder, leaseMs, ageMs }: LeaderStatus): number | 
 }
 
 /** The JSON form. Its field names are public: see docs/reference/cli.md. */
-export function officeJson(office: LeaderStatus) {
-  return { ...office, state: stateOf(office), leaseLeftMs: leaseLeftMs(office) };
+export function statusJson(status: LeaderStatus) {
+  return { ...status, state: stateOf(status), leaseLeftMs: leaseLeftMs(status) };
 }
 
 /** Describes when a vacant lease can be acquired, and by whom. */
-export function whenFree(office: LeaderStatus): string {
-  const { successor, leaseMs, renewMs } = office;
-  if (!endingOf(office).isFree)
+export function availabilityOf(status: LeaderStatus): string {
+  const { successor, leaseMs, renewMs } = status;
+  if (!endingOf(status).isFree)
     return `available after it stays unchanged for one lease (${leaseMs ?? '?'} ms): the old leader may be alive`;
   if (successor !== undefined) return `reserved for ${successor} for ${2 * (renewMs ?? 0)} ms, then available`;
   return 'available now';
 }
 
 /** Describes a leadership change in one line. */
-export function changeLine(office: LeaderStatus): string {
-  const { term, holder, previous, reason, value, dead, successor } = office;
+export function changeLine(status: LeaderStatus): string {
+  const { term, holder, previous, reason, value, dead, successor } = status;
   if (term === 0) return 'no leader has been elected yet';
   const how = reason === 'revoked' && dead ? 'revoked, dead' : reason;
   if (holder === undefined) {
-    const heir = successor === undefined ? '' : `; reserved for ${successor}`;
-    return `no leader after term ${term} of ${previous ?? 'nobody'} (${how ?? 'no reason given'}${heir})`;
+    const reservation = successor === undefined ? '' : `; reserved for ${successor}`;
+    return `no leader after term ${term} of ${previous ?? 'nobody'} (${how ?? 'no reason given'}${reservation})`;
   }
   const before = previous === undefined ? 'first leader' : `after ${previous}: ${how ?? 'no reason given'}`;
   const proclaims = value === undefined ? '' : `, proclaims ${show(value)}`;

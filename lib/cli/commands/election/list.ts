@@ -1,13 +1,13 @@
 /** `tenure ls`: lists all elections of the table. */
 
 import type { Command } from 'commander';
-import { showMs } from '../../../base/durations.js';
+import { formatDuration } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { asTable, MAX_COLUMN_CHARS, shortened } from '../../output/style.js';
-import { leaseLeftMs, officeJson, stateOf } from './leader-state.js';
+import { leaseLeftMs, stateOf, statusJson } from './leader-state.js';
 import { allElections } from './table-scan.js';
 
 export function registerList(program: Command, toAction: ToAction): void {
@@ -30,8 +30,8 @@ export function registerList(program: Command, toAction: ToAction): void {
 const HEAD = ['ELECTION', 'STATE', 'TERM', 'LEADER', 'FOR', 'LEASE LEFT', 'PREVIOUS'];
 
 async function list({ connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
-  const { offices, malformed } = await allElections(connection.client, connection.tableName);
-  if (options.json) json(offices.map(officeJson));
+  const { statuses: offices, malformed } = await allElections(connection.client, connection.tableName);
+  if (options.json) json(offices.map(statusJson));
   else if (offices.length === 0) note(`There are no elections in table ${connection.tableName} ${connection.place}.`);
   else {
     for (const line of asTable(HEAD, offices.map(row), style)) print(line);
@@ -40,19 +40,19 @@ async function list({ connection, options, print, note, json, style }: CommandCa
   return malformed.length > 0 ? EXIT.failed : EXIT.done;
 }
 
-function row(office: LeaderStatus): string[] {
-  const { election, term, holder, acquiredAt, vacatedAt, previous, reason } = office;
+function row(status: LeaderStatus): string[] {
+  const { election, term, holder, acquiredAt, vacatedAt, previous, reason } = status;
   const from = holder === undefined ? vacatedAt : acquiredAt;
-  const left = leaseLeftMs(office);
+  const left = leaseLeftMs(status);
   // There has been no leader since the lease expired.
   const forMs = left !== undefined && left <= 0 ? -left : from === undefined ? undefined : Date.now() - from;
   return [
     election,
-    stateOf(office),
+    stateOf(status),
     String(term),
     plainText(holder ?? '-', MAX_COLUMN_CHARS),
-    forMs === undefined ? '-' : showMs(Math.max(0, forMs)),
-    left === undefined ? '-' : left > 0 ? `about ${showMs(left)}` : 'none',
+    forMs === undefined ? '-' : formatDuration(Math.max(0, forMs)),
+    left === undefined ? '-' : left > 0 ? `about ${formatDuration(left)}` : 'none',
     previous === undefined ? '-' : plainText(`${previous}: ${reason ?? '?'}`, MAX_COLUMN_CHARS),
   ];
 }

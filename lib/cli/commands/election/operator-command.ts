@@ -4,33 +4,33 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Election } from '../../../election/election.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall } from '../../command.js';
-import { officeJson } from './leader-state.js';
+import { statusJson } from './leader-state.js';
 
 const POLL_EVERY_MS = 200;
 
 /** Prints an outcome as JSON or text. Text goes to standard output on success, and to standard error otherwise. */
-export type PrintOutcome = (outcome: string, office: LeaderStatus, sentence: string) => void;
+export type PrintOutcome = (outcome: string, status: LeaderStatus, sentence: string) => void;
 
 /** @param successes the outcomes that count as success */
 export function outcomePrinter(
   { options, print, note, json }: CommandCall<object>,
   ...successes: readonly string[]
 ): PrintOutcome {
-  return (outcome, office, sentence) => {
-    if (options.json) json({ outcome, office: officeJson(office) });
+  return (outcome, status, sentence) => {
+    if (options.json) json({ outcome, office: statusJson(status) });
     else (successes.includes(outcome) ? print : note)(sentence);
   };
 }
 
 /** Polls the leader's status until `isWanted` accepts it. Returns undefined after `limitMs`. */
-export async function pollOffice(
+export async function pollLeader(
   election: Election,
   limitMs: number,
-  isWanted: (office: LeaderStatus) => boolean,
+  isWanted: (status: LeaderStatus) => boolean,
 ): Promise<LeaderStatus | undefined> {
   for (const until = performance.now() + limitMs; ; await sleep(POLL_EVERY_MS)) {
-    const office = await election.leader();
-    if (isWanted(office)) return office;
+    const status = await election.leader();
+    if (isWanted(status)) return status;
     if (performance.now() >= until) return undefined;
   }
 }

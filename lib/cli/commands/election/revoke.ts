@@ -3,7 +3,7 @@
 import { createInterface } from 'node:readline/promises';
 import type { Command } from 'commander';
 import { show } from '../../../base/errors.js';
-import { visible } from '../../../base/plain-text.js';
+import { escapeInvisible } from '../../../base/plain-text.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, usage } from '../../failure.js';
@@ -16,8 +16,8 @@ interface RevokeOptions {
   readonly yes?: boolean;
 }
 
-const WITHOUT_PROOF = 'No candidate takes over until its lease has expired.';
-const WITH_PROOF =
+const PLAIN_EFFECT = 'No candidate takes over until its lease has expired.';
+const DEAD_EFFECT =
   'A standby can take over immediately. If the process is in fact running, there will be two leaders, and only ' +
   'fencing protects your data.';
 
@@ -27,9 +27,9 @@ export function registerRevoke(program: Command, toAction: ToAction): void {
     .summary('remove an unresponsive leader')
     .description(
       'Ends the given term. Naming the term prevents removing a later leader by mistake. A live leader stops at ' +
-        `its next heartbeat. ${WITHOUT_PROOF}\n\n` +
+        `its next heartbeat. ${PLAIN_EFFECT}\n\n` +
         'Use --dead only if the process can never run again, for example because its host is gone. Being ' +
-        `unresponsive is not proof. ${WITH_PROOF} --dead also applies to a term that is already revoked.`,
+        `unresponsive is not proof. ${DEAD_EFFECT} --dead also applies to a term that is already revoked.`,
     )
     .argument('<election>', 'the election name')
     .requiredOption('--term <number>', "the leader's term, as shown by `tenure status`")
@@ -43,29 +43,29 @@ export function registerRevoke(program: Command, toAction: ToAction): void {
 }
 
 async function revoke(call: CommandCall<RevokeOptions>): Promise<number> {
-  const { options, connection, words } = call;
+  const { options, connection, args: words } = call;
   const { dead = false } = options;
   const term = termOf(options.term);
   await using election = connection.election(words[0]!);
   const before = await election.leader();
-  const answer = outcomePrinter(call, 'revoked');
+  const printOutcome = outcomePrinter(call, 'revoked');
   // --dead may follow an earlier revoke, which has already cleared the holder.
   const holder = before.holder ?? (dead && before.reason === 'revoked' ? before.previous : undefined);
   if (before.term !== term || holder === undefined) {
-    answer('not in office', before, `Nothing was revoked: ${notInOffice(term, before)}.`);
+    printOutcome('not in office', before, `Nothing was revoked: ${termNotActive(term, before)}.`);
     return EXIT.nobody;
   }
-  const meaning = dead ? WITH_PROOF : WITHOUT_PROOF;
+  const meaning = dead ? DEAD_EFFECT : PLAIN_EFFECT;
   if (!options.yes && !(await confirmed(`Revoke ${holder}, leader of ${election.name} in term ${term}? ${meaning}`))) {
-    answer('kept', before, 'Cancelled.');
+    printOutcome('kept', before, 'Cancelled.');
     return EXIT.failed;
   }
-  const { revoked, office } = await election.revoke({ term, holder, dead });
+  const { revoked, office: status } = await election.revoke({ term, holder, dead });
   if (!revoked) {
-    answer('not in office', office, `Nothing was revoked: ${notInOffice(term, office)}.`);
+    printOutcome('not in office', status, `Nothing was revoked: ${termNotActive(term, status)}.`);
     return EXIT.nobody;
   }
-  answer('revoked', office, `Revoked ${holder} in term ${term} of ${election.name}. ${meaning}`);
+  printOutcome('revoked', status, `Revoked ${holder} in term ${term} of ${election.name}. ${meaning}`);
   return EXIT.done;
 }
 
@@ -75,14 +75,14 @@ function termOf(text: string): number {
   throw usage(`--term must be a positive integer, as shown by \`tenure status\`, but is ${show(text)}.`);
 }
 
-const notInOffice = (term: number, office: LeaderStatus) => `term ${term} is not active; ${changeLine(office)}`;
+const termNotActive = (term: number, status: LeaderStatus) => `term ${term} is not active; ${changeLine(status)}`;
 
 async function confirmed(question: string): Promise<boolean> {
   if (!process.stdin.isTTY)
     throw usage('Revoking needs confirmation, but standard input is not a terminal: add --yes.');
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   try {
-    return /^y(es)?$/i.test((await lines.question(`${visible(question)} [y/N] `)).trim());
+    return /^y(es)?$/i.test((await lines.question(`${escapeInvisible(question)} [y/N] `)).trim());
   } finally {
     lines.close();
   }

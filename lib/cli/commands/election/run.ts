@@ -3,10 +3,10 @@
 import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
 import { realClock } from '../../../base/clock.js';
-import { showMs } from '../../../base/durations.js';
+import { formatDuration } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
 import { leaseClientConfig } from '../../../dynamo/client.js';
-import { patienceMs } from '../../../election/campaign/try-run.js';
+import { tryTimeoutMs } from '../../../election/campaign/try-run.js';
 import { Election } from '../../../election/election.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { ElectionOptions } from '../../../election/options.js';
@@ -17,17 +17,17 @@ import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
-import { newsOnly } from '../../output/terminal.js';
+import { repeatFilter } from '../../output/terminal.js';
 import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.js';
 import { checkCommand, refuseSwallowedFlags } from '../../process/find-command.js';
-import { exitCodeOf, howItEnded } from '../../process/process-group.js';
-import { onEnding } from '../../process/termination.js';
+import { describeExit, exitCodeOf } from '../../process/process-group.js';
+import { onShutdown } from '../../process/termination.js';
 import { timingsFromFlags } from '../../timing-flags.js';
 import { LeaderCommand } from './leader-command.js';
 import { changeLine, stateOf } from './leader-state.js';
 
 /** Signals that are forwarded to the command. */
-const PASSED = ['SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
+const FORWARDED_SIGNALS = ['SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
 
 export function registerRun(program: Command, toAction: ToAction): void {
   program
@@ -87,7 +87,7 @@ Examples:
 }
 
 async function run(call: CommandCall<RunFlags>): Promise<number> {
-  const { words, options, connection } = call;
+  const { args: words, options, connection } = call;
   const [name = '', ...command] = words;
   if (process.platform === 'win32')
     throw new Failure('`tenure run` needs process groups, which Windows does not have.');
@@ -97,11 +97,11 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
   const { tableName } = connection;
   const client = connection.clientWith(leaseClientConfig(candidate.requestTimeoutMs));
   const election = new Election({ name, tableName, client, guardian: true, ...candidate });
-  const tell = reporter(call, election);
-  const found = await firstLook(call, name, tell);
-  const why = found && whyNotNow(found, limits, Date.now());
+  const report = reporter(call, election);
+  const found = await preflight(call, name, report);
+  const why = found && reasonToSkip(found, limits, Date.now());
   if (why !== undefined) {
-    tell('not elected', `not campaigning: ${why}`);
+    report('not elected', `not campaigning: ${why}`);
     return EXIT.notLeading;
   }
 
@@ -115,26 +115,26 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
     stopping.abort();
   };
   const release = catchSignals(leaderCommand, (signal, again) => {
-    tell('asked to end', `${signal}: ${again ? 'killing the command' : 'stopping when the next heartbeat is due'}`);
+    report('asked to end', `${signal}: ${again ? 'killing the command' : 'stopping when the next heartbeat is due'}`);
     if (again) exitCode = EXIT.bySignal + constants.signals[signal];
     finish(EXIT.done);
   });
-  const unlimit = keepLimits(election, limits, candidate, found, (code, reason) => {
-    tell('limit', reason);
+  const cancelLimits = enforceLimits(election, limits, candidate, found, (code, reason) => {
+    report('limit', reason);
     leaderCommand.forward('SIGTERM');
     finish(code);
   });
   reportErrors(call, election, () => finish(EXIT.failed));
-  tell('stands', `campaigning for ${name} as ${election.id}`);
+  report('stands', `campaigning for ${name} as ${election.id}`);
   try {
     await election.run(
       async (leadership) => {
         const { term } = leadership;
-        tell('elected', `elected: term ${term}`, { term });
-        const end = await leaderCommand.run(leadership, (sentence) => tell('serves', sentence, { term }));
+        report('elected', `elected: term ${term}`, { term });
+        const end = await leaderCommand.run(leadership, (sentence) => report('serves', sentence, { term }));
         if ('ended' in end) {
           const code = exitCodeOf(end.ended);
-          tell('command ended', `the command ended ${howItEnded(end.ended)}; releasing the lease`, {
+          report('command ended', `the command ended ${describeExit(end.ended)}; releasing the lease`, {
             term,
             exitCode: code,
           });
@@ -144,14 +144,14 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
         }
         const how = end.killed ? 'was killed' : 'stopped gracefully';
         const reason = `${end.lost}: ${lostSentence(end.lost)}`;
-        tell('lost', `term ${term} is over (${reason}); the command ${how}`, { term, reason: end.lost });
+        report('lost', `term ${term} is over (${reason}); the command ${how}`, { term, reason: end.lost });
         if (endsWhenLost) finish(EXIT.notLeading);
       },
       { signal: stopping.signal },
     );
     await election.close();
   } finally {
-    unlimit();
+    cancelLimits();
     release();
     enforcer.close();
   }
@@ -162,28 +162,28 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
  * Reads the leader once, so that a permanent error fails fast. Transient errors are left to the campaign's retries. The
  * read has a longer timeout than a heartbeat, because a process's first request is its slowest.
  */
-async function firstLook(
+async function preflight(
   { connection }: CommandCall<RunFlags>,
   name: string,
-  tell: Tell,
+  report: ReportEvent,
 ): Promise<LeaderStatus | undefined> {
-  await using onlooker = connection.election(name);
+  await using observer = connection.election(name);
   try {
-    const office = await onlooker.leader();
-    if (office.holder !== undefined) tell('office', changeLine(office), { term: office.term });
-    return office;
+    const status = await observer.leader();
+    if (status.holder !== undefined) report('office', changeLine(status), { term: status.term });
+    return status;
   } catch (error) {
     const { permanent, message } = explainError(error, connection);
     if (permanent) throw error;
-    tell('error', `${message} Retrying.`);
+    report('error', `${message} Retrying.`);
     return undefined;
   }
 }
 
-type Tell = (event: string, sentence: string, facts?: object) => void;
+type ReportEvent = (event: string, sentence: string, facts?: object) => void;
 
 /** Reports events on standard error, because standard output belongs to the command. */
-function reporter({ options, note }: CommandCall<RunFlags>, election: Election): Tell {
+function reporter({ options, note }: CommandCall<RunFlags>, election: Election): ReportEvent {
   return (event: string, sentence: string, facts: object = {}) => {
     if (options.quiet) return;
     if (!options.json) return note(`tenure: ${election.name}: ${sentence}`);
@@ -206,26 +206,26 @@ function reportErrors(
   election: Election,
   giveUp: () => void,
 ): void {
-  const isNews = newsOnly();
+  const shouldReport = repeatFilter();
   election.on('error', (error) => {
     const { message } = explainError(error, connection);
     if (error.permanent && election.state !== 'leading') giveUp();
-    if (!isNews(message)) return;
+    if (!shouldReport(message)) return;
     if (options.json) note(JSON.stringify({ at: Date.now(), event: 'error', code: error.code, message }));
     else note(`tenure: ${election.name}: ${message}`);
   });
 }
 
 function catchSignals(command: LeaderCommand, onSignal: (signal: NodeJS.Signals, again: boolean) => void): () => void {
-  const release = onEnding((signal, again) => {
+  const release = onShutdown((signal, again) => {
     onSignal(signal, again);
     if (again) command.kill();
   });
-  const passing = (signal: NodeJS.Signals) => command.forward(signal);
-  for (const signal of PASSED) process.on(signal, passing);
+  const forwardSignal = (signal: NodeJS.Signals) => command.forward(signal);
+  for (const signal of FORWARDED_SIGNALS) process.on(signal, forwardSignal);
   return () => {
     release();
-    for (const signal of PASSED) process.off(signal, passing);
+    for (const signal of FORWARDED_SIGNALS) process.off(signal, forwardSignal);
   };
 }
 
@@ -254,7 +254,7 @@ interface RunSettings {
   /** Whether to exit when the command exits. */
   readonly once: boolean;
   readonly endsWhenLost: boolean;
-  readonly limits: Limits;
+  readonly limits: RunLimits;
 }
 
 const FLAGS = { leaseMs: '--lease', renewMs: '--heartbeat', stepDownMs: '--grace' };
@@ -289,7 +289,7 @@ function settingsOf(flags: RunFlags): RunSettings {
 }
 
 /** The flags that end a run although nothing has failed. */
-interface Limits {
+interface RunLimits {
   /** `--try`: give up if another candidate leads or wins. */
   readonly tries: boolean;
   /** `--apart`: give up if the last term ended within this time. */
@@ -301,14 +301,14 @@ interface Limits {
 }
 
 /** The reason not to campaign, if there is one. Compares two hosts' clocks, so `apartMs` must exceed their skew. */
-function whyNotNow(office: LeaderStatus, { tries, apartMs }: Limits, now: number): string | undefined {
-  const { holder, term, previous, vacatedAt, reason } = office;
+function reasonToSkip(status: LeaderStatus, { tries, apartMs }: RunLimits, now: number): string | undefined {
+  const { holder, term, previous, vacatedAt, reason } = status;
   if (!tries) return undefined;
-  if (stateOf(office) === 'led') return `${holder} leads term ${term}`;
+  if (stateOf(status) === 'led') return `${holder} leads term ${term}`;
   if (holder !== undefined || vacatedAt === undefined || reason !== 'resigned') return undefined;
   const agoMs = Math.abs(now - vacatedAt);
   return agoMs < apartMs
-    ? `${previous} ended term ${term} ${showMs(agoMs)} ago, and --apart is ${showMs(apartMs)}`
+    ? `${previous} ended term ${term} ${formatDuration(agoMs)} ago, and --apart is ${formatDuration(apartMs)}`
     : undefined;
 }
 
@@ -319,9 +319,9 @@ function whyNotNow(office: LeaderStatus, { tries, apartMs }: Limits, now: number
  * @param end receives the exit code and the reason
  * @returns a function that cancels the limits
  */
-function keepLimits(
+function enforceLimits(
   election: Election,
-  { tries, waitMs, timeoutMs }: Limits,
+  { tries, waitMs, timeoutMs }: RunLimits,
   own: Timings,
   found: LeaderStatus | undefined,
   end: (exitCode: number, why: string) => void,
@@ -329,28 +329,31 @@ function keepLimits(
   let hasLed = false;
   let term = found?.term;
   // A leader that appears unresponsive may be alive, and observing its expiry takes slightly more than one lease.
-  const seenOutMs = patienceMs(Math.max(own.leaseMs, found?.leaseMs ?? 0), own);
-  const patience = waitMs ?? (tries ? seenOutMs : undefined);
+  const expiryWaitMs = tryTimeoutMs(Math.max(own.leaseMs, found?.leaseMs ?? 0), own);
+  const campaignLimitMs = waitMs ?? (tries ? expiryWaitMs : undefined);
   const after = (ms: number | undefined, then: () => void) => (ms === undefined ? () => {} : realClock.after(ms, then));
   const undo = [
     election.on('elected', () => {
       hasLed = true;
     }),
-    election.on('office', (office) => {
-      const leader = office.holder ?? office.previous;
-      const isLater = term !== undefined && office.term > term;
-      term ??= office.term;
+    election.on('office', (status) => {
+      const leader = status.holder ?? status.previous;
+      const isLater = term !== undefined && status.term > term;
+      term ??= status.term;
       if (tries && !hasLed && isLater && leader !== election.id) {
-        end(EXIT.notLeading, `${leader} won term ${office.term} first`);
+        end(EXIT.notLeading, `${leader} won term ${status.term} first`);
       }
     }),
-    after(patience, () => hasLed || end(EXIT.notLeading, `not elected within ${showMs(patience!)}`)),
+    after(
+      campaignLimitMs,
+      () => hasLed || end(EXIT.notLeading, `not elected within ${formatDuration(campaignLimitMs!)}`),
+    ),
     after(timeoutMs, () => {
       const [code, what] = hasLed ? [EXIT.commandTimedOut, 'stopping the command'] : [EXIT.notLeading, 'not elected'];
-      end(code, `${what}: --timeout ${showMs(timeoutMs!)} has elapsed`);
+      end(code, `${what}: --timeout ${formatDuration(timeoutMs!)} has elapsed`);
     }),
   ];
   return () => {
-    for (const take of undo) take();
+    for (const cancel of undo) cancel();
   };
 }

@@ -1,7 +1,7 @@
 /** `tenure status [election]`: the leader, its remaining lease, the standbys and the latest changes. */
 
 import type { Command } from 'commander';
-import { showMs, showTime } from '../../../base/durations.js';
+import { formatDuration, formatTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
 import { OPERATOR_RANK, RELAY_RANK } from '../../../election/campaign/challenge-rules.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
@@ -12,7 +12,7 @@ import { EXIT } from '../../failure.js';
 import type { Style } from '../../output/style.js';
 import { inColumns, shortened } from '../../output/style.js';
 import { changeJson, changeRow, lastChanges } from './leader-changes.js';
-import { leaseLeftMs, officeJson, stateOf, whenFree } from './leader-state.js';
+import { availabilityOf, leaseLeftMs, stateOf, statusJson } from './leader-state.js';
 import { allElections } from './table-scan.js';
 
 const CHANGES_SHOWN = 4;
@@ -43,34 +43,34 @@ interface StatusFlags {
 }
 
 async function status(call: CommandCall<StatusFlags>): Promise<number> {
-  const [name] = call.words;
+  const [name] = call.args;
   if (name === undefined) return statusOfAll(call);
   const { connection, options, print, json, style } = call;
   await using election = connection.election(name);
-  const office = await election.leader();
+  const leader = await election.leader();
   // Permission to read the record is enough: the roster and the changes are optional.
   const [roster, changes] = await Promise.all([
     election.roster().catch(() => undefined),
-    office.term === 0 ? undefined : lastChanges(connection, name, CHANGES_SHOWN),
+    leader.term === 0 ? undefined : lastChanges(connection, name, CHANGES_SHOWN),
   ]);
-  if (options.json) json({ ...officeJson(office), roster, changes: changes?.map(changeJson) });
+  if (options.json) json({ ...statusJson(leader), roster, changes: changes?.map(changeJson) });
   else {
     const lines = [
-      ...describe(office, style),
+      ...describe(leader, style),
       ...describeRoster(roster, style, options.all === true),
       ...describeChanges(changes, style),
     ];
     for (const line of lines) print(line);
   }
-  return stateOf(office) === 'led' ? EXIT.done : EXIT.nobody;
+  return stateOf(leader) === 'led' ? EXIT.done : EXIT.nobody;
 }
 
 async function statusOfAll({ connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
-  const { offices, malformed } = await allElections(connection.client, connection.tableName);
-  if (options.json) json(offices.map(officeJson));
+  const { statuses: offices, malformed } = await allElections(connection.client, connection.tableName);
+  if (options.json) json(offices.map(statusJson));
   else if (offices.length === 0) note(`There are no elections in table ${connection.tableName} ${connection.place}.`);
   else {
-    const blocks = offices.map((office, at) => [...(at === 0 ? [] : ['']), ...describe(office, style)]);
+    const blocks = offices.map((leader, at) => [...(at === 0 ? [] : ['']), ...describe(leader, style)]);
     for (const line of blocks.flat()) print(line);
   }
   for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);
@@ -78,38 +78,38 @@ async function statusOfAll({ connection, options, print, note, json, style }: Co
 }
 
 /** The status block of one election. */
-function describe(office: LeaderStatus, style: Style): string[] {
+function describe(leader: LeaderStatus, style: Style): string[] {
   const fact = (name: string, text: string | undefined) =>
     text === undefined ? [] : [`  ${style.dim(name.padEnd(10))} ${text}`];
-  const { term, previous, reason, dead, value, priority } = office;
-  const state = stateOf(office);
-  if (state === 'new') return [style.bold(office.election), ...fact('new', 'no leader has been elected yet')];
-  const held = state === 'vacant' ? undefined : office.holder;
+  const { term, previous, reason, dead, value, priority } = leader;
+  const state = stateOf(leader);
+  if (state === 'new') return [style.bold(leader.election), ...fact('new', 'no leader has been elected yet')];
+  const held = state === 'vacant' ? undefined : leader.holder;
   return [
-    style.bold(office.election),
+    style.bold(leader.election),
     ...(held === undefined
-      ? fact('leader', `${style.yellow('nobody')}: vacant after term ${term}${ago(office.vacatedAt)}`)
-      : fact('leader', state === 'led' ? `${style.green(held)}, term ${term}` : silentLine(held, office, style))),
-    ...(held === undefined ? fact('lease', whenFree(office)) : fact('since', since(office.acquiredAt))),
-    ...fact('lease', leaseLine(office, style)),
+      ? fact('leader', `${style.yellow('nobody')}: vacant after term ${term}${ago(leader.vacatedAt)}`)
+      : fact('leader', state === 'led' ? `${style.green(held)}, term ${term}` : expiredLine(held, leader, style))),
+    ...(held === undefined ? fact('lease', availabilityOf(leader)) : fact('since', since(leader.acquiredAt))),
+    ...fact('lease', leaseLine(leader, style)),
     ...fact('value', value === undefined ? undefined : show(value)),
     ...fact('priority', priority ? String(priority) : undefined),
-    ...fact('previous', previous && `${previous}: ${howItEnded(reason)}${dead ? ', confirmed dead' : ''}`),
-    ...fact('challenger', challengerLine(office)),
+    ...fact('previous', previous && `${previous}: ${describeReason(reason)}${dead ? ', confirmed dead' : ''}`),
+    ...fact('challenger', challengerLine(leader)),
   ];
 }
 
 /** The order of succession, if the election has a roster. */
 function describeRoster(roster: readonly RosterMember[] | undefined, style: Style, all: boolean): string[] {
-  const standing = (roster ?? []).filter(({ leads }) => !leads);
+  const standbys = (roster ?? []).filter(({ leads }) => !leads);
   if (roster === undefined || roster.length === 0) return [];
-  const line = standing.filter(({ present }) => present).map(({ id }) => id);
-  const gone = standing.filter(({ present }) => !present).map(({ id }) => id);
-  const most = all ? Number.POSITIVE_INFINITY : undefined;
-  const next = line.length > 0 ? shortened(line, most).join(', then ') : style.yellow('no standbys');
+  const line = standbys.filter(({ present }) => present).map(({ id }) => id);
+  const gone = standbys.filter(({ present }) => !present).map(({ id }) => id);
+  const max = all ? Number.POSITIVE_INFINITY : undefined;
+  const next = line.length > 0 ? shortened(line, max).join(', then ') : style.yellow('no standbys');
   return [
     `  ${style.dim('next'.padEnd(10))} ${next}`,
-    ...(gone.length > 0 ? [`  ${style.dim('absent'.padEnd(10))} ${shortened(gone, most).join(', ')}`] : []),
+    ...(gone.length > 0 ? [`  ${style.dim('absent'.padEnd(10))} ${shortened(gone, max).join(', ')}`] : []),
   ];
 }
 
@@ -119,21 +119,21 @@ function describeChanges(changes: readonly LeadershipEvent[] | undefined, style:
   return rows.map((row, at) => `  ${style.dim((at === 0 ? 'changes' : '').padEnd(10))} ${row}`);
 }
 
-function leaseLine(office: LeaderStatus, style: Style): string | undefined {
-  const left = leaseLeftMs(office);
+function leaseLine(leader: LeaderStatus, style: Style): string | undefined {
+  const left = leaseLeftMs(leader);
   if (left === undefined) return undefined;
-  const { leaseMs = 0, ageMs = 0 } = office;
-  const beat = `last heartbeat ${showMs(Math.max(0, ageMs))} ago`;
-  if (left > 0) return `about ${showMs(Math.min(left, leaseMs))} left of ${showMs(leaseMs)} (${beat})`;
-  return style.red(`expired about ${showMs(-left)} ago (${beat}): no standby has taken over yet`);
+  const { leaseMs = 0, ageMs = 0 } = leader;
+  const beat = `last heartbeat ${formatDuration(Math.max(0, ageMs))} ago`;
+  if (left > 0) return `about ${formatDuration(Math.min(left, leaseMs))} left of ${formatDuration(leaseMs)} (${beat})`;
+  return style.red(`expired about ${formatDuration(-left)} ago (${beat}): no standby has taken over yet`);
 }
 
 /** Explains an expiry, so that a table outage is not mistaken for a resignation. */
-const howItEnded = (reason = 'no reason given'): string =>
+const describeReason = (reason = 'no reason given'): string =>
   reason === 'expired' ? 'expired, because no heartbeat arrived in time' : reason;
 
 /** There is no leader once the lease has expired, whatever the record says. */
-const silentLine = (holder: string, { term }: LeaderStatus, style: Style): string =>
+const expiredLine = (holder: string, { term }: LeaderStatus, style: Style): string =>
   `${style.yellow('nobody')}: the lease of ${holder}, term ${term}, has expired`;
 
 function challengerLine({ challenger }: LeaderStatus): string | undefined {
@@ -144,5 +144,6 @@ function challengerLine({ challenger }: LeaderStatus): string | undefined {
   return `${id} (${by}) requests a hand-over${why === '' ? '' : `: ${why}`}${stands ? '' : target}`;
 }
 
-const ago = (at: number | undefined) => (at === undefined ? '' : `, ${showMs(Math.max(0, Date.now() - at))} ago`);
-const since = (at: number | undefined) => (at === undefined ? undefined : `${showTime(at)}${ago(at)}`);
+const ago = (at: number | undefined) =>
+  at === undefined ? '' : `, ${formatDuration(Math.max(0, Date.now() - at))} ago`;
+const since = (at: number | undefined) => (at === undefined ? undefined : `${formatTime(at)}${ago(at)}`);

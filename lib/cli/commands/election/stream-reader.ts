@@ -8,17 +8,17 @@ import { isDeepStrictEqual } from 'node:util';
 import { DescribeTableCommand, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { _Record, DynamoDBStreamsClient } from '@aws-sdk/client-dynamodb-streams';
 import { keyOf } from '../../../dynamo/item.js';
-import { electionPlace } from '../../../lease/key.js';
+import { electionKeys } from '../../../lease/key.js';
 import type { Connection } from '../../connection.js';
 import { Failure } from '../../failure.js';
 
 /** The allowed skew between the table's clock and this host's. */
-const CLOCKS_DIFFER_MS = 2_000;
+const CLOCK_SKEW_MS = 2_000;
 const BETWEEN_EMPTY_PAGES_MS = 100;
 
 type Streams = typeof import('@aws-sdk/client-dynamodb-streams');
 
-export interface Reading {
+export interface ReadOptions {
   /** Read the newest shard first. Records within a shard are always oldest first. */
   readonly newestFirst: boolean;
   /**
@@ -35,27 +35,27 @@ export interface Reading {
 export async function* recordsOf(
   connection: Connection,
   election: string,
-  reading: Reading,
+  options: ReadOptions,
 ): AsyncGenerator<readonly _Record[]> {
   const arn = await streamArn(connection);
   const streams = await import('@aws-sdk/client-dynamodb-streams');
-  const client = connection.closes(new streams.DynamoDBStreamsClient({ ...connection.streamsConfig }));
-  const place = electionPlace(election);
+  const client = connection.track(new streams.DynamoDBStreamsClient({ ...connection.streamsConfig }));
+  const place = electionKeys(election);
   const key = keyOf(place, place.sk);
   const command = new GetItemCommand({ TableName: connection.tableName, Key: key, ConsistentRead: true });
-  const { Item: present } = await connection.client.send(command);
+  const { Item: current } = await connection.client.send(command);
   const shards = await shardsOf(streams, client, arn);
   let isComplete = false;
-  for (const shard of reading.newestFirst ? shards.reverse() : shards) {
+  for (const shard of options.newestFirst ? shards.reverse() : shards) {
     const found: _Record[] = [];
-    for await (const record of read(streams, client, { StreamArn: arn, ShardId: shard }, reading)) {
+    for await (const record of read(streams, client, { StreamArn: arn, ShardId: shard }, options)) {
       if (!isDeepStrictEqual(record.dynamodb?.Keys, key)) continue;
       found.push(record);
-      isComplete = present !== undefined && isDeepStrictEqual(record.dynamodb?.NewImage, present);
+      isComplete = current !== undefined && isDeepStrictEqual(record.dynamodb?.NewImage, current);
       if (isComplete) break;
     }
     yield found;
-    if (isComplete && !reading.newestFirst) return;
+    if (isComplete && !options.newestFirst) return;
   }
 }
 
@@ -101,7 +101,7 @@ async function* read(
   { GetShardIteratorCommand, GetRecordsCommand }: Streams,
   client: DynamoDBStreamsClient,
   shard: { StreamArn: string; ShardId: string },
-  { emptyPages, signal }: Reading,
+  { emptyPages, signal }: ReadOptions,
 ): AsyncGenerator<_Record> {
   const from = new GetShardIteratorCommand({ ...shard, ShardIteratorType: 'TRIM_HORIZON' });
   let { ShardIterator } = await client.send(from).catch((error: Error) => {
@@ -111,7 +111,7 @@ async function* read(
     }
     throw error;
   });
-  const began = Date.now();
+  const startedAt = Date.now();
   for (let empty = 0; ShardIterator !== undefined && empty < emptyPages; ) {
     signal?.throwIfAborted();
     const page: { Records?: _Record[]; NextShardIterator?: string } = await client.send(
@@ -121,7 +121,7 @@ async function* read(
     ShardIterator = page.NextShardIterator ?? undefined;
     // Only old records count as progress, because other leaders' heartbeats never stop.
     const old = page.Records?.some(
-      (one) => Number(one.dynamodb?.ApproximateCreationDateTime) < began + CLOCKS_DIFFER_MS,
+      (one) => Number(one.dynamodb?.ApproximateCreationDateTime) < startedAt + CLOCK_SKEW_MS,
     );
     empty = old ? 0 : empty + 1;
     if (empty > 0 && ShardIterator !== undefined) await sleep(BETWEEN_EMPTY_PAGES_MS);

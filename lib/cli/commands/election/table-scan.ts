@@ -5,32 +5,32 @@ import { show, TenureError } from '../../../base/errors.js';
 import { checkName, isElectionName } from '../../../base/option-checks.js';
 import type { Item } from '../../../dynamo/item.js';
 import { pages } from '../../../dynamo/paging.js';
-import { otherKey } from '../../../dynamo/table.js';
-import { type LeaderStatus, officeOf } from '../../../election/leader-status.js';
+import { unexpectedKey } from '../../../dynamo/table.js';
+import { type LeaderStatus, leaderStatusOf } from '../../../election/leader-status.js';
 import { parseRecord } from '../../../lease/attributes.js';
-import { electionPlace, partitionKey } from '../../../lease/key.js';
+import { electionKeys, partitionKey } from '../../../lease/key.js';
 
 const PREFIX = partitionKey('');
 
 /** The result of a scan. A malformed record does not hide the others. */
-export interface Found {
-  readonly offices: readonly LeaderStatus[];
+export interface ElectionScan {
+  readonly statuses: readonly LeaderStatus[];
   /** One error per unreadable record. */
   readonly malformed: readonly Error[];
 }
 
-export async function allElections(client: DynamoDBClient, tableName: string): Promise<Found> {
-  const offices: LeaderStatus[] = [];
+export async function allElections(client: DynamoDBClient, tableName: string): Promise<ElectionScan> {
+  const statuses: LeaderStatus[] = [];
   const malformed: Error[] = [];
   for await (const item of records(client, tableName)) {
     const election = nameOf(item);
     try {
-      offices.push(officeOf(checkName(election), parseRecord(electionPlace(election), item), Date.now()));
+      statuses.push(leaderStatusOf(checkName(election), parseRecord(electionKeys(election), item), Date.now()));
     } catch (error) {
       malformed.push(error as Error);
     }
   }
-  return { offices: offices.sort((a, b) => compare(a.election, b.election)), malformed };
+  return { statuses: statuses.sort((a, b) => compare(a.election, b.election)), malformed };
 }
 
 /** The names of all elections, except invalid ones. */
@@ -66,6 +66,6 @@ async function* records(client: DynamoDBClient, tableName: string, only?: string
     yield* page.Items ?? [];
   }
   if (!isEmpty) return;
-  const found = await otherKey(client, tableName).catch(() => undefined); // DescribeTable permission is optional
+  const found = await unexpectedKey(client, tableName).catch(() => undefined); // DescribeTable permission is optional
   if (found !== undefined) throw new TenureError('WrongKey', `The key of table ${show(tableName)} is ${found}.`);
 }

@@ -1,14 +1,14 @@
 /** `tenure transfer <election> --to <candidate>`: hands leadership to a chosen candidate. */
 
 import type { Command } from 'commander';
-import { showMs } from '../../../base/durations.js';
+import { formatDuration } from '../../../base/durations.js';
 import type { Election } from '../../../election/election.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
 import { shortened } from '../../output/style.js';
 import { changeLine } from './leader-state.js';
-import { outcomePrinter, pollOffice } from './operator-command.js';
+import { outcomePrinter, pollLeader } from './operator-command.js';
 
 interface TransferOptions {
   readonly to: string;
@@ -39,45 +39,45 @@ export function registerTransfer(program: Command, toAction: ToAction): void {
 async function transfer(call: CommandCall<TransferOptions>): Promise<number> {
   const { to, why, timeout } = call.options;
   const limitMs = timeout === undefined ? undefined : parseDurationMs('--timeout', timeout);
-  await using election = call.connection.election(call.words[0]!);
-  const answer = outcomePrinter(call, 'transferred');
+  await using election = call.connection.election(call.args[0]!);
+  const printOutcome = outcomePrinter(call, 'transferred');
   const before = await election.leader();
   if (before.holder === to) {
-    answer('transferred', before, `${to} already leads ${election.name}, in term ${before.term}.`);
+    printOutcome('transferred', before, `${to} already leads ${election.name}, in term ${before.term}.`);
     return EXIT.done;
   }
   if (before.holder === undefined) {
-    answer('nobody', before, `${election.name} has no leader: ${changeLine(before)}.`);
+    printOutcome('nobody', before, `${election.name} has no leader: ${changeLine(before)}.`);
     return EXIT.nobody;
   }
-  const others = await standbysBut(election, to);
+  const others = await describeStandbysUnless(election, to);
   if (others !== undefined) {
-    answer('does not stand', before, `${to} is not a candidate for ${election.name}. ${others} Nothing was changed.`);
+    printOutcome(
+      'does not stand',
+      before,
+      `${to} is not a candidate for ${election.name}. ${others} Nothing was changed.`,
+    );
     return EXIT.nobody;
   }
-  const { challenged, office } = await election.challenge({ why, to });
+  const { challenged, office: status } = await election.challenge({ why, to });
   if (!challenged) {
-    answer('changed', office, `The leader has just changed: ${changeLine(office)}. Try again.`);
+    printOutcome('changed', status, `The leader has just changed: ${changeLine(status)}. Try again.`);
     return EXIT.nobody;
   }
-  const patienceMs = limitMs ?? 2 * (before.leaseMs ?? 0) + 3 * (before.renewMs ?? 0);
-  const after = await pollOffice(
-    election,
-    patienceMs,
-    ({ term, holder }) => term > before.term && holder !== undefined,
-  );
+  const timeoutMs = limitMs ?? 2 * (before.leaseMs ?? 0) + 3 * (before.renewMs ?? 0);
+  const after = await pollLeader(election, timeoutMs, ({ term, holder }) => term > before.term && holder !== undefined);
   if (after?.holder === to) {
-    answer('transferred', after, `${to} leads ${election.name} in term ${after.term}, after ${before.holder}.`);
+    printOutcome('transferred', after, `${to} leads ${election.name} in term ${after.term}, after ${before.holder}.`);
     return EXIT.done;
   }
   const now = after ?? (await election.leader());
-  const waited = after === undefined ? ` after ${showMs(patienceMs)}` : '';
-  answer('not transferred', now, `${to} does not lead ${election.name}${waited}: ${changeLine(now)}.`);
+  const waited = after === undefined ? ` after ${formatDuration(timeoutMs)}` : '';
+  printOutcome('not transferred', now, `${to} does not lead ${election.name}${waited}: ${changeLine(now)}.`);
   return EXIT.timedOut;
 }
 
 /** A sentence that lists the standbys, or undefined if `to` is on the roster or there is no roster. */
-async function standbysBut(election: Election, to: string): Promise<string | undefined> {
+async function describeStandbysUnless(election: Election, to: string): Promise<string | undefined> {
   const roster = (await election.roster().catch(() => [])).filter(({ present }) => present);
   if (roster.length === 0 || roster.some(({ id }) => id === to)) return undefined;
   const standbys = roster.filter(({ leads }) => !leads).map(({ id }) => id);

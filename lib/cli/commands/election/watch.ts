@@ -6,13 +6,13 @@ import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { explainError } from '../../output/explain-error.js';
-import { newsOnly } from '../../output/terminal.js';
+import { repeatFilter } from '../../output/terminal.js';
 import { terminationSignal } from '../../process/termination.js';
-import { changeLine, officeJson } from './leader-state.js';
+import { changeLine, statusJson } from './leader-state.js';
 import { electionNames } from './table-scan.js';
 
 /** How often the table is scanned for new elections when none are named. */
-const SEARCH_EVERY_MS = 30_000;
+const SCAN_EVERY_MS = 30_000;
 
 export function registerWatch(program: Command, toAction: ToAction): void {
   program
@@ -34,22 +34,22 @@ Examples:
 }
 
 async function watch(call: CommandCall<object>): Promise<number> {
-  const { words, connection, options, print, note, json, style } = call;
+  const { args: words, connection, options, print, note, json, style } = call;
   const termination = terminationSignal();
   const width = Math.max(0, ...words.map((word) => word.length));
-  const show = (office: LeaderStatus) => {
-    if (options.json) return json({ at: Date.now(), ...officeJson(office) });
+  const show = (status: LeaderStatus) => {
+    if (options.json) return json({ at: Date.now(), ...statusJson(status) });
     const time = new Date().toISOString();
-    print(`${style.dim(time)}  ${style.bold(office.election.padEnd(width))}  ${changeLine(office)}`);
+    print(`${style.dim(time)}  ${style.bold(status.election.padEnd(width))}  ${changeLine(status)}`);
   };
   const follow = async (name: string) => {
     await using election = connection.election(name);
     await election.leader(); // fail fast if the election cannot be read at all
-    const isNews = newsOnly();
+    const shouldReport = repeatFilter();
     election.on('error', (error) => {
-      if (isNews(error.message)) note(`tenure: ${explainError(error, connection).message}`);
+      if (shouldReport(error.message)) note(`tenure: ${explainError(error, connection).message}`);
     });
-    for await (const office of election.observe({ signal: termination })) show(office);
+    for await (const status of election.observe({ signal: termination })) show(status);
   };
   if (words.length > 0) await Promise.all(words.map(follow));
   else await followAll(call, follow, termination);
@@ -79,7 +79,7 @@ async function followAll(
       });
       followed.set(name, following);
     }
-    await sleep(realClock, SEARCH_EVERY_MS, signal, failed.signal);
+    await sleep(realClock, SCAN_EVERY_MS, signal, failed.signal);
   }
   if (failure !== undefined) throw failure;
   await Promise.all(followed.values());

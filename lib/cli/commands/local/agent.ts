@@ -54,9 +54,9 @@ export function registerAgent(program: Command, toAction: ToAction): void {
 const repeated = (name: string, others: readonly string[] = []): readonly string[] => [...others, name];
 
 async function serve(call: CommandCall<AgentFlags>): Promise<number> {
-  const { words, connection, options, print, note, json } = call;
+  const { args: words, connection, options, print, note, json } = call;
   const { port, host, tokenFile, beyondThisMachine, allowHost, cluster } = options;
-  await firstLook(call);
+  await preflight(call);
   // Loaded lazily, to keep the start-up of other commands short.
   const { startAgent } = await import('../../../http/agent/agent.js');
   const agent = await startAgent({
@@ -82,7 +82,7 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
  * Fails fast on a permanent error, before a client relies on the agent. An outage or one malformed record is only
  * reported.
  */
-async function firstLook({ words: [name], connection, note }: CommandCall<AgentFlags>): Promise<void> {
+async function preflight({ args: [name], connection, note }: CommandCall<AgentFlags>): Promise<void> {
   try {
     if (name === undefined) return void (await electionNames(connection.client, connection.tableName));
     await using election = connection.election(name);

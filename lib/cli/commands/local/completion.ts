@@ -13,7 +13,7 @@ import { electionNames } from '../election/table-scan.js';
 import { COMPLETION_SCRIPTS } from './completion-scripts.js';
 
 /** The time limit for fetching names from the table. */
-const PATIENCE_MS = 1_500;
+const LOOKUP_TIMEOUT_MS = 1_500;
 export function registerCompletion(program: Command, toAction: ToAction): void {
   program
     .command('completion')
@@ -40,17 +40,17 @@ Examples:
     .action(toAction<object>((call) => complete(program, call)));
 }
 
-async function completion({ words }: CommandCall<object>): Promise<number> {
+async function completion({ args: words }: CommandCall<object>): Promise<number> {
   writeOut(`${COMPLETION_SCRIPTS[words[0] as keyof typeof COMPLETION_SCRIPTS]}\n`);
   return EXIT.done;
 }
 
-async function complete(program: Command, { words, options }: CommandCall<object>): Promise<number> {
+async function complete(program: Command, { args: words, options }: CommandCall<object>): Promise<number> {
   const names: Names = {
     elections: (given) =>
-      quietly(tableGiven(given, options), (connection, client) => electionNames(client, connection.tableName)),
+      lookUpNames(tableGiven(given, options), (connection, client) => electionNames(client, connection.tableName)),
     standbys: (given, name) =>
-      quietly(tableGiven(given, options), async (connection, client) => {
+      lookUpNames(tableGiven(given, options), async (connection, client) => {
         await using election = connection.election(name, { client });
         const roster = await election.roster();
         return roster.filter(({ present, leads }) => present && !leads).map(({ id }) => id);
@@ -77,9 +77,9 @@ function tableGiven(words: readonly string[], options: SharedOptions): SharedOpt
 }
 
 /** Returns no names on an error or a timeout, because a message would garble the line being typed. */
-async function quietly(
+async function lookUpNames(
   options: SharedOptions,
-  ask: (connection: Connection, client: DynamoDBClient) => Promise<string[]>,
+  lookUp: (connection: Connection, client: DynamoDBClient) => Promise<string[]>,
 ): Promise<string[]> {
   let connection: Connection | undefined;
   let timer: NodeJS.Timeout | undefined;
@@ -87,9 +87,9 @@ async function quietly(
     connection = new Connection(options);
     const client = connection.clientWith({ maxAttempts: 1 });
     const late = new Promise<string[]>((resolve) => {
-      timer = setTimeout(resolve, PATIENCE_MS, []);
+      timer = setTimeout(resolve, LOOKUP_TIMEOUT_MS, []);
     });
-    return await Promise.race([ask(connection, client), late]);
+    return await Promise.race([lookUp(connection, client), late]);
   } catch {
     return [];
   } finally {

@@ -30,7 +30,7 @@ export function registerConsole(program: Command, toAction: ToAction): void {
 }
 
 async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
-  const { words, connection, options, print, json } = call;
+  const { args: words, connection, options, print, json } = call;
   const { client, tableName } = connection;
   if (options.cell !== undefined) return serveCell(call, options.cell);
   const found = await electionNames(client, tableName); // fail fast if the table cannot be read
@@ -49,7 +49,7 @@ async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
 }
 
 async function serveCell(call: CommandCall<ConsoleFlags>, cell: string): Promise<number> {
-  const { words, connection, options, print, json } = call;
+  const { args: words, connection, options, print, json } = call;
   if (words.length > 0) throw usage('--cell cannot be combined with election names.');
   const { client, tableName } = connection;
   await checkCellTable(call, cell);

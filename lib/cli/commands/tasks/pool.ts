@@ -28,7 +28,7 @@ export const TASKS_TABLE_HELP = 'the tasks table for a new pool (default: TENURE
  * @throws Failure if the pool does not exist and no tasks table is given
  */
 export async function withPool(
-  { words, connection, warn }: CommandCall<object>,
+  { args: words, connection, warn }: CommandCall<object>,
   use: (opened: OpenPool) => Promise<number>,
   { tasksTable, ...ofCluster }: PoolFlags & Pick<ClusterOptions, 'leaseMs'> = {},
 ): Promise<number> {

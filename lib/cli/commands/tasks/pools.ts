@@ -1,6 +1,6 @@
 /** `tenure pools <cluster>` and `tenure lanes <cluster>/<pool>`: lane assignment and backlog. */
 import type { Command } from 'commander';
-import { showMs } from '../../../base/durations.js';
+import { formatDuration } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { LaneView } from '../../../workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
@@ -34,7 +34,15 @@ export function registerPools(program: Command, toAction: ToAction): void {
     .action(toAction(listLanes));
 }
 
-async function listAll({ words, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
+async function listAll({
+  args: words,
+  connection,
+  options,
+  print,
+  note,
+  json,
+  style,
+}: CommandCall<object>): Promise<number> {
   const { Workforce, listPools } = await import('../../../workforce/index.js'); // loaded lazily
   await using cluster = await connection.cluster(words[0]!);
   const pools = [];
@@ -89,5 +97,5 @@ function listLanes(call: CommandCall<object>): Promise<number> {
 
 const backlog = ({ open, isMore, oldestMs }: Pick<LaneView, 'open' | 'isMore' | 'oldestMs'>): string[] => [
   `${open}${isMore ? '+' : ''}`,
-  oldestMs > 0 ? showMs(oldestMs) : '-',
+  oldestMs > 0 ? formatDuration(oldestMs) : '-',
 ];

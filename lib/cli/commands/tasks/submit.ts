@@ -30,7 +30,7 @@ interface SubmitFlags extends PoolFlags, WaitFlags {
 
 type Task = { readonly payload: unknown } & SubmitOptions;
 
-const AT_A_TIME = 100;
+const BATCH_SIZE = 100;
 
 export function registerSubmit(program: Command, toAction: ToAction): void {
   program
@@ -103,7 +103,7 @@ async function* submitEach(
   let done = 0;
   try {
     while (done < tasks.length && !stop.aborted) {
-      const some = tasks.slice(done, done + AT_A_TIME);
+      const some = tasks.slice(done, done + BATCH_SIZE);
       const submitted = isBatched
         ? (await pool.scatter(some)).map((key) => ({ key }))
         : await Promise.all(some.map(({ payload, ...task }) => pool.submit(payload, task)));
@@ -122,7 +122,7 @@ async function* submitEach(
 }
 
 /** Reads and validates all tasks before any is submitted. */
-async function tasksOf({ words: [, payload], options }: CommandCall<SubmitFlags>): Promise<Task[]> {
+async function tasksOf({ args: [, payload], options }: CommandCall<SubmitFlags>): Promise<Task[]> {
   const { file, key, group, ordered, priority, delay, maxTries, maxDeaths } = options;
   const delayMs = delay === undefined ? undefined : parseDurationMs('--delay', delay);
   const common = { group, ordered, priority, delayMs, maxTries, maxDeaths };

@@ -7,14 +7,14 @@ import type { Readable } from 'node:stream';
 import { realClock, sleep } from '../../../base/clock.js';
 import { anySet, firstOf, Latch } from '../../../base/latch.js';
 import { givenEnvironment } from '../../../local/engine/quiet-sdk.js';
-import { GiveBack, type Task } from '../../../workforce/tasks/claim.js';
+import { ReleaseTask, type Task } from '../../../workforce/tasks/claim.js';
 import {
   type Deadline,
   type DeadlineEnforcerClient,
   deadlineIn,
   leftUntil,
 } from '../../process/deadline-enforcer-client.js';
-import { howItEnded, ProcessGroup } from '../../process/process-group.js';
+import { describeExit, ProcessGroup } from '../../process/process-group.js';
 
 export interface TaskCommandOptions {
   readonly command: readonly string[];
@@ -29,9 +29,9 @@ export interface TaskCommandOptions {
 /** The time from SIGTERM to SIGKILL, if the task's deadline allows it. */
 const GRACE_MS = 5_000;
 /** The share of the task's remaining lease that the command may use. The rest is a margin for SIGKILL. */
-const KEPT_SHARE = 0.98;
+const USABLE_SHARE = 0.98;
 /** How long to wait for the pipes to close. A process that left the group can hold them open. */
-const LAST_WORDS_MS = 1_000;
+const DRAIN_MS = 1_000;
 
 export class TaskCommands {
   readonly #end = new Latch();
@@ -59,26 +59,26 @@ export class TaskCommands {
     const [over, late] = [new Latch(), new Latch()];
     const cancel = timeoutMs === undefined ? () => {} : realClock.after(timeoutMs, () => late.set());
     const stop = firstOf(task.signal, this.#end, late);
-    const deadline = this.#keepDeadline(group, task, over);
+    const deadline = this.#enforceDeadline(group, task, over);
     try {
       await Promise.race([deadline.isKept, anySet(stop)]);
       if (!stop.isSet) {
         group.piped.stdin.on('error', () => {}); // the command may ignore its input
         group.piped.stdin.end(JSON.stringify(task.payload));
-        group.go();
+        group.start();
       }
       const ended = await Promise.race([group.ended, anySet(stop)]);
       // Check the clock too: after a process pause the signal may not have fired yet.
       if (this.#end.isSet || task.signal.aborted || task.remainingMs() <= 0) {
         await group.end(this.#end.isSet ? 0 : leftUntil(deadline.last()) / 2);
-        throw new GiveBack();
+        throw new ReleaseTask();
       }
-      if (group.isThere()) await group.end(Math.min(GRACE_MS, leftUntil(deadline.last()) / 2));
-      const said = new Latch();
-      void Promise.all([output.closed, errors.closed]).then(() => said.set());
-      await sleep(realClock, LAST_WORDS_MS, said);
+      if (group.isAlive()) await group.end(Math.min(GRACE_MS, leftUntil(deadline.last()) / 2));
+      const drained = new Latch();
+      void Promise.all([output.closed, errors.closed]).then(() => drained.set());
+      await sleep(realClock, DRAIN_MS, drained);
       if (ended?.code === 0) return output.value();
-      const how = ended === undefined ? 'stopped by --timeout' : howItEnded(ended);
+      const how = ended === undefined ? 'stopped by --timeout' : describeExit(ended);
       throw new Error([how, errors.text()].filter(Boolean).join(': '));
     } finally {
       over.set();
@@ -88,10 +88,10 @@ export class TaskCommands {
     }
   }
   /** Has the enforcer kill the group before another worker can start the task, even if this process hangs or dies. */
-  #keepDeadline(group: ProcessGroup, task: Task, over: Latch): { isKept: Promise<void>; last(): Deadline } {
+  #enforceDeadline(group: ProcessGroup, task: Task, over: Latch): { isKept: Promise<void>; last(): Deadline } {
     let last: Deadline;
     const enforce = () => {
-      last = deadlineIn(task.remainingMs() * KEPT_SHARE);
+      last = deadlineIn(task.remainingMs() * USABLE_SHARE);
       return this.enforcer.enforce(group.pid, last);
     };
     const extend = async () => {
@@ -118,9 +118,9 @@ export class TaskCommands {
 }
 
 /** Larger than any valid result, so truncated output is always rejected as too large. */
-const MOST_BYTES = 65_536;
+const MAX_OUTPUT_BYTES = 65_536;
 /** The length of the tail of standard error that becomes the task's error. */
-const END_CHARS = 320;
+const TAIL_CHARS = 320;
 /** Longer lines are forwarded in parts. */
 const LINE_CHARS = 4_096;
 
@@ -135,7 +135,7 @@ class Output {
   constructor(stream: Readable) {
     this.closed = closing(stream);
     stream.on('data', (part: Buffer) => {
-      if (this.#bytes < MOST_BYTES) this.#parts.push(part);
+      if (this.#bytes < MAX_OUTPUT_BYTES) this.#parts.push(part);
       this.#bytes += part.length;
     });
   }
@@ -155,13 +155,13 @@ class Output {
 /** Forwards standard error line by line, and keeps its tail. */
 class ErrorOutput {
   readonly closed: Promise<void>;
-  #end = '';
+  #tail = '';
   #line = '';
 
   constructor(stream: Readable, note: (line: string) => void) {
     this.closed = closing(stream);
     stream.setEncoding('utf8').on('data', (part: string) => {
-      this.#end = (this.#end + part).slice(-END_CHARS);
+      this.#tail = (this.#tail + part).slice(-TAIL_CHARS);
       const lines = (this.#line + part).split('\n');
       this.#line = lines.pop()!;
       if (this.#line.length > LINE_CHARS) {
@@ -175,6 +175,6 @@ class ErrorOutput {
 
   /** The tail. */
   text(): string {
-    return this.#end.replace(/^[\udc00-\udfff]/, '').trim(); // the cut may have split a surrogate pair
+    return this.#tail.replace(/^[\udc00-\udfff]/, '').trim(); // the cut may have split a surrogate pair
   }
 }

@@ -17,7 +17,7 @@ export interface WaitFlags {
 }
 
 /** Beyond this many keys, the printed command reads them from a file. */
-const MOST_NAMED = 10;
+const MAX_INLINE_KEYS = 10;
 
 /**
  * Prints one line per finished task, in the order of `keys`.
@@ -62,7 +62,7 @@ export async function printResults(
 /** The command line that resumes waiting. Many keys go into a file for `xargs`. */
 function waitAgain(title: string, keys: readonly string[]): string {
   const command = `tenure task wait ${title}${keys.some((key) => key.startsWith('-')) ? ' --' : ''}`;
-  if (keys.length <= MOST_NAMED) return `${command} ${keys.map(quoted).join(' ')}`;
+  if (keys.length <= MAX_INLINE_KEYS) return `${command} ${keys.map(quoted).join(' ')}`;
   const file = join(mkdtempSync(join(tmpdir(), 'tenure-')), 'keys');
   writeFileSync(file, `${keys.map(quoted).join('\n')}\n`);
   return `xargs ${command} < ${quoted(file)}`;

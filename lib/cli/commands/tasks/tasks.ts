@@ -1,6 +1,6 @@
 /** `tenure tasks <pool>` and `tenure task show|wait|cancel <pool> <key>`. */
 import type { Command } from 'commander';
-import { showMs, showTime } from '../../../base/durations.js';
+import { formatDuration, formatTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { TaskView } from '../../../workforce/overview.js';
@@ -51,7 +51,7 @@ export function registerTasks(program: Command, toAction: ToAction): void {
     .argument('<key...>', KEY_HELP)
     .option('--timeout <duration>', 'how long to wait (default: no limit)')
     .addHelpText('after', '\nExamples:\n  $ tenure task wait shop/sums order-17 order-18 --timeout 10m')
-    .action(toAction<WaitFlags>((call) => withPool(call, (opened) => printResults(call, opened, call.words.slice(1)))));
+    .action(toAction<WaitFlags>((call) => withPool(call, (opened) => printResults(call, opened, call.args.slice(1)))));
   task
     .command('cancel')
     .summary('cancel a task')
@@ -85,8 +85,8 @@ function list(call: CommandCall<{ readonly most: number; readonly dead?: boolean
 function progressOf({ state, worker, dueAt = 0 }: TaskView): [string, string] {
   if (state !== 'open') return [state, '-'];
   const lateMs = Date.now() - dueAt;
-  if (worker !== undefined) return ['running', showMs(Math.max(0, lateMs))];
-  return lateMs < 0 ? ['delayed', `${showMs(-lateMs)} more`] : ['waiting', showMs(lateMs)];
+  if (worker !== undefined) return ['running', formatDuration(Math.max(0, lateMs))];
+  return lateMs < 0 ? ['delayed', `${formatDuration(-lateMs)} more`] : ['waiting', formatDuration(lateMs)];
 }
 
 function row(task: TaskView): string[] {
@@ -101,9 +101,9 @@ function row(task: TaskView): string[] {
 }
 
 function showOne(call: CommandCall<object>): Promise<number> {
-  const { words, options, print, note, json } = call;
+  const { args: words, options, print, note, json } = call;
   return withPool(call, async ({ pool, title }) => {
-    const { taskNow } = await import('../../../workforce/overview.js');
+    const { describeTask: taskNow } = await import('../../../workforce/overview.js');
     const { checkTaskKey } = await import('../../../workforce/tasks/submission.js');
     const task = await taskNow(pool.context, checkTaskKey('key', words[1]));
     if (options.json) json(task ?? null);
@@ -118,7 +118,7 @@ function linesOf(task: TaskView): string[] {
   const [how, forMs] = progressOf(task);
   const facts: [string, string | undefined][] = [
     ['state', state === 'open' ? `${how}, ${forMs}` : state],
-    ['due', dueAt === undefined ? undefined : showTime(dueAt)],
+    ['due', dueAt === undefined ? undefined : formatTime(dueAt)],
     ['worker', worker],
     ['failed', tries > 0 ? `${tries} times` : undefined],
     ['deaths', deaths > 0 ? `${deaths} workers died running it, or lost it` : undefined],
@@ -133,7 +133,7 @@ function linesOf(task: TaskView): string[] {
 }
 
 function cancel(call: CommandCall<object>): Promise<number> {
-  const { words, options, print, note, json } = call;
+  const { args: words, options, print, note, json } = call;
   const key = words[1]!;
   return withPool(call, async ({ pool, title }) => {
     const cancelled = await pool.cancel(key);

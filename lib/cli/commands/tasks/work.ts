@@ -10,10 +10,10 @@ import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { parseCount, parseDurationMs } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
-import { newsOnly } from '../../output/terminal.js';
+import { repeatFilter } from '../../output/terminal.js';
 import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.js';
 import { checkCommand, refuseSwallowedFlags } from '../../process/find-command.js';
-import { onEnding } from '../../process/termination.js';
+import { onShutdown } from '../../process/termination.js';
 import { requestedTasksTable } from '../../tables.js';
 import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from './pool.js';
 import type { TaskCommands } from './task-command.js';
@@ -62,7 +62,7 @@ Examples:
 }
 
 function work(call: CommandCall<WorkFlags>): Promise<number> {
-  const { words, options } = call;
+  const { args: words, options } = call;
   const command = words.slice(1);
   if (process.platform === 'win32')
     throw new Failure('`tenure work` needs process groups, which Windows does not have.');
@@ -79,12 +79,12 @@ async function workIn(
   { title, cluster, pool }: OpenPool,
   ofCommand: { readonly command: readonly string[]; readonly timeoutMs: number | undefined },
 ): Promise<number> {
-  const { words, options, connection } = call;
-  const tell = reporter(call, title);
-  const isNews = newsOnly();
+  const { args: words, options, connection } = call;
+  const report = reporter(call, title);
+  const shouldReport = repeatFilter();
   cluster.on('error', (error) => {
     const { message } = explainError(error, connection);
-    if (isNews(message)) tell('error', message);
+    if (shouldReport(message)) report('error', message);
   });
   await pool.context.tasks.read('-'); // fail fast on a permanent error
   const [clusterName, poolName] = words[0]!.split('/');
@@ -94,12 +94,12 @@ async function workIn(
   const commands = new work.TaskCommands(enforcer, {
     ...ofCommand,
     environment: { TENURE_CLUSTER: clusterName, TENURE_POOL: poolName },
-    note: (key, line) => tell('stderr', `${key}: ${line}`, { key }),
+    note: (key, line) => report('stderr', `${key}: ${line}`, { key }),
   });
   const [stop, stopNow] = [new Latch(), new Latch()];
   let exitCode: number = EXIT.done;
-  const release = onEnding((signal, again) => {
-    tell('asked to end', `${signal}: ${again ? 'killing the commands' : 'stopping when the running tasks finish'}`);
+  const release = onShutdown((signal, again) => {
+    report('asked to end', `${signal}: ${again ? 'killing the commands' : 'stopping when the running tasks finish'}`);
     if (again) exitCode = EXIT.bySignal + constants.signals[signal];
     (again ? stopNow : stop).set();
   });
@@ -112,8 +112,8 @@ async function workIn(
       throw error;
     });
     if (me === undefined) return exitCode;
-    tell('works', `working as ${me.id}`, { member: me.id });
-    const worker = pool.work(me, reported(commands, tell), { concurrency: options.concurrency });
+    report('works', `working as ${me.id}`, { member: me.id });
+    const worker = pool.work(me, reported(commands, report), { concurrency: options.concurrency });
     stopNow.onceSet(() => commands.kill());
     await anySet(stop, me.signal);
     await worker.close();
@@ -126,26 +126,26 @@ async function workIn(
   }
 }
 
-type Tell = (event: string, sentence: string, facts?: object) => void;
+type ReportEvent = (event: string, sentence: string, facts?: object) => void;
 
 /** The task handler, which also reports the start and end of each task. */
-function reported(commands: TaskCommands, tell: Tell): Handler {
+function reported(commands: TaskCommands, report: ReportEvent): Handler {
   return async (task) => {
     const { key } = task;
-    tell('begins', `starting ${key}`, { key });
+    report('begins', `starting ${key}`, { key });
     try {
       const result = await commands.run(task);
-      tell('done', `${key} is done`, { key });
+      report('done', `${key} is done`, { key });
       return result;
     } catch (error) {
-      tell('failed', `${key}: ${(error as Error).message}`, { key });
+      report('failed', `${key}: ${(error as Error).message}`, { key });
       throw error;
     }
   };
 }
 
 /** Reports events on standard error, like `tenure run`. */
-function reporter({ options, note }: CommandCall<WorkFlags>, pool: string): Tell {
+function reporter({ options, note }: CommandCall<WorkFlags>, pool: string): ReportEvent {
   return (event, sentence, facts = {}) => {
     if (options.quiet && !['error', 'failed', 'stderr'].includes(event)) return;
     if (options.json) note(JSON.stringify({ at: Date.now(), event, pool, ...facts, message: sentence }));

@@ -3,7 +3,7 @@
 import { ComparisonOperator, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import { Duration } from 'aws-cdk-lib/core';
 import { waitMs } from '../../../lease/timing.js';
-import { DUTY_RESERVED_MS } from '../../../names/limits.js';
+import { SCHEDULED_RESERVED_MS } from '../../../names/limits.js';
 import type { AlarmName } from '../../monitoring/alarm-names.js';
 import { type AlarmSpec, above, belowOrMissing, minutes } from '../../monitoring/alarms.js';
 import type { MonitoredElection } from './monitored-parts.js';
@@ -21,7 +21,7 @@ export const ALARMS = {
       `${monitored.mode === 'scheduled' ? 'No scheduled run took place' : 'No leader was seen'} ${when}. The expiry timer, ` +
       'the vacancy event and the minute tick all failed to trigger a failover, or no candidate is running. ' +
       'If noTick is also firing, start there. ' +
-      `FIRST ${wake(monitored)} ` +
+      `FIRST ${invokeCandidate(monitored)} ` +
       `THEN read the record: ${readRecord(monitored)}. A holder with an old renewedAt means that candidates cannot read or write (denied, ` +
       'throttled, malformed record): check their logs. Also fires once after the first deployment, until the first tick.',
   }),
@@ -61,7 +61,7 @@ export const ALARMS = {
   }),
 
   noStandby: (monitored: MonitoredElection): AlarmSpec =>
-    monitored.functions.standbyCounter ? nobodyInLine(monitored) : tooFewSigns(monitored),
+    monitored.functions.standbyCounter ? noStandbyOnRoster(monitored) : tooFewCandidates(monitored),
 
   noTick: (monitored: MonitoredElection): AlarmSpec | undefined =>
     monitored.functions.heartbeaters.length === 0
@@ -119,7 +119,7 @@ export const ALARMS = {
 } satisfies Record<AlarmName, (monitored: MonitoredElection) => AlarmSpec | undefined>;
 
 /** `noStandby` for candidates on a roster, which the standby counter reads. */
-const nobodyInLine = (monitored: MonitoredElection): AlarmSpec => ({
+const noStandbyOnRoster = (monitored: MonitoredElection): AlarmSpec => ({
   metric: monitored.metrics.metricStandbys(),
   // Missing data means that the counter is not running or cannot read the roster, so no standby is known.
   ...belowOrMissing(1),
@@ -134,7 +134,7 @@ const nobodyInLine = (monitored: MonitoredElection): AlarmSpec => ({
 });
 
 /** `noStandby` for candidates that each report themselves once a minute. */
-const tooFewSigns = (monitored: MonitoredElection): AlarmSpec => ({
+const tooFewCandidates = (monitored: MonitoredElection): AlarmSpec => ({
   metric: monitored.metrics.metricCandidates(),
   // An invocation that takes over by relay reports a minute late, hence five of five. Missing data means that no
   // candidate reported, not even the leader.
@@ -146,7 +146,7 @@ const tooFewSigns = (monitored: MonitoredElection): AlarmSpec => ({
     "FIRST find the missing candidate in the dashboard's errors and throttles by function. Throttles: the concurrency of the " +
     'account or function is exhausted; in mode always, each candidate needs two at times. Errors: check its log. ' +
     'For servers, check that their tasks run and use meter(). ' +
-    `THEN ${wake(monitored)}`,
+    `THEN ${invokeCandidate(monitored)}`,
 });
 
 /**
@@ -155,7 +155,7 @@ const tooFewSigns = (monitored: MonitoredElection): AlarmSpec => ({
  */
 function minutesToRecover({ mode, timings: { leaseMs, drift } }: MonitoredElection): number {
   const watchedMs = waitMs(leaseMs, drift);
-  const waitedMs = mode === 'scheduled' ? Math.max(DUTY_RESERVED_MS, watchedMs) : watchedMs;
+  const waitedMs = mode === 'scheduled' ? Math.max(SCHEDULED_RESERVED_MS, watchedMs) : watchedMs;
   return Math.floor((2 * TICK_MS + waitedMs) / 60_000) + 1;
 }
 
@@ -163,7 +163,7 @@ const readRecord = ({ election, table }: MonitoredElection): string =>
   `aws dynamodb get-item --consistent-read --table-name ${table?.tableName ?? 'TABLE'} ` +
   `--key '{"pk":{"S":"election#${election}"},"sk":{"S":"leader"}}'`;
 
-function wake({ functions: { heartbeaters } }: MonitoredElection): string {
+function invokeCandidate({ functions: { heartbeaters } }: MonitoredElection): string {
   const [heartbeater] = heartbeaters;
   if (heartbeater === undefined) return 'check that the candidate processes are running, and read their logs.';
   return (

@@ -16,13 +16,13 @@ import { Duration } from 'aws-cdk-lib/core';
 import { METRICS } from '../../../names/metrics.js';
 import type { AlarmName } from '../../monitoring/alarm-names.js';
 import type { DashboardContent } from '../../monitoring/monitor.js';
-import { type Draw, graph, row } from '../../monitoring/widgets.js';
-import { changesOfLeader, leadsNow } from './changes.js';
+import { graph, row, type WidgetFactory } from '../../monitoring/widgets.js';
+import { latestChange, leaderHistory } from './changes.js';
 import { functionRows, queueGraphs, tableRow } from './health.js';
 import type { MonitoredElection } from './monitored-parts.js';
 
-const number =
-  (title: string, props: SingleValueWidgetProps): Draw =>
+const singleValue =
+  (title: string, props: SingleValueWidgetProps): WidgetFactory =>
   (size) =>
     new SingleValueWidget({ title, ...props, ...size });
 
@@ -35,11 +35,11 @@ export function electionDashboard(
   return {
     header: header(monitored),
     rows: [
-      row(3, now(monitored)),
-      ...(changes ? [row(6, [leadsNow(monitored, changes), changesOfLeader(monitored, changes)], [1, 2])] : []),
-      row(6, theElection(monitored)),
-      row(6, heartbeats(monitored, alarms)),
-      row(6, [trouble(monitored), ...queueGraphs(monitored)]),
+      row(3, currentStatus(monitored)),
+      ...(changes ? [row(6, [latestChange(monitored, changes), leaderHistory(monitored, changes)], [1, 2])] : []),
+      row(6, electionGraphs(monitored)),
+      row(6, heartbeatGraphs(monitored, alarms)),
+      row(6, [anomalyGraph(monitored), ...queueGraphs(monitored)]),
       ...functionRows(monitored),
       ...tableRow(monitored),
     ],
@@ -57,36 +57,36 @@ function header({ election, mode, timings: { leaseMs, renewMs, stepDownMs }, tab
 }
 
 /** Four single values. Each has its own time range, so that stale data is not mistaken for the current state. */
-function now({ metrics, mode, functions: { standbyCounter } }: MonitoredElection): readonly Draw[] {
+function currentStatus({ metrics, mode, functions: { standbyCounter } }: MonitoredElection): readonly WidgetFactory[] {
   const recent = { start: '-PT15M' };
   // Between scheduled runs there is no leader by design, so only the failover time after a missed run matters.
   const gap =
     mode === 'scheduled'
-      ? number('Longest failover in 24 hours', {
+      ? singleValue('Longest failover in 24 hours', {
           metrics: [metrics.metricFailoverTime()],
           setPeriodToTimeRange: true,
           start: '-PT24H',
         })
-      : number('Leaderless time in 24 hours', {
+      : singleValue('Leaderless time in 24 hours', {
           metrics: [metrics.metricTimeWithoutLeader({ statistic: Stats.SUM })],
           setPeriodToTimeRange: true,
           start: '-PT24H',
         });
   return [
-    number('Has a leader (1: yes, 0: no)', { metrics: [metrics.metricLeaderSeen()], ...recent }),
-    number('Term', {
+    singleValue('Has a leader (1: yes, 0: no)', { metrics: [metrics.metricLeaderSeen()], ...recent }),
+    singleValue('Term', {
       metrics: [metrics.metricTerm({ period: Duration.hours(1) })],
       start: '-P7D', // the last change may be days old
       fullPrecision: true,
     }),
     standbyCounter
-      ? number('Standbys on the roster', { metrics: [metrics.metricStandbys()], ...recent })
-      : number('Candidates per minute', { metrics: [metrics.metricCandidates()], ...recent }),
+      ? singleValue('Standbys on the roster', { metrics: [metrics.metricStandbys()], ...recent })
+      : singleValue('Candidates per minute', { metrics: [metrics.metricCandidates()], ...recent }),
     gap,
   ];
 }
 
-function theElection({ metrics, timings: { leaseMs } }: MonitoredElection): readonly Draw[] {
+function electionGraphs({ metrics, timings: { leaseMs } }: MonitoredElection): readonly WidgetFactory[] {
   const dots = { period: Duration.minutes(5) }; // a change is one data point, barely visible at one-minute periods
   return [
     graph('Term (rises with each leader or relay)', {
@@ -107,10 +107,10 @@ function theElection({ metrics, timings: { leaseMs } }: MonitoredElection): read
   ];
 }
 
-function heartbeats(
+function heartbeatGraphs(
   { metrics, timings: { stepDownMs, requestTimeoutMs } }: MonitoredElection,
   { marginTooSmall, noStandby }: Readonly<Partial<Record<AlarmName, Alarm>>>,
-): readonly Draw[] {
+): readonly WidgetFactory[] {
   const alarmAt = (alarm: Alarm | undefined): HorizontalAnnotation[] =>
     alarm ? [{ value: thresholdOf(alarm), label: 'alarm below', color: Color.ORANGE }] : [];
   return [
@@ -131,7 +131,7 @@ function heartbeats(
 
 const thresholdOf = (alarm: Alarm): number => (alarm.node.defaultChild as CfnAlarm).threshold ?? 0;
 
-function trouble({ metrics }: MonitoredElection): Draw {
+function anomalyGraph({ metrics }: MonitoredElection): WidgetFactory {
   return graph('Anomalies (normally zero)', {
     left: [
       metrics.metricUnknownOutcomes(),

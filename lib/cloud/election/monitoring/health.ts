@@ -5,25 +5,25 @@
 import { type IMetric, type MetricOptions, type Row, Stats } from 'aws-cdk-lib/aws-cloudwatch';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { Duration } from 'aws-cdk-lib/core';
-import { type Draw, graph, row } from '../../monitoring/widgets.js';
+import { graph, row, type WidgetFactory } from '../../monitoring/widgets.js';
 import type { MonitoredElection } from './monitored-parts.js';
 
 const MINUTE = { period: Duration.minutes(1) };
-const MOST = { ...MINUTE, statistic: Stats.MAXIMUM };
+const MAX = { ...MINUTE, statistic: Stats.MAXIMUM };
 
 /** Queue depth and message age. */
-export function queueGraphs({ queues: { notices, deadLetters } }: MonitoredElection): readonly Draw[] {
+export function queueGraphs({ queues: { notices, deadLetters } }: MonitoredElection): readonly WidgetFactory[] {
   if (notices === undefined && deadLetters === undefined) return [];
   const depth: IMetric[] = [];
   const age: IMetric[] = [];
   if (notices) {
-    depth.push(notices.metricApproximateNumberOfMessagesDelayed({ ...MOST, label: 'Expiry timers pending' }));
-    depth.push(notices.metricApproximateNumberOfMessagesVisible({ ...MOST, label: 'Expiry timers due' }));
-    age.push(notices.metricApproximateAgeOfOldestMessage({ ...MOST, label: 'Notices' }));
+    depth.push(notices.metricApproximateNumberOfMessagesDelayed({ ...MAX, label: 'Expiry timers pending' }));
+    depth.push(notices.metricApproximateNumberOfMessagesVisible({ ...MAX, label: 'Expiry timers due' }));
+    age.push(notices.metricApproximateAgeOfOldestMessage({ ...MAX, label: 'Notices' }));
   }
   if (deadLetters) {
-    depth.push(deadLetters.metricApproximateNumberOfMessagesVisible({ ...MOST, label: 'Dead letters' }));
-    age.push(deadLetters.metricApproximateAgeOfOldestMessage({ ...MOST, label: 'Dead letters' }));
+    depth.push(deadLetters.metricApproximateNumberOfMessagesVisible({ ...MAX, label: 'Dead letters' }));
+    age.push(deadLetters.metricApproximateAgeOfOldestMessage({ ...MAX, label: 'Dead letters' }));
   }
   return [graph('Queues: messages', { left: depth }), graph('Queues: age of the oldest message (s)', { left: age })];
 }
@@ -42,31 +42,31 @@ export function functionRows({ functions }: MonitoredElection): readonly Row[] {
   if (all.length === 0) return [];
   const of = (some: readonly Named[], make: (one: IFunction, options: MetricOptions) => IMetric, more: MetricOptions) =>
     some.map(({ name, one }) => make(one, { ...MINUTE, label: name, ...more }));
-  const draws: Draw[] = [
+  const draws: WidgetFactory[] = [
     graph('Functions: errors', { left: of(all, (one, options) => one.metricErrors(options), {}) }),
     graph('Functions: throttles', { left: of(all, (one, options) => one.metricThrottles(options), {}) }),
   ];
   if (heartbeaters.length > 0) {
     draws.push(
       graph('Heartbeaters: concurrency', {
-        left: of(heartbeaters, (one, options) => one.metric('ConcurrentExecutions', options), MOST),
+        left: of(heartbeaters, (one, options) => one.metric('ConcurrentExecutions', options), MAX),
       }),
       graph('Heartbeaters: max duration (ms)', {
-        left: of(heartbeaters, (one, options) => one.metricDuration(options), MOST),
+        left: of(heartbeaters, (one, options) => one.metricDuration(options), MAX),
       }),
     );
   }
   if (others.length > 0) {
     draws.push(
       graph('Other functions: max duration (ms)', {
-        left: of(others, (one, options) => one.metricDuration(options), MOST),
+        left: of(others, (one, options) => one.metricDuration(options), MAX),
       }),
     );
   }
   if (publisher) {
     draws.push(
       graph('Stream: iterator age (ms)', {
-        left: [publisher.metric('IteratorAge', { ...MOST, label: 'Publisher' })],
+        left: [publisher.metric('IteratorAge', { ...MAX, label: 'Publisher' })],
       }),
     );
   }

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { until } from '../../../support/until.js';
-import type { World } from '../environment.js';
+import type { Environment } from '../environment.js';
 import { startGroup } from '../processes.js';
 import { REGION } from '../signed.js';
 import { type DeployedApp, deployApp } from './deployed-app.js';
@@ -14,9 +14,9 @@ import { type DeployedApp, deployApp } from './deployed-app.js';
 const PROGRAM = join(packageRoot(), 'bin', 'tenure.ts');
 const CANDIDATE = join(packageRoot(), 'examples', 'zookeeper', 'candidate.ts');
 
-export const deployCell = (world: World): Promise<DeployedApp> => deployApp(world, 'Tenure-cell', 'cell');
+export const deployCell = (world: Environment): Promise<DeployedApp> => deployApp(world, 'Tenure-cell', 'cell');
 
-export async function cell({ cloud, report }: World, { stack, outputs }: DeployedApp): Promise<void> {
+export async function cell({ cloud, report }: Environment, { stack, outputs }: DeployedApp): Promise<void> {
   const { Table = '', GatewayArn = '' } = outputs;
   const types = (await cloud.resourcesOf(stack.name)).map((one) => one.ResourceType);
   for (const type of ['AWS::ECS::Service', 'AWS::ElasticLoadBalancingV2::LoadBalancer', 'AWS::CloudWatch::Dashboard']) {

@@ -5,7 +5,7 @@ import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { EVENT_SOURCE } from '../../../../lib/names/leadership-events.js';
 import type { Heard } from '../bus.js';
-import type { Deployed, World } from '../environment.js';
+import type { Deployed, Environment } from '../environment.js';
 
 const FOLDER = join(packageRoot(), 'docs', 'events');
 const ENDED_BY: Record<string, string> = {
@@ -14,7 +14,7 @@ const ENDED_BY: Record<string, string> = {
   'Leader Revoked': 'revoked',
 };
 
-export async function chain({ report }: World, { hearing, watch, stack, heardFrom }: Deployed): Promise<void> {
+export async function chain({ report }: Environment, { hearing, watch, stack, heardFrom }: Deployed): Promise<void> {
   const { election } = stack;
   const last = watch.latest?.record;
   await hearing.until(

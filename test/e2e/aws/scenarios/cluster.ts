@@ -6,11 +6,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { Cluster } from '../../../../lib/cluster/index.js';
-import type { CountedCluster } from '../../../../lib/serverless/registrar.js';
+import type { ClusterCounts } from '../../../../lib/serverless/registrar.js';
 import { Workforce } from '../../../../lib/workforce/index.js';
 import { until } from '../../../support/until.js';
 import { Hearing } from '../bus.js';
-import type { World } from '../environment.js';
+import type { Environment } from '../environment.js';
 import { linesOf } from '../logs.js';
 import { startGroup } from '../processes.js';
 import { REGION } from '../signed.js';
@@ -18,9 +18,10 @@ import { type DeployedApp, deployApp } from './deployed-app.js';
 
 const MEMBER = join(packageRoot(), 'examples', 'cluster', 'member.ts');
 
-export const deployCluster = (world: World): Promise<DeployedApp> => deployApp(world, 'Tenure-cluster', 'cluster');
+export const deployCluster = (world: Environment): Promise<DeployedApp> =>
+  deployApp(world, 'Tenure-cluster', 'cluster');
 
-export async function cluster(world: World, { stack, outputs }: DeployedApp): Promise<void> {
+export async function cluster(world: Environment, { stack, outputs }: DeployedApp): Promise<void> {
   const { cloud, report } = world;
   const { Table = '', WorkTable = '', Bus = '', Registrar = '', Worker = '', MemberArn = '' } = outputs;
   const hearing = await Hearing.of(cloud, Bus, 'cluster-heard');
@@ -41,7 +42,7 @@ export async function cluster(world: World, { stack, outputs }: DeployedApp): Pr
   const pool = new Workforce({ cluster: shop, name: 'sums', tableName: WorkTable, lanes: 4 });
   try {
     await until('both members to be announced', () => heard('Member Joined').length === 2);
-    const counted = (await cloud.invoke<CountedCluster>(Registrar, {})).result;
+    const counted = (await cloud.invoke<ClusterCounts>(Registrar, {})).result;
     report.equal('cluster: the function counts both members', [counted.members, counted.isBraked], [2, false]);
 
     members[0]!.group.child.kill('SIGKILL');

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { TestEventPatternCommand } from '@aws-sdk/client-eventbridge';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { ENVIRONMENT } from '../../../../lib/names/environment.js';
-import type { Deployed, World } from '../environment.js';
+import type { Deployed, Environment } from '../environment.js';
 import { startGroup } from '../processes.js';
 
 /** ECS's task state change event, as AWS documents it. */
@@ -43,7 +43,7 @@ const stopped = (taskId: string, more: object = {}) => ({
   },
 });
 
-export async function proofOfDeath(world: World, deployed: Deployed): Promise<void> {
+export async function crashRelease(world: Environment, deployed: Deployed): Promise<void> {
   const { report, cloud } = world;
   const { stack, watch, hearing } = deployed;
   await pattern(world, deployed);
@@ -88,7 +88,7 @@ interface Burial {
 }
 
 /** Starts the task's process, with the environment that `connect()` and Fargate would set. */
-function startTask({ cloud }: World, { stack }: Deployed, taskId: string) {
+function startTask({ cloud }: Environment, { stack }: Deployed, taskId: string) {
   const [function_] = stack.candidates.values();
   const environment = Object.fromEntries(
     Object.entries(function_?.environment ?? {}).filter(
@@ -109,7 +109,7 @@ function startTask({ cloud }: World, { stack }: Deployed, taskId: string) {
 }
 
 /** The rule matches only the events of stopped tasks. */
-async function pattern({ report, cloud }: World, { stack }: Deployed): Promise<void> {
+async function pattern({ report, cloud }: Environment, { stack }: Deployed): Promise<void> {
   const [rule] = stack.taskRules;
   const matches = async (event: object) => {
     const command = new TestEventPatternCommand({ EventPattern: rule?.EventPattern, Event: JSON.stringify(event) });

@@ -2,9 +2,9 @@
  * Scenarios 3 and 4: the leader's process is killed. Its expiry timer detects that, or the tick does if timers and
  * events are lost.
  */
-import { showSeconds } from '../../../../lib/base/durations.js';
+import { formatSeconds } from '../../../../lib/base/durations.js';
 import { until } from '../../../support/until.js';
-import type { Deployed, World } from '../environment.js';
+import type { Deployed, Environment } from '../environment.js';
 import type { Held, Sighting } from '../watch.js';
 
 const TICK_LIMIT_MS = 120_000;
@@ -21,7 +21,7 @@ export interface Failover {
  * Kills the leader in mid-invocation and reports the time until another leads. The emulator's cold starts dominate that time, so
  * its bound is asserted in the simulator: test/unit/serverless/failover.test.ts.
  */
-export async function killLeader(world: World, deployed: Deployed, what: string): Promise<Failover> {
+export async function killLeader(world: Environment, deployed: Deployed, what: string): Promise<Failover> {
   const { watch, stack } = deployed;
   // Wait for a heartbeat first. A leader that dies during its election may not have sent its timer.
   const dead = (await watch.until(
@@ -32,7 +32,7 @@ export async function killLeader(world: World, deployed: Deployed, what: string)
   return kill(world, deployed, dead, what);
 }
 
-async function kill(world: World, deployed: Deployed, dead: Held, what: string): Promise<Failover> {
+async function kill(world: Environment, deployed: Deployed, dead: Held, what: string): Promise<Failover> {
   const { report } = world;
   const { watch, stack } = deployed;
   const { term, holder } = dead.record;
@@ -44,14 +44,14 @@ async function kill(world: World, deployed: Deployed, dead: Held, what: string):
     limitMs,
   })) as Held;
   if (next.record.reason === 'yielded') {
-    report.say(`  ${holder} had just handed over to its next runner, as each does when its time is up: once more`);
+    report.log(`  ${holder} had just handed over to its next runner, as each does when its time is up: once more`);
     return killLeader(world, deployed, what);
   }
   const last = watch.sightings.findLast(({ record }) => record.term === term && record.holder === holder) ?? dead;
   const vacancy = watch.sightings.find(({ record }) => record.term === term && record.holder === undefined);
   const expired =
-    vacancy === undefined ? 'without a release' : `${showSeconds(vacancy.at - last.at, 2)} to the release`;
-  report.say(`  ${next.record.holder} leads term ${next.record.term}; from the last heartbeat ${expired}`);
+    vacancy === undefined ? 'without a release' : `${formatSeconds(vacancy.at - last.at, 2)} to the release`;
+  report.log(`  ${next.record.holder} leads term ${next.record.term}; from the last heartbeat ${expired}`);
   report.time(`${what}, from the kill`, next.at - killedAt);
   report.time(`${what}, from the last heartbeat seen`, next.at - last.at);
   report.check(
@@ -62,7 +62,7 @@ async function kill(world: World, deployed: Deployed, dead: Held, what: string):
   return { dead, last, next };
 }
 
-export async function crash(world: World, deployed: Deployed): Promise<void> {
+export async function crash(world: Environment, deployed: Deployed): Promise<void> {
   const { report } = world;
   const first = await killLeader(world, deployed, 'killed in mid-invocation');
   // The new leader has sent no heartbeat yet, but its work has started. One that dies earlier may not have sent its
@@ -76,7 +76,7 @@ export async function crash(world: World, deployed: Deployed): Promise<void> {
     },
   );
   const again = await kill(world, deployed, first.next, 'killed right after its election');
-  report.say(`  it had written ${again.last.record.beat} heartbeats`);
+  report.log(`  it had written ${again.last.record.beat} heartbeats`);
   // A tick takes over without a release. It may beat a slow watchdog once, but the kills are less than a minute apart.
   const successors = [first, again].map(({ next }) => next.record);
   const isByWatchdog = successors.some(({ vacatedAt }) => vacatedAt !== undefined);
@@ -85,7 +85,7 @@ export async function crash(world: World, deployed: Deployed): Promise<void> {
   await forgedNotices(world, deployed);
 }
 
-async function expiryIsPublished({ report }: World, { hearing }: Deployed, term: number): Promise<void> {
+async function expiryIsPublished({ report }: Environment, { hearing }: Deployed, term: number): Promise<void> {
   const heard = await hearing
     .until(`Leader Expired of term ${term}`, ({ type, detail }) => type === 'Leader Expired' && detail.term === term)
     .catch((error: Error) => error.message);
@@ -93,7 +93,7 @@ async function expiryIsPublished({ report }: World, { hearing }: Deployed, term:
 }
 
 /** Somebody who can read the record and write to the queue knows every field of a timer except its key. */
-async function forgedNotices({ report }: World, { watch, stack, hearing }: Deployed): Promise<void> {
+async function forgedNotices({ report }: Environment, { watch, stack, hearing }: Deployed): Promise<void> {
   const { record } = await watch.leader();
   const { term, beat, attempt, mark } = record;
   const { election } = stack;
@@ -110,7 +110,7 @@ async function forgedNotices({ report }: World, { watch, stack, hearing }: Deplo
 }
 
 /** Scenario 4: timers and events are both lost. */
-export async function tickRecovers(world: World, deployed: Deployed): Promise<void> {
+export async function tickRecovers(world: Environment, deployed: Deployed): Promise<void> {
   const { report } = world;
   const { stack, watch } = deployed;
   await watch.leader(stack.candidates);

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import type { Context } from '../cloud.js';
-import type { World } from '../environment.js';
+import type { Environment } from '../environment.js';
 import { Stack } from '../stack.js';
 
 /** The deployed stack, and a function that destroys it. */
@@ -13,14 +13,14 @@ export interface DeployedApp {
 }
 
 export async function deployApp(
-  { cloud, report }: World,
+  { cloud, report }: Environment,
   stackName: string,
   folder: string,
   more: Context = {},
 ): Promise<DeployedApp> {
   const app = `${process.execPath} --import tsx ${join(packageRoot(), 'test', 'e2e', 'aws', folder, 'app.ts')}`;
   const context = { stackName, ...more };
-  report.say(`cdk deploy ${stackName} ...`);
+  report.log(`cdk deploy ${stackName} ...`);
   const startedAt = performance.now();
   await cloud.cdk('deploy', ['--require-approval', 'never', '--app', app], context);
   report.time(`cdk deploy ${stackName}`, performance.now() - startedAt);

@@ -4,7 +4,7 @@
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { until } from '../../../support/until.js';
-import type { Deployed, World } from '../environment.js';
+import type { Deployed, Environment } from '../environment.js';
 
 /** The first tick comes within a minute, and the emulator adds a few seconds. */
 const TICK_LIMIT_MS = 90_000;
@@ -12,7 +12,7 @@ const TICK_LIMIT_MS = 90_000;
 const AT_ONCE_MS = 20_000;
 
 /** The tick elects the first leader. */
-export async function firstByTick({ report }: World, { watch, at }: Deployed): Promise<void> {
+export async function firstByTick({ report }: Environment, { watch, at }: Deployed): Promise<void> {
   // Looks at everything since the deployment, because other stacks were deployed meanwhile.
   const first = await watch.until('the first leader', ({ holder }) => holder !== undefined);
   report.time('first leader by the tick, from the end of the deploy', first.at - at, TICK_LIMIT_MS);
@@ -20,7 +20,7 @@ export async function firstByTick({ report }: World, { watch, at }: Deployed): P
 }
 
 /** A manual invocation right after the deployment elects the first leader. */
-export async function firstByCall(world: World, deployed: Deployed): Promise<void> {
+export async function firstByCall(world: Environment, deployed: Deployed): Promise<void> {
   const { report, cloud } = world;
   const { stack, watch } = deployed;
   const [id, one] = [...stack.candidates][1]!;
@@ -31,14 +31,14 @@ export async function firstByCall(world: World, deployed: Deployed): Promise<voi
   if (isVacant) {
     report.time('first leader by a call, cold', first.at - calledAt, AT_ONCE_MS);
     report.equal('the candidate that was called leads', first.record.holder, id);
-  } else report.say('  the deploy took so long that the tick came before the call');
+  } else report.log('  the deploy took so long that the tick came before the call');
   await watch.until('three heartbeats of one term', ({ beat }) => beat >= 3);
   report.check('heartbeats go on in the same term', true);
   await workIsVisible(world, deployed);
   await standbysEndAtOnce(world, deployed);
 }
 
-async function workIsVisible({ report }: World, { stack, watch }: Deployed): Promise<void> {
+async function workIsVisible({ report }: Environment, { stack, watch }: Deployed): Promise<void> {
   const { record } = await watch.leader();
   const first = await until('the work to show', () => stack.work());
   const later = await until('the work to go on', async () => {
@@ -53,7 +53,7 @@ async function workIsVisible({ report }: World, { stack, watch }: Deployed): Pro
   report.check("its work carries the leader's term", Number(carried) >= record.term, carried);
 }
 
-async function standbysEndAtOnce({ report, cloud }: World, { stack, watch }: Deployed): Promise<void> {
+async function standbysEndAtOnce({ report, cloud }: Environment, { stack, watch }: Deployed): Promise<void> {
   const { record } = await watch.leader();
   const standbys = [...stack.candidates].filter(([id]) => id !== record.holder);
   for (const [id, { name }] of standbys) {
@@ -67,7 +67,7 @@ async function standbysEndAtOnce({ report, cloud }: World, { stack, watch }: Dep
 }
 
 /** IAM is enforced: a user without permissions is denied. */
-export async function strangersAreRefused({ report, cloud }: World, { stack }: Deployed): Promise<void> {
+export async function strangersAreRefused({ report, cloud }: Environment, { stack }: Deployed): Promise<void> {
   const stranger = await cloud.stranger();
   const Key = { pk: { S: `election#${stack.election}` }, sk: { S: 'leader' } };
   const refusal = await stranger.dynamodb.send(new GetItemCommand({ TableName: stack.table, Key })).then(

@@ -1,6 +1,6 @@
 /** Scenario 5: a challenged leader hands over in one write, and a resigning leader's named successor leads next. */
 import { Election, type Leadership } from '../../../../lib/index.js';
-import type { Deployed, World } from '../environment.js';
+import type { Deployed, Environment } from '../environment.js';
 
 /**
  * The leader sees a challenge at its next heartbeat, and the challenger polls every 100 ms. The total is less than a
@@ -11,7 +11,7 @@ const BEYOND_HEARTBEAT_MS = 5_000;
 const TOLD_LIMIT_MS = 15_000;
 const CHALLENGER = 'e2e-operator';
 
-export async function handOver(world: World, deployed: Deployed): Promise<void> {
+export async function handOver(world: Environment, deployed: Deployed): Promise<void> {
   const { report, cloud } = world;
   const { stack, watch } = deployed;
   const { record } = await watch.leader();
@@ -48,7 +48,7 @@ export async function handOver(world: World, deployed: Deployed): Promise<void> 
 }
 
 /** Taken from the bus, because polling can miss a version. */
-async function handedInOneWrite({ report }: World, { hearing }: Deployed, holder: string): Promise<void> {
+async function handedInOneWrite({ report }: Environment, { hearing }: Deployed, holder: string): Promise<void> {
   const { detail } = await hearing.until(
     `Leader Elected of ${CHALLENGER}`,
     (event) => event.type === 'Leader Elected' && event.detail.holder === CHALLENGER,
@@ -64,7 +64,7 @@ async function handedInOneWrite({ report }: World, { hearing }: Deployed, holder
   report.equal('without a release in between', ended, []);
 }
 
-async function resignTo(world: World, deployed: Deployed, leadership: Leadership, not: string): Promise<void> {
+async function resignTo(world: Environment, deployed: Deployed, leadership: Leadership, not: string): Promise<void> {
   const { report } = world;
   const { stack, watch } = deployed;
   const successor = [...stack.candidates.keys()].find((id) => id !== not)!;

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { until } from '../../../support/until.js';
-import type { World } from '../environment.js';
+import type { Environment } from '../environment.js';
 import { type Answer, Caller, Candidate } from '../lease-api/caller.js';
 import { startGroup } from '../processes.js';
 import { REGION } from '../signed.js';
@@ -31,7 +31,7 @@ export interface DeployedApi {
   destroy(): Promise<void>;
 }
 
-export async function deployLeaseApi(world: World): Promise<DeployedApi> {
+export async function deployLeaseApi(world: Environment): Promise<DeployedApi> {
   const { cloud } = world;
   const { stack, outputs, destroy } = await deployApp(world, STACK, 'lease-api', { election: ELECTION });
   const { Url = '', WorkerArn = '', OtherArn = '', RollCallName = '' } = outputs;
@@ -46,13 +46,13 @@ export async function deployLeaseApi(world: World): Promise<DeployedApi> {
   };
 }
 
-export async function leaseApi(world: World, api: DeployedApi): Promise<void> {
+export async function leaseApi(world: Environment, api: DeployedApi): Promise<void> {
   await onlyWhoMay(world, api);
   const dead = await wholeLife(world, api);
   await pythonTakesOver(world, api, dead);
 }
 
-async function onlyWhoMay({ report, cloud }: World, { url, worker, other }: DeployedApi): Promise<void> {
+async function onlyWhoMay({ report, cloud }: Environment, { url, worker, other }: DeployedApi): Promise<void> {
   report.check(
     'its URL has the shape of a function URL',
     /^https:\/\/[a-z0-9]+\.lambda-url\.us-east-1\.on\.aws\/$/.test(url),
@@ -73,7 +73,7 @@ async function onlyWhoMay({ report, cloud }: World, { url, worker, other }: Depl
 }
 
 /** @returns the final leader, which then stops sending heartbeats */
-async function wholeLife({ report }: World, { worker }: DeployedApi): Promise<Candidate> {
+async function wholeLife({ report }: Environment, { worker }: DeployedApi): Promise<Candidate> {
   const [a, b] = ['a', 'b'].map((id) => new Candidate(worker, ELECTION, id)) as [Candidate, Candidate];
   const acquired = await a.acquire(WISHES);
   report.equal('acquire: a leads', [acquired.status, acquired.body.term], [200, 1]);
@@ -107,7 +107,7 @@ async function wholeLife({ report }: World, { worker }: DeployedApi): Promise<Ca
 
 /** The server watches the unresponsive leader during a long poll, so the standby never reads the table. */
 async function pythonTakesOver(
-  { report, cloud }: World,
+  { report, cloud }: Environment,
   { url, worker, workerArn }: DeployedApi,
   dead: Candidate,
 ): Promise<void> {

@@ -5,11 +5,11 @@
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { partitionKey } from '../../../../lib/lease/key.js';
 import { until } from '../../../support/until.js';
-import type { Deployed, World } from '../environment.js';
+import type { Deployed, Environment } from '../environment.js';
 import type { Buried, DeployedFunction } from '../stack.js';
 import { killLeader } from './crash.js';
 
-export async function poison(world: World, deployed: Deployed): Promise<void> {
+export async function poison(world: Environment, deployed: Deployed): Promise<void> {
   const { report, cloud } = world;
   const { stack, watch, hearing } = deployed;
   const { record } = await watch.leader();
@@ -55,7 +55,7 @@ export async function poison(world: World, deployed: Deployed): Promise<void> {
 }
 
 /** Corrupts the record by hand and repairs it at once, right after a heartbeat, so that the leader does not see it. */
-async function poisonRecord({ cloud }: World, { stack, watch }: Deployed): Promise<void> {
+async function poisonRecord({ cloud }: Environment, { stack, watch }: Deployed): Promise<void> {
   const since = watch.sightings.length;
   const { record } = await watch.until('a heartbeat', ({ beat }) => beat > 0, { since });
   const edit = (expression: string, values?: Record<string, { S: string } | { N: string }>) =>
@@ -72,7 +72,7 @@ async function poisonRecord({ cloud }: World, { stack, watch }: Deployed): Promi
 }
 
 async function ends(
-  { report }: World,
+  { report }: Environment,
   stack: Deployed['stack'],
   by: DeployedFunction,
   what: string,

@@ -4,9 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Heard } from '../bus.js';
-import type { Deployed, World } from '../environment.js';
+import type { Deployed, Environment } from '../environment.js';
 
-const DUTIES = 3;
+const RUNS = 3;
 /** Three ticks, and more on a machine so busy that a tick's requests time out. */
 const LIMIT_MS = 10 * 60_000;
 /** A run triggered by the previous run's end, instead of the tick, would start within seconds. */
@@ -17,11 +17,14 @@ const PERIOD_MS = 60_000;
 const SLACK_MS = 10_000;
 const DUTY_LIMIT_MS = 20_000;
 
-export async function duty({ report }: World, { hearing, stack, at, heardFrom }: Deployed): Promise<void> {
-  report.say(`  waiting for ${DUTIES} runs ...`);
-  const terms = Array.from({ length: DUTIES }, (_, place) => heardFrom + place);
+export async function scheduledMode(
+  { report }: Environment,
+  { hearing, stack, at, heardFrom }: Deployed,
+): Promise<void> {
+  report.log(`  waiting for ${RUNS} runs ...`);
+  const terms = Array.from({ length: RUNS }, (_, place) => heardFrom + place);
   const isLast = ({ type, detail }: Heard) => type === 'Leader Resigned' && detail.term === terms.at(-1);
-  await hearing.until(`of run ${DUTIES} done`, isLast, LIMIT_MS);
+  await hearing.until(`of run ${RUNS} done`, isLast, LIMIT_MS);
   await sleep(LEAST_PERIOD_MS / 2); // long enough to see another run, if the last one's end had triggered it
   const heard = hearing.heard.filter(({ detail }) => detail.term >= heardFrom);
   const begun = termsOf(heard, 'Leader Elected');

@@ -11,7 +11,7 @@ import { createTable } from '../../../../lib/index.js';
 import { until } from '../../../support/until.js';
 import type { Cloud, Context } from '../cloud.js';
 import { orderDeath } from '../elections/order.js';
-import type { World } from '../environment.js';
+import type { Environment } from '../environment.js';
 import { linesOf } from '../logs.js';
 import { query } from '../signed.js';
 import { type DeployedFunction, Stack } from '../stack.js';
@@ -32,12 +32,12 @@ export interface SharedTable {
   destroy(): Promise<void>;
 }
 
-export async function deploySharedTable(world: World): Promise<SharedTable> {
+export async function deploySharedTable(world: Environment): Promise<SharedTable> {
   const { cloud, report } = world;
   await createTable({ client: cloud.dynamodb, tableName: TABLE });
   const { Table } = await cloud.dynamodb.send(new DescribeTableCommand({ TableName: TABLE }));
   const context = { stackName: STACK, table: TABLE, stream: Table?.LatestStreamArn ?? '' };
-  report.say(`cdk deploy ${STACK} ...`);
+  report.log(`cdk deploy ${STACK} ...`);
   const stack = await deploy(world, 'two elections', { ...context, elections: BEFORE });
   const watches = new Map<string, Watch>();
   return {
@@ -54,14 +54,14 @@ export async function deploySharedTable(world: World): Promise<SharedTable> {
   };
 }
 
-async function deploy({ cloud, report }: World, what: string, context: Context): Promise<Stack> {
+async function deploy({ cloud, report }: Environment, what: string, context: Context): Promise<Stack> {
   const startedAt = performance.now();
   await cloud.cdk('deploy', ['--require-approval', 'never', '--app', APP], context);
   report.time(`cdk deploy ${STACK}, ${what}`, performance.now() - startedAt);
   return Stack.of(cloud, STACK);
 }
 
-export async function sharedTable(world: World, shared: SharedTable): Promise<void> {
+export async function sharedTable(world: Environment, shared: SharedTable): Promise<void> {
   const { report, cloud } = world;
   const { stack, watches } = shared;
   report.equal('they are on the table that was handed over', stack.table, TABLE);
@@ -91,7 +91,12 @@ export async function sharedTable(world: World, shared: SharedTable): Promise<vo
 const stopAll = (watches: SharedTable['watches']) => Promise.all([...watches.values()].map((watch) => watch.stop()));
 
 /** Invokes a candidate right after the deployment, and waits until it leads. */
-async function leads({ cloud, report }: World, { watches }: SharedTable, stack: Stack, id: string): Promise<void> {
+async function leads(
+  { cloud, report }: Environment,
+  { watches }: SharedTable,
+  stack: Stack,
+  id: string,
+): Promise<void> {
   const [election = ''] = id.split('-');
   await cloud.wake(stack.candidates.get(id)!.name);
   const watch = new Watch(cloud.dynamodb, stack.table, election);
@@ -114,7 +119,7 @@ async function revisions({ lambda }: Cloud, { functions }: Stack): Promise<Reado
 }
 
 /** The leader's process dies during its invocation, and another candidate leads after the lease. */
-export async function leaderDies(world: World, watch: Watch, stack: Stack, election: string): Promise<void> {
+export async function leaderDies(world: Environment, watch: Watch, stack: Stack, election: string): Promise<void> {
   const { cloud, report } = world;
   const { record } = await watch.leader();
   await orderDeath(cloud.dynamodb, stack.table, election, record.term);
@@ -127,7 +132,7 @@ export async function leaderDies(world: World, watch: Watch, stack: Stack, elect
 }
 
 /** A leader's death wakes only the candidates of its own election. */
-async function wakesItsOwn(world: World, { watches }: SharedTable, stack: Stack): Promise<void> {
+async function wakesItsOwn(world: Environment, { watches }: SharedTable, stack: Stack): Promise<void> {
   const { cloud, report } = world;
   const from = Date.now();
   await leaderDies(world, watches.get('north')!, stack, 'north');
@@ -146,7 +151,7 @@ function isWakeByEvent(line: string): boolean {
 }
 
 /** An alarm's notifications, on firing and on recovery, reach the topic's subscriber. */
-async function alarmIsPublished({ cloud, report }: World, stack: Stack): Promise<void> {
+async function alarmIsPublished({ cloud, report }: Environment, stack: Stack): Promise<void> {
   const QueueUrl = (await cloud.outputsOf(stack.name)).PagedUrl;
   const term = (value: number) => ({
     Action: 'PutMetricData',

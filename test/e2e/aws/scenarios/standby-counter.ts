@@ -1,17 +1,21 @@
 /** Scenario 9: the deployed standby counter counts the roster's standbys, and logs the metric. */
 import { Election } from '../../../../lib/index.js';
-import type { Present } from '../../../../lib/serverless/standby-counter.js';
+import type { StandbyCount } from '../../../../lib/serverless/standby-counter.js';
 import { until } from '../../../support/until.js';
-import type { World } from '../environment.js';
+import type { Environment } from '../environment.js';
 import { linesOf } from '../logs.js';
 import type { Stack } from '../stack.js';
 
 /** Long enough for a busy machine: no lease expires, and a roster heartbeat may be 15 s late. */
 const LINE = { leaseMs: 30_000, renewMs: 3_000, succession: 'seniority', rosterMs: 5_000 } as const;
-const PATIENCE = { limitMs: 60_000, everyMs: 500 };
+const PATIENCE = { limitMs: 60_000, intervalMs: 500 };
 
 /** @param functionName the standby counter's function */
-export async function rollCall({ report, cloud }: World, stack: Stack, functionName: string): Promise<void> {
+export async function standbyCounter(
+  { report, cloud }: Environment,
+  stack: Stack,
+  functionName: string,
+): Promise<void> {
   const logGroup = stack.functions.find(({ name }) => name === functionName)?.logGroup ?? '';
   const { table: tableName, election: name } = stack;
   const stand = (id: string) => {
@@ -19,7 +23,7 @@ export async function rollCall({ report, cloud }: World, stack: Stack, functionN
     const standing = election.run(({ signal }) => new Promise<void>((end) => whenAborted(signal, end)));
     return { election, close: () => election.close().then(() => standing) };
   };
-  const call = async () => (await cloud.invoke<Present>(functionName, {})).result;
+  const call = async () => (await cloud.invoke<StandbyCount>(functionName, {})).result;
   const first = stand('server-1');
   try {
     const alone = await until('the first to lead', async () => fits(await call(), 'server-1', 0), PATIENCE);
@@ -41,7 +45,7 @@ export async function rollCall({ report, cloud }: World, stack: Stack, functionN
   }
 }
 
-const fits = (present: Present, holder: string, standbys: number): Present | undefined =>
+const fits = (present: StandbyCount, holder: string, standbys: number): StandbyCount | undefined =>
   present.holder === holder && present.standbys.length === standbys ? present : undefined;
 
 /** The metric's values in a log line, if it is EMF with the expected dimension. */

@@ -2,7 +2,7 @@
  * Scenario 8: the app is redeployed with changed and with unchanged settings. Destroying it then leaves nothing behind.
  */
 
-import type { Deployed, World } from '../environment.js';
+import type { Deployed, Environment } from '../environment.js';
 import { inventory, LOG_GROUP } from '../inventory.js';
 
 const LEASE_MS = 12_000;
@@ -13,7 +13,7 @@ const LEASE_MS = 12_000;
 const LED_AGAIN_LIMIT_MS = 90_000;
 
 /** @returns the deployment as it is now */
-export async function update(world: World, before: Deployed): Promise<Deployed> {
+export async function update(world: Environment, before: Deployed): Promise<Deployed> {
   const { report } = world;
   const { watch } = before;
   const { record } = await watch.leader();
@@ -35,7 +35,7 @@ export async function update(world: World, before: Deployed): Promise<Deployed> 
   return again;
 }
 
-export async function noChange(world: World, deployed: Deployed): Promise<void> {
+export async function noChange(world: Environment, deployed: Deployed): Promise<void> {
   const { report } = world;
   const { record } = await deployed.watch.leader();
   const { said } = await world.redeploy(deployed);
@@ -50,7 +50,7 @@ const SEEN_KINDS =
 const kindOf = (thing: string): string => thing.split(' ')[0] ?? '';
 
 /** @param before the inventory before the first deployment */
-export async function destroy(world: World, before: readonly string[]): Promise<void> {
+export async function destroy(world: Environment, before: readonly string[]): Promise<void> {
   const { report, cloud } = world;
   const left: string[] = [];
   // A resource type that the inventory never sees could not be found left over.

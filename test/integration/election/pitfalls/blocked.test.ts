@@ -77,8 +77,8 @@ describe.concurrent('a frozen process', () => {
     const slow = { leaseMs: 10_000, renewMs: 2_000, stepDownMs: 500, requestTimeoutMs: 2_000 };
     const a = scene.candidate({ client: scene.client(proxy, 8_000), effects: { clock }, ...slow });
     const leadership = await a.lead();
-    const underWay = proxy.next(isHeartbeat, { kind: 'delay', afterMs: 300 });
-    await underWay.happened;
+    const inFlight = proxy.next(isHeartbeat, { kind: 'delay', afterMs: 300 });
+    await inFlight.happened;
     const answered = a.requests.length;
     frozenMs = leadership.remainingMs() + 100; // the lease is over, although it would not be if counted from this heartbeat
     await until('the reply', () => a.requests.length > answered, { everyMs: 2 });

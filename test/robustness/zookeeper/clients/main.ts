@@ -3,7 +3,7 @@
  * names or a seed.
  */
 import '../../../support/no-aws.js';
-import { LeftOut } from '../../../support/python.js';
+import { UnavailableError } from '../../../support/python.js';
 import { goClient } from './go/suite.js';
 import { curator, kafka } from './java/programs.js';
 import { kazoo } from './kazoo/suite.js';
@@ -24,7 +24,7 @@ for (const name of chosen === undefined ? Object.keys(CLIENTS) : [chosen]) {
   try {
     if (!(await CLIENTS[name]!(given))) process.exitCode = 1;
   } catch (error) {
-    if (!(error instanceof LeftOut)) throw error;
+    if (!(error instanceof UnavailableError)) throw error;
     console.log(`${name}: left out (${error.message})`);
   }
 }

@@ -12,7 +12,7 @@ import { engineClient, engineEnv, startEngine } from '../../../../lib/local/engi
 export type Outcomes = Readonly<Record<string, 'passed' | 'failed' | 'skipped'>>;
 
 /** The resources of a suite's gateways. */
-export interface Ground {
+export interface SuiteEnvironment {
   /** The environment of a process that starts gateways: `node "$TENURE" serve --table cells --cell NAME`. */
   readonly env: Record<string, string>;
   /** A folder that is removed afterwards. */
@@ -20,9 +20,9 @@ export interface Ground {
 }
 
 /** Runs a suite on an engine with the table `cells`. */
-export async function onATable<T>(run: (ground: Ground) => Promise<T>): Promise<T> {
+export async function onATable<T>(run: (environment: SuiteEnvironment) => Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'tenure-suite-'));
-  const engine = await startEngine({ prefer: 'dynoxide', say: console.log });
+  const engine = await startEngine({ prefer: 'dynoxide', onProgress: console.log });
   console.log(engine.line);
   try {
     await createTable({ client: engineClient(engine.endpoint), tableName: 'cells', stream: false });

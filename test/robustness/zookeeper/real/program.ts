@@ -82,7 +82,7 @@ class Drawing {
   }
 
   is(probability: number): boolean {
-    return this.#chance.chance(probability);
+    return this.#chance.withProbability(probability);
   }
 
   /** A random integer below `below`. */

@@ -1,9 +1,9 @@
 /** A cell under random faults of all kinds, determined by a seed. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
-import { mishapsOf } from '../cluster/faults.js';
+import { faultsOf } from '../cluster/faults.js';
 import type { Gateway } from './gateway.js';
 import { ledger } from './ledger.js';
-import { CellWorld, LEASE_MS } from './simulation.js';
+import { CellSimulation, LEASE_MS } from './simulation.js';
 
 /** The probability of each fault per request. */
 export const RATES = {
@@ -30,8 +30,8 @@ const INCIDENTS = [
   'nothing',
 ] as const;
 
-function incident(on: CellWorld, random: SeededRandom, gateway: Gateway, rate: number): void {
-  const mishaps = mishapsOf(on, random);
+function incident(on: CellSimulation, random: SeededRandom, gateway: Gateway, rate: number): void {
+  const faults = faultsOf(on, random);
   const clients = on.clients.filter(({ alive }) => alive);
   switch (random.pick(INCIDENTS)) {
     case 'kill':
@@ -39,13 +39,13 @@ function incident(on: CellWorld, random: SeededRandom, gateway: Gateway, rate: n
       on.start(rate);
       break;
     case 'freeze':
-      mishaps.freeze(gateway);
+      faults.freeze(gateway);
       break;
     case 'cut off':
-      mishaps.cutOff(gateway);
+      faults.cutOff(gateway);
       break;
     case 'outage':
-      mishaps.outage();
+      faults.outage();
       break;
     case 'close':
       if (gateway.isOpen) gateway.close();
@@ -55,16 +55,16 @@ function incident(on: CellWorld, random: SeededRandom, gateway: Gateway, rate: n
       if (on.gateways.filter(({ machine }) => machine.alive).length < 5) on.start(rate);
       break;
     case 'clock step':
-      mishaps.setClock(gateway);
+      faults.setClock(gateway);
       break;
     case 'client dies':
       if (clients.length > 2) random.pick(clients).kill();
       break;
     case 'client disconnects':
-      random.pick(clients).breakOff();
+      random.pick(clients).disconnect();
       break;
     case 'notifications':
-      for (let n = 0; n < 20; n += 1) on.world.after(random.between(0, LEASE_MS), () => gateway.cell?.poke());
+      for (let n = 0; n < 20; n += 1) on.world.after(random.between(0, LEASE_MS), () => gateway.cell?.notify());
       break;
   }
 }
@@ -73,10 +73,10 @@ function incident(on: CellWorld, random: SeededRandom, gateway: Gateway, rate: n
  * Injects twelve incidents, then checks recovery: clients are served, dead sessions end, replicas converge, closing
  * ends.
  */
-export async function chaos(seed: number, { hasNotifications = false } = {}): Promise<CellWorld> {
+export async function chaos(seed: number, { hasNotifications = false } = {}): Promise<CellSimulation> {
   const random = new SeededRandom(seed);
-  const on = new CellWorld(seed, RATES, random.pick([16, 40, 1_000]));
-  on.hasPokes = hasNotifications;
+  const on = new CellSimulation(seed, RATES, random.pick([16, 40, 1_000]));
+  on.hasNotifications = hasNotifications;
   const rate = () => random.between(0.991, 1.009);
   for (let n = 0; n < 3; n += 1) on.start(rate());
   for (let n = 0; n < 5; n += 1) on.client(`c${n}`, random.pick([1, 2, 3]) * LEASE_MS, random.pick([50, 300, 2_000]));
@@ -90,21 +90,23 @@ export async function chaos(seed: number, { hasNotifications = false } = {}): Pr
 }
 
 /** The same, with notifications between gateways. */
-export const chaosWithPokes = (seed: number): Promise<CellWorld> => chaos(seed, { hasNotifications: true });
+export const chaosWithNotifications = (seed: number): Promise<CellSimulation> =>
+  chaos(seed, { hasNotifications: true });
 
-export async function settled(on: CellWorld): Promise<void> {
+export async function settled(on: CellSimulation): Promise<void> {
   const living = on.clients.filter(({ alive }) => alive);
   const before = living.map(({ acknowledged }) => acknowledged);
   const isServed = () => living.every(({ acknowledged }, n) => acknowledged > before[n]!);
   await on.until('R1: every client is served', isServed);
   const longest = 3 * LEASE_MS;
   await on.pass(LEASE_MS + longest * 1.03 + 2_000);
-  const { fold } = on.truth;
+  const { replicated } = on.checker;
   for (const client of living) client.kill();
   await on.until('R4: closing gateways exit', () => !on.gateways.some((one) => one.isClosing && one.machine.alive));
   const open = on.gateways.filter(({ machine }) => machine.alive);
-  const stateOf = (state: typeof fold.state) => JSON.stringify([...ledger.save(state)]);
-  const isSame = ({ cell }: Gateway) => cell?.index === fold.index && stateOf(cell.state) === stateOf(fold.state);
-  await on.until('R2: dead sessions end', () => fold.sessions.size === 0, LEASE_MS + longest * 1.03 + 2_000);
+  const stateOf = (state: typeof replicated.state) => JSON.stringify([...ledger.save(state)]);
+  const isSame = ({ cell }: Gateway) =>
+    cell?.index === replicated.index && stateOf(cell.state) === stateOf(replicated.state);
+  await on.until('R2: dead sessions end', () => replicated.sessions.size === 0, LEASE_MS + longest * 1.03 + 2_000);
   await on.until('R3: all gateways have the same state', () => open.every(isSame), 2 * LEASE_MS);
 }

@@ -2,15 +2,15 @@
  * The checker of a simulated cell. It applies each slot at the moment it is written, and checks the guarantees against
  * every slot, response and event. The ids are those of docs/concepts/guarantees.md.
  */
-import { Fold, type Ran } from '../../../../lib/cell/replicated-state.js';
+import { type AppliedEntry, ReplicatedState } from '../../../../lib/cell/replicated-state.js';
 import type { Outcome } from '../../../../lib/cell/types.js';
 import type { Slot } from '../../../../lib/log/store.js';
 import { type LedgerCommand, type LedgerEvent, ledger } from './ledger.js';
 
-type Told = Outcome<unknown>;
+type AnyOutcome = Outcome<unknown>;
 
-export class Truth {
-  readonly fold = new Fold('the checker', { ...ledger, version: 2 });
+export class CellChecker {
+  readonly replicated = new ReplicatedState('the checker', { ...ledger, version: 2 });
   readonly violations: string[] = [];
   /** The highest index that was acknowledged to any client. */
   acknowledged = 0;
@@ -27,7 +27,7 @@ export class Truth {
   /** Lines whose clients were told that the write failed. */
   readonly #refused = new Set<string>();
   readonly #ended = new Set<number>();
-  readonly #closed = new Set<number>();
+  readonly #evicted = new Set<number>();
   readonly #landed = new Map<number, number>();
   /** By session: the time of its last response, and its granted timeout. */
   readonly #answered = new Map<number, number>();
@@ -37,10 +37,10 @@ export class Truth {
     private readonly now: () => number,
     private readonly leaseMs: number,
   ) {
-    this.fold.isCompared = true;
+    this.replicated.verifyDigests = true;
   }
 
-  wrong(what: string): void {
+  violated(what: string): void {
     this.violations.push(`${what}, at ${Math.round(this.now())} ms`);
   }
 
@@ -49,46 +49,46 @@ export class Truth {
    * @param covered the last slot that a snapshot covers
    */
   wrote(slot: Slot, ring: number, covered: number): void {
-    const { fold } = this;
-    if (slot.slot !== fold.slot + 1) this.wrong(`C1: slot ${slot.slot} was written after ${fold.slot}`);
+    const { replicated } = this;
+    if (slot.slot !== replicated.slot + 1) this.violated(`C1: slot ${slot.slot} was written after ${replicated.slot}`);
     if (slot.slot - ring > covered)
-      this.wrong(`C10: slot ${slot.slot - ring} was overwritten before a snapshot covered it`);
+      this.violated(`C10: slot ${slot.slot - ring} was overwritten before a snapshot covered it`);
     const { gateway: id } = slot.body as { gateway: number };
-    const accepted = fold.gateways.get(id)?.accepted;
+    const accepted = replicated.gateways.get(id)?.accepted;
     try {
-      fold.apply(slot, (ran) => this.#ran(ran as never));
+      replicated.apply(slot, (applied) => this.#onApplied(applied as never));
     } catch (error) {
-      this.wrong(`C2: ${(error as Error).message}`);
+      this.violated(`C2: ${(error as Error).message}`);
     }
-    this.#digests[slot.slot] = fold.digest;
-    if (fold.gateways.get(id)?.accepted !== accepted) this.#landed.set(id, this.now());
-    const holders = [...fold.state.held.values()];
-    if (!holders.every((holder) => fold.sessions.has(holder)))
-      this.wrong('C9: a name is held by a session that has ended');
+    this.#digests[slot.slot] = replicated.digest;
+    if (replicated.gateways.get(id)?.accepted !== accepted) this.#landed.set(id, this.now());
+    const holders = [...replicated.state.held.values()];
+    if (!holders.every((holder) => replicated.sessions.has(holder)))
+      this.violated('C9: a name is held by a session that has ended');
   }
 
   /** Checks a snapshot that has just become current. */
   covered(slot: number, parts: readonly string[]): void {
     const { digest } = JSON.parse(parts[0] ?? '{}');
     if (digest !== this.#digests[slot])
-      this.wrong(`C10: the snapshot at slot ${slot} differs from the state at that slot`);
+      this.violated(`C10: the snapshot at slot ${slot} differs from the state at that slot`);
   }
 
-  #ran({ gateway, index, entry, outcome, events }: Ran<LedgerCommand, LedgerEvent>): void {
+  #onApplied({ gateway, index, entry, outcome, events }: AppliedEntry<LedgerCommand, LedgerEvent>): void {
     const now = this.now();
     this.#written[index] = now;
     this.#events[index] = JSON.stringify(events);
     if (events.length > 0) this.eventful.push(index);
-    if (this.#closed.has(gateway)) this.wrong(`C14: gateway ${gateway} wrote after its eviction`);
+    if (this.#evicted.has(gateway)) this.violated(`C14: gateway ${gateway} wrote after its eviction`);
     if (entry.do === 'leave' && outcome.ok && outcome.value === true) {
-      const silentMs = now - this.#landed.get(entry.gateway)!;
-      if (gateway !== entry.gateway && silentMs < this.leaseMs) {
-        this.wrong(`C15: gateway ${entry.gateway} was evicted ${silentMs} ms after its last write`);
+      const idleMs = now - this.#landed.get(entry.gateway)!;
+      if (gateway !== entry.gateway && idleMs < this.leaseMs) {
+        this.violated(`C15: gateway ${entry.gateway} was evicted ${idleMs} ms after its last write`);
       }
-      this.#closed.add(entry.gateway);
+      this.#evicted.add(entry.gateway);
     }
-    if ([...this.fold.gateways.values()].some(({ knows = 1 }) => knows < this.fold.version)) {
-      this.wrong('C2: a member does not support the version of the cell');
+    if ([...this.replicated.gateways.values()].some(({ knows = 1 }) => knows < this.replicated.version)) {
+      this.violated('C2: a member does not support the version of the cell');
     }
     if (entry.do === 'join' && outcome.ok) this.#landed.set(outcome.value as number, now);
     if (outcome.ok && (entry.do === 'end' || entry.do === 'expire')) this.#end(entry, now);
@@ -97,53 +97,53 @@ export class Truth {
 
   #end(entry: { readonly do: 'end' | 'expire'; readonly session: number }, now: number): void {
     const { session } = entry;
-    if (this.#ended.has(session)) this.wrong(`C9: session ${session} ended twice`);
+    if (this.#ended.has(session)) this.violated(`C9: session ${session} ended twice`);
     this.#ended.add(session);
-    const silentMs = now - (this.#answered.get(session) ?? 0);
+    const idleMs = now - (this.#answered.get(session) ?? 0);
     const ttlMs = this.#ttls.get(session) ?? 0;
-    if (entry.do === 'expire' && silentMs < ttlMs) {
-      this.wrong(`C13: session ${session} expired ${silentMs} ms after a response, but its timeout is ${ttlMs}`);
+    if (entry.do === 'expire' && idleMs < ttlMs) {
+      this.violated(`C13: session ${session} expired ${idleMs} ms after a response, but its timeout is ${ttlMs}`);
     }
   }
 
-  #run({ session, command }: { session: number; command: LedgerCommand }, outcome: Told): void {
-    if (this.#ended.has(session)) this.wrong(`C9: session ${session} wrote after it had ended`);
+  #run({ session, command }: { session: number; command: LedgerCommand }, outcome: AnyOutcome): void {
+    if (this.#ended.has(session)) this.violated(`C9: session ${session} wrote after it had ended`);
     if (command.do !== 'write') return;
     const { line, page } = command;
-    if (this.#lines.has(line)) this.wrong(`C3: ${line} was written twice`);
-    if (this.#refused.has(line)) this.wrong(`C3: ${line} was written after its client was told that it had failed`);
+    if (this.#lines.has(line)) this.violated(`C3: ${line} was written twice`);
+    if (this.#refused.has(line)) this.violated(`C3: ${line} was written after its client was told that it had failed`);
     this.#lines.set(line, placeOf(page, outcome));
     const [writer, number] = line.split('.') as [string, string];
     if (Number(number) < (this.#lastOf.get(writer) ?? 0))
-      this.wrong(`C4: ${line} was written after a later one of its client`);
+      this.violated(`C4: ${line} was written after a later one of its client`);
     this.#lastOf.set(writer, Number(number));
   }
 
   /** Checks an outcome that is delivered to a client. */
-  told(session: number, outcome: Told, command?: LedgerCommand): void {
+  checkOutcome(session: number, outcome: AnyOutcome, command?: LedgerCommand): void {
     if (outcome.ok) {
       this.acknowledged = Math.max(this.acknowledged, outcome.index);
-      if (this.fold.index < outcome.index)
-        this.wrong(`C3: command ${outcome.index} was acknowledged, but is not in the log`);
+      if (this.replicated.index < outcome.index)
+        this.violated(`C3: command ${outcome.index} was acknowledged, but is not in the log`);
     } else if (outcome.why === 'expired' && !this.#ended.has(session)) {
-      this.wrong(`C16: session ${session} is alive, but its client was told that it had expired`);
+      this.violated(`C16: session ${session} is alive, but its client was told that it had expired`);
     }
     if (command?.do !== 'write') return;
     const { line, page } = command;
     if (!outcome.ok) this.#refused.add(line);
     const there = this.#lines.get(line);
     const expected = outcome.ok ? placeOf(page, outcome) : undefined;
-    if (there !== expected) this.wrong(`C3: ${line} is ${there ?? 'nowhere'}, and its client was told ${expected}`);
+    if (there !== expected) this.violated(`C3: ${line} is ${there ?? 'nowhere'}, and its client was told ${expected}`);
   }
 
   /** Checks a response to a read or a ping. */
-  shown(session: number, index: number): void {
+  checkRead(session: number, index: number): void {
     const next = this.#written[index + 1];
     const now = this.now();
     if (next !== undefined && now - next > this.leaseMs) {
-      this.wrong(`C12: a read missed a write that was ${now - next} ms old`);
+      this.violated(`C12: a read missed a write that was ${now - next} ms old`);
     }
-    if (this.#ended.has(session)) this.wrong(`C11: session ${session} got a response after it had ended`);
+    if (this.#ended.has(session)) this.violated(`C11: session ${session} got a response after it had ended`);
     this.#answered.set(session, now);
   }
 
@@ -153,10 +153,10 @@ export class Truth {
     this.#answered.set(session, this.now());
   }
 
-  heard(events: readonly LedgerEvent[], index: number): void {
-    if (JSON.stringify(events) !== this.#events[index]) this.wrong(`C2: the events of command ${index} differ`);
+  checkEvents(events: readonly LedgerEvent[], index: number): void {
+    if (JSON.stringify(events) !== this.#events[index]) this.violated(`C2: the events of command ${index} differ`);
   }
 }
 
-const placeOf = (page: string, outcome: Told): string =>
+const placeOf = (page: string, outcome: AnyOutcome): string =>
   outcome.ok ? `line ${outcome.value} of ${page} by command ${outcome.index}` : '';

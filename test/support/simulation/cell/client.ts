@@ -2,7 +2,7 @@
 import type { SessionHandle } from '../../../../lib/cell/types.js';
 import { Connection, type Gateway } from './gateway.js';
 import type { LedgerCommand } from './ledger.js';
-import type { CellWorld } from './simulation.js';
+import type { CellSimulation } from './simulation.js';
 import { SLOT_BYTES } from './stores.js';
 
 export class Client {
@@ -17,13 +17,13 @@ export class Client {
   acknowledged = 0;
 
   constructor(
-    private readonly on: CellWorld,
+    private readonly on: CellSimulation,
     readonly name: string,
     private readonly ttlMs: number,
     /** The maximum pause between two requests. */
     private readonly pauseMs: number,
   ) {
-    this.#turn();
+    this.#scheduleNext();
   }
 
   /** Crashes the client permanently. */
@@ -32,17 +32,17 @@ export class Client {
   }
 
   /** Drops the connection without the gateway noticing. */
-  breakOff(): void {
+  disconnect(): void {
     if (this.connection !== undefined) this.#closed(this.connection);
   }
 
-  #turn(): void {
+  #scheduleNext(): void {
     const { world } = this.on;
     world.after(world.random.between(1, this.pauseMs), () => {
       if (!this.alive) return;
       if (this.connection === undefined) this.#connect();
       else if (this.#asked === this.#answered) this.#ask(this.connection);
-      this.#turn();
+      this.#scheduleNext();
     });
   }
 
@@ -71,8 +71,8 @@ export class Client {
     const what = random.unit();
     if (what < 0.45) for (let n = random.pick([1, 1, 2, 3]); n > 0; n -= 1) this.#write(connection, this.#line());
     else if (what < 0.5) this.#write(connection, { do: 'hold', name: random.pick(['x', 'y', 'z']) });
-    else if (what < 0.6) this.#shown(connection, (gateway, then) => gateway.sync(connection, then));
-    else if (what < 0.99) this.#shown(connection, (gateway, then) => gateway.read(connection, then));
+    else if (what < 0.6) this.#shown(connection, (gateway, callback) => gateway.sync(connection, callback));
+    else if (what < 0.99) this.#shown(connection, (gateway, callback) => gateway.read(connection, callback));
     else {
       this.#request(connection, (gateway, answered) =>
         gateway.end(connection, () => {
@@ -85,7 +85,7 @@ export class Client {
   #line(): LedgerCommand {
     const { random } = this.on.world;
     // Occasionally larger than a slot.
-    const filler = random.chance(0.005) ? 'x'.repeat(SLOT_BYTES * 1.2) : '';
+    const filler = random.withProbability(0.005) ? 'x'.repeat(SLOT_BYTES * 1.2) : '';
     return { do: 'write', page: random.pick(['a', 'b']), line: `${this.name}.${this.#asked + 1}`, filler };
   }
 
@@ -97,7 +97,7 @@ export class Client {
     );
   }
 
-  #shown(connection: Connection, ask: (gateway: Gateway, then: (index: number) => void) => void): void {
+  #shown(connection: Connection, ask: (gateway: Gateway, callback: (index: number) => void) => void): void {
     this.#request(connection, (gateway, answered) =>
       ask(gateway, (index) => {
         if (answered()) this.#saw(index);
@@ -123,7 +123,7 @@ export class Client {
   }
 
   #saw(index: number): void {
-    if (index < this.#seen) this.on.truth.wrong(`C6: ${this.name} saw index ${index} after ${this.#seen}`);
+    if (index < this.#seen) this.on.checker.violated(`C6: ${this.name} saw index ${index} after ${this.#seen}`);
     this.#seen = index;
   }
 

@@ -3,8 +3,8 @@ import type { Cell } from '../../../../lib/cell/cell.js';
 import type { CellListener, Outcome, SessionHandle } from '../../../../lib/cell/types.js';
 import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
-import type { World } from '../../../../lib/simulation/kernel/scheduler.js';
-import type { Truth } from './checker.js';
+import type { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
+import type { CellChecker } from './checker.js';
 import type { LedgerCommand, LedgerEvent, LedgerState } from './ledger.js';
 
 export type LedgerCell = Cell<LedgerState, LedgerCommand, number, LedgerEvent>;
@@ -21,7 +21,7 @@ export class Connection {
   readonly #last = { there: 0, back: 0 };
 
   constructor(
-    private readonly world: World,
+    private readonly world: Scheduler,
     readonly gateway: Gateway,
     /** Called when the gateway closes the connection. */
     private readonly closed: () => void,
@@ -59,12 +59,12 @@ export class Gateway implements CellListener<LedgerEvent> {
   /** How often it has disconnected all its clients. */
   hangUps = 0;
   /** The commands whose events it has delivered. */
-  readonly #heard = new Set<number>();
+  readonly #delivered = new Set<number>();
 
   constructor(
     readonly machine: Machine,
     readonly link: Link,
-    private readonly truth: Truth,
+    private readonly checker: CellChecker,
   ) {}
 
   get isOpen(): boolean {
@@ -80,9 +80,9 @@ export class Gateway implements CellListener<LedgerEvent> {
   }
 
   events(events: readonly LedgerEvent[], index: number): void {
-    this.truth.heard(events, index);
-    if (this.#heard.has(index)) this.truth.wrong(`C7: the events of command ${index} were delivered twice`);
-    this.#heard.add(index);
+    this.checker.checkEvents(events, index);
+    if (this.#delivered.has(index)) this.checker.violated(`C7: the events of command ${index} were delivered twice`);
+    this.#delivered.add(index);
   }
 
   sessionLost(session: number): void {
@@ -99,14 +99,14 @@ export class Gateway implements CellListener<LedgerEvent> {
     connection: Connection,
     known: SessionHandle | undefined,
     ttlMs: number,
-    then: (outcome: Outcome<SessionHandle>) => void,
+    callback: (outcome: Outcome<SessionHandle>) => void,
   ) {
     const secret = Buffer.from('secret');
     const answer = (outcome: Outcome<SessionHandle>) => {
-      this.truth.told(known?.id ?? 0, outcome);
+      this.checker.checkOutcome(known?.id ?? 0, outcome);
       if (!connection.isOpen) return;
       if (outcome.ok) this.#enter(connection, outcome.value, outcome.index);
-      connection.toClient(() => then(outcome));
+      connection.toClient(() => callback(outcome));
     };
     this.connections.add(connection);
     if (known === undefined) this.cell!.openSession(ttlMs, secret, answer);
@@ -115,69 +115,69 @@ export class Gateway implements CellListener<LedgerEvent> {
 
   #enter(connection: Connection, { id, ttlMs }: SessionHandle, index: number): void {
     this.sessionLost(id);
-    this.truth.answered(id, ttlMs);
+    this.checker.answered(id, ttlMs);
     connection.session = id;
-    const next = this.truth.eventful.findIndex((eventful) => eventful > index);
-    connection.nextEvent = next < 0 ? this.truth.eventful.length : next;
+    const next = this.checker.eventful.findIndex((eventful) => eventful > index);
+    connection.nextEvent = next < 0 ? this.checker.eventful.length : next;
   }
 
   /** Records client activity, and disconnects if the session may not be answered. A read also needs a valid lease. */
-  #hears(connection: Connection, isShown = false): boolean {
-    const isServed = this.cell!.heard(connection.session) && (!isShown || this.cell!.isServing);
+  #mayAnswer(connection: Connection, isRead = false): boolean {
+    const isServed = this.cell!.keepAlive(connection.session) && (!isRead || this.cell!.isServing);
     if (!isServed) connection.hangUp();
     return isServed;
   }
 
-  write(connection: Connection, command: LedgerCommand, then: () => void): void {
+  write(connection: Connection, command: LedgerCommand, callback: () => void): void {
     const { session } = connection;
-    if (!this.#hears(connection)) return;
+    if (!this.#mayAnswer(connection)) return;
     this.cell!.write(session, command, (outcome) => {
-      this.truth.told(session, outcome, command);
+      this.checker.checkOutcome(session, outcome, command);
       if (outcome.ok) {
-        this.#mustHaveHeard(connection, outcome.index);
-        connection.toClient(then);
+        this.#checkDelivered(connection, outcome.index);
+        connection.toClient(callback);
       } else connection.hangUp();
     });
   }
 
   /** A ping, or a local read. */
-  read(connection: Connection, then: (index: number) => void): void {
+  read(connection: Connection, callback: (index: number) => void): void {
     const { cell } = this;
-    if (!this.#hears(connection, true)) return;
-    if (connection.isUsed) this.truth.shown(connection.session, cell!.index);
-    this.#mustHaveHeard(connection, cell!.index);
+    if (!this.#mayAnswer(connection, true)) return;
+    if (connection.isUsed) this.checker.checkRead(connection.session, cell!.index);
+    this.#checkDelivered(connection, cell!.index);
     const { index } = cell!;
-    connection.toClient(() => then(index));
+    connection.toClient(() => callback(index));
   }
 
   /** A read that reflects every acknowledged write. */
-  sync(connection: Connection, then: (index: number) => void): void {
-    if (!this.#hears(connection)) return;
-    const { acknowledged } = this.truth;
+  sync(connection: Connection, callback: (index: number) => void): void {
+    if (!this.#mayAnswer(connection)) return;
+    const { acknowledged } = this.checker;
     this.cell!.sync(() => {
       if (!connection.isOpen) return;
       const { index } = this.cell!;
       if (index < acknowledged)
-        this.truth.wrong(`C5: a sync showed ${index}, and ${acknowledged} was acknowledged before`);
-      this.read(connection, then);
+        this.checker.violated(`C5: a sync showed ${index}, and ${acknowledged} was acknowledged before`);
+      this.read(connection, callback);
     });
   }
 
-  end(connection: Connection, then: () => void): void {
+  end(connection: Connection, callback: () => void): void {
     const { session } = connection;
     this.cell!.endSession(session, (outcome) => {
-      this.truth.told(session, outcome);
-      connection.toClient(then);
+      this.checker.checkOutcome(session, outcome);
+      connection.toClient(callback);
       connection.hangUp();
     });
   }
 
   /** Checks that the events up to `index` were delivered before the client sees their effects. */
-  #mustHaveHeard(connection: Connection, index: number): void {
-    const { eventful } = this.truth;
+  #checkDelivered(connection: Connection, index: number): void {
+    const { eventful } = this.checker;
     for (; eventful[connection.nextEvent]! <= index; connection.nextEvent += 1) {
       const event = eventful[connection.nextEvent]!;
-      if (!this.#heard.has(event)) this.truth.wrong(`C8: command ${event} was visible before its events`);
+      if (!this.#delivered.has(event)) this.checker.violated(`C8: command ${event} was visible before its events`);
     }
   }
 }

@@ -3,17 +3,17 @@ import { must, scenario } from '../cluster/scenarios.js';
 import { RATES, settled } from './chaos.js';
 import { answer, served, session, write, writeOn } from './directed.js';
 import type { Gateway } from './gateway.js';
-import { CellWorld, LEASE_MS } from './simulation.js';
+import { CellSimulation, LEASE_MS } from './simulation.js';
 
 /** Resolves with the resulting version of the cell. */
-async function upgrade(on: CellWorld, { cell }: Gateway, version = 2): Promise<number> {
-  await answer(on, (then) => cell!.order({ do: 'upgrade', version }, then));
-  return on.truth.fold.version;
+async function upgrade(on: CellSimulation, { cell }: Gateway, version = 2): Promise<number> {
+  await answer(on, (then) => cell!.submit({ do: 'upgrade', version }, then));
+  return on.checker.replicated.version;
 }
 
-export const UPKEEP_SCENARIOS = [
+export const MAINTENANCE_SCENARIOS = [
   scenario('an upgrade takes effect only when all gateways know the version', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const old = await served(on);
     on.version = 2;
     const young = await served(on);
@@ -30,16 +30,16 @@ export const UPKEEP_SCENARIOS = [
   }),
 
   scenario('an older gateway that has missed an upgrade stops, and writes nothing', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     let open: readonly string[] | undefined;
     const old = await served(on, (what) => (open && !open.includes(what) ? 'hangs' : undefined));
     on.version = 2;
     const young = await served(on);
     open = [];
-    await on.until('it is evicted', () => on.truth.fold.gateways.size === 1);
+    await on.until('it is evicted', () => on.checker.replicated.gateways.size === 1);
     await upgrade(on, young);
     young.machine.alive = false;
-    const { slot } = on.truth.fold;
+    const { slot } = on.checker.replicated;
     // It reads the upgrade during a sync, which does not report failures.
     open = ['read on'];
     old.cell!.sync(() => {});
@@ -47,16 +47,16 @@ export const UPKEEP_SCENARIOS = [
     open = undefined;
     await on.pass(5 * LEASE_MS);
     must(`it reports why: ${old.tooOld}`, /at version 2, .* up to version 1/.test(old.tooOld ?? ''));
-    must('it neither serves nor writes', !old.cell!.isServing && on.truth.fold.slot === slot);
+    must('it neither serves nor writes', !old.cell!.isServing && on.checker.replicated.slot === slot);
   }),
 
   scenario('a new cell has the version of its first gateway, also after a snapshot', async () => {
-    const on = new CellWorld(1, {}, 16);
+    const on = new CellSimulation(1, {}, 16);
     on.version = 2;
     const writer = writeOn(on, await served(on), 'first');
     await on.until('the ring has wrapped', () => writer.lines > 40);
     on.gateways[0]!.machine.alive = false;
-    must('one that loads it has the version', (await served(on)).cell!.fold.version === 2);
+    must('one that loads it has the version', (await served(on)).cell!.replicated.version === 2);
     on.version = 1;
     const old = on.start();
     await on.until('an older one does not open', () => old.tooOld !== undefined && old.cell === undefined);
@@ -64,14 +64,14 @@ export const UPKEEP_SCENARIOS = [
 
   scenario('gateways are replaced and the cell is upgraded while clients write and requests fail', async () => {
     for (let seed = 1; seed <= 2; seed += 1) {
-      const on = new CellWorld(seed, RATES, 40);
+      const on = new CellSimulation(seed, RATES, 40);
       const older = [await served(on), await served(on)];
       for (const name of ['a', 'b', 'c']) on.client(name);
       on.version = 2;
       const young = await served(on);
       const isUpgraded = () => {
-        young.cell!.order({ do: 'upgrade', version: 2 }, () => {});
-        return on.truth.fold.version === 2;
+        young.cell!.submit({ do: 'upgrade', version: 2 }, () => {});
+        return on.checker.replicated.version === 2;
       };
       on.world.after(LEASE_MS, () => older[0]!.close());
       on.world.after(2 * LEASE_MS, () => on.start());
@@ -84,13 +84,13 @@ export const UPKEEP_SCENARIOS = [
   }),
 
   scenario('a restore ends all sessions, even at a running gateway', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const [early, operator] = [await served(on), await served(on)];
     const id = await session(on, early);
     await answer(on, (then) => early.cell!.write(id, { do: 'hold', name: 'lock' }, then));
-    await answer(on, (then) => operator.cell!.order({ do: 'restore', skip: 1_000 }, then));
+    await answer(on, (then) => operator.cell!.submit({ do: 'restore', skip: 1_000 }, then));
     await on.until('its clients are disconnected', () => early.hangUps > 0, LEASE_MS);
-    must('nothing is held', early.cell!.state.held.size === 0 && on.truth.fold.sessions.size === 0);
+    must('nothing is held', early.cell!.state.held.size === 0 && on.checker.replicated.sessions.size === 0);
     must('the next session has skipped the numbers', (await session(on, early)) > id + 1_000);
   }),
 ];

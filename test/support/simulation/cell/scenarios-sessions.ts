@@ -1,52 +1,52 @@
 /** Scenarios of sessions: when a gateway may respond, and when a session expires. */
-import type { SessionHandle, Then } from '../../../../lib/cell/types.js';
+import type { OutcomeCallback, SessionHandle } from '../../../../lib/cell/types.js';
 import { MAX_LEASE_MS } from '../../../../lib/lease/timing.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { answer, SECRET, served, session, TTL_MS, write } from './directed.js';
-import { CellWorld, LEASE_MS } from './simulation.js';
+import { CellSimulation, LEASE_MS } from './simulation.js';
 
 export const SESSION_SCENARIOS = [
   scenario('a client that pings within its timeout keeps its session, even with the fastest clock', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const gateway = await served(on, undefined, 1.0099);
     // A session timeout may exceed the longest lease.
     for (const ttlMs of [LEASE_MS, MAX_LEASE_MS + TTL_MS]) {
       const id = await session(on, gateway, ttlMs);
       for (let n = 0; n < 2; n += 1) {
         await on.pass(ttlMs - 1);
-        must(`its session of ${ttlMs} ms lives`, gateway.cell!.heard(id));
+        must(`its session of ${ttlMs} ms lives`, gateway.cell!.keepAlive(id));
       }
-      await on.until('it expires without heartbeats', () => on.truth.fold.sessions.size === 0, 1.1 * ttlMs);
+      await on.until('it expires without heartbeats', () => on.checker.replicated.sessions.size === 0, 1.1 * ttlMs);
     }
   }),
 
   scenario("a gateway's pause does not count against its sessions", async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const gateway = await served(on);
     const id = await session(on, gateway, LEASE_MS);
     await on.pass(LEASE_MS / 2);
     gateway.machine.freeze(false);
     await on.pass(0.6 * LEASE_MS);
-    gateway.machine.run(() => void gateway.cell!.heard(id)); // a ping has arrived, but is still unread
+    gateway.machine.run(() => void gateway.cell!.keepAlive(id)); // a ping has arrived, but is still unread
     gateway.machine.thaw();
     await on.pass(LEASE_MS / 2);
-    must('its session lives', gateway.cell!.heard(id));
+    must('its session lives', gateway.cell!.keepAlive(id));
   }),
 
   scenario('a client gets no response while its session is expiring', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     let isStuck = false;
     const { cell } = await served(on, (what) => (isStuck && what === 'put' ? 'hangs' : undefined));
-    const opened = await answer<SessionHandle>(on, (then) => cell!.openSession(2 * LEASE_MS, SECRET, then));
+    const opened = await answer<SessionHandle>(on, (callback) => cell!.openSession(2 * LEASE_MS, SECRET, callback));
     await on.pass(1.9 * LEASE_MS);
     isStuck = true; // the write of the expiry hangs, so its outcome is unknown
     await on.pass(0.3 * LEASE_MS);
     must('the gateway serves', cell!.isServing);
-    must('but not this client', opened.ok && !cell!.heard(opened.value.id));
+    must('but not this client', opened.ok && !cell!.keepAlive(opened.value.id));
   }),
 
   scenario('an outage of the table ends no session', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const gateway = await served(on);
     const id = await session(on, gateway, 2 * LEASE_MS);
     on.outage = true;
@@ -56,93 +56,99 @@ export const SESSION_SCENARIOS = [
     on.outage = false;
     // One lease of its timeout had elapsed before the gateway stopped serving.
     await on.pass(0.9 * LEASE_MS);
-    must('its session lives', on.truth.fold.sessions.has(id));
+    must('its session lives', on.checker.replicated.sessions.has(id));
   }),
 
   scenario('a session moves only with its secret, and its previous gateway stops serving it', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const [from, to] = [await served(on), await served(on)];
     const id = await session(on, from);
     const attach = (secret: string) =>
-      answer(on, (then: Then<SessionHandle>) => to.cell!.attachSession(id, TTL_MS, Buffer.from(secret), then));
+      answer(on, (callback: OutcomeCallback<SessionHandle>) =>
+        to.cell!.attachSession(id, TTL_MS, Buffer.from(secret), callback),
+      );
     must('a wrong secret is refused', !(await attach('another')).ok);
     must('the right one is not', (await attach('secret')).ok);
     await on.pass(LEASE_MS);
-    must('it is served there', to.cell!.heard(id));
-    must('and no more here', !from.cell!.heard(id));
+    must('it is served there', to.cell!.keepAlive(id));
+    must('and no more here', !from.cell!.keepAlive(id));
     const late = await answer(on, write(from.cell!, 'late', id));
     must('nor does it write here', !late.ok && late.why === 'moved');
   }),
 
   scenario('a client whose gateway crashed has its full timeout to reconnect', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const [dies] = [await served(on), await served(on)];
     const id = await session(on, dies, 2 * LEASE_MS);
     await on.pass(1.5 * LEASE_MS);
     dies.machine.alive = false;
-    await on.until('it is evicted', () => on.truth.fold.gateways.size === 1);
+    await on.until('it is evicted', () => on.checker.replicated.gateways.size === 1);
     await on.pass(2 * LEASE_MS - 1);
-    must('its session lives', on.truth.fold.sessions.has(id));
-    await on.until('it ends', () => !on.truth.fold.sessions.has(id), 0.1 * LEASE_MS);
+    must('its session lives', on.checker.replicated.sessions.has(id));
+    await on.until('it ends', () => !on.checker.replicated.sessions.has(id), 0.1 * LEASE_MS);
   }),
 
   scenario("a moved session has its full timeout after the previous gateway's last response", async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     let isDeaf = false;
     const before = await served(on, () => (isDeaf ? 'hangs' : undefined));
     const after = await served(on);
     const id = await session(on, before, LEASE_MS);
     isDeaf = true;
     // A delayed request that the client abandoned long ago.
-    await answer(on, (then: Then<SessionHandle>) => after.cell!.attachSession(id, LEASE_MS, SECRET, then));
+    await answer(on, (callback: OutcomeCallback<SessionHandle>) =>
+      after.cell!.attachSession(id, LEASE_MS, SECRET, callback),
+    );
     let answeredAt = on.world.now;
     await on.until('it is answered no more', () => {
-      const isAnswered = before.cell!.isServing && before.cell!.heard(id);
+      const isAnswered = before.cell!.isServing && before.cell!.keepAlive(id);
       if (isAnswered) answeredAt = on.world.now;
       return !isAnswered;
     });
     await on.pass(answeredAt + LEASE_MS - on.world.now);
-    must('its session lives', on.truth.fold.sessions.has(id));
-    await on.until('it ends', () => !on.truth.fold.sessions.has(id), LEASE_MS);
+    must('its session lives', on.checker.replicated.sessions.has(id));
+    await on.until('it ends', () => !on.checker.replicated.sessions.has(id), LEASE_MS);
   }),
 
   scenario('a paused gateway opens no session after its lease has lapsed', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const gateway = await served(on, () => ({ landsAfterMs: 1, answers: true, answersAfterMs: 50 }));
     await served(on);
     let isAnswered = false;
     gateway.cell!.openSession(TTL_MS, SECRET, () => {
       isAnswered = true;
     });
-    await on.until('it is in the log', () => on.truth.fold.sessions.size === 1);
+    await on.until('it is in the log', () => on.checker.replicated.sessions.size === 1);
     gateway.machine.freeze(false);
-    await on.until('the other has evicted it', () => on.truth.fold.gateways.size === 1);
+    await on.until('the other has evicted it', () => on.checker.replicated.gateways.size === 1);
     gateway.machine.thaw();
-    await on.until('it serves again', () => on.truth.fold.gateways.size === 2 && gateway.cell!.isServing);
+    await on.until('it serves again', () => on.checker.replicated.gateways.size === 2 && gateway.cell!.isServing);
     must('its client was disconnected', gateway.hangUps > 0 && !isAnswered);
   }),
 
   scenario('requests on the old connection are ignored while a client reconnects', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const gateway = await served(on);
     const id = await session(on, gateway);
     const { cell } = gateway;
     const attach = (secret: string) =>
-      answer(on, (then: Then<SessionHandle>) => cell!.attachSession(id, TTL_MS, Buffer.from(secret), then));
+      answer(on, (callback: OutcomeCallback<SessionHandle>) =>
+        cell!.attachSession(id, TTL_MS, Buffer.from(secret), callback),
+      );
     const wrong = attach('another');
-    must('another client cannot end its connection', cell!.heard(id));
+    must('another client cannot end its connection', cell!.keepAlive(id));
     await wrong;
     const right = attach('secret');
-    must('its older connection is lost', !cell!.heard(id));
-    must('it is connected', (await right).ok && cell!.heard(id));
+    must('its older connection is lost', !cell!.keepAlive(id));
+    must('it is connected', (await right).ok && cell!.keepAlive(id));
   }),
 
   scenario('a leaving gateway answers no client', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const gateway = await served(on);
     const id = await session(on, gateway);
-    must('it is answered', gateway.cell!.heard(id));
+    must('it is answered', gateway.cell!.keepAlive(id));
     gateway.close();
-    must('it is answered no more', !gateway.cell!.heard(id));
+    must('it is answered no more', !gateway.cell!.keepAlive(id));
   }),
 ];

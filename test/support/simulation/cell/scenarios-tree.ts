@@ -1,7 +1,7 @@
 /** Scenarios of the ZooKeeper tree, applied slot by slot. */
 
 import type { Entry } from '../../../../lib/cell/batch.js';
-import { Fold } from '../../../../lib/cell/replicated-state.js';
+import { ReplicatedState } from '../../../../lib/cell/replicated-state.js';
 import { OPEN } from '../../../../lib/zookeeper/machine/acl.js';
 import { zookeeper } from '../../../../lib/zookeeper/machine/machine.js';
 import type { AnyCommand, Create, Multi, Operation } from '../../../../lib/zookeeper/machine/types.js';
@@ -12,7 +12,7 @@ import { must, scenario } from '../cluster/scenarios.js';
  * expected result.
  */
 class TreeLog {
-  readonly fold = new Fold('the tree', zookeeper);
+  readonly replicated = new ReplicatedState('the tree', zookeeper);
 
   constructor() {
     this.append({ do: 'join', nonce: 'a', leaseMs: 3_000, knows: 2 });
@@ -20,31 +20,34 @@ class TreeLog {
 
   /** @returns the outcome, as JSON */
   append(entry: Entry<AnyCommand>): string {
-    const { fold } = this;
-    const loaded = new Fold('a snapshot', zookeeper);
-    for (const part of fold.save()) loaded.restore(JSON.parse(JSON.stringify(part)));
+    const { replicated } = this;
+    const loaded = new ReplicatedState('a snapshot', zookeeper);
+    for (const part of replicated.save()) loaded.restore(JSON.parse(JSON.stringify(part)));
     const body = {
-      gateway: fold.gateways.size,
-      seq: fold.slot,
+      gateway: replicated.gateways.size,
+      seq: replicated.slot,
       at: 0,
       tookMs: 0,
       bytes: 0,
       digest: '',
       entries: [entry],
     };
-    const slot = { slot: fold.slot + 1, by: '', body };
-    const said: string[] = [];
-    for (const one of [fold, loaded]) one.apply(slot, ({ outcome }) => said.push(JSON.stringify(outcome)));
+    const slot = { slot: replicated.slot + 1, by: '', body };
+    const actual: string[] = [];
+    for (const one of [replicated, loaded]) one.apply(slot, ({ outcome }) => actual.push(JSON.stringify(outcome)));
     must(
-      `a restored snapshot gives the same result: ${said}`,
-      said[0] === said[1] && loaded.state.weight === fold.state.weight,
+      `a restored snapshot gives the same result: ${actual}`,
+      actual[0] === actual[1] && loaded.state.weight === replicated.state.weight,
     );
-    return said[0]!;
+    return actual[0]!;
   }
 
   expect(expected: string, operation: Operation | Multi): void {
-    const said = this.append({ do: 'run', session: 0, command: { ...operation, as: [] } });
-    must(`${operation.do} is ${expected}: ${said}`, (/"(?:error|why)":"(\w+)"/.exec(said)?.[1] ?? 'done') === expected);
+    const actual = this.append({ do: 'run', session: 0, command: { ...operation, as: [] } });
+    must(
+      `${operation.do} is ${expected}: ${actual}`,
+      (/"(?:error|why)":"(\w+)"/.exec(actual)?.[1] ?? 'done') === expected,
+    );
   }
 
   limit(bytes: number): void {
@@ -70,7 +73,7 @@ export const TREE_SCENARIOS = [
     const acl = [...OPEN, { scheme: 'digest', id: 'ada:x', perms: 1 }];
     log.append({ do: 'upgrade', version: 2 });
     log.expect('done', create('/a', { data: 'AAAAAAAA' }));
-    const room = log.fold.state.weight + 304;
+    const room = log.replicated.state.weight + 304;
     log.limit(room);
     log.expect(FULL, { do: 'multi', operations: [set('/a', ''), create('/b'), create('/c')] });
     log.expect(FULL, create('/b', { acl }));
@@ -86,13 +89,13 @@ export const TREE_SCENARIOS = [
     log.expect('done', { do: 'setAcl', path: '/a', acl, version: -1 });
     log.expect(FULL, create('/b'));
     // Golden values: the behaviour of version 2 must never change.
-    const golden = [log.fold.digest, log.fold.state.weight, zookeeper.create().quota].join();
+    const golden = [log.replicated.digest, log.replicated.state.weight, zookeeper.create().quota].join();
     must(`version 2 has its golden values: ${golden}`, golden === 'uFK5mpy5-3F,1930,64000000');
   }),
 
   scenario('a tree has no quota before the upgrade', async () => {
     const log = new TreeLog();
-    log.fold.state.quota = 1;
+    log.replicated.state.quota = 1;
     log.expect('done', create('/a'));
     log.append({ do: 'upgrade', version: 2 });
     log.expect(FULL, create('/b'));
@@ -107,7 +110,7 @@ export const TREE_SCENARIOS = [
     log.expect('done', next);
     log.append({ do: 'restore', skip: 147_483_646 }); // overflows only the queue's counter
     log.expect('done', create('/', { sequential: true }));
-    const { state, index } = log.fold;
+    const { state, index } = log.replicated;
     must(
       'the numbers were skipped once',
       ['/queue/2000000000', '/2000000001'].every((path) => state.at(path)) && index === 2_000_000_007,

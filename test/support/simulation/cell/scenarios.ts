@@ -2,25 +2,25 @@
  * Scenarios of a cell: runs with random faults, and runs in which one fault is injected at a chosen moment. Each
  * returns the violation that it finds. Every mutant must fail one of them (`npm run mutants`).
  */
-import { firstWorlds, must, scenario } from '../cluster/scenarios.js';
+import { must, runFirstSeeds, scenario } from '../cluster/scenarios.js';
 import type { Scenario } from '../election/directed.js';
-import { chaos, chaosWithPokes } from './chaos.js';
+import { chaos, chaosWithNotifications } from './chaos.js';
 import { answer, SECRET, served, session, TTL_MS, write, writeOn } from './directed.js';
-import { UPKEEP_SCENARIOS } from './scenarios-maintenance.js';
+import { MAINTENANCE_SCENARIOS } from './scenarios-maintenance.js';
 import { SESSION_SCENARIOS } from './scenarios-sessions.js';
 import { TREE_SCENARIOS } from './scenarios-tree.js';
-import { CellWorld, LEASE_MS } from './simulation.js';
+import { CellSimulation, LEASE_MS } from './simulation.js';
 import { SLOT_BYTES } from './stores.js';
 
 const SCENARIOS = [
-  scenario('cells under faults of all kinds', () => firstWorlds('cell', 150, chaos)),
+  scenario('cells under faults of all kinds', () => runFirstSeeds('cell', 150, chaos)),
 
   scenario('C17: lost, late, duplicated or wrong notifications change nothing', () =>
-    firstWorlds('cell-with-pokes', 15, chaosWithPokes),
+    runFirstSeeds('cell-with-pokes', 15, chaosWithNotifications),
   ),
 
   scenario('a partitioned gateway serves nothing older than a lease, even with the slowest clock', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     let way: 'open' | 'ends with the next write' | 'cut' = 'open';
     const cut = await served(
       on,
@@ -41,7 +41,7 @@ const SCENARIOS = [
     await on.until('it is cut off', () => way === 'cut');
     const since = on.world.now;
     while (cut.cell!.isServing && on.world.now - since < 2 * LEASE_MS) {
-      on.truth.shown(id, cut.cell!.index);
+      on.checker.checkRead(id, cut.cell!.index);
       await on.pass(1);
     }
     const servedMs = on.world.now - since;
@@ -52,7 +52,7 @@ const SCENARIOS = [
   }),
 
   scenario('a sync starts a new read, even if one is in flight', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const slow = { landsAfterMs: 1, answers: true, answersAfterMs: 200 };
     const reader = await served(on, (what) => (what === 'follow' ? 'hangs' : what === 'read on' ? slow : undefined));
     const writer = await served(on);
@@ -72,19 +72,19 @@ const SCENARIOS = [
   }),
 
   scenario('idle gateways are not evicted', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const gateways = [await served(on), await served(on)];
-    const places = [...on.truth.fold.gateways.keys()];
+    const places = [...on.checker.replicated.gateways.keys()];
     await on.pass(20 * LEASE_MS);
     must(
       'they serve',
       gateways.every(({ cell }) => cell!.isServing),
     );
-    must('under the same ids', places.join() === [...on.truth.fold.gateways.keys()].join());
+    must('under the same ids', places.join() === [...on.checker.replicated.gateways.keys()].join());
   }),
 
   scenario('commands submitted while a write is in doubt complete, and none is applied twice', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     let lost = 0;
     const script = (what: string) => {
       if (what !== 'put' || lost === 0) return undefined;
@@ -102,7 +102,7 @@ const SCENARIOS = [
   }),
 
   scenario('a fragment that is resent after a lost response is applied once', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const other = await served(on, () => ({ landsAfterMs: 1, answers: true }));
     let tries = 0;
     let isOn = false;
@@ -123,7 +123,7 @@ const SCENARIOS = [
   }),
 
   scenario('a gateway that is closed while loading its state exits', async () => {
-    const on = new CellWorld(1, {}, 16);
+    const on = new CellSimulation(1, {}, 16);
     let isSlow = false;
     const late = await served(on, (what) =>
       isSlow && what === 'pointer' ? { landsAfterMs: 500, answers: true } : undefined,
@@ -140,13 +140,13 @@ const SCENARIOS = [
   }),
 
   scenario('no entry of a gateway is applied after it leaves', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const [leaves, stays] = [await served(on), await served(on)];
     leaves.close();
     leaves.cell!.openSession(TTL_MS, SECRET, () => {});
     await on.until('it has left', () => !leaves.machine.alive);
     await on.pass(LEASE_MS);
-    const { sessions, gateways } = on.truth.fold;
+    const { sessions, gateways } = on.checker.replicated;
     must(
       'no session belongs to a gateway that has left',
       [...sessions.values()].every(({ gateway }) => gateways.has(gateway)),
@@ -155,7 +155,7 @@ const SCENARIOS = [
   }),
 
   scenario('a gateway that loads slowly is not overtaken by newer snapshots', async () => {
-    const on = new CellWorld(1, {}, 16);
+    const on = new CellSimulation(1, {}, 16);
     const { cell } = await served(on);
     const writeNext = (n: number) => {
       cell!.write(0, { do: 'write', page: `page ${n % 5}`, line: `w.${n}` }, () => {});
@@ -169,13 +169,13 @@ const SCENARIOS = [
   }),
 
   scenario('many small slots trigger a snapshot early', async () => {
-    const on = new CellWorld(1, {}, 65_536);
+    const on = new CellSimulation(1, {}, 65_536);
     writeOn(on, await served(on, () => ({ landsAfterMs: 1, answers: true })), 'near');
     await on.until('there is a snapshot', () => on.table.pointer !== undefined, 4 * LEASE_MS);
   }),
 
   scenario('two saturated gateways both win slots', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     // One gateway has such low latency that it could win every slot.
     const near = await served(on, () => ({ landsAfterMs: 1, answers: true }));
     const far = await served(on, () => ({ landsAfterMs: 8, answers: true, answersAfterMs: 8 }));
@@ -189,7 +189,7 @@ const SCENARIOS = [
   }),
 
   scenario('two saturated gateways reach nearly the throughput of one', async () => {
-    const on = new CellWorld(1);
+    const on = new CellSimulation(1);
     const way = () => ({ landsAfterMs: 4, answers: true, answersAfterMs: 4 });
     const first = await served(on, way);
     const alone = writeOn(on, first, 'alone');
@@ -207,6 +207,6 @@ const SCENARIOS = [
 export const CELL_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries([
   ...SCENARIOS,
   ...SESSION_SCENARIOS,
-  ...UPKEEP_SCENARIOS,
+  ...MAINTENANCE_SCENARIOS,
   ...TREE_SCENARIOS,
 ]);

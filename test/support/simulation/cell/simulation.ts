@@ -2,13 +2,13 @@
 
 import { TenureError } from '../../../../lib/base/errors.js';
 import { Cell } from '../../../../lib/cell/cell.js';
-import type { CellTimings, Pokes } from '../../../../lib/cell/context.js';
+import type { CellTimings, Notifier } from '../../../../lib/cell/context.js';
 import type { Slot } from '../../../../lib/log/store.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
-import { type Script, Connection as Way } from '../../../../lib/simulation/kernel/network.js';
-import { NetworkWorld } from '../network-simulation.js';
-import { Truth } from './checker.js';
+import { type ScriptedFault, Connection as Way } from '../../../../lib/simulation/kernel/network.js';
+import { NetworkSimulation } from '../network-simulation.js';
+import { CellChecker } from './checker.js';
 import { Client } from './client.js';
 import { Gateway } from './gateway.js';
 import { ledger } from './ledger.js';
@@ -21,17 +21,17 @@ const TIMINGS: CellTimings = { leaseMs: LEASE_MS, drift: 0.01, pollMs: 250 };
  * Scripts a request by its name (`put`, `follow`, `read on`, `pointer`, `save`). It takes precedence over random
  * faults.
  */
-type Ask = (what: string) => Script | 'hangs' | undefined;
+type FaultScript = (what: string) => ScriptedFault | 'hangs' | undefined;
 
-export class CellWorld extends NetworkWorld {
-  readonly truth: Truth;
+export class CellSimulation extends NetworkSimulation {
+  readonly checker: CellChecker;
   readonly table: CellTable;
   readonly gateways: Gateway[] = [];
   readonly clients: Client[] = [];
   /** The number of errors that gateways have reported, by code. */
   readonly reported: Record<string, number> = {};
   /** Whether gateways started from now on send notifications. */
-  hasPokes = false;
+  hasNotifications = false;
   /** The highest state machine version of gateways started from now on. */
   version = 1;
   protected override readonly mostLeases = 20;
@@ -39,9 +39,9 @@ export class CellWorld extends NetworkWorld {
   constructor(seed: number, rates: Partial<Record<Fault, number>> = {}, ring = 1_000) {
     super(seed, LEASE_MS, rates);
     const now = () => this.world.now;
-    this.truth = new Truth(now, LEASE_MS);
-    const wrote = (slot: Slot) => this.truth.wrote(slot, ring, this.table.pointer?.slot ?? 0);
-    this.table = new CellTable(ring, now, wrote, (slot, parts) => this.truth.covered(slot, parts));
+    this.checker = new CellChecker(now, LEASE_MS);
+    const wrote = (slot: Slot) => this.checker.wrote(slot, ring, this.table.pointer?.slot ?? 0);
+    this.table = new CellTable(ring, now, wrote, (slot, parts) => this.checker.covered(slot, parts));
   }
 
   protected override nodes() {
@@ -49,24 +49,24 @@ export class CellWorld extends NetworkWorld {
   }
 
   protected override wrong(): string | undefined {
-    const { violations } = this.truth;
+    const { violations } = this.checker;
     return violations.length > 0 ? violations.join('\n') : undefined;
   }
 
   /** @param rate the speed of its clocks */
-  start(rate = 1, script: Ask = () => undefined): Gateway {
+  start(rate = 1, script: FaultScript = () => undefined): Gateway {
     const machine = new Machine(this.world, rate, 0);
     const link = { sends: true, hears: true };
-    const gateway = new Gateway(machine, link, this.truth);
+    const gateway = new Gateway(machine, link, this.checker);
     this.gateways.push(gateway);
     const way = new Way(this.network, machine, link);
     // The client's request timeout.
     const send: Send = (what, serve) =>
       new Promise((resolve, reject) => {
-        const fate = script(what);
+        const fault = script(what);
         const cancel = machine.clock.after(LEASE_MS / 4, () => reject(new TenureError('RequestFailed', 'no answer')));
-        if (fate === 'hangs') return;
-        way.script = () => fate;
+        if (fault === 'hangs') return;
+        way.script = () => fault;
         way.request('other', undefined, serve).then(resolve, reject).finally(cancel);
       });
     const { clock, chance } = machine;
@@ -74,9 +74,9 @@ export class CellWorld extends NetworkWorld {
     const { version } = this;
     const report = ({ code, message }: TenureError) => {
       this.reported[code] = (this.reported[code] ?? 0) + 1;
-      if (code === 'NewerFormat' && version < this.truth.fold.version) gateway.tooOld = message;
-      else if (code !== 'RequestFailed' && code !== 'SnapshotGone') this.truth.wrong(message);
-      else if (!/simulated failure|no answer|A newer snapshot/.test(message)) this.truth.wrong(message);
+      if (code === 'NewerFormat' && version < this.checker.replicated.version) gateway.tooOld = message;
+      else if (code !== 'RequestFailed' && code !== 'SnapshotGone') this.checker.violated(message);
+      else if (!/simulated failure|no answer|A newer snapshot/.test(message)) this.checker.violated(message);
     };
     const context = {
       ...stores,
@@ -87,19 +87,22 @@ export class CellWorld extends NetworkWorld {
       timings: TIMINGS,
       report,
     };
-    void Cell.open({ ...context, pokes: this.hasPokes ? this.#pokesOf(gateway) : undefined }, gateway).then((cell) => {
+    void Cell.open(
+      { ...context, notifier: this.hasNotifications ? this.#notifierOf(gateway) : undefined },
+      gateway,
+    ).then((cell) => {
       gateway.cell = cell;
     }, report);
     return gateway;
   }
 
   /** Like UDP: a notification may be lost, duplicated or delayed, and some name the wrong slot. */
-  #pokesOf(from: Gateway): Pokes {
+  #notifierOf(from: Gateway): Notifier {
     const { random } = this.world;
     const deliver = (to: Gateway, slot: number) => {
       const named = slot + random.pick([0, 0, 0, -1, 1, 1_000]);
       const afterMs = random.between(0.1, random.pick([2, 2, LEASE_MS]));
-      this.world.after(afterMs, () => to.machine.run(() => to.cell?.poke(named)));
+      this.world.after(afterMs, () => to.machine.run(() => to.cell?.notify(named)));
     };
     const send = (slot: number, addresses: readonly string[]) => {
       for (const address of addresses) {

@@ -2,9 +2,9 @@
 
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { CellEffects } from '../../../../lib/cell/context.js';
-import type { Pointer } from '../../../../lib/cell/snapshot/store.js';
+import type { SnapshotPointer } from '../../../../lib/cell/snapshot/store.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
-import type { Appended, Following, Slot } from '../../../../lib/log/store.js';
+import type { AppendResult, Slot, SlotRange } from '../../../../lib/log/store.js';
 
 /** How long an eventually consistent read may miss a write. */
 const STALE_MS = 200;
@@ -13,7 +13,7 @@ export const SLOT_BYTES = 2_500;
 
 export class CellTable {
   readonly log: MemoryLogStore;
-  pointer: Pointer | undefined;
+  pointer: SnapshotPointer | undefined;
   readonly #parts = new Map<string, { readonly slot: number; readonly texts: string[] }>();
   readonly #writtenAt = new Map<number, number>();
 
@@ -28,7 +28,7 @@ export class CellTable {
     this.log = new MemoryLogStore(ring, SLOT_BYTES);
   }
 
-  append(slot: Slot): Appended {
+  append(slot: Slot): AppendResult {
     const appended = this.log.append(slot);
     if (appended.applied) {
       this.#writtenAt.set(slot.slot, this.now());
@@ -37,8 +37,8 @@ export class CellTable {
     return appended;
   }
 
-  following(slot: number, most: number, isStale: boolean): Following {
-    const { slots, ...rest } = this.log.following(slot, most);
+  following(slot: number, max: number, isStale: boolean): SlotRange {
+    const { slots, ...rest } = this.log.range(slot, max);
     if (!isStale) return { slots, ...rest };
     const isMissing = ({ slot }: Slot) => this.now() - this.#writtenAt.get(slot)! < STALE_MS;
     const end = slots.findIndex(isMissing);
@@ -56,7 +56,7 @@ export class CellTable {
   }
 
   /** Makes the snapshot current unless a newer one is, and deletes those that are older than the log. */
-  present(pointer: Pointer): void {
+  present(pointer: SnapshotPointer): void {
     if (pointer.slot <= (this.pointer?.slot ?? 0)) return;
     this.pointer = pointer;
     this.covered(pointer.slot, this.parts(pointer.id) ?? []);
@@ -75,7 +75,7 @@ export function storesOf(
   table: CellTable,
   send: Send,
   isStale: () => boolean,
-  fresh: () => string,
+  newId: () => string,
 ): Pick<CellEffects, 'log' | 'snapshots'> {
   return {
     log: {
@@ -83,8 +83,8 @@ export function storesOf(
       slotBytes: table.log.slotBytes,
       put: (slot) => send('put', () => table.append(slot)),
       read: (slot) => send('read', () => table.log.at(slot)),
-      readOn: (slot, most, { eventual = false } = {}) =>
-        send(eventual ? 'follow' : 'read on', () => table.following(slot, most, eventual && isStale())),
+      readOn: (slot, max, { eventual = false } = {}) =>
+        send(eventual ? 'follow' : 'read on', () => table.following(slot, max, eventual && isStale())),
     },
     snapshots: {
       pointer: () => send('pointer', () => table.pointer),
@@ -97,7 +97,7 @@ export function storesOf(
         }
       },
       async save(at, parts) {
-        const id = fresh();
+        const id = newId();
         let [bytes, places] = [0, 0];
         for await (const part of parts) {
           const [text, place] = [JSON.stringify(part), places];

@@ -1,7 +1,7 @@
 /** A simulated cluster under random faults, generated from a seed. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
-import { mishapsOf } from './faults.js';
-import { ClusterWorld, type Process } from './simulation.js';
+import { faultsOf } from './faults.js';
+import { ClusterSimulation, type Process } from './simulation.js';
 import { LEASE_MS } from './table.js';
 
 const RATES = {
@@ -29,46 +29,46 @@ const INCIDENTS = [
 ] as const;
 
 /** Injects one random incident. */
-function incident(world: ClusterWorld, random: SeededRandom, process: Process, number: number): void {
+function incident(sim: ClusterSimulation, random: SeededRandom, process: Process, number: number): void {
   const rate = random.between(0.991, 1.009);
-  const mishaps = mishapsOf(world, random);
+  const faults = faultsOf(sim, random);
   switch (random.pick(INCIDENTS)) {
     case 'kill':
-      if (world.processes.filter(({ machine }) => machine.alive).length > 2) world.kill(process);
+      if (sim.processes.filter(({ machine }) => machine.alive).length > 2) sim.kill(process);
       break;
     case 'freeze':
-      mishaps.freeze(process);
+      faults.freeze(process);
       break;
     case 'cut off':
-      mishaps.cutOff(process);
+      faults.cutOff(process);
       break;
     case 'restart':
-      world.kill(process);
-      world.start(process.id, { rate });
+      sim.kill(process);
+      sim.start(process.id, { rate });
       break;
     case 'replace': // an operator assumes that it is dead
-      mishaps.freeze(process);
-      world.start(process.id, { rate });
+      faults.freeze(process);
+      sim.start(process.id, { rate });
       break;
     case 'leave':
       void process.membership?.leave();
       break;
     case 'outage':
-      mishaps.outage();
+      faults.outage();
       break;
     case 'join':
-      world.start(`late-${number}`, { rate });
+      sim.start(`late-${number}`, { rate });
       break;
     case 'set':
       for (const status of ['draining', 'up', 'starting'] as const) {
-        if (random.chance(0.6)) process.membership?.set({ status }).catch(() => {});
+        if (random.withProbability(0.6)) process.membership?.set({ status }).catch(() => {});
       }
       break;
     case 'override':
-      process.cluster.override(random.pick(world.processes).id, random.pick(['down', undefined])).catch(() => {});
+      process.cluster.override(random.pick(sim.processes).id, random.pick(['down', undefined])).catch(() => {});
       break;
     case 'clock step':
-      mishaps.setClock(process);
+      faults.setClock(process);
       break;
   }
 }
@@ -76,17 +76,17 @@ function incident(world: ClusterWorld, random: SeededRandom, process: Process, n
 /**
  * Injects twelve incidents, then stops all faults and checks that membership converges. Safety is checked throughout.
  */
-export async function chaos(seed: number, { peers = false } = {}): Promise<ClusterWorld> {
+export async function chaos(seed: number, { peers = false } = {}): Promise<ClusterSimulation> {
   const random = new SeededRandom(seed);
-  const world = new ClusterWorld(seed, RATES, random.pick([16, 4096, 4096]));
-  world.peers = peers;
-  for (let n = 0; n < 5; n += 1) world.start(`m${n}`, { rate: random.between(0.991, 1.009) });
+  const sim = new ClusterSimulation(seed, RATES, random.pick([16, 4096, 4096]));
+  sim.peers = peers;
+  for (let n = 0; n < 5; n += 1) sim.start(`m${n}`, { rate: random.between(0.991, 1.009) });
   for (let n = 0; n < 12; n += 1) {
-    await world.pass(random.between(0.1, 1.5) * LEASE_MS);
-    incident(world, random, random.pick(world.processes.filter(({ machine }) => machine.alive)), n);
+    await sim.pass(random.between(0.1, 1.5) * LEASE_MS);
+    incident(sim, random, random.pick(sim.processes.filter(({ machine }) => machine.alive)), n);
   }
-  world.cease();
-  world.start('newcomer'); // all others may have left, and a registrar is needed
-  await world.until('L8: all agree', () => world.agrees(), 30 * LEASE_MS);
-  return world;
+  sim.cease();
+  sim.start('newcomer'); // all others may have left, and a registrar is needed
+  await sim.until('L8: all agree', () => sim.hasConverged(), 30 * LEASE_MS);
+  return sim;
 }

@@ -2,7 +2,7 @@
 import type { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
-import type { World } from '../../../../lib/simulation/kernel/scheduler.js';
+import type { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 import { LEASE_MS } from './table.js';
 
 interface Victim {
@@ -17,17 +17,17 @@ interface Victim {
 const failures = new WeakMap<Machine, 'suspended' | 'set back'>();
 
 /** Each fault heals within three leases, except a clock step. */
-export function mishapsOf(cluster: { readonly world: World; outage: boolean }, random: SeededRandom) {
+export function faultsOf(cluster: { readonly world: Scheduler; outage: boolean }, random: SeededRandom) {
   const later = (run: () => void) => cluster.world.after(random.between(0.2, 3) * LEASE_MS, run);
   return {
     freeze({ machine }: Victim): void {
-      const isSuspended = random.chance(0.3) && failures.get(machine) !== 'set back';
+      const isSuspended = random.withProbability(0.3) && failures.get(machine) !== 'set back';
       if (isSuspended) failures.set(machine, 'suspended');
       machine.freeze(isSuspended);
       later(() => machine.thaw());
     },
     cutOff({ link }: Victim): void {
-      Object.assign(link, { sends: random.chance(0.5), hears: false });
+      Object.assign(link, { sends: random.withProbability(0.5), hears: false });
       later(() => Object.assign(link, { sends: true, hears: true }));
     },
     setClock({ machine }: Victim): void {

@@ -3,23 +3,23 @@ import { isDeepStrictEqual } from 'node:util';
 import { TenureError } from '../../../../lib/base/errors.js';
 import { type ClusterEffects, registrarOf } from '../../../../lib/cluster/context.js';
 import { Cluster, type MemberChange, type Membership } from '../../../../lib/cluster/index.js';
-import { electionPlace, type Place } from '../../../../lib/lease/key.js';
+import { electionKeys, type LeaseKeys } from '../../../../lib/lease/key.js';
 import type { LeaseStore } from '../../../../lib/lease/store.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
-import { Connection, type Link, type Script } from '../../../../lib/simulation/kernel/network.js';
-import { NetworkWorld } from '../network-simulation.js';
+import { Connection, type Link, type ScriptedFault } from '../../../../lib/simulation/kernel/network.js';
+import { NetworkSimulation } from '../network-simulation.js';
 import { SimulatedSockets } from './peers/sockets.js';
 import { ClusterTable, LEASE_MS, NAME } from './table.js';
 
-/** A scenario's fault for one request: a {@link Script}, or `hangs` for a request that never settles. */
-type Fate = Script | 'hangs' | undefined;
+/** A scenario's fault for one request: a {@link ScriptedFault}, or `hangs` for a request that never settles. */
+type RequestFault = ScriptedFault | 'hangs' | undefined;
 
 /**
  * Consulted for every request before the random faults, by name: `append`, `list`, `member acquire`, `registrar renew`.
  */
-type Ask = (what: string) => Fate;
+type FaultScript = (what: string) => RequestFault;
 
 /** A simulated process: its machine, its network link and its view of the cluster. */
 export interface Process {
@@ -31,7 +31,7 @@ export interface Process {
   readonly there: Map<string, string>;
   readonly heard: MemberChange[];
   membership: Membership | undefined;
-  script: Ask;
+  script: FaultScript;
 }
 
 interface StartOptions {
@@ -39,13 +39,13 @@ interface StartOptions {
   readonly rate?: number;
   readonly leaseMs?: number;
   readonly registrar?: boolean;
-  readonly script?: Ask;
+  readonly script?: FaultScript;
 }
 
-const SOUND: Link = { sends: true, hears: true };
-const NO_FAULTS: Ask = () => undefined;
+const HEALTHY_LINK: Link = { sends: true, hears: true };
+const NO_FAULTS: FaultScript = () => undefined;
 
-export class ClusterWorld extends NetworkWorld {
+export class ClusterSimulation extends NetworkSimulation {
   readonly table: ClusterTable;
   readonly processes: Process[] = [];
   readonly brakes: boolean[] = [];
@@ -76,7 +76,7 @@ export class ClusterWorld extends NetworkWorld {
     { rate = 1, leaseMs = LEASE_MS, registrar = true, script = NO_FAULTS }: StartOptions = {},
   ): Process {
     const machine = new Machine(this.world, rate, 0);
-    const link = { ...SOUND };
+    const link = { ...HEALTHY_LINK };
     const scripted: Pick<Process, 'script'> = { script };
     const effects = this.#effects(machine, link, (what) => scripted.script(what));
     const cluster = new Cluster({ name: NAME, tableName: 'in-memory', leaseMs }, effects);
@@ -96,7 +96,7 @@ export class ClusterWorld extends NetworkWorld {
   }
 
   /** Whether every live process's view matches the table's members and statuses. */
-  agrees(): boolean {
+  hasConverged(): boolean {
     const members = this.table.entries().flatMap(({ member }) => member ?? []);
     const present = members.map(({ incarnation, status }) => `${incarnation} ${status}`).sort();
     return this.processes.every(({ machine, there }) => {
@@ -106,20 +106,20 @@ export class ClusterWorld extends NetworkWorld {
   }
 
   /** The ids of the members that hold a lease in the table. */
-  living(): string[] {
+  memberIds(): string[] {
     const members = this.table.entries().flatMap(({ member }) => member ?? []);
     return members.map(({ id }) => id).sort();
   }
 
   /** The current registrar. */
   registrar(): Process | undefined {
-    const holder = this.table.leaseAt(electionPlace(registrarOf(NAME)), false).record?.holder;
+    const holder = this.table.leaseAt(electionKeys(registrarOf(NAME)), false).record?.holder;
     return this.processes.findLast(({ id, machine }) => id === holder && machine.alive);
   }
 
   /** The stores of a separate process, for the contract tests. Each call advances virtual time. */
   stores() {
-    const { store, leaseAt } = this.#effects(new Machine(this.world, 1, 0), SOUND, NO_FAULTS);
+    const { store, leaseAt } = this.#effects(new Machine(this.world, 1, 0), HEALTHY_LINK, NO_FAULTS);
     const timed = <T extends object>(target: T): T =>
       new Proxy(target, {
         get:
@@ -127,30 +127,30 @@ export class ClusterWorld extends NetworkWorld {
           (...args: unknown[]) =>
             this.answer((Reflect.get(target, name) as (...args: unknown[]) => Promise<unknown>).apply(target, args)),
       });
-    return { cluster: NAME, store: timed(store), leaseAt: (place: Place) => timed(leaseAt(place)) };
+    return { cluster: NAME, store: timed(store), leaseAt: (place: LeaseKeys) => timed(leaseAt(place)) };
   }
 
   async #follow({ cluster, heard, there }: Process): Promise<void> {
     for await (const change of cluster.watch()) {
       const { what, member, gap } = change;
       heard.push(change);
-      const isInTurn = there.has(member.incarnation) === (what !== 'joined');
-      if (!isInTurn) this.table.violated('L8', `${what} ${member.incarnation} was observed out of order`);
+      const isInOrder = there.has(member.incarnation) === (what !== 'joined');
+      if (!isInOrder) this.table.violated('L8', `${what} ${member.incarnation} was observed out of order`);
       if (what === 'left') there.delete(member.incarnation);
       else there.set(member.incarnation, member.status);
       if (gap && this.table.log.ring === 4096) this.table.violated('L8', 'a gap in a log that has not wrapped');
     }
   }
 
-  #effects(machine: Machine, link: Link, script: Ask): ClusterEffects {
+  #effects(machine: Machine, link: Link, script: FaultScript): ClusterEffects {
     const { table } = this;
     const connection = new Connection(this.network, machine, link);
     // Models the client's timeout.
     const send = <T>(what: string, serve: () => T): Promise<T> =>
       new Promise((resolve, reject) => {
-        const fate = script(what);
-        if (fate === 'hangs') return;
-        connection.script = () => fate;
+        const fault = script(what);
+        if (fault === 'hangs') return;
+        connection.script = () => fault;
         const cancel = machine.clock.after(1_000, () => reject(new TenureError('RequestFailed', 'no response')));
         connection.request('other', undefined, serve).then(resolve, reject).finally(cancel);
       });
@@ -167,7 +167,7 @@ export class ClusterWorld extends NetworkWorld {
         list: (id) =>
           send('list', () => ({ entries: table.entries(id), overrides: new Map(table.overrides), malformed: [] })),
         count: () => send('count', () => table.items),
-        note: (slot, change) => send('note', () => table.note(slot, change)),
+        recordLogged: (slot, change) => send('note', () => table.note(slot, change)),
         remove: (entry) => send('remove', () => table.remove(entry)),
         override: (id, set) => send('override', () => table.override(id, set)),
         secret: (drawn) => send('secret', () => table.secretOr(drawn)),
@@ -188,7 +188,7 @@ export class ClusterWorld extends NetworkWorld {
   }
 
   /** A candidate's store. The item is looked up when a request lands, because it may be deleted by then. */
-  #leaseAt(place: Place, machine: Machine, link: Link, script: Ask): LeaseStore {
+  #leaseAt(place: LeaseKeys, machine: Machine, link: Link, script: FaultScript): LeaseStore {
     const shared = this.network.table;
     const table = new Proxy(shared, {
       get: (_, name) => {
@@ -200,8 +200,8 @@ export class ClusterWorld extends NetworkWorld {
     });
     const store = new SimulatedStore({ ...this.network, table }, machine, link);
     store.script = (kind) => {
-      const fate = script(`${place.fenceSk === undefined ? 'member' : 'registrar'} ${kind}`);
-      return fate === 'hangs' ? { answers: false } : fate; // the caller's own timeout ends it
+      const fault = script(`${place.fenceSk === undefined ? 'member' : 'registrar'} ${kind}`);
+      return fault === 'hangs' ? { answers: false } : fault; // the caller's own timeout ends it
     };
     return store;
   }

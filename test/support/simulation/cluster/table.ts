@@ -4,30 +4,30 @@
  */
 import type { Change } from '../../../../lib/cluster/changes.js';
 import {
-  type Entry,
-  type Logged,
+  type LoggedState,
   type MemberDetails,
+  type MemberEntry,
   overridden,
   registrationAt,
 } from '../../../../lib/cluster/member.js';
 import type { Override } from '../../../../lib/cluster/override.js';
-import { memberPlace, type Place } from '../../../../lib/lease/key.js';
+import { type LeaseKeys, memberKeys } from '../../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
-import type { Appended, Slot } from '../../../../lib/log/store.js';
+import type { AppendResult, Slot } from '../../../../lib/log/store.js';
 import { Table } from '../../../../lib/simulation/election/table.js';
-import type { World } from '../../../../lib/simulation/kernel/scheduler.js';
+import type { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 
 export const NAME = 'shop';
 export const LEASE_MS = 10_000;
 
 /** One member's item. */
 interface Item {
-  readonly place: Place;
+  readonly place: LeaseKeys;
   readonly id: string;
   readonly incarnation: string;
   readonly lease: Table;
-  logged?: Logged | undefined;
+  logged?: LoggedState | undefined;
   heartbeatAt: number;
 }
 
@@ -37,14 +37,14 @@ export class ClusterTable {
   readonly overrides = new Map<string, Override>();
   readonly violations: string[] = [];
   /** The maximum number of expiries allowed within one lease. */
-  mostExpiries = Number.POSITIVE_INFINITY;
+  maxExpiries = Number.POSITIVE_INFINITY;
   readonly #expiries: number[] = [];
   readonly #items = new Map<string, Item>();
-  readonly #offices = new Map<string, Table>();
+  readonly #electionLeases = new Map<string, Table>();
   #secret: string | undefined;
 
   constructor(
-    private readonly world: World,
+    private readonly world: Scheduler,
     ring: number,
   ) {
     this.log = new MemoryLogStore(ring);
@@ -55,12 +55,12 @@ export class ClusterTable {
   }
 
   /** @param id restricts the result to this id */
-  entries(id?: string): Entry[] {
+  entries(id?: string): MemberEntry[] {
     const all = this.#all();
     return id === undefined ? all : all.filter((entry) => entry.id === id);
   }
 
-  #all(): Entry[] {
+  #all(): MemberEntry[] {
     return [...this.#items.values()].flatMap(({ place, id, incarnation, lease, logged }) => {
       const { record } = lease;
       if (record === undefined) return [];
@@ -71,21 +71,21 @@ export class ClusterTable {
   }
 
   note(slot: number, { what, member }: Change): boolean {
-    const item = this.#items.get(memberPlace(NAME, member.id, member.incarnation).sk);
+    const item = this.#items.get(memberKeys(NAME, member.id, member.incarnation).sk);
     if (item?.lease.record === undefined) return false;
     if ((item.logged?.slot ?? 0) < slot) item.logged = { slot, member, left: what === 'left' };
     return true;
   }
 
-  remove({ place, record, logged }: Entry): void {
+  remove({ place, record, logged }: MemberEntry): void {
     const item = this.#items.get(place.sk);
     const isSame = item?.lease.record?.beat === record.beat && item.lease.record.holder === undefined;
     const isSettled = logged === undefined ? item?.logged === undefined : item?.logged?.left === true;
     if (isSame && isSettled) this.#items.delete(place.sk);
   }
 
-  secretOr(drawn: string): string {
-    this.#secret ??= drawn;
+  secretOr(candidate: string): string {
+    this.#secret ??= candidate;
     return this.#secret;
   }
 
@@ -97,11 +97,11 @@ export class ClusterTable {
   /** An eventually consistent read may miss the latest slot. */
   readSlot(slot: number, eventual: boolean): Slot | undefined {
     const found = this.log.at(slot);
-    const isStale = eventual && found?.slot === this.slots.length && this.world.random.chance(0.2);
+    const isStale = eventual && found?.slot === this.slots.length && this.world.random.withProbability(0.2);
     return isStale ? undefined : found;
   }
 
-  append(slot: Slot): Appended {
+  append(slot: Slot): AppendResult {
     const reply = this.log.append(slot);
     if (!reply.applied) return reply;
     if (slot.slot !== this.slots.length + 1) this.violated('S19', `slot ${slot.slot} came after ${this.slots.length}`);
@@ -112,29 +112,29 @@ export class ClusterTable {
       const life = all.filter((change) => change.member.incarnation === incarnation).map(({ what }) => what);
       const isLife = /^joined( changed)*( left)?$/.test(life.join(' '));
       if (!isLife) this.violated('S19', `${incarnation}: ${life.join(', ')}`);
-      const record = this.#items.get(memberPlace(NAME, member.id, incarnation).sk)?.lease.record;
+      const record = this.#items.get(memberKeys(NAME, member.id, incarnation).sk)?.lease.record;
       if (record?.beat === 0) this.violated('L8', `${incarnation} was logged before it had renewed its lease`);
     }
     return reply;
   }
 
   /** The lease at this key, as seen by a request that lands now. Only `create` creates an item. */
-  leaseAt(place: Place, creates: boolean): Table {
-    if (!place.sk.startsWith('member#')) return this.#officeAt(place);
-    return this.#items.get(place.sk)?.lease ?? (creates ? this.#made(place).lease : new Table(this.world, () => {}));
+  leaseAt(place: LeaseKeys, creates: boolean): Table {
+    if (!place.sk.startsWith('member#')) return this.#electionLeaseAt(place);
+    return this.#items.get(place.sk)?.lease ?? (creates ? this.#create(place).lease : new Table(this.world, () => {}));
   }
 
   violated(invariant: string, what: string): void {
     this.violations.push(`${invariant} at ${Math.round(this.world.now)} ms: ${what}`);
   }
 
-  #officeAt({ pk, sk }: Place): Table {
-    const office = this.#offices.get(`${pk} ${sk}`) ?? new Table(this.world, () => {});
-    this.#offices.set(`${pk} ${sk}`, office);
-    return office;
+  #electionLeaseAt({ pk, sk }: LeaseKeys): Table {
+    const lease = this.#electionLeases.get(`${pk} ${sk}`) ?? new Table(this.world, () => {});
+    this.#electionLeases.set(`${pk} ${sk}`, lease);
+    return lease;
   }
 
-  #made(place: Place): Item {
+  #create(place: LeaseKeys): Item {
     const lease = new Table(this.world, (was, is) => this.#changed(item, was, is));
     const item: Item = { place, ...registrationAt(place.sk), heartbeatAt: this.world.now, lease };
     this.#items.set(place.sk, item);
@@ -151,7 +151,7 @@ export class ClusterTable {
     if (silentMs < LEASE_MS) this.violated('S13', `${item.id} was expired ${silentMs} ms after a heartbeat`);
     this.#expiries.push(now);
     const recent = this.#expiries.filter((at) => now - at < LEASE_MS).length;
-    if (recent > this.mostExpiries) this.violated('S21', `${recent} members were expired within a lease`);
+    if (recent > this.maxExpiries) this.violated('S21', `${recent} members were expired within a lease`);
   }
 }
 

@@ -4,18 +4,18 @@
  */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { ExpiryTimer } from '../../../../lib/election/timers/expiry-timer.js';
-import { type DueNotice, heed } from '../../../../lib/serverless/watchdog.js';
+import { type DueTimer, handleTimer } from '../../../../lib/serverless/watchdog.js';
 import { copyOf, makeNode, release, run } from '../../../../lib/simulation/election/candidates.js';
 import { Checker } from '../../../../lib/simulation/election/checker.js';
 import { Lockstep } from '../../../../lib/simulation/election/lockstep.js';
 import type { Node } from '../../../../lib/simulation/election/node.js';
-import { calm, DRIFT } from '../../../../lib/simulation/election/settings.js';
+import { DRIFT, faultFree } from '../../../../lib/simulation/election/settings.js';
 import type { Simulation } from '../../../../lib/simulation/election/simulation.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
 import { Table } from '../../../../lib/simulation/election/table.js';
 import { Traffic } from '../../../../lib/simulation/election/traffic.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
-import { World } from '../../../../lib/simulation/kernel/scheduler.js';
+import { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 
 export interface Scenario {
   readonly title: string;
@@ -24,11 +24,11 @@ export interface Scenario {
 
 export const LEASE_MS = 10_000;
 
-export const CALM = calm(LEASE_MS);
+export const CALM = faultFree(LEASE_MS);
 
 /** A simulation with a table and no candidates. */
 export class DirectedWorld {
-  readonly world = new World(new SeededRandom(1));
+  readonly world = new Scheduler(new SeededRandom(1));
   readonly checker = new Checker(this.world, CALM, () => {});
   readonly table = new Table(this.world, (was, is) => this.checker.changed(was, is));
   readonly #nodes: Node[] = [];
@@ -38,7 +38,7 @@ export class DirectedWorld {
     settings: CALM,
     table: this.table,
     checker: this.checker,
-    traffic: new Traffic(this.world, CALM, undefined, (what) => this.checker.wrong(what)),
+    traffic: new Traffic(this.world, CALM, undefined, (what) => this.checker.violated(what)),
     ceased: { faults: true },
     injected: {},
     all: () => this.#nodes,
@@ -81,14 +81,14 @@ export class DirectedWorld {
 
   /** Advances time, checking the guarantees after every event. */
   async pass(ms: number): Promise<void> {
-    await this.world.runUntil(this.world.now + ms, () => this.checker.ask(this.table));
+    await this.world.runUntil(this.world.now + ms, () => this.checker.check(this.table));
   }
 
   /** Advances time until the condition holds. A timeout is a violation. */
   async until(what: string, holds: () => boolean, limitMs = 40 * LEASE_MS): Promise<void> {
     const end = this.world.now + limitMs;
     while (!holds() && this.world.now < end) await this.pass(5);
-    if (!holds()) this.checker.wrong(`timed out after ${limitMs} ms: ${what}`);
+    if (!holds()) this.checker.violated(`timed out after ${limitMs} ms: ${what}`);
   }
 
   leads(node: Node): () => boolean {
@@ -96,11 +96,11 @@ export class DirectedWorld {
   }
 
   /** Delivers expiry timers to the watchdog, as if the queue had held them for this long. */
-  async watchdog(...notices: DueNotice[]): Promise<void> {
+  async watchdog(...notices: DueTimer[]): Promise<void> {
     const machine = new Machine(this.world, 1, 0);
     const link = { sends: true, hears: true };
     const store = new SimulatedStore(this.simulation, machine, link);
-    for (const due of notices) void heed(due, { store, clock: machine.clock, drift: DRIFT });
+    for (const due of notices) void handleTimer(due, { store, clock: machine.clock, drift: DRIFT });
     await this.pass(3_000);
   }
 

@@ -12,14 +12,14 @@ import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { createTable } from '../../../../lib/dynamo/table.js';
 import { Fence } from '../../../../lib/election/fence.js';
 import { DynamoLeaseStore } from '../../../../lib/lease/dynamodb.js';
-import { electionPlace } from '../../../../lib/lease/key.js';
+import { electionKeys } from '../../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import type { LeaseStore } from '../../../../lib/lease/store.js';
 import { engineClient } from '../../../../lib/local/engine/client.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
 import { Table } from '../../../../lib/simulation/election/table.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
-import { World } from '../../../../lib/simulation/kernel/scheduler.js';
+import { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 import { CALM } from './scenarios.js';
 
 /** The number of elections, which run concurrently with independent histories. */
@@ -65,12 +65,12 @@ async function compare(
   operations: number,
   random: SeededRandom,
 ) {
-  const world = new World(new SeededRandom(1));
+  const world = new Scheduler(new SeededRandom(1));
   const table = new Table(world, () => {});
   const network = { world, table, settings: CALM, ceased: { faults: true }, injected: {} };
   const link = { sends: true, hears: true };
   const simulated = new SimulatedStore(network, new Machine(world, 1, 0), link);
-  const real = new DynamoLeaseStore(client, tableName, electionPlace(name));
+  const real = new DynamoLeaseStore(client, tableName, electionKeys(name));
   const past: LeaseRecord[] = [];
   const found: string[] = [];
   for (let n = 0; n < operations && found.length === 0; n += 1) {
@@ -109,14 +109,16 @@ function operation(
   n: number,
 ): { what: string; send: Send } {
   const at = 1_800_000_000_000 + n;
-  const seen = random.chance(0.7) ? now : past.length > 0 ? random.pick(past) : now;
-  const holder = random.chance(0.7) ? (seen?.holder ?? random.pick(HOLDERS)) : random.pick(HOLDERS);
+  const seen = random.withProbability(0.7) ? now : past.length > 0 ? random.pick(past) : now;
+  const holder = random.withProbability(0.7) ? (seen?.holder ?? random.pick(HOLDERS)) : random.pick(HOLDERS);
   const mine = {
-    term: (seen?.term ?? 1) + (random.chance(0.1) ? random.pick([-1, 1]) : 0),
-    attempt: random.chance(0.85) ? (seen?.attempt ?? 'x') : 'of another',
+    term: (seen?.term ?? 1) + (random.withProbability(0.1) ? random.pick([-1, 1]) : 0),
+    attempt: random.withProbability(0.85) ? (seen?.attempt ?? 'x') : 'of another',
     holder,
   };
-  const known = random.chance(0.85) ? [seen?.mark, 'another of mine'] : [random.pick([undefined, 'of a copy'])];
+  const known = random.withProbability(0.85)
+    ? [seen?.mark, 'another of mine']
+    : [random.pick([undefined, 'of a copy'])];
   const marks = { known, next: `m${n}` };
   const beat = Math.max(0, (seen?.beat ?? 0) + random.pick([-1, 0, 1, 1, 1, 2, 7]));
   const declare = {
@@ -131,7 +133,7 @@ function operation(
     attempt: `c${n}`,
     rank: random.pick([1, 5, 100]),
     why: random.pick(['', 'test']),
-    stands: random.chance(0.5),
+    stands: random.withProbability(0.5),
   };
   const fresh = { ...challenger, attempt: `c${n}`, rank: random.pick([1, 5, 100]) };
   const choices: [string, Send][] = [

@@ -52,7 +52,7 @@ const lineOf = (order: Order, expected: string) =>
       });
       led.push(on.table.record!.holder!);
     }
-    if (led.join(' ') !== expected) on.checker.wrong(`${order} gave ${led.join(' ')}, not ${expected}`);
+    if (led.join(' ') !== expected) on.checker.violated(`${order} gave ${led.join(' ')}, not ${expected}`);
   });
 
 /** The leader has died, and a standby is making its last read before it acquires. */
@@ -71,7 +71,7 @@ async function lastLook(on: DirectedWorld, lookMs: number): Promise<Node> {
   return b;
 }
 
-export const STANDING = [
+export const CAMPAIGNING = [
   lineOf('seniority', 'c a d b c'),
   lineOf('ring', 'c d a b c'),
   lineOf('priority', 'c d a d b'),
@@ -98,7 +98,7 @@ export const STANDING = [
     await on.until('a leads', on.leads(a));
     await on.pass(10);
     if (on.table.fence?.attempt !== on.table.record?.attempt) {
-      on.checker.wrong('S3: work started under a fence with another owner token of the same term');
+      on.checker.violated('S3: work started under a fence with another owner token of the same term');
     }
   }),
 
@@ -115,7 +115,7 @@ export const STANDING = [
     const begun = new Set<Node>();
     for (const node of [original, copy]) node.election.on('elected', () => begun.add(node));
     await on.pass(LEASE_MS / 5);
-    if (begun.size !== 1) on.checker.wrong(`${begun.size} of two clones started the work of a term`);
+    if (begun.size !== 1) on.checker.violated(`${begun.size} of two clones started the work of a term`);
   }),
 
   scenario('an acquisition is applied while it is being retried', async (on) => {
@@ -127,7 +127,7 @@ export const STANDING = [
     a.store.script = (kind) => (kind === 'acquire' ? scripts.shift() : undefined);
     run(on.simulation, a);
     await on.until('L4: a recognises its own acquisition within its lease', on.leads(a), LEASE_MS * (1 - DRIFT));
-    if (on.table.record?.term !== 1) on.checker.wrong('L4: a waited for its own lease to expire');
+    if (on.table.record?.term !== 1) on.checker.violated('L4: a waited for its own lease to expire');
   }),
 
   scenario('a slow read shows a released lease', async (on) => {
@@ -163,7 +163,7 @@ export const STANDING = [
     a.machine.alive = false;
     await on.until('b leads', on.leads(b));
     const reads = on.simulation.traffic.total(b) - before;
-    if (reads > 80) on.checker.wrong(`S12: b read ${reads} times until the lease had run out`);
+    if (reads > 80) on.checker.violated(`S12: b read ${reads} times until the lease had run out`);
   }),
 
   scenario('a candidate is stopped during its last read', async (on) => {
@@ -171,7 +171,7 @@ export const STANDING = [
     const { term } = on.table.record!;
     b.stop.abort();
     await on.pass(LEASE_MS);
-    if (on.table.record?.term !== term) on.checker.wrong('b acquired the lease after it was stopped');
+    if (on.table.record?.term !== term) on.checker.violated('b acquired the lease after it was stopped');
   }),
 
   scenario('a candidate is stopped while its acquisition is in flight', async (on) => {
@@ -184,8 +184,8 @@ export const STANDING = [
     };
     await on.until('it has been applied', () => on.table.record?.term === term + 1);
     await on.pass(LEASE_MS / 2);
-    if (b.lead !== undefined) on.checker.wrong('b started its work after it was stopped');
-    if (on.table.record?.holder !== undefined) on.checker.wrong('b left, and kept the lease that it had won');
+    if (b.lead !== undefined) on.checker.violated('b started its work after it was stopped');
+    if (on.table.record?.holder !== undefined) on.checker.violated('b left, and kept the lease that it had won');
   }),
 
   scenario('a candidate leaves after the reply to its acquisition was lost', async (on) => {
@@ -226,7 +226,8 @@ export const STANDING = [
     const now = Math.round(b.machine.clock.now().wall);
     on.table.update(() => ({ ...was, holder: 'x', attempt: 'of x', mark: 'of x', acquiredAt: now, renewedAt: now }));
     await on.pass(LEASE_MS / 2);
-    if (on.table.record?.holder !== 'x') on.checker.wrong('b took over a version that it had not watched for a lease');
+    if (on.table.record?.holder !== 'x')
+      on.checker.violated('b took over a version that it had not watched for a lease');
   }),
 
   scenario('a fence far ahead of a restored record', async (on) => {

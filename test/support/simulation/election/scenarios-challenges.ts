@@ -45,7 +45,8 @@ export const CHALLENGES = [
     run(on.simulation, c);
     await on.until('b leads', on.leads(b));
     await on.pass(2 * LEASE_MS);
-    if (on.table.record?.holder !== 'b') on.checker.wrong('L3: the lease that b was handed went to another candidate');
+    if (on.table.record?.holder !== 'b')
+      on.checker.violated('L3: the lease that b was handed went to another candidate');
   }),
 
   scenario('a challenger leaves before the leader sees its challenge', async (on) => {
@@ -57,8 +58,9 @@ export const CHALLENGES = [
     await on.until('b has challenged', () => on.table.record?.challenger !== undefined);
     b.stop.abort();
     await on.pass(2 * LEASE_MS);
-    if (on.table.record?.challenger !== undefined) on.checker.wrong('a challenge was left behind');
-    if (on.table.record?.term !== 1 || !on.leads(a)()) on.checker.wrong('a handed over to a candidate that had left');
+    if (on.table.record?.challenger !== undefined) on.checker.violated('a challenge was left behind');
+    if (on.table.record?.term !== 1 || !on.leads(a)())
+      on.checker.violated('a handed over to a candidate that had left');
   }),
 
   scenario('a second challenge, refused because the first was granted', async (on) => {
@@ -81,7 +83,7 @@ export const CHALLENGES = [
     };
     await on.until('it is handed over', () => on.table.record?.holder === 'b');
     await on.pass(1_000);
-    if (!on.leads(b)()) on.checker.wrong('b does not recognise the lease that it was handed');
+    if (!on.leads(b)()) on.checker.violated('b does not recognise the lease that it was handed');
   }),
 
   scenario('a hand-over some heartbeats after the challenge', async (on) => {
@@ -93,7 +95,7 @@ export const CHALLENGES = [
     void b.election.challenge();
     await on.until('it is handed over', () => on.table.record?.holder === 'b');
     await on.pass(1_000);
-    if (!on.leads(b)()) on.checker.wrong('b forgot its challenge when the leader renewed');
+    if (!on.leads(b)()) on.checker.violated('b forgot its challenge when the leader renewed');
   }),
 
   scenario('an operator that corrects another', async (on) => {
@@ -101,7 +103,7 @@ export const CHALLENGES = [
     await on.until('the first operator has challenged', () => on.table.record?.challenger !== undefined);
     void on.node('second operator').election.challenge({ to: 'c' });
     await on.until('another leads', () => ![undefined, 'a'].includes(on.table.record?.holder));
-    if (on.table.record?.holder !== 'c') on.checker.wrong("the second operator's challenge was ignored");
+    if (on.table.record?.holder !== 'c') on.checker.violated("the second operator's challenge was ignored");
   }),
 
   scenario('a health check that hangs', async (on) => {
@@ -152,7 +154,7 @@ export const CHALLENGES = [
     };
     await on.until('b leads', on.leads(b));
     await on.pass(1_000);
-    if (!on.leads(b)()) on.checker.wrong('b renewed, but its lease was taken over anyway');
+    if (!on.leads(b)()) on.checker.violated('b renewed, but its lease was taken over anyway');
   }),
 
   scenario('an operator corrects another just before the release', async (on) => {
@@ -165,6 +167,6 @@ export const CHALLENGES = [
     await on.until('the release is in flight', () => isVacating);
     void on.node('second operator').election.challenge({ to: 'c' });
     await on.until('another leads', () => ![undefined, 'a'].includes(on.table.record?.holder));
-    if (on.table.record?.holder !== 'c') on.checker.wrong("the second operator's challenge was ignored");
+    if (on.table.record?.holder !== 'c') on.checker.violated("the second operator's challenge was ignored");
   }),
 ];

@@ -18,21 +18,21 @@ export const GUARDIAN = [
     const b = on.candidate('b');
     await on.pass(LEASE_MS / 2);
     die();
-    a.guardian.look();
+    a.guardian.checkParent();
     await on.until('b leads within a heartbeat, not a lease', on.leads(b), LEASE_MS / 2);
   }),
 
   scenario('a guardian whose process is paused, or has closed its pipe', async (on) => {
     const { a } = await crashed(on);
     const b = on.candidate('b');
-    a.guardian.look();
+    a.guardian.checkParent();
     await on.pass(LEASE_MS);
     a.machine.freeze(false);
-    a.guardian.look();
+    a.guardian.checkParent();
     await on.pass(LEASE_MS / 2);
     a.machine.thaw();
     await on.pass(LEASE_MS);
-    if (!on.leads(a)()) on.checker.wrong('L3: a was alive, and lost its lease');
+    if (!on.leads(a)()) on.checker.violated('L3: a was alive, and lost its lease');
     void b;
   }),
 
@@ -43,9 +43,9 @@ export const GUARDIAN = [
     on.checker.rewound(on.table.record, Object.assign(on.table, { record: undefined, fence: undefined }), true);
     const next = on.candidate('a');
     await on.until('the next a leads', on.leads(next));
-    a.guardian.look();
+    a.guardian.checkParent();
     await on.pass(LEASE_MS);
-    if (!on.leads(next)()) on.checker.wrong('L3: the next a was alive, and lost its lease');
+    if (!on.leads(next)()) on.checker.violated('L3: the next a was alive, and lost its lease');
   }),
 
   scenario('the guardian of a clone', async (on) => {
@@ -57,9 +57,9 @@ export const GUARDIAN = [
     const { term, beat } = on.table.record!;
     await on.until('the original renews', () => on.table.record!.beat > beat);
     copy.machine.alive = false;
-    copy.guardian.look();
+    copy.guardian.checkParent();
     await on.pass(LEASE_MS);
     if (on.table.record?.term !== term || !on.leads(original)())
-      on.checker.wrong('L3: a was alive, and lost its lease');
+      on.checker.violated('L3: a was alive, and lost its lease');
   }),
 ];

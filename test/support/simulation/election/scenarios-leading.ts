@@ -15,7 +15,7 @@ async function leading(on: DirectedWorld) {
   return { a, leadership: on.checker.leading(on.table.record!.term)! };
 }
 
-export const HOLDING = [
+export const LEADING = [
   scenario('a read that overtakes a release', async (on) => {
     const a = on.candidate('a');
     await on.until('a leads', on.leads(a));
@@ -29,10 +29,10 @@ export const HOLDING = [
     const standing = a.election.campaign().catch(() => undefined);
     await on.pass(LEASE_MS / 2);
     if (on.table.record?.term === term && on.leads(a)()) {
-      on.checker.wrong(`S10: a leads term ${term} again, which it had resigned`);
+      on.checker.violated(`S10: a leads term ${term} again, which it had resigned`);
     }
     if (a.election.id !== 'a')
-      on.checker.wrong("S10: a took the term that it had resigned for its own, then for a clone's");
+      on.checker.violated("S10: a took the term that it had resigned for its own, then for a clone's");
     const closing = a.election.close();
     await on.pass(LEASE_MS);
     void closing;
@@ -67,10 +67,10 @@ export const HOLDING = [
     const revoked = b.election.revoke({ term, holder: holder! });
     await on.pass(50);
     await revoked;
-    if (on.table.record?.beat !== beat + 1) on.checker.wrong('the scenario missed its moment');
+    if (on.table.record?.beat !== beat + 1) on.checker.violated('the scenario missed its moment');
     await on.pass(500);
     const passes = a.election.state === 'leading';
-    if (passes) on.checker.wrong('S2: a still leads after a revoke, because the counter looked like its own');
+    if (passes) on.checker.violated('S2: a still leads after a revoke, because the counter looked like its own');
   }),
 
   scenario('outages that a term survives, whatever their phase', async (on) => {
@@ -90,10 +90,11 @@ export const HOLDING = [
       on.table.outage = false;
       a.store.script = () => undefined;
       await on.pass(LEASE_MS);
-      if (on.table.record?.term !== 1 || !on.leads(a)()) return on.checker.wrong(`L4: outage ${phase} cost a its term`);
+      if (on.table.record?.term !== 1 || !on.leads(a)())
+        return on.checker.violated(`L4: outage ${phase} cost a its term`);
       const offGrid = (sent.at(-1)! - sent[0]!) % RENEW_MS;
       if (Math.min(offGrid, RENEW_MS - offGrid) > 20) {
-        return on.checker.wrong(`after outage ${phase}, heartbeats are ${Math.round(offGrid)} ms off the grid`);
+        return on.checker.violated(`after outage ${phase}, heartbeats are ${Math.round(offGrid)} ms off the grid`);
       }
     }
   }),
@@ -108,7 +109,7 @@ export const HOLDING = [
     const newer = leadership.proclaim('newer');
     await on.pass(RENEW_MS / 3);
     await Promise.all([older, newer]);
-    if (on.table.record?.value === 'older') on.checker.wrong('an older value replaced a newer one');
+    if (on.table.record?.value === 'older') on.checker.violated('an older value replaced a newer one');
   }),
 
   scenario('a proclamation while the previous one is in flight', async (on) => {
@@ -119,7 +120,7 @@ export const HOLDING = [
     void leadership.proclaim('older');
     await on.pass(20);
     const newer = leadership.proclaim('newer').then(() => {
-      if (on.table.record?.value !== 'newer') on.checker.wrong('proclaim() resolved before its value was stored');
+      if (on.table.record?.value !== 'newer') on.checker.violated('proclaim() resolved before its value was stored');
     });
     await on.pass(RENEW_MS / 3);
     await newer;
@@ -135,8 +136,8 @@ export const HOLDING = [
     const refusal = leadership.proclaim('invalid').catch((error) => error.code);
     await on.pass(3 * LEASE_MS);
     if (on.table.record?.term !== 1 || !on.leads(a)()) {
-      on.checker.wrong('a rejected value cost the leader its term');
-    } else if ((await refusal) !== 'RequestInvalid') on.checker.wrong('proclaim() did not reject');
+      on.checker.violated('a rejected value cost the leader its term');
+    } else if ((await refusal) !== 'RequestInvalid') on.checker.violated('proclaim() did not reject');
   }),
 
   scenario("the leader's clone renews first", async (on) => {
@@ -148,9 +149,9 @@ export const HOLDING = [
     on.table.update((record) => ({ ...record!, beat: record!.beat + 1, mark: 'of the copy' }));
     const { beat } = on.table.record!;
     await on.pass(RENEW_MS + REQUEST_TIMEOUT_MS);
-    if (reasons.join() !== 'cloned') on.checker.wrong(`a clone renewed, and a's losses are: ${reasons.join()}`);
-    if (on.table.record?.beat !== beat) on.checker.wrong("a wrote to its clone's term");
-    if (a.election.id === 'a') on.checker.wrong('a kept the id that its clone has');
+    if (reasons.join() !== 'cloned') on.checker.violated(`a clone renewed, and a's losses are: ${reasons.join()}`);
+    if (on.table.record?.beat !== beat) on.checker.violated("a wrote to its clone's term");
+    if (a.election.id === 'a') on.checker.violated('a kept the id that its clone has');
   }),
 
   scenario('two clones of a leader', async (on) => {
@@ -160,8 +161,8 @@ export const HOLDING = [
     release();
     await on.pass(RENEW_MS + REQUEST_TIMEOUT_MS);
     const leading = [original, copy].filter((node) => on.leads(node)());
-    if (leading.length !== 1) on.checker.wrong(`${leading.length} of two clones lead after a heartbeat`);
-    if (original.election.id === copy.election.id) on.checker.wrong('two clones kept the same id');
+    if (leading.length !== 1) on.checker.violated(`${leading.length} of two clones lead after a heartbeat`);
+    if (original.election.id === copy.election.id) on.checker.violated('two clones kept the same id');
   }),
 
   scenario("a leader's clone renews second, with a higher counter", async (on) => {
@@ -173,8 +174,8 @@ export const HOLDING = [
     const lost = Array.from({ length: 3 }, () => ({ answers: false, breaksAfterMs: 5 }));
     copy.store.script = (kind) => (kind === 'renew' ? lost.shift() : undefined);
     await on.pass(2 * RENEW_MS + REQUEST_TIMEOUT_MS);
-    if (!on.leads(original)()) on.checker.wrong('the second clone to renew took the term over');
-    if (lost.length > 0) on.checker.wrong('the scenario missed its moment');
+    if (!on.leads(original)()) on.checker.violated('the second clone to renew took the term over');
+    if (lost.length > 0) on.checker.violated('the scenario missed its moment');
   }),
 
   scenario('a resignation arrives late', async (on) => {
@@ -185,7 +186,7 @@ export const HOLDING = [
     a.store.script = (kind) => (['resign', 'other'].includes(kind) ? { landsAfterMs: 300, answers: true } : undefined);
     const resigned = leadership.resign().then(({ released }) => {
       const isVacant = on.table.record?.holder === undefined;
-      if (!released || !isVacant) on.checker.wrong('S10: resign() has settled, but the lease is not released');
+      if (!released || !isVacant) on.checker.violated('S10: resign() has settled, but the lease is not released');
     });
     await on.pass(LEASE_MS / 2);
     await resigned;
@@ -198,6 +199,6 @@ export const HOLDING = [
     a.stop.abort();
     await on.until('a has resigned', () => on.table.record?.holder === undefined);
     const unknown = Object.keys(on.table.record!).filter((name) => !Object.hasOwn(RECORD, name));
-    if (unknown.length > 0) on.checker.wrong(`the record has unknown attributes: ${unknown}`);
+    if (unknown.length > 0) on.checker.violated(`the record has unknown attributes: ${unknown}`);
   }),
 ];

@@ -1,19 +1,19 @@
 /** Directed scenarios of expiry timers and the watchdog. */
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
-import type { DueNotice } from '../../../../lib/serverless/watchdog.js';
+import type { DueTimer } from '../../../../lib/serverless/watchdog.js';
 import { type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 /** All timers that were sent, and how long the queue has held each. */
-const held = ({ mailed, world }: DirectedWorld): DueNotice[] =>
+const held = ({ mailed, world }: DirectedWorld): DueTimer[] =>
   mailed.map(({ notice, at }) => ({ notice, waitedMs: world.now - at }));
 
-export const NOTICES = [
+export const TIMERS = [
   scenario('a stale expiry timer', async (on) => {
     const a = on.candidate('a');
     await on.until('a leads', on.leads(a));
     await on.pass(LEASE_MS);
     await on.watchdog(...held(on));
-    if (!on.leads(a)()) on.checker.wrong('S11: the timer of an earlier heartbeat deposed the leader');
+    if (!on.leads(a)()) on.checker.violated('S11: the timer of an earlier heartbeat deposed the leader');
   }),
 
   scenario("a timer forged from the record's readable fields", async (on) => {
@@ -27,7 +27,7 @@ export const NOTICES = [
     ]) {
       const key = forged(on.table.record!);
       await on.watchdog({ notice: { election: 'sim', key }, waitedMs: 10 * LEASE_MS });
-      if (!on.leads(a)()) on.checker.wrong(`S11: a forged timer with the key ${key} deposed the leader`);
+      if (!on.leads(a)()) on.checker.violated(`S11: a forged timer with the key ${key} deposed the leader`);
     }
   }),
 
@@ -40,14 +40,15 @@ export const NOTICES = [
     on.table.update((record) => ({ ...record!, term: 2, beat: 0, holder: 'old', attempt: 'of old' }));
     await on.pass(LEASE_MS);
     await on.watchdog(...held(on));
-    if (on.table.record?.holder !== 'old') on.checker.wrong("S11: the previous leader's timer deposed the leader");
+    if (on.table.record?.holder !== 'old') on.checker.violated("S11: the previous leader's timer deposed the leader");
   }),
 
   scenario('a queue that never answers', async (on) => {
     const a = on.candidate('a', () => () => new Promise(() => {}));
     await on.until('a leads although its timers are not accepted', on.leads(a), 2 * LEASE_MS);
     await on.pass(5 * LEASE_MS);
-    if (on.table.record?.term !== 1 || !on.leads(a)()) on.checker.wrong('L3: the leader changed because of its queue');
+    if (on.table.record?.term !== 1 || !on.leads(a)())
+      on.checker.violated('L3: the leader changed because of its queue');
   }),
 
   scenario('the timer of a clone that is partitioned from the table', async (on) => {
@@ -62,7 +63,7 @@ export const NOTICES = [
     await on.pass(LEASE_MS);
     await on.watchdog(...held(on));
     if (on.table.record?.term !== 1 || !on.leads(original)()) {
-      on.checker.wrong("S11: the timer of a clone that never wrote expired the leader's lease");
+      on.checker.violated("S11: the timer of a clone that never wrote expired the leader's lease");
     }
   }),
 ];

@@ -50,7 +50,7 @@ async function namedTooSoon(on: DirectedWorld) {
 
 /** A challenger whose renewal was applied before it knew that it leads. */
 function mustLeadOn(on: DirectedWorld, b: Node): void {
-  if (!on.leads(b)() || on.table.record?.term !== 2) on.checker.wrong("b took its own renewal for a clone's");
+  if (!on.leads(b)() || on.table.record?.term !== 2) on.checker.violated("b took its own renewal for a clone's");
 }
 
 /** Records a candidate's requests from now on. */
@@ -74,7 +74,7 @@ async function heartbeat(on: DirectedWorld): Promise<Version> {
 /** Its process dies, and its guardian notices. */
 function crash({ machine, guardian }: Node): void {
   machine.alive = false;
-  guardian.look();
+  guardian.checkParent();
 }
 
 export const WAKING = [
@@ -99,7 +99,7 @@ export const WAKING = [
       await on.until('the next one leads', () => leader() !== undefined);
       // Only the first standby to be woken skips the read.
       if (requests.get(leader()!)![0] !== 'acquire applied')
-        on.checker.wrong(`${leader()!.id} waited for the turn of a candidate that had crashed`);
+        on.checker.violated(`${leader()!.id} waited for the turn of a candidate that had crashed`);
     }
   }),
 
@@ -113,7 +113,7 @@ export const WAKING = [
     b.machine.thaw();
     await on.until('b leads', on.leads(b));
     await on.pass(LEASE_MS / 10);
-    if (!on.table.roster.has('a')) on.checker.wrong('a is alive, and was removed from the roster');
+    if (!on.table.roster.has('a')) on.checker.violated('a is alive, and was removed from the roster');
   }),
 
   scenario('forged datagrams', async (on) => {
@@ -127,9 +127,9 @@ export const WAKING = [
       forge({ term: term + n, beat: n });
       await on.pass(5);
     }
-    if (!on.leads(a)() || on.table.record?.term !== term) on.checker.wrong('S11: a datagram cost a its lease');
-    if (reads === 0) on.checker.wrong('the scenario has woken nobody');
-    if (reads > 40) on.checker.wrong(`S12: b has sent ${reads} reads within a lease`);
+    if (!on.leads(a)() || on.table.record?.term !== term) on.checker.violated('S11: a datagram cost a its lease');
+    if (reads === 0) on.checker.violated('the scenario has woken nobody');
+    if (reads > 40) on.checker.violated(`S12: b has sent ${reads} reads within a lease`);
   }),
 
   scenario('the next candidate takes a released lease without reading', async (on) => {
@@ -142,7 +142,7 @@ export const WAKING = [
     const requests = requestsOf(b);
     await on.until('b leads before a has its answer', on.leads(b), 50);
     const found = requests.join(', ');
-    if (found !== 'acquire applied, raise applied') on.checker.wrong(`to acquire the lease, b sent ${found}`);
+    if (found !== 'acquire applied, raise applied') on.checker.violated(`to acquire the lease, b sent ${found}`);
   }),
 
   scenario('a datagram that names a heartbeat', async (on) => {
@@ -155,8 +155,8 @@ export const WAKING = [
     const { term, beat } = await heartbeat(on);
     forge({ term, beat });
     await on.pass(LEASE_MS);
-    if (!hasTried(requests)) on.checker.wrong('the scenario has tried nothing');
-    if (!on.leads(b)() || on.table.record?.term !== term) on.checker.wrong('S11: a datagram cost b its lease');
+    if (!hasTried(requests)) on.checker.violated('the scenario has tried nothing');
+    if (!on.leads(b)() || on.table.record?.term !== term) on.checker.violated('S11: a datagram cost b its lease');
   }),
 
   scenario('a datagram names a lease that is reserved for another candidate', async (on) => {
@@ -171,8 +171,8 @@ export const WAKING = [
     const requests = requestsOf(b);
     forge({ term, beat: beat + 1 });
     await on.pass(LEASE_MS / 10);
-    if (!hasTried(requests)) on.checker.wrong('the scenario has tried nothing');
-    if (on.table.record?.term !== term) on.checker.wrong('b took a lease that was reserved for c');
+    if (!hasTried(requests)) on.checker.violated('the scenario has tried nothing');
+    if (on.table.record?.term !== term) on.checker.violated('b took a lease that was reserved for c');
   }),
 
   scenario('a datagram names a revoked lease as free', async (on) => {
@@ -201,7 +201,7 @@ export const WAKING = [
     a.stop.abort();
     await on.until('a releases the lease', () => on.table.record?.holder === undefined);
     on.table.acquire(first!);
-    if (on.table.record?.holder !== 'b') on.checker.wrong('the scenario elected nobody');
+    if (on.table.record?.holder !== 'b') on.checker.violated('the scenario elected nobody');
     await on.until('b leads', on.leads(b), LEASE_MS / 2);
   }),
 
@@ -215,7 +215,7 @@ export const WAKING = [
     const requests = requestsOf(b);
     await on.until('b leads before a has its answer', on.leads(b), 50);
     const found = requests.join(', ');
-    if (found !== 'renew applied, raise applied') on.checker.wrong(`to accept the hand-over, b sent ${found}`);
+    if (found !== 'renew applied, raise applied') on.checker.violated(`to accept the hand-over, b sent ${found}`);
   }),
 
   scenario("a hand-over while the challenger's read is in flight", async (on) => {
@@ -228,16 +228,16 @@ export const WAKING = [
 
   scenario('a datagram announces a hand-over while the leader is still working', async (on) => {
     const { a, first } = await namedTooSoon(on);
-    if (first === undefined) on.checker.wrong('the scenario has tried nothing');
-    if (!on.leads(a)() || on.table.record?.holder !== 'a') on.checker.wrong('S11: a datagram cost a its lease');
-    if (on.table.fence?.term !== 1) on.checker.wrong("S11: a datagram raised the fence, and so stopped a's work");
+    if (first === undefined) on.checker.violated('the scenario has tried nothing');
+    if (!on.leads(a)() || on.table.record?.holder !== 'a') on.checker.violated('S11: a datagram cost a its lease');
+    if (on.table.fence?.term !== 1) on.checker.violated("S11: a datagram raised the fence, and so stopped a's work");
   }),
 
   scenario('a duplicated renewal arrives after the hand-over that it anticipated', async (on) => {
     const { b, first } = await namedTooSoon(on);
     await on.until('a hands over', () => on.table.record?.holder === 'b');
     on.table.renew(first!);
-    if (on.table.record?.beat !== 1) on.checker.wrong('the scenario has renewed nothing');
+    if (on.table.record?.beat !== 1) on.checker.violated('the scenario has renewed nothing');
     await on.until('b leads', on.leads(b), LEASE_MS / 10);
     await on.pass(LEASE_MS);
     on.table.renew(first!); // and once more

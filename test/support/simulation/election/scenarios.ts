@@ -3,20 +3,20 @@
  * fault at one moment, and returns the violations.
  */
 import type { Scenario } from './directed.js';
-import { STANDING } from './scenarios-campaigning.js';
+import { CAMPAIGNING } from './scenarios-campaigning.js';
 import { CHALLENGES } from './scenarios-challenges.js';
 import { GUARDIAN } from './scenarios-guardian.js';
-import { HOLDING } from './scenarios-leading.js';
-import { NOTICES } from './scenarios-timers.js';
+import { LEADING } from './scenarios-leading.js';
+import { TIMERS } from './scenarios-timers.js';
 import { WAKING } from './scenarios-wake.js';
 
 export { CALM } from './directed.js';
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries([
-  ...STANDING,
-  ...HOLDING,
+  ...CAMPAIGNING,
+  ...LEADING,
   ...CHALLENGES,
-  ...NOTICES,
+  ...TIMERS,
   ...GUARDIAN,
   ...WAKING,
 ]);

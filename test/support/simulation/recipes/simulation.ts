@@ -14,7 +14,7 @@ import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { Machine } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
 import { LEASE_MS } from '../cluster/table.js';
-import { NetworkWorld } from '../network-simulation.js';
+import { NetworkSimulation } from '../network-simulation.js';
 import { MemoryTable, requestsOf } from '../workforce/memory-table.js';
 
 /** The options of every simulated recipe. */
@@ -30,7 +30,7 @@ export interface Process {
   readonly held: Set<Lease>;
 }
 
-export class RecipeWorld extends NetworkWorld {
+export class RecipeSimulation extends NetworkSimulation {
   readonly random: SeededRandom;
   readonly table: MemoryTable;
   readonly processes: Process[] = [];

@@ -1,8 +1,8 @@
 /** A simulated workforce under random faults, generated from a seed. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
-import { mishapsOf } from '../cluster/faults.js';
+import { faultsOf } from '../cluster/faults.js';
 import { LEASE_MS } from '../cluster/table.js';
-import { type Duty, type Hand, WorkWorld } from './simulation.js';
+import { type TaskScript, type WorkerProcess, WorkforceSimulation } from './simulation.js';
 
 const RATES = {
   'request lost': 0.03,
@@ -29,81 +29,81 @@ const INCIDENTS = [
 ] as const;
 
 /** Injects one random incident. */
-function incident(world: WorkWorld, random: SeededRandom, hand: Hand, number: number): void {
+function incident(sim: WorkforceSimulation, random: SeededRandom, node: WorkerProcess, number: number): void {
   const rate = random.between(0.991, 1.009);
-  const mishaps = mishapsOf(world, random);
+  const faults = faultsOf(sim, random);
   switch (random.pick(INCIDENTS)) {
     case 'kill':
-      if (world.hands.filter(({ machine }) => machine.alive).length > 2) world.kill(hand);
+      if (sim.workers.filter(({ machine }) => machine.alive).length > 2) sim.kill(node);
       break;
     case 'freeze':
-      mishaps.freeze(hand);
+      faults.freeze(node);
       break;
     case 'cut off':
-      mishaps.cutOff(hand);
+      faults.cutOff(node);
       break;
     case 'restart':
-      world.kill(hand);
-      world.hire(`again-${number}`, { rate });
+      sim.kill(node);
+      sim.addWorker(`again-${number}`, { rate });
       break;
     case 'leave':
-      void hand.membership?.leave();
+      void node.membership?.leave();
       break;
     case 'close':
-      if (hand.worker === undefined) break;
-      void hand.worker.close();
-      if (random.chance(0.5)) world.employ(hand);
+      if (node.worker === undefined) break;
+      void node.worker.close();
+      if (random.withProbability(0.5)) sim.startWorker(node);
       break;
     case 'outage':
-      mishaps.outage();
+      faults.outage();
       break;
     case 'clock step':
-      mishaps.setClock(hand);
+      faults.setClock(node);
       break;
     case 'override':
-      hand.cluster
-        .override(random.pick(world.hands).id, random.pick(['down', 'draining', undefined] as const))
+      node.cluster
+        .override(random.pick(sim.workers).id, random.pick(['down', 'draining', undefined] as const))
         .catch(() => {});
       break;
     case 'cancel':
-      hand.pool.cancel(random.pick([...world.submitted])).catch(() => {});
+      node.pool.cancel(random.pick([...sim.submitted])).catch(() => {});
       break;
     case 'hire':
-      world.hire(`late-${number}`, { rate });
+      sim.addWorker(`late-${number}`, { rate });
       break;
   }
 }
 
-const dutyOf = (random: SeededRandom): Duty => ({
+const randomTask = (random: SeededRandom): TaskScript => ({
   takesMs: random.pick([5, 300, 3_000, 15_000]),
   fails: random.pick([0, 0, 0, 1, 2]),
-  pays: random.chance(0.4),
-  isStubborn: random.chance(0.1),
-  ...(random.chance(0.3) && { group: random.pick(['g', 'h', 'i']) }),
+  pays: random.withProbability(0.4),
+  isStubborn: random.withProbability(0.1),
+  ...(random.withProbability(0.3) && { group: random.pick(['g', 'h', 'i']) }),
 });
 
 /**
  * Injects twenty incidents while tasks arrive, then stops all faults and checks that every task finishes and every lane
  * has an owner.
  */
-export async function chaos(seed: number): Promise<WorkWorld> {
+export async function chaos(seed: number): Promise<WorkforceSimulation> {
   const random = new SeededRandom(seed);
-  const world = new WorkWorld(seed, RATES);
-  world.drainMs = random.pick([undefined, 3 * LEASE_MS]);
-  for (let n = 0; n < 4; n += 1) world.hire(`w${n}`, { rate: random.between(0.991, 1.009) });
+  const sim = new WorkforceSimulation(seed, RATES);
+  sim.drainMs = random.pick([undefined, 3 * LEASE_MS]);
+  for (let n = 0; n < 4; n += 1) sim.addWorker(`w${n}`, { rate: random.between(0.991, 1.009) });
   for (let n = 0; n < 20; n += 1) {
-    await world.pass(random.between(0.1, 1.5) * LEASE_MS);
-    const living = world.hands.filter(({ machine }) => machine.alive);
-    const tasks = [0, 1, 2, 3].map((more) => [`t${n}-${more}`, dutyOf(random)] as const);
-    if (random.chance(0.5)) world.scatter(random.pick(living), tasks).catch(() => {});
-    else for (const [key, duty] of tasks) world.submit(random.pick(living), key, duty).catch(() => {});
-    incident(world, random, random.pick(living), n);
+    await sim.pass(random.between(0.1, 1.5) * LEASE_MS);
+    const living = sim.workers.filter(({ machine }) => machine.alive);
+    const tasks = [0, 1, 2, 3].map((more) => [`t${n}-${more}`, randomTask(random)] as const);
+    if (random.withProbability(0.5)) sim.scatter(random.pick(living), tasks).catch(() => {});
+    else for (const [key, payload] of tasks) sim.submit(random.pick(living), key, payload).catch(() => {});
+    incident(sim, random, random.pick(living), n);
   }
-  world.cease();
-  const last = world.hire('last');
+  sim.cease();
+  const last = sim.addWorker('last');
   // A submitter may have crashed or got no response, so submit every task again.
-  await Promise.all([world.pass(LEASE_MS), ...[...world.submitted].map((key) => world.submit(last, key))]);
-  await world.until('L7: all tasks have ended', () => world.isDone(), 60 * LEASE_MS);
-  await world.until('L7: all lanes are owned', () => world.isOwned(), 20 * LEASE_MS);
-  return world;
+  await Promise.all([sim.pass(LEASE_MS), ...[...sim.submitted].map((key) => sim.submit(last, key))]);
+  await sim.until('L7: all tasks have ended', () => sim.isDone(), 60 * LEASE_MS);
+  await sim.until('L7: all lanes are owned', () => sim.isOwned(), 20 * LEASE_MS);
+  return sim;
 }

@@ -10,11 +10,11 @@ export interface Scope {
   readonly item: Item;
 }
 
-type Judge = (scope: Scope) => boolean;
+type Predicate = (scope: Scope) => boolean;
 type Operand = (scope: Scope) => Value | undefined;
 
 /** Memoizes parsing, because the stores send the same expressions repeatedly. */
-function readOnce<T>(read: (expression: string) => T): (expression: string) => T {
+function memoize<T>(read: (expression: string) => T): (expression: string) => T {
   const known = new Map<string, T>();
   return (expression) => {
     const readBefore = known.get(expression) ?? read(expression);
@@ -23,15 +23,15 @@ function readOnce<T>(read: (expression: string) => T): (expression: string) => T
   };
 }
 
-const judgeOf = readOnce((expression) => new Parser(expression).or());
+const predicateOf = memoize((expression) => new Parser(expression).or());
 
 /** Whether a condition holds. */
-export const judged = (condition: string, scope: Scope): boolean => judgeOf(condition)(scope);
+export const evaluate = (condition: string, scope: Scope): boolean => predicateOf(condition)(scope);
 
 /** One action of an update expression. */
 type Change = (item: Item, scope: Scope) => void;
 
-const changesOf = readOnce((expression): readonly Change[] => {
+const changesOf = memoize((expression): readonly Change[] => {
   const clauses = /^(?:SET (.*?))?(?: ?REMOVE (.*?))?(?: ?ADD (.*))?$/.exec(expression)!;
   const [sets, removals, additions] = clauses.slice(1).map((clause) => clause?.split(', ') ?? []);
   return [...sets!.map(setting), ...removals!.map(removing), ...additions!.map(adding)];
@@ -85,53 +85,53 @@ const sizeOf = (value: Value | undefined): number | undefined =>
 
 /** Parses the subset of condition expressions that the stores use. */
 class Parser {
-  readonly #words: string[];
+  readonly #tokens: string[];
 
   constructor(expression: string) {
-    this.#words = expression.match(/[#:][\w.#]+|[a-z_]+|[A-Z]+|<=|[<=(),]/g)!;
+    this.#tokens = expression.match(/[#:][\w.#]+|[a-z_]+|[A-Z]+|<=|[<=(),]/g)!;
   }
 
-  or(): Judge {
+  or(): Predicate {
     const parts = [this.#and()];
-    while (this.#eats('OR')) parts.push(this.#and());
+    while (this.#accept('OR')) parts.push(this.#and());
     return (scope) => parts.some((part) => part(scope));
   }
 
-  #and(): Judge {
+  #and(): Predicate {
     const parts = [this.#one()];
-    while (this.#eats('AND')) parts.push(this.#one());
+    while (this.#accept('AND')) parts.push(this.#one());
     return (scope) => parts.every((part) => part(scope));
   }
 
-  #one(): Judge {
-    if (this.#eats('(')) {
+  #one(): Predicate {
+    if (this.#accept('(')) {
       const inner = this.or();
       this.#expect(')');
       return inner;
     }
-    const word = this.#next();
-    if (/^attribute_(not_)?exists$/.test(word)) {
+    const token = this.#next();
+    if (/^attribute_(not_)?exists$/.test(token)) {
       const [path] = this.#list();
-      return (scope) => (path!(scope) === undefined) === (word === 'attribute_not_exists');
+      return (scope) => (path!(scope) === undefined) === (token === 'attribute_not_exists');
     }
-    if (word === 'attribute_type') {
+    if (token === 'attribute_type') {
       const [path, type] = this.#list();
       return (scope) => Object.hasOwn(path!(scope) ?? {}, type!(scope)!.S!);
     }
-    const isSize = word === 'size';
-    const left = isSize ? this.#list()[0]! : operandOf(word);
+    const isSize = token === 'size';
+    const left = isSize ? this.#list()[0]! : operandOf(token);
     const of = (scope: Scope) => (isSize ? sizeOf(left(scope)) : plain(left(scope)));
     return this.#comparison(of);
   }
 
-  #comparison(left: (scope: Scope) => string | number | undefined): Judge {
+  #comparison(left: (scope: Scope) => string | number | undefined): Predicate {
     const sign = this.#next();
     if (sign === 'IN') {
       const members = this.#list();
       return (scope) => members.some((member) => left(scope) !== undefined && left(scope) === plain(member(scope)));
     }
     const right = operandOf(this.#next());
-    const compare = (is: (a: string | number, b: string | number) => boolean, other = right): Judge => {
+    const compare = (is: (a: string | number, b: string | number) => boolean, other = right): Predicate => {
       return (scope) => {
         const [a, b] = [left(scope), plain(other(scope))];
         return a !== undefined && b !== undefined && typeof a === typeof b && is(a, b);
@@ -142,29 +142,29 @@ class Parser {
     if (sign === '<=') return compare((a, b) => a <= b);
     if (sign !== 'BETWEEN') throw new Error(`${sign} is not supported`);
     this.#expect('AND');
-    const [least, most] = [compare((a, b) => a >= b), compare((a, b) => a <= b, operandOf(this.#next()))];
-    return (scope) => least(scope) && most(scope);
+    const [lower, upper] = [compare((a, b) => a >= b), compare((a, b) => a <= b, operandOf(this.#next()))];
+    return (scope) => lower(scope) && upper(scope);
   }
 
   #list(): Operand[] {
     this.#expect('(');
     const operands = [operandOf(this.#next())];
-    while (this.#eats(',')) operands.push(operandOf(this.#next()));
+    while (this.#accept(',')) operands.push(operandOf(this.#next()));
     this.#expect(')');
     return operands;
   }
 
   #next(): string {
-    return this.#words.shift() ?? '';
+    return this.#tokens.shift() ?? '';
   }
 
-  #eats(word: string): boolean {
-    if (this.#words[0] !== word) return false;
-    this.#words.shift();
+  #accept(token: string): boolean {
+    if (this.#tokens[0] !== token) return false;
+    this.#tokens.shift();
     return true;
   }
 
-  #expect(word: string): void {
-    if (!this.#eats(word)) throw new Error(`${word} was expected before ${this.#words.join(' ')}`);
+  #expect(token: string): void {
+    if (!this.#accept(token)) throw new Error(`${token} was expected before ${this.#tokens.join(' ')}`);
   }
 }

@@ -6,8 +6,13 @@ import { ConditionalCheckFailedException, TransactionCanceledException } from '@
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { Item } from '../../../../lib/dynamo/item.js';
 import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
-import { Connection, type Link, type Networked, type Script } from '../../../../lib/simulation/kernel/network.js';
-import { judged, type Scope, updated } from './expressions.js';
+import {
+  Connection,
+  type Link,
+  type Networked,
+  type ScriptedFault,
+} from '../../../../lib/simulation/kernel/network.js';
+import { evaluate, type Scope, updated } from './expressions.js';
 
 type Value = Item[string];
 
@@ -83,8 +88,8 @@ export class MemoryTable {
     throw new Error(`${name} is not known here`);
   }
 
-  #getAll(asked: NonNullable<Input['RequestItems']>): object {
-    const answers = Object.entries(asked).map(([table, { Keys, ConsistentRead }]) => {
+  #getAll(requested: NonNullable<Input['RequestItems']>): object {
+    const answers = Object.entries(requested).map(([table, { Keys, ConsistentRead }]) => {
       const seen = ConsistentRead ? this.items : this.#replica;
       return [table, Keys.map((key) => seen.get(keyOf(key))).filter((item) => item !== undefined)];
     });
@@ -129,7 +134,7 @@ export class MemoryTable {
       values: input.ExpressionAttributeValues!,
       item: was ?? {},
     };
-    if (ConditionExpression !== '' && !judged(ConditionExpression, scope)) {
+    if (ConditionExpression !== '' && !evaluate(ConditionExpression, scope)) {
       const refusal = new ConditionalCheckFailedException({ message: 'The conditional request failed', $metadata: {} });
       throw Object.assign(refusal, was && { Item: was });
     }
@@ -211,22 +216,22 @@ export class MemoryTable {
 interface Caller {
   readonly machine: Machine;
   readonly link: Link;
-  readonly script: (what: string) => Script | 'hangs' | undefined;
+  readonly script: (what: string) => ScriptedFault | 'hangs' | undefined;
 }
 
 /**
  * Sends a process's requests over the simulated network. The table's exceptions travel back as responses.
  * @param timeoutMs the client's request timeout
  */
-export function requestsOf(network: Networked, caller: Caller, patienceMs = () => 1_000) {
+export function requestsOf(network: Networked, caller: Caller, timeoutMs = () => 1_000) {
   const { machine, link } = caller;
   const connection = new Connection(network, machine, link);
   return <T>(what: string, serve: () => T): Promise<T> =>
     new Promise((resolve, reject) => {
-      const fate = caller.script(what);
-      if (fate === 'hangs') return;
-      connection.script = () => fate;
-      const cancel = machine.clock.after(patienceMs(), () => reject(new TenureError('RequestFailed', 'no response')));
+      const fault = caller.script(what);
+      if (fault === 'hangs') return;
+      connection.script = () => fault;
+      const cancel = machine.clock.after(timeoutMs(), () => reject(new TenureError('RequestFailed', 'no response')));
       const served = () => {
         try {
           return { value: serve() };

@@ -3,43 +3,43 @@
 import { dueOf } from '../../../../lib/workforce/tasks/store.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
-import { crew, done, OWNS, owned } from './setup.js';
-import { LANES, WorkWorld } from './simulation.js';
+import { done, OWNS, owned, workforceOf } from './setup.js';
+import { LANES, WorkforceSimulation } from './simulation.js';
 
-export const LESSONS = [
+export const KNOWN_BUGS = [
   // A zombie leader.
   scenario('an assigner that was paused in mid-round writes no plan', async () => {
-    const [world, a, b, c] = await crew(3);
-    world.kill(b!);
+    const [sim, a, b, c] = await workforceOf(3);
+    sim.kill(b!);
     a!.script = (what) => {
       if (what === 'QueryCommand pool') a!.machine.freeze(false); // the response arrives much later
       return undefined;
     };
-    await world.until('a successor has reassigned the lanes', () => c!.worker!.lanes.length === LANES, 5 * LEASE_MS);
+    await sim.until('a successor has reassigned the lanes', () => c!.worker!.lanes.length === LANES, 5 * LEASE_MS);
     let plans = 0;
     a!.script = (what) => {
       if (what === 'UpdateItemCommand plan') plans += 1;
       return undefined;
     };
     a!.machine.thaw();
-    await world.pass(2 * LEASE_MS);
+    await sim.pass(2 * LEASE_MS);
     must('a writes no plan', plans === 0);
-    await owned(world);
+    await owned(sim);
   }),
 
   // A race at shutdown.
   scenario('workers close while tasks arrive: none is lost or started twice', async () => {
-    const [world, a] = await crew(1);
+    const [sim, a] = await workforceOf(1);
     for (let n = 0; n < 40; n += 1) {
-      void world.submit(a!, `t${n}`, { takesMs: 500 });
-      if (n % 8 === 3) world.hire(`w${n}`);
-      if (n % 8 === 7) void world.hands.at(-1)!.worker?.close();
-      await world.pass(400);
+      void sim.submit(a!, `t${n}`, { takesMs: 500 });
+      if (n % 8 === 3) sim.addWorker(`w${n}`);
+      if (n % 8 === 7) void sim.workers.at(-1)!.worker?.close();
+      await sim.pass(400);
     }
-    await done(world);
+    await done(sim);
     must(
       'each started once',
-      [...world.runs.values()].every((runs) => runs === 1),
+      [...sim.runs.values()].every((runs) => runs === 1),
     );
   }),
 
@@ -47,13 +47,13 @@ export const LESSONS = [
   ...(['worker', 'leader'] as const).map((role) =>
     scenario(`a closing ${role} hands over its lanes without waiting for a lease`, async () => {
       for (let phaseMs = 0; phaseMs < 3_000; phaseMs += 400) {
-        const [world, a, b] = await crew(2);
+        const [sim, a, b] = await workforceOf(2);
         const [goes, stays] = role === 'leader' ? [a!, b!] : [b!, a!];
-        await world.pass(phaseMs);
-        const began = world.world.now;
+        await sim.pass(phaseMs);
+        const began = sim.world.now;
         void goes.worker!.close();
-        await world.until('the other owns all lanes', () => stays.worker!.lanes.length === LANES);
-        const tookMs = world.world.now - began;
+        await sim.until('the other owns all lanes', () => stays.worker!.lanes.length === LANES);
+        const tookMs = sim.world.now - began;
         must(`2,500 ms at most, not ${tookMs}`, tookMs <= 2_500);
       }
     }),
@@ -61,96 +61,96 @@ export const LESSONS = [
 
   // Stuck leases.
   scenario('lanes are not stuck if a worker crashes as it receives them', async () => {
-    const [world, a] = await crew(2);
-    const c = world.hire('c');
-    await world.until('c has one', () => c.worker?.lanes.length === 1);
-    world.kill(c);
-    const began = world.world.now;
-    await owned(world);
-    must('the lane is reassigned shortly after the lease', world.world.now - began < 1.3 * LEASE_MS);
+    const [sim, a] = await workforceOf(2);
+    const c = sim.addWorker('c');
+    await sim.until('c has one', () => c.worker?.lanes.length === 1);
+    sim.kill(c);
+    const began = sim.world.now;
+    await owned(sim);
+    must('the lane is reassigned shortly after the lease', sim.world.now - began < 1.3 * LEASE_MS);
     must('a has its share', a!.worker!.lanes.length >= 2);
   }),
 
   // A heartbeat that continues after a hand-over.
   scenario('a worker that has released a lane continues with only its other lanes', async () => {
-    const [world, a] = await crew(1, OWNS);
+    const [sim, a] = await workforceOf(1, OWNS);
     // Its plan reads are slow, and its acknowledgements arrive late and twice.
     a!.script = (what) => {
       if (what === 'GetItemCommand plan') return { landsAfterMs: 450, answers: true };
       return what.startsWith('UpdateItemCommand worker') ? { landsAfterMs: 900, answers: false } : undefined;
     };
     for (const id of ['b', 'c']) {
-      const next = world.hire(id, OWNS);
-      await world.until(`${id} has its share`, () => next.owned.size > 0, 3 * LEASE_MS);
-      await world.pass(LEASE_MS);
+      const next = sim.addWorker(id, OWNS);
+      await sim.until(`${id} has its share`, () => next.owned.size > 0, 3 * LEASE_MS);
+      await sim.pass(LEASE_MS);
     }
     must('a has its share', a!.owned.size === 1 || a!.owned.size === 2);
   }),
 
   // An expired hand-over.
   scenario('an assigner crashes during a hand-over, and its last plan lands late', async () => {
-    const [world, a] = await crew(2, { ...OWNS, stopsAfterMs: 3_000 });
+    const [sim, a] = await workforceOf(2, { ...OWNS, stopsAfterMs: 3_000 });
     let plans = 0;
     a!.script = (what) => {
       if (what !== 'UpdateItemCommand plan') return undefined;
       plans += 1;
       return plans === 2 ? { landsAfterMs: 3 * LEASE_MS, answers: false } : undefined;
     };
-    world.hire('c', OWNS);
-    await world.until('a reassigns the revoked lane', () => plans === 2, 2 * LEASE_MS);
-    world.kill(a!);
-    await world.pass(5 * LEASE_MS);
-    await owned(world);
+    sim.addWorker('c', OWNS);
+    await sim.until('a reassigns the revoked lane', () => plans === 2, 2 * LEASE_MS);
+    sim.kill(a!);
+    await sim.pass(5 * LEASE_MS);
+    await owned(sim);
   }),
 
   scenario('a closing worker finishes its running task, and its other lanes move without waiting', async () => {
-    const [world, a, b] = await crew(2, { concurrency: 10 });
+    const [sim, a, b] = await workforceOf(2, { concurrency: 10 });
     const lanes = b!.worker!.lanes.length;
-    void world.submit(a!, 'long', { takesMs: 3 * LEASE_MS });
-    await world.until('it has started', () => world.runs.size > 0);
-    const busy = [a!, b!].find(({ membership }) => world.task('long').worker!.startsWith(membership!.incarnation))!;
+    void sim.submit(a!, 'long', { takesMs: 3 * LEASE_MS });
+    await sim.until('it has started', () => sim.runs.size > 0);
+    const busy = [a!, b!].find(({ membership }) => sim.task('long').worker!.startsWith(membership!.incarnation))!;
     const other = busy === a ? b! : a!;
     void busy.worker!.close();
-    await world.until('the other owns all lanes but one', () => other.worker!.lanes.length === LANES - 1, 3_500);
+    await sim.until('the other owns all lanes but one', () => other.worker!.lanes.length === LANES - 1, 3_500);
     must('more than one lane had to move', lanes < LANES - 1);
-    await done(world);
-    must('it started once', world.runs.get('long') === 1);
-    await owned(world);
+    await done(sim);
+    must('it started once', sim.runs.get('long') === 1);
+    await owned(sim);
   }),
 
   scenario('a worker that cannot read the tasks gets no lanes', async () => {
-    const [world, a] = await crew(1);
-    const b = world.hire('b', { script: (what) => (what.endsWith(' open') ? { answers: false } : undefined) });
-    await world.until('b has joined', () => b.worker !== undefined);
-    await world.pass(LEASE_MS);
+    const [sim, a] = await workforceOf(1);
+    const b = sim.addWorker('b', { script: (what) => (what.endsWith(' open') ? { answers: false } : undefined) });
+    await sim.until('b has joined', () => b.worker !== undefined);
+    await sim.pass(LEASE_MS);
     must('a has all', a!.worker!.lanes.length === LANES);
     b.script = () => undefined;
-    await world.until('b gets lanes once it can read', () => b.worker!.lanes.length > 0, LEASE_MS);
+    await sim.until('b gets lanes once it can read', () => b.worker!.lanes.length > 0, LEASE_MS);
   }),
 
   scenario('an urgent task overtakes tasks that were fetched before it', async () => {
-    const [world, a] = await crew(1, { concurrency: 2 });
-    for (let n = 0; n < 40; n += 1) void world.submit(a!, `t${n}`, { takesMs: 2_000 });
-    await world.until('some have started', () => world.runs.size > 2);
+    const [sim, a] = await workforceOf(1, { concurrency: 2 });
+    for (let n = 0; n < 40; n += 1) void sim.submit(a!, `t${n}`, { takesMs: 2_000 });
+    await sim.until('some have started', () => sim.runs.size > 2);
     void a!.pool.submit({}, { key: 'urgent', priority: 1 });
-    await world.until('it is done', () => world.task('urgent').state === 'done', 5_000);
-    await done(world);
+    await sim.until('it is done', () => sim.task('urgent').state === 'done', 5_000);
+    await done(sim);
   }),
 
   scenario('a retry scheduled by a clock that is an hour ahead does not wait an hour', async () => {
-    const [world, a] = await crew(1);
-    void world.submit(a!, 't', { fails: 1 });
-    await world.until('it has failed', () => world.task('t').tries === '1');
-    world.kill(a!);
-    const b = world.hire('b');
+    const [sim, a] = await workforceOf(1);
+    void sim.submit(a!, 't', { fails: 1 });
+    await sim.until('it has failed', () => sim.task('t').tries === '1');
+    sim.kill(a!);
+    const b = sim.addWorker('b');
     b.machine.stepWall(-3_600_000);
-    await done(world);
-    must('b has done it', world.task('t').result === '"done by b"');
+    await done(sim);
+    must('b has done it', sim.task('t').result === '"done by b"');
   }),
 
   scenario('the index shows a task at both its old and its new position', async () => {
-    const [world, a] = await crew(1);
-    const { work } = world;
+    const [sim, a] = await workforceOf(1);
+    const { work } = sim;
     const serve = work.serve.bind(work);
     work.serve = (command) => {
       const { Items } = serve(command) as { Items?: { due?: { S: string } }[] };
@@ -165,48 +165,48 @@ export const LESSONS = [
       claims += 1;
       return claims === 1 ? { landsAfterMs: 500, answers: true } : undefined;
     };
-    const b = world.hire('b'); // submits without such delays
-    void world.submit(b, 't', { takesMs: 2_000 });
-    await done(world);
-    must('it started once', world.runs.get('t') === 1);
+    const b = sim.addWorker('b'); // submits without such delays
+    void sim.submit(b, 't', { takesMs: 2_000 });
+    await done(sim);
+    must('it started once', sim.runs.get('t') === 1);
   }),
 
   scenario("slow responses do not extend a worker's lease on its lanes", async () => {
     for (const phaseMs of [0, 1_000, 2_000, 3_000]) {
-      const world = new WorkWorld(1);
-      world.patienceMs = 5_000;
+      const sim = new WorkforceSimulation(1);
+      sim.requestTimeoutMs = 5_000;
       // Their work never stops, so only the lease ends their ownership.
-      const [, b] = ['a', 'b'].map((id) => world.hire(id, { ...OWNS, stopsAfterMs: 20 * LEASE_MS }));
-      await world.until('b has its share', () => b!.owned.size >= 2, 3 * LEASE_MS);
+      const [, b] = ['a', 'b'].map((id) => sim.addWorker(id, { ...OWNS, stopsAfterMs: 20 * LEASE_MS }));
+      await sim.until('b has its share', () => b!.owned.size >= 2, 3 * LEASE_MS);
       b!.script = (what) =>
         what === 'GetItemCommand plan' ? { landsAfterMs: 1, answers: true, answersAfterMs: 4_500 } : undefined;
-      await world.pass(LEASE_MS + phaseMs);
-      for (const id of ['c', 'd', 'e']) world.hire(id, OWNS);
-      await world.pass(2 * LEASE_MS);
+      await sim.pass(LEASE_MS + phaseMs);
+      for (const id of ['c', 'd', 'e']) sim.addWorker(id, OWNS);
+      await sim.pass(2 * LEASE_MS);
     }
   }),
 
   scenario("a closed worker's first acknowledgement lands after its last", async () => {
-    const [world, a] = await crew(1);
-    let words = 0;
-    const b = world.hire('b', {
+    const [sim, a] = await workforceOf(1);
+    let acks = 0;
+    const b = sim.addWorker('b', {
       script: (what) => {
         if (!what.startsWith('UpdateItemCommand worker')) return undefined;
-        words += 1;
-        return words === 1 ? { landsAfterMs: LEASE_MS, answers: false, breaksAfterMs: 10 } : undefined;
+        acks += 1;
+        return acks === 1 ? { landsAfterMs: LEASE_MS, answers: false, breaksAfterMs: 10 } : undefined;
       },
     });
-    await world.until('b has lanes', () => b.worker !== undefined && b.worker.lanes.length > 0);
+    await sim.until('b has lanes', () => b.worker !== undefined && b.worker.lanes.length > 0);
     void b.worker!.close();
-    await world.pass(2 * LEASE_MS);
+    await sim.pass(2 * LEASE_MS);
     must('a has all', a!.worker!.lanes.length === LANES);
   }),
 
   scenario('a worker whose clock is an hour behind runs new tasks immediately', async () => {
-    const [world, a] = await crew(1);
+    const [sim, a] = await workforceOf(1);
     a!.machine.stepWall(-3_600_000);
-    const b = world.hire('b', { script: (what) => (what.endsWith(' open') ? { answers: false } : undefined) });
-    for (let n = 0; n < 5; n += 1) void world.submit(b, `t${n}`);
-    await world.until('all tasks have ended', () => world.isDone(), LEASE_MS);
+    const b = sim.addWorker('b', { script: (what) => (what.endsWith(' open') ? { answers: false } : undefined) });
+    for (let n = 0; n < 5; n += 1) void sim.submit(b, `t${n}`);
+    await sim.until('all tasks have ended', () => sim.isDone(), LEASE_MS);
   }),
 ];

@@ -11,14 +11,14 @@ import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import type { Task } from '../../../../lib/workforce/tasks/claim.js';
 import type { Worker } from '../../../../lib/workforce/worker.js';
 import { Workforce } from '../../../../lib/workforce/workforce.js';
-import { ClusterWorld, type Process } from '../cluster/simulation.js';
-import { LaneWatch } from './lane-checker.js';
+import { ClusterSimulation, type Process } from '../cluster/simulation.js';
+import { LaneChecker } from './lane-checker.js';
 import { MemoryTable, requestsOf } from './memory-table.js';
 
 export const LANES = 5;
 
 /** The payload of a simulated task, which scripts its behavior. */
-export interface Duty {
+export interface TaskScript {
   /** Makes it an ordered task of this group. */
   readonly group?: string;
   readonly takesMs?: number;
@@ -34,14 +34,14 @@ export interface Duty {
   readonly kills?: boolean;
 }
 
-export interface Hand extends Process {
+export interface WorkerProcess extends Process {
   pool: Workforce;
   worker: Worker | undefined;
   /** The lanes on which its work is running, if it owns lanes directly. */
   readonly owned: Set<number>;
 }
 
-export interface HireOptions {
+export interface WorkerOptions {
   readonly rate?: number;
   /** `lanes` owns lanes directly, without tasks. Default `tasks`. */
   readonly does?: 'tasks' | 'lanes';
@@ -51,13 +51,13 @@ export interface HireOptions {
   readonly script?: Process['script'];
 }
 
-export class WorkWorld extends ClusterWorld {
-  readonly hands: Hand[] = [];
+export class WorkforceSimulation extends ClusterSimulation {
+  readonly workers: WorkerProcess[] = [];
   readonly submitted = new Set<string>();
   /** How often each task has started. */
   readonly runs = new Map<string, number>();
   /** The client's request timeout. */
-  patienceMs = 1_000;
+  requestTimeoutMs = 1_000;
   /** The maximum lag of eventually consistent reads. */
   lagMs = 300;
   readonly work = new MemoryTable((update) =>
@@ -74,7 +74,7 @@ export class WorkWorld extends ClusterWorld {
   readonly #owners = new Map<string, string>();
   /** The tasks of each ordered group, in the order in which the table accepted them. */
   readonly #groups = new Map<string, string[]>();
-  readonly #watch = new LaneWatch(this, (what) => this.#broken('S14', what));
+  readonly #laneChecker = new LaneChecker(this, (what) => this.#broken('S14', what));
 
   constructor(seed: number, rates: Partial<Record<Fault, number>> = {}) {
     super(seed, rates);
@@ -82,26 +82,29 @@ export class WorkWorld extends ClusterWorld {
   }
 
   /** Starts a process that joins and then works. */
-  hire(id: string, { rate = 1, script = () => undefined, ...how }: HireOptions = {}): Hand {
+  addWorker(id: string, { rate = 1, script = () => undefined, ...how }: WorkerOptions = {}): WorkerProcess {
     const process = this.start(id, { rate, script });
     const { cluster } = process;
     const { drainMs, lanes } = this;
     const options = { cluster, name: 'work', tableName: 'tasks', lanes, drainMs };
     const pool = new Workforce(options, this.client(process));
-    const hand: Hand = Object.assign(process, { pool, worker: undefined, owned: new Set<number>() });
-    this.hands.push(hand);
-    void this.employ(hand, how);
-    return hand;
+    const node: WorkerProcess = Object.assign(process, { pool, worker: undefined, owned: new Set<number>() });
+    this.workers.push(node);
+    void this.startWorker(node, how);
+    return node;
   }
 
   /** Starts a worker once the process is a member. Also restarts a closed worker. */
-  async employ(hand: Hand, { does = 'tasks', stopsAfterMs = 200, concurrency = 3 }: HireOptions = {}): Promise<void> {
-    const { machine, pool, owned } = hand;
-    while (hand.membership === undefined) await sleep(machine.clock, 100);
-    hand.worker =
+  async startWorker(
+    node: WorkerProcess,
+    { does = 'tasks', stopsAfterMs = 200, concurrency = 3 }: WorkerOptions = {},
+  ): Promise<void> {
+    const { machine, pool, owned } = node;
+    while (node.membership === undefined) await sleep(machine.clock, 100);
+    node.worker =
       does === 'tasks'
-        ? pool.work(hand.membership, (task) => this.#run(hand, task), { concurrency })
-        : pool.own(hand.membership, async ({ number, signal }) => {
+        ? pool.work(node.membership, (task) => this.#run(node, task), { concurrency })
+        : pool.own(node.membership, async ({ number, signal }) => {
             owned.add(number);
             await sleep(machine.clock, 1e9, signal);
             await sleep(machine.clock, stopsAfterMs);
@@ -110,15 +113,15 @@ export class WorkWorld extends ClusterWorld {
   }
 
   /** Submits a task from this process. */
-  async submit(hand: Hand, key: string, duty: Duty = {}): Promise<void> {
+  async submit(node: WorkerProcess, key: string, payloadScript: TaskScript = {}): Promise<void> {
     this.submitted.add(key);
-    await hand.pool.submit(duty, { key, priority: 2, ...orderOf(duty) });
+    await node.pool.submit(payloadScript, { key, priority: 2, ...orderOf(payloadScript) });
   }
 
   /** Submits many tasks from this process. */
-  async scatter(hand: Hand, tasks: readonly (readonly [key: string, duty: Duty])[]): Promise<void> {
+  async scatter(node: WorkerProcess, tasks: readonly (readonly [key: string, duty: TaskScript])[]): Promise<void> {
     for (const [key] of tasks) this.submitted.add(key);
-    await hand.pool.scatter(tasks.map(([key, payload]) => ({ key, payload, ...orderOf(payload) })));
+    await node.pool.scatter(tasks.map(([key, payload]) => ({ key, payload, ...orderOf(payload) })));
   }
 
   /** A task's attributes, as strings. */
@@ -134,46 +137,46 @@ export class WorkWorld extends ClusterWorld {
 
   /** The second half: every lane has a live owner. */
   isOwned(): boolean {
-    return this.#watch.holders().every(({ count }) => count === 1);
+    return this.#laneChecker.holders().every(({ count }) => count === 1);
   }
 
   protected override wrong(): string | undefined {
-    this.#watch.look();
+    this.#laneChecker.check();
     if (this.ownsLanes) this.#checkWork();
     return super.wrong();
   }
 
   /** Checks "one owner per lane" (S14) from the outside: work on a lane ends before the next owner's starts. */
   #checkWork(): void {
-    const working = this.hands.filter(({ machine }) => machine.alive && !machine.frozen);
+    const working = this.workers.filter(({ machine }) => machine.alive && !machine.frozen);
     for (let lane = 0; lane < this.lanes; lane += 1) {
       const at = working.filter(({ owned }) => owned.has(lane)).map(({ id }) => id);
       if (at.length > 1) this.#broken('S14', `${at.join(' and ')} are working on lane ${lane}`);
     }
   }
 
-  async #run(hand: Hand, { key, payload, tries, signal, fence }: Task): Promise<string> {
-    const { machine } = hand;
-    const duty = payload as Duty;
+  async #run(node: WorkerProcess, { key, payload, tries, signal, fence }: Task): Promise<string> {
+    const { machine } = node;
+    const payloadScript = payload as TaskScript;
     const run = (this.runs.get(key) ?? 0) + 1;
     this.runs.set(key, run);
     this.#tokens.set(`${key} ${run}`, fence.token);
-    if (duty.group !== undefined) this.#checkOrder(key, this.#groups.get(duty.group)!);
-    if (duty.kills) {
+    if (payloadScript.group !== undefined) this.#checkOrder(key, this.#groups.get(payloadScript.group)!);
+    if (payloadScript.kills) {
       machine.alive = false;
       await new Promise(() => {});
     }
-    await sleep(machine.clock, duty.takesMs ?? 10, ...(duty.isStubborn ? [] : [signal]));
-    if (signal.aborted && !duty.isStubborn) throw signal.reason;
-    if (tries < (duty.fails ?? 0)) throw new Error('scripted failure');
-    const result = `done by ${hand.id}`;
-    if (duty.isPlain) return result;
+    await sleep(machine.clock, payloadScript.takesMs ?? 10, ...(payloadScript.isStubborn ? [] : [signal]));
+    if (signal.aborted && !payloadScript.isStubborn) throw signal.reason;
+    if (tries < (payloadScript.fails ?? 0)) throw new Error('scripted failure');
+    const result = `done by ${node.id}`;
+    if (payloadScript.isPlain) return result;
     const Key = { pk: `effect#${key}`, sk: 'x' };
     const effect = { TableName: 'in-memory', Key, UpdateExpression: 'SET #run = :run' };
     const names = { ExpressionAttributeNames: { '#run': 'run' }, ExpressionAttributeValues: { ':run': run } };
-    const send = this.#senderOf(hand);
-    if (duty.pays) {
-      const ending = raw(fence.complete(`paid by ${hand.id}`).Update);
+    const send = this.#senderOf(node);
+    if (payloadScript.pays) {
+      const ending = raw(fence.complete(`paid by ${node.id}`).Update);
       await send('transact', () => this.work.transact([ending, raw({ ...effect, ...names })]));
     } else {
       const stamped = new UpdateItemCommand(raw(fence.stamp({ ...effect, ...names }, { attribute: 'token' })));
@@ -197,7 +200,7 @@ export class WorkWorld extends ClusterWorld {
   }
 
   #senderOf(process: Process) {
-    return requestsOf(this.network, process, () => this.patienceMs);
+    return requestsOf(this.network, process, () => this.requestTimeoutMs);
   }
 
   #changed(was: Item | undefined, is: Item): void {
@@ -220,7 +223,7 @@ export class WorkWorld extends ClusterWorld {
 
   #checkTask(was: Item | undefined, is: Item): void {
     const key = is.pk!.S!;
-    const group = was === undefined && (JSON.parse(is.payload!.S!) as Duty | null)?.group;
+    const group = was === undefined && (JSON.parse(is.payload!.S!) as TaskScript | null)?.group;
     if (group) this.#groups.set(group, [...(this.#groups.get(group) ?? []), key.split('#')[3]!]);
     if (was !== undefined && was.state!.S !== 'open')
       this.#broken('S16', `${key} was ${was.state!.S}, and was changed`);
@@ -230,7 +233,7 @@ export class WorkWorld extends ClusterWorld {
     if (is.state!.S === 'open' && is.expiresAt !== undefined) this.#broken('L7', `${key} is open, but has a TTL`);
     const isOfWorker = ['done', 'failed', 'dead'].includes(is.state!.S!);
     if (isOfWorker && is.attempt!.S !== was!.attempt?.S) this.#broken('S16', `${key} was ended by another claim`);
-    const claimant = this.hands.find(({ membership }) => is.worker?.S?.startsWith(`${membership?.incarnation}.`));
+    const claimant = this.workers.find(({ membership }) => is.worker?.S?.startsWith(`${membership?.incarnation}.`));
     if (is.result !== undefined && claimant !== undefined && !is.result.S!.includes(` ${claimant.id}`)) {
       this.#broken('S16', `${key} was claimed by ${claimant.id}, and is ${is.result.S}`);
     }
@@ -259,7 +262,7 @@ export class WorkWorld extends ClusterWorld {
   }
 }
 
-const orderOf = ({ group }: Duty) => ({ group, ordered: group !== undefined });
+const orderOf = ({ group }: TaskScript) => ({ group, ordered: group !== undefined });
 
 const itemOf = (key: string): string => `task#shop#work#${key} task`;
 

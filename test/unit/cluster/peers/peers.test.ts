@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { openUdp } from '../../../../lib/base/udp.js';
 import type { Message } from '../../../../lib/cluster/peers/message.js';
-import { Mail, MOST_BYTES, MOST_RUMORS, peerKey } from '../../../../lib/cluster/peers/wire.js';
+import { DatagramCodec, MAX_DATAGRAM_BYTES, MAX_RUMORS, peerKey } from '../../../../lib/cluster/peers/wire.js';
 import { measure } from '../../../support/simulation/cluster/peers/measure.js';
 import { PEERS_SCENARIOS } from '../../../support/simulation/cluster/peers/scenarios.js';
 
@@ -28,7 +28,7 @@ test('a crash is detected as quickly as the SWIM paper predicts, at any cluster 
 const [ME, OTHER] = [peerKey('me'), peerKey('other')];
 const mailOf = (key: string) => {
   const dropped = { malformed: 0, foreign: 0, repeated: 0 };
-  return Object.assign(new Mail(key, 'a secret of this cluster', dropped), { counts: dropped });
+  return Object.assign(new DatagramCodec(key, 'a secret of this cluster', dropped), { counts: dropped });
 };
 const key = fc.string({ minLength: 1 }).map(peerKey);
 const rumor = fc.record({
@@ -42,7 +42,7 @@ const message: fc.Arbitrary<Message> = fc
     what: fc.constantFrom('ping', 'ack', 'ask', 'nack'),
     probe: fc.nat({ max: 0xffff_ffff }),
     target: key,
-    rumors: fc.array(rumor, { maxLength: MOST_RUMORS, size: 'max' }),
+    rumors: fc.array(rumor, { maxLength: MAX_RUMORS, size: 'max' }),
   })
   .map(({ target, ...rest }) => ({ ...rest, target: rest.what === 'ask' ? target : undefined }));
 
@@ -51,7 +51,7 @@ test('a datagram round-trips, fits into one packet, and is accepted once', () =>
     fc.property(message, (sent) => {
       const [me, other] = [mailOf(ME), mailOf(OTHER)];
       const bytes = other.seal(ME, sent);
-      expect(bytes.length).toBeLessThanOrEqual(MOST_BYTES);
+      expect(bytes.length).toBeLessThanOrEqual(MAX_DATAGRAM_BYTES);
       expect(me.open(bytes)).toEqual({ from: OTHER, message: sent });
       expect(me.open(bytes)).toBeUndefined();
       expect(me.counts).toEqual({ malformed: 0, foreign: 0, repeated: 1 });

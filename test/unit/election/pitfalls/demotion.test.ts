@@ -1,7 +1,7 @@
 /** Pitfalls 4, 28 and 29: a leader stops itself, its candidate continues, and the reason is visible. */
 import { describe, expect } from 'vitest';
 import type { Leadership, LostReason } from '../../../../lib/index.js';
-import { gate, HOLD_MS, OUTSIDE, WAIT_MS } from '../../../support/scene.js';
+import { gate, HOLD_MS, LONG_TIMINGS, WAIT_MS } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
@@ -32,7 +32,7 @@ describe('pitfall 4, the holder never stops itself', () => {
 describe('pitfall 28, losing one term ends the campaign', () => {
   test('run() survives three lost terms and leads a fourth', async ({ scene }) => {
     const a = scene.candidate();
-    const operator = scene.candidate(OUTSIDE);
+    const operator = scene.candidate(LONG_TIMINGS);
     const { terms, stop } = a.run();
     for (let term = 1; term <= 3; term += 1) {
       await until(`term ${term}`, () => terms.length === term);

@@ -2,7 +2,7 @@
 import { describe, expect } from 'vitest';
 import { Election, type TenureError } from '../../../../lib/index.js';
 import { isHeartbeat } from '../../../support/requests.js';
-import { gate, OUTSIDE, TIMINGS, untilAborted } from '../../../support/scene.js';
+import { gate, LONG_TIMINGS, TIMINGS, untilAborted } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
@@ -83,7 +83,7 @@ describe('pitfall 40, the cause is dropped when a wait ends', () => {
   // Regression: the error said "try again later" and did not mention the missing table.
   test('a wait that ends reports the cause, and a permanent failure ends it at once', async ({ scene }) => {
     const make = () =>
-      new Election({ ...OUTSIDE, name: scene.name, tableName: 'no-such-table', client: scene.table.client });
+      new Election({ ...LONG_TIMINGS, name: scene.name, tableName: 'no-such-table', client: scene.table.client });
     for (const wait of [() => make().campaign(), () => make().tryRun(() => {})]) {
       const error = (await wait().catch((thrown: unknown) => thrown)) as TenureError;
       expect(error).toMatchObject({ code: 'TableMissing', permanent: true, cause: expect.any(Error) });
@@ -142,7 +142,7 @@ describe("an operator's challenge", () => {
   test("shows the existing challenger if it is refused, and can replace another operator's", async ({ scene }) => {
     const a = scene.candidate({ leaseMs: 20_000, renewMs: 6_000, requestTimeoutMs: 2_000 });
     await a.lead();
-    const [one, two] = [scene.candidate(OUTSIDE), scene.candidate(OUTSIDE)];
+    const [one, two] = [scene.candidate(LONG_TIMINGS), scene.candidate(LONG_TIMINGS)];
     expect(await one.election.challenge({ to: 'x', why: 'first' })).toMatchObject({
       challenged: true,
       standing: undefined,

@@ -12,7 +12,7 @@ import {
   isRevoke,
   isWrite,
 } from '../../../support/requests.js';
-import { type Candidate, gate, HOLD_MS, longer, OUTSIDE, untilAborted } from '../../../support/scene.js';
+import { type Candidate, gate, HOLD_MS, LONG_TIMINGS, longer, untilAborted } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
@@ -100,7 +100,7 @@ describe('pitfall 1, lost acknowledgement', () => {
 
   test('a fence that was raised with a lost reply is recognised', async ({ scene }) => {
     const proxy = await scene.proxy();
-    const a = scene.candidate({ via: proxy, ...OUTSIDE });
+    const a = scene.candidate({ via: proxy, ...LONG_TIMINGS });
     const lost = proxy.next(isRaise, { kind: 'lose-reply', by: 'reset' });
     const leadership = await a.lead();
     await lost.happened;
@@ -110,7 +110,7 @@ describe('pitfall 1, lost acknowledgement', () => {
 
   test('a resignation whose reply is lost reports `released`', async ({ scene }) => {
     const proxy = await scene.proxy();
-    const a = scene.candidate({ via: proxy, ...OUTSIDE });
+    const a = scene.candidate({ via: proxy, ...LONG_TIMINGS });
     const leadership = await a.lead();
     const lost = proxy.next(isResign, { kind: 'lose-reply', by: 'reset' });
     expect(await leadership.resign()).toEqual({ released: true });
@@ -154,7 +154,7 @@ describe('pitfall 1, lost acknowledgement', () => {
   test('a revoke whose reply is lost reports success', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate();
-    const operator = scene.candidate({ via: proxy, ...OUTSIDE });
+    const operator = scene.candidate({ via: proxy, ...LONG_TIMINGS });
     const leadership = await a.lead();
     const lost = proxy.next(isRevoke, { kind: 'lose-reply', by: 'reset' });
     const { revoked, office } = await operator.election.revoke({ term: leadership.term, holder: leadership.id });
@@ -234,7 +234,7 @@ describe('pitfall 27, duplicate deliveries', () => {
     const b = scene.candidate();
     const leadership = await a.lead();
     const stop = new AbortController();
-    const standing = b.election.campaign({ signal: stop.signal }).catch((error: unknown) => error);
+    const campaigning = b.election.campaign({ signal: stop.signal }).catch((error: unknown) => error);
     await until('b has seen the leader', () => b.seen('office').length === 1);
     const readsBefore = b.requests.length;
     for (let n = 0; n < 100; n += 1) {
@@ -247,6 +247,6 @@ describe('pitfall 27, duplicate deliveries', () => {
     expect(b.requests.filter(({ kind }) => kind === 'write')).toEqual([]);
     await expect(b.election.run(() => {})).rejects.toMatchObject({ code: 'Busy' }); // a duplicate start
     stop.abort();
-    await standing;
+    await campaigning;
   });
 });

@@ -3,18 +3,17 @@
 import { describe, expect } from 'vitest';
 import { Election, type ElectionOptions } from '../../../../lib/index.js';
 import { DynamoLeaseStore } from '../../../../lib/lease/dynamodb.js';
-import { electionPlace } from '../../../../lib/lease/key.js';
+import { electionKeys } from '../../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import { isAcquire, isCreate, isHeartbeat } from '../../../support/requests.js';
-import { gate, longer, OUTSIDE, type Scene, TIMINGS, WAIT_MS } from '../../../support/scene.js';
+import { gate, LONG_TIMINGS, longer, type Scene, TIMINGS, WAIT_MS } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
 /** The allowance for a takeover beyond the lease: jitter, one read and two writes. */
-const PATIENCE_MS = 2.5 * TIMINGS.leaseMs;
+const ALLOWANCE_MS = 2.5 * TIMINGS.leaseMs;
 
-const storeOf = (scene: Scene) =>
-  new DynamoLeaseStore(scene.client(), scene.table.tableName, electionPlace(scene.name));
+const storeOf = (scene: Scene) => new DynamoLeaseStore(scene.client(), scene.table.tableName, electionKeys(scene.name));
 
 describe('pitfall 15, a background error', () => {
   // An exception in the background must end neither the process nor the loop.
@@ -25,14 +24,14 @@ describe('pitfall 15, a background error', () => {
     process.on('unhandledRejection', note);
     scene.afterwards(() => process.off('unhandledRejection', note));
     const faults: unknown[] = [new TypeError('no such thing'), 'a text', undefined, { code: 42 }, new Error('')];
-    let sick = true;
+    let faulty = true;
     let thrown = 0;
     const store = new Proxy(real, {
       get(target, name) {
         const method = Reflect.get(target, name, target) as (...args: unknown[]) => unknown;
         if (typeof method !== 'function') return method;
         return (...args: unknown[]) => {
-          if (!sick) return method.apply(target, args);
+          if (!faulty) return method.apply(target, args);
           thrown += 1;
           if (thrown % 2 === 0) throw faults[thrown % faults.length]; // synchronously, not as a rejection
           return Promise.reject(faults[thrown % faults.length]);
@@ -45,11 +44,11 @@ describe('pitfall 15, a background error', () => {
     });
     const { terms, stop } = a.run();
     await until('errors while it campaigns', () => a.seen('error').length >= 4);
-    sick = false;
+    faulty = false;
     await until('a leads', () => terms.length === 1);
-    sick = true;
+    faulty = true;
     await until('the term is lost', () => a.seen('lost').length === 1);
-    sick = false;
+    faulty = false;
     await until('a leads again', () => terms.length === 2);
     await stop();
     expect(unhandled).toEqual([]);
@@ -72,7 +71,7 @@ describe('pitfall 17, a waiter that forgets', () => {
     expect(leadership.term).toBeGreaterThanOrEqual(2); // a campaign that ends as it wins releases its term
     expect(slices).toBeGreaterThanOrEqual(4);
     expect(took).toBeGreaterThanOrEqual(WAIT_MS);
-    expect(took).toBeLessThan(WAIT_MS + PATIENCE_MS);
+    expect(took).toBeLessThan(WAIT_MS + ALLOWANCE_MS);
   });
 });
 
@@ -85,7 +84,7 @@ describe('pitfall 18, an abandoned lock that nobody takes', () => {
     const took = performance.now() - began;
     expect(leadership.term).toBe(2);
     expect(took).toBeGreaterThanOrEqual(1_010); // the record's lease with the drift, not the candidate's own
-    expect(took).toBeLessThan(1_010 + PATIENCE_MS);
+    expect(took).toBeLessThan(1_010 + ALLOWANCE_MS);
     expect(await a.office()).toMatchObject({ previous: 'ghost', reason: 'expired', holder: 'a' });
   });
 
@@ -128,7 +127,7 @@ describe('pitfall 18, an abandoned lock that nobody takes', () => {
       const took = performance.now() - began;
       expect(leadership.term).toBe(term);
       expect(took).toBeGreaterThanOrEqual(1_010);
-      expect(took).toBeLessThan(1_010 + PATIENCE_MS);
+      expect(took).toBeLessThan(1_010 + ALLOWANCE_MS);
       await leadership.resign();
     }
   });
@@ -209,7 +208,7 @@ describe('pitfall 20, a stale view', () => {
     await observing;
     expect(staleReads).toBeGreaterThan(0);
     expect(terms).toEqual([...terms].sort((x, y) => x - y));
-    expect(observer.troubles()).toEqual([]); // a stale read is not a restored table
+    expect(observer.errorCodes()).toEqual([]); // a stale read is not a restored table
   });
 
   test('a reply from before a change of leader is dropped if it arrives after the change', async ({ scene }) => {
@@ -222,10 +221,10 @@ describe('pitfall 20, a stale view', () => {
     const b = scene.candidate({ client: patient, leaseMs: 8_000, renewMs: 2_500, requestTimeoutMs: 2_500 });
     // The record is read at once, and the reply is delivered late.
     let held = 0;
-    const store = new DynamoLeaseStore(patient, scene.table.tableName, electionPlace(scene.name));
+    const store = new DynamoLeaseStore(patient, scene.table.tableName, electionKeys(scene.name));
     const read = store.read.bind(store);
     const slowed = scene.candidate({
-      ...OUTSIDE, // or it would retry before the reply arrives
+      ...LONG_TIMINGS, // or it would retry before the reply arrives
       effects: {
         store: Object.assign(store, {
           async read(options?: { eventual?: boolean }) {
@@ -245,7 +244,7 @@ describe('pitfall 20, a stale view', () => {
     late.open();
     expect((await old).term).toBe(1); // the call gets its own reply, but events continue from the newest version
     expect(slowed.seen('office').map(({ term }) => term)).toEqual([second.term]);
-    expect(slowed.troubles()).toEqual([]);
+    expect(slowed.errorCodes()).toEqual([]);
   });
 
   test('a leader that was partitioned while another led becomes a standby', async ({ scene }) => {
@@ -319,7 +318,7 @@ describe('pitfall 24, two processes under one id', () => {
     const next = await waiting;
     expect(next.term).toBe(2);
     expect(() => held.assertHeld()).toThrow();
-    expect([...first.troubles(), ...second.troubles()]).toEqual([]);
+    expect([...first.errorCodes(), ...second.errorCodes()]).toEqual([]);
   });
 
   test('a challenge, a hand-over or a revoke for that id affects only one of them', async ({ scene }) => {

@@ -1,10 +1,10 @@
 /** Formats simulation results. The output depends only on the results, so it is reproducible. */
 
-import { showMs, showSeconds } from '../../../../base/durations.js';
+import { formatDuration, formatSeconds } from '../../../../base/durations.js';
 import { resolveTimings } from '../../../../lease/timing.js';
 import type { Cause } from '../../../../simulation/election/failovers.js';
-import type { Plan, Settings } from '../../../../simulation/election/settings.js';
-import { MOST_READS, type Totals } from '../../../../simulation/election/totals.js';
+import type { PlannedDeployment, Settings } from '../../../../simulation/election/settings.js';
+import { MAX_IDLE_READS, type Totals } from '../../../../simulation/election/totals.js';
 import type { LogEntry, LogKind } from '../../../../simulation/kernel/event-log.js';
 import type { Style } from '../../../output/style.js';
 import { inColumns } from '../../../output/style.js';
@@ -37,7 +37,8 @@ export function injectedLines(totals: Totals): string[] {
 }
 
 const YEAR_MS = 31_557_600_000;
-const longTime = (ms: number): string => (ms >= YEAR_MS / 10 ? `${(ms / YEAR_MS).toFixed(2)} years` : showMs(ms));
+const longTime = (ms: number): string =>
+  ms >= YEAR_MS / 10 ? `${(ms / YEAR_MS).toFixed(2)} years` : formatDuration(ms);
 
 const AFTER: Readonly<Record<Cause, string>> = {
   crash: 'a crash',
@@ -49,7 +50,7 @@ const AFTER: Readonly<Record<Cause, string>> = {
 };
 
 /** @param inMs report times instead of multiples of the lease; only meaningful if all leases were equal */
-export function spreadLines(totals: Totals, inMs: boolean): string[] {
+export function failoverLines(totals: Totals, inMs: boolean): string[] {
   const rows = totals.spreads.map(({ cause, times, ms, leases }) => {
     const shown = inMs
       ? [ms.p50, ms.p90, ms.max].map(preciseMs)
@@ -61,9 +62,9 @@ export function spreadLines(totals: Totals, inMs: boolean): string[] {
 }
 
 /** Precise to 10 ms, so that timings can be compared. */
-const preciseMs = (ms: number): string => (ms < 995 ? `${Math.round(ms)} ms` : showSeconds(ms, 2));
+const preciseMs = (ms: number): string => (ms < 995 ? `${Math.round(ms)} ms` : formatSeconds(ms, 2));
 
-export const RESTLESS = `S12: more than ${MOST_READS} reads per heartbeat and standby while idle`;
+export const IDLE_READS_VIOLATION = `S12: more than ${MAX_IDLE_READS} reads per heartbeat and standby while idle`;
 
 const COLOURS: Partial<Record<LogKind, 'yellow' | 'green' | 'red' | 'bold' | 'dim'>> = {
   fault: 'yellow',
@@ -78,7 +79,7 @@ const COLOURS: Partial<Record<LogKind, 'yellow' | 'green' | 'red' | 'bold' | 'di
 export function timelineLines(timeline: readonly LogEntry[], style: Style): string[] {
   return timeline.map(({ atMs, kind, what }) => {
     const colour = COLOURS[kind];
-    return `${showSeconds(atMs, 3).padStart(10)}  ${colour === undefined ? what : style[colour](what)}`;
+    return `${formatSeconds(atMs, 3).padStart(10)}  ${colour === undefined ? what : style[colour](what)}`;
   });
 }
 
@@ -90,13 +91,13 @@ export function faultsOn({ faults }: Settings): string[] {
 }
 
 /** The settings of one simulation. */
-export function worldLines(settings: Settings): string[] {
+export function settingsLines(settings: Settings): string[] {
   const { leaseMs, processes, functions, bias, notices, succession } = settings;
   const candidates = [counted(processes, 'process', 'processes'), counted(functions, 'function', 'functions')];
   const { renewMs } = resolveTimings({ leaseMs, renewMs: settings.renewMs, drift: settings.drift });
   return inColumns([
     ['candidates', candidates.filter((text) => text !== undefined).join(', ')],
-    ...paceRows({ ...settings, renewMs }),
+    ...timingRows({ ...settings, renewMs }),
     ['faults', faultsOn(settings).join(', ') || 'none'],
     ['biased towards', bias ?? 'nothing'],
     ['succession', succession ?? 'the fastest'],
@@ -105,21 +106,23 @@ export function worldLines(settings: Settings): string[] {
 }
 
 /** The settings that all simulations with fixed timings share. */
-export function planLines({ candidates, timings, ...network }: Plan): string[] {
+export function planLines({ candidates, timings, ...network }: PlannedDeployment): string[] {
   return inColumns([
     ['candidates', counted(candidates, 'process', 'processes')!],
-    ...paceRows({ ...timings, ...network }),
+    ...timingRows({ ...timings, ...network }),
   ]);
 }
 
-type Pace = Pick<Settings, 'leaseMs' | 'drift' | 'maxDelayMs' | 'paceMs'> & { readonly renewMs: number };
+type TimingSettings = Pick<Settings, 'leaseMs' | 'drift' | 'maxDelayMs' | 'paceMs'> & { readonly renewMs: number };
 
-function paceRows({ leaseMs, renewMs, drift, maxDelayMs, paceMs }: Pace): string[][] {
+function timingRows({ leaseMs, renewMs, drift, maxDelayMs, paceMs }: TimingSettings): string[][] {
   const rows = [
-    ['timings', `lease ${showMs(leaseMs)}, heartbeat ${showMs(renewMs)}, drift ${drift}`],
-    ['network', `up to ${showMs(maxDelayMs)} each way`],
+    ['timings', `lease ${formatDuration(leaseMs)}, heartbeat ${formatDuration(renewMs)}, drift ${drift}`],
+    ['network', `up to ${formatDuration(maxDelayMs)} each way`],
   ];
-  return paceMs === undefined ? rows : [...rows, ['fault rate', `one fault every ${showMs(paceMs)} on average`]];
+  return paceMs === undefined
+    ? rows
+    : [...rows, ['fault rate', `one fault every ${formatDuration(paceMs)} on average`]];
 }
 
 function counted(n: number, one: string, many: string): string | undefined {

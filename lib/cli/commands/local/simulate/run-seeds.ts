@@ -1,5 +1,5 @@
 /** Runs a range of seeds on all cores, and reports progress. */
-import type { Task } from '../../../../simulation/election/seeds.js';
+import type { SeedRange } from '../../../../simulation/election/seeds.js';
 import { CORES, inThreads } from '../../../../simulation/election/threads.js';
 import { Totals } from '../../../../simulation/election/totals.js';
 import { grouped } from './report.js';
@@ -10,21 +10,21 @@ const NOTE_EVERY_MS = 5_000;
  * @param file the worker thread's module
  * @param note prints progress and elapsed time, the only output that varies between runs
  */
-export async function runMany<T extends Task>(
+export async function runSeedRange<T extends SeedRange>(
   file: string,
   task: Omit<T, 'step'>,
   note: (line: string) => void,
 ): Promise<Totals> {
   const seeds = task.end - task.from;
   const totals = new Totals();
-  const began = performance.now();
-  const seconds = () => (performance.now() - began) / 1000;
-  let saidAt = began;
+  const startedAt = performance.now();
+  const seconds = () => (performance.now() - startedAt) / 1000;
+  let reportedAt = startedAt;
   await inThreads<T>(file, task, (progress) => {
     for (const { seed, violations } of progress.violated) note(`seed ${seed}: ${violations[0]}`);
     totals.add(progress);
-    if (performance.now() - saidAt < NOTE_EVERY_MS) return;
-    saidAt = performance.now();
+    if (performance.now() - reportedAt < NOTE_EVERY_MS) return;
+    reportedAt = performance.now();
     const { violated, sums } = totals;
     note(
       `${grouped(sums.seeds)} of ${grouped(seeds)} simulations, ${violated.length} failed, ${seconds().toFixed(0)} s`,

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { packageRoot } from '../../../../../lib/base/package-root.js';
 import { isOnPath } from '../../../../../lib/local/engine/dynamodb-local.js';
-import { LeftOut } from '../../../../support/python.js';
+import { UnavailableError } from '../../../../support/python.js';
 import { type Outcomes, onATable, verdict } from '../suites.js';
 
 const TITLE = "the Go client's tests";
@@ -15,7 +15,7 @@ const MODULE = 'github.com/go-zookeeper/zk@v1.0.4';
 const ENDS = { pass: 'passed', fail: 'failed', skip: 'skipped' } as const;
 
 /** One line of `go test -json`. */
-interface Said {
+interface TestEvent {
   readonly Action: string;
   readonly Test?: string;
   readonly Output?: string;
@@ -23,7 +23,7 @@ interface Said {
 
 /** @param given test names; all tests if empty */
 export async function goClient(given: readonly string[]): Promise<boolean> {
-  if (!isOnPath('go')) throw new LeftOut('there is no go on the PATH');
+  if (!isOnPath('go')) throw new UnavailableError('there is no go on the PATH');
   // Go verifies it against its checksum database.
   const { stdout } = await promisify(execFile)('go', ['mod', 'download', '-json', MODULE]);
   const { Dir: source } = JSON.parse(stdout) as { Dir: string };
@@ -45,7 +45,7 @@ async function runTests(cwd: string, env: Record<string, string>, given: readonl
   const output: Record<string, string> = {};
   for await (const line of createInterface(child.stdout)) {
     if (!line.startsWith('{')) continue;
-    const { Action, Test, Output = '' } = JSON.parse(line) as Said;
+    const { Action, Test, Output = '' } = JSON.parse(line) as TestEvent;
     if (Test === undefined) continue;
     output[Test] = (output[Test] ?? '') + Output;
     if (!(Action in ENDS)) continue;

@@ -11,8 +11,8 @@ import { isOnPath } from '../../../../../lib/local/engine/dynamodb-local.js';
 import { freePort } from '../../../../../lib/local/engine/server.js';
 import { endWithParent } from '../../../../../lib/local/process/end-with-parent.js';
 import { ensureJars, missingJars } from '../../../../support/maven.js';
-import { LeftOut } from '../../../../support/python.js';
-import { type Ground, onATable } from '../suites.js';
+import { UnavailableError } from '../../../../support/python.js';
+import { onATable, type SuiteEnvironment } from '../suites.js';
 
 const HERE = join(packageRoot(), 'test', 'robustness', 'zookeeper', 'clients', 'java');
 const POM = join(HERE, 'pom.xml');
@@ -66,7 +66,7 @@ class Supervised {
 
 const freePorts = (count: number) => Promise.all(Array.from({ length: count }, () => freePort(HOST)));
 
-function gatewaysOn(ports: readonly number[], { env }: Ground): Supervised {
+function gatewaysOn(ports: readonly number[], { env }: SuiteEnvironment): Supervised {
   return new Supervised(ports, (port) => {
     const args = [env.TENURE!, '--table', 'cells', 'serve', '--cell', 'java', '--zookeeper', String(port)];
     return spawn(process.execPath, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'ignore', 'inherit'] });
@@ -143,7 +143,7 @@ async function onGateways(
   run: (gateway: Supervised, jars: string, folder: string) => Promise<boolean>,
 ): Promise<boolean> {
   const missing = isOnPath('java') ? missingJars('java', POM) : 'there is no java on the PATH';
-  if (missing !== undefined) throw new LeftOut(missing);
+  if (missing !== undefined) throw new UnavailableError(missing);
   const jars = await ensureJars('java', POM);
   return onATable(async (ground) => {
     const gateway = gatewaysOn(await freePorts(3), ground);

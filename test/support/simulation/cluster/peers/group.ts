@@ -2,9 +2,9 @@
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { Detector } from '../../../../../lib/cluster/peers/detector.js';
 import type { Message, PeerKey } from '../../../../../lib/cluster/peers/message.js';
-import { SETTINGS, type Settings } from '../../../../../lib/cluster/peers/settings.js';
+import { SWIM_DEFAULTS, type SwimSettings } from '../../../../../lib/cluster/peers/settings.js';
 import { Machine } from '../../../../../lib/simulation/kernel/machine.js';
-import { World } from '../../../../../lib/simulation/kernel/scheduler.js';
+import { Scheduler } from '../../../../../lib/simulation/kernel/scheduler.js';
 
 export interface SimulatedPeer {
   readonly key: PeerKey;
@@ -15,31 +15,32 @@ export interface SimulatedPeer {
 }
 
 /** A datagram about to be sent. */
-export interface Passing {
+export interface Datagram {
   readonly from: PeerKey;
   readonly to: PeerKey;
   readonly message: Message;
 }
 
-type Fate = 'lost' | { readonly lateMs: number };
+type Delivery = 'lost' | { readonly lateMs: number };
 
 export class PeerGroup {
-  readonly world: World;
+  readonly world: Scheduler;
   readonly peers: SimulatedPeer[] = [];
   sent = 0;
   /** How often a live member was reported as unreachable. */
   falseReports = 0;
   /** Consulted for each datagram; undefined applies the random `loss`. */
-  fate: (passing: Passing) => Fate | undefined = () => undefined;
+  delivery: (datagram: Datagram) => Delivery | undefined = () => undefined;
 
   constructor(
     seed: number,
     members: number,
     private readonly loss = 0,
-    settings: Partial<Settings> = {},
+    settings: Partial<SwimSettings> = {},
   ) {
-    this.world = new World(new SeededRandom(seed));
-    for (let n = 0; n < members; n += 1) this.#start(n.toString(16).padStart(16, '0'), { ...SETTINGS, ...settings });
+    this.world = new Scheduler(new SeededRandom(seed));
+    for (let n = 0; n < members; n += 1)
+      this.#start(n.toString(16).padStart(16, '0'), { ...SWIM_DEFAULTS, ...settings });
     for (const { detector } of this.peers) {
       for (const { key } of this.peers) detector.add(key, key);
       detector.start();
@@ -62,7 +63,7 @@ export class PeerGroup {
     return this.peers.filter(({ machine, detector }) => machine.alive && detector.isSuspected(key));
   }
 
-  #start(key: PeerKey, settings: Settings): void {
+  #start(key: PeerKey, settings: SwimSettings): void {
     const machine = new Machine(this.world, 1, 0);
     const unreachable = new Set<PeerKey>();
     const effects = {
@@ -80,18 +81,18 @@ export class PeerGroup {
 
   #at = (key: PeerKey): SimulatedPeer => this.peers[Number.parseInt(key, 16)]!;
 
-  #send(passing: Passing): void {
+  #send(datagram: Datagram): void {
     const { random } = this.world;
-    const { from, to, message } = passing;
+    const { from, to, message } = datagram;
     this.sent += 1;
-    const fate = this.fate(passing) ?? (random.chance(this.loss) ? 'lost' : { lateMs: 0 });
-    if (fate === 'lost') return;
+    const delivery = this.delivery(datagram) ?? (random.withProbability(this.loss) ? 'lost' : { lateMs: 0 });
+    if (delivery === 'lost') return;
     const { machine, detector } = this.#at(to);
-    const hear = () => detector.hear(from, from, message);
-    this.world.after(random.between(0.2, 2) + fate.lateMs, () => {
+    const receive = () => detector.receive(from, from, message);
+    this.world.after(random.between(0.2, 2) + delivery.lateMs, () => {
       // A paused process runs all its due timers before it reads its socket.
-      if (machine.frozen) machine.run(() => this.world.after(0, hear));
-      else machine.run(hear);
+      if (machine.frozen) machine.run(() => this.world.after(0, receive));
+      else machine.run(receive);
     });
   }
 }

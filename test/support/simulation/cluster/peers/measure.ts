@@ -2,7 +2,7 @@
 import { PeerGroup, type SimulatedPeer } from './group.js';
 
 /** Seconds from a member's crash. */
-interface Found {
+interface DetectionTimes {
   /** Until the first peer suspects it. */
   first: number;
   /** Until all peers suspect it. */
@@ -12,7 +12,7 @@ interface Found {
 }
 
 export interface Measured {
-  readonly found: Found;
+  readonly found: DetectionTimes;
   /** How often a live member was reported as unreachable, summed over all members. */
   readonly falseReports: number;
   /** The share of live members that one member suspects at any time. */
@@ -21,7 +21,7 @@ export interface Measured {
   readonly sent: number;
 }
 
-interface Setting {
+interface MeasureOptions {
   readonly members: number;
   /** The share of datagrams that is lost. */
   readonly loss: number;
@@ -32,7 +32,7 @@ interface Setting {
 }
 
 /** Latencies are means over all crashes in all groups. */
-export async function measure({ members, loss, groups, deaths, quietSeconds }: Setting): Promise<Measured> {
+export async function measure({ members, loss, groups, deaths, quietSeconds }: MeasureOptions): Promise<Measured> {
   const sum = { first: 0, all: 0, reported: 0, deaths: 0, falseReports: 0, leftOut: 0, sent: 0 };
   for (let seed = 1; seed <= groups; seed += 1) {
     const group = new PeerGroup(seed, members, loss);
@@ -60,14 +60,14 @@ function leftOutBy({ peers }: PeerGroup, second: number): number {
   return peers.filter(({ key }) => detector.isSuspected(key)).length / peers.length;
 }
 
-async function kill(group: PeerGroup, deaths: number): Promise<Found[]> {
+async function kill(group: PeerGroup, deaths: number): Promise<DetectionTimes[]> {
   // A falsely suspected member would count as detected before its crash.
   const dead = group.peers.filter(({ key }) => group.suspecting(key).length === 0).slice(0, deaths);
   const living = group.peers.filter((one) => !dead.includes(one));
   for (const { machine } of dead) machine.alive = false;
   const began = group.world.now;
   const found = dead.map(() => ({ first: 0, all: 0, reported: 0 }));
-  const note = (n: number, what: keyof Found, holds: (one: SimulatedPeer) => boolean, needs: number) => {
+  const note = (n: number, what: keyof DetectionTimes, holds: (one: SimulatedPeer) => boolean, needs: number) => {
     if (found[n]![what] > 0) return;
     if (living.filter(holds).length >= needs) found[n]![what] = (group.world.now - began) / 1_000;
   };
@@ -88,9 +88,9 @@ async function kill(group: PeerGroup, deaths: number): Promise<Found[]> {
  * @returns the mean number of concurrent false suspicions of the other members, summed over all members
  */
 export async function suspectedBesideSlow(members: number, seconds: number, health: boolean): Promise<number> {
-  const group = new PeerGroup(1, members, 0, health ? {} : { worstHealth: 0, patience: 1 });
+  const group = new PeerGroup(1, members, 0, health ? {} : { worstHealth: 0, maxSuspicionFactor: 1 });
   const slow = group.peers[0]!.key;
-  group.fate = ({ to }) => (to === slow ? { lateMs: group.world.random.between(1_500, 5_000) } : undefined);
+  group.delivery = ({ to }) => (to === slow ? { lateMs: group.world.random.between(1_500, 5_000) } : undefined);
   await group.pass(20_000);
   let wrong = 0;
   for (let second = 0; second < seconds; second += 1) {

@@ -1,7 +1,7 @@
 /** Simulated UDP sockets, with latency and scripted loss. */
 import type { OpenSocket } from '../../../../../lib/base/udp.js';
 import type { Machine } from '../../../../../lib/simulation/kernel/machine.js';
-import type { World } from '../../../../../lib/simulation/kernel/scheduler.js';
+import type { Scheduler } from '../../../../../lib/simulation/kernel/scheduler.js';
 
 export class SimulatedSockets {
   /** The listeners, by address. */
@@ -9,7 +9,7 @@ export class SimulatedSockets {
   /** Whether a datagram arrives. */
   passes: (from: string, to: string) => boolean = () => true;
 
-  constructor(private readonly world: World) {}
+  constructor(private readonly world: Scheduler) {}
 
   get addresses(): string[] {
     return [...this.#open.keys()];
