@@ -18,7 +18,7 @@ test('asks a probe that threw again', async () => {
 });
 
 test('gives up with what was awaited and what was seen last', async () => {
-  const limits = { limitMs: 20, intervalMs: 5 };
+  const limits = { limitMs: 20, everyMs: 5 };
   await expect(until('a leader', () => false, limits)).rejects.toThrow('waited 20 ms for a leader; last seen: false');
   await expect(until('a leader', () => Promise.reject(new Error('no table')), limits)).rejects.toThrow(
     /a leader; last seen: Error: no table/,

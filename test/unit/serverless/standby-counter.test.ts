@@ -8,7 +8,7 @@ import { test } from '../../support/virtual-scene.js';
 
 /** A candidate counts as gone after three times `rosterMs` without a renewal. */
 const LINE = { leaseMs: 15_000, renewMs: 1_500, succession: 'seniority', rosterMs: 2_000 } as const;
-const PATIENCE = { intervalMs: 100 };
+const PATIENCE = { everyMs: 100 };
 
 /** Campaigns until the test ends or its signal aborts. */
 function stand(scene: Scene, options: CandidateOptions = {}): { candidate: Candidate; stop(): Promise<void> } {

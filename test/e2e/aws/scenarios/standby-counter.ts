@@ -8,7 +8,7 @@ import type { Stack } from '../stack.js';
 
 /** Long enough for a busy machine: no lease expires, and a roster heartbeat may be 15 s late. */
 const LINE = { leaseMs: 30_000, renewMs: 3_000, succession: 'seniority', rosterMs: 5_000 } as const;
-const PATIENCE = { limitMs: 60_000, intervalMs: 500 };
+const PATIENCE = { limitMs: 60_000, everyMs: 500 };
 
 /** @param functionName the standby counter's function */
 export async function standbyCounter(
