@@ -164,8 +164,8 @@ class Bench {
     const waited: number[] = [];
     for (let n = 0; n < deaths; n += 1) {
       const { pool, close } = await this.#pool(3, LEASE_MS);
-      const duty: Duty = { says: true, takesMs: 60_000 };
-      const keys = await pool.scatter(Array.from({ length: 30 }, () => ({ payload: duty })));
+      const payload: Duty = { says: true, takesMs: 60_000 };
+      const keys = await pool.scatter(Array.from({ length: 30 }, () => ({ payload })));
       const first = await Promise.all(keys.map((key) => this.#begins(key, 1)));
       await sleep(Math.random() * LEASE_MS * 0.3); // at any point between two heartbeats
       const victim = [...this.#running][2]!; // the first worker is usually the assigner, whose death takes longer to recover from

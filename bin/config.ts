@@ -92,14 +92,14 @@ export function readConfig(context: Record<string, unknown>, warn: (message: str
 
 /** Translates `proofOfDeath`, the deprecated name of `crashRelease`. */
 function withCurrentNames(settings: object): object {
-  const { proofOfDeath, ...others } = settings as Record<string, unknown>;
-  if (proofOfDeath === undefined) return others;
-  if (others.crashRelease !== undefined && others.crashRelease !== proofOfDeath) {
+  const { proofOfDeath: crashRelease, ...others } = settings as Record<string, unknown>;
+  if (crashRelease === undefined) return others;
+  if (others.crashRelease !== undefined && others.crashRelease !== crashRelease) {
     throw new Error(
       '`proofOfDeath` is the deprecated name of `crashRelease`, but they have different values. Remove `proofOfDeath`.',
     );
   }
-  return { ...others, crashRelease: proofOfDeath };
+  return { ...others, crashRelease };
 }
 
 /** Settings that change nothing in some configurations. Each reason completes "has no effect ...". */

@@ -145,8 +145,8 @@ async function main(): Promise<boolean> {
   const results: Result[] = [];
   const report = (...found: readonly Result[]) => {
     results.push(...found);
-    for (const { part, checked: looked, seconds, fine } of found)
-      console.log(`${fine ? 'holds ' : 'FAILED'} ${part}: ${looked}, ${seconds.toFixed(1)} s`);
+    for (const { part, checked, seconds, fine } of found)
+      console.log(`${fine ? 'holds ' : 'FAILED'} ${part}: ${checked}, ${seconds.toFixed(1)} s`);
     const busy = coreSeconds();
     if (busy !== undefined) console.log(`       ${busy.toFixed(0)} s of CPU so far`);
   };

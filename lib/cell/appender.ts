@@ -11,7 +11,7 @@ import { remainingLeaseMs } from '../lease/timing.js';
 import { type Batch, BatchBuilder, bytesOf, type Entry } from './batch.js';
 import type { CellContext } from './context.js';
 import { OutOfSync, type Replica, reportRecoverable } from './replica.js';
-import type { AppliedEntry, Member } from './replicated-state.js';
+import type { AppliedEntry, GatewayMember } from './replicated-state.js';
 import type { Snapshotter } from './snapshot/snapshotter.js';
 import type { OutcomeCallback } from './types.js';
 
@@ -221,7 +221,7 @@ export class Appender<State, Command, Result, Event> {
   }
 }
 
-type Other = Pick<Member, 'accepted' | 'slot' | 'tookMs'>;
+type Other = Pick<GatewayMember, 'accepted' | 'slot' | 'tookMs'>;
 
 /** A gateway that has skipped this many rounds counts as idle. */
 const IDLE_ROUNDS = 4;

@@ -11,7 +11,7 @@ import type { CommandMeta, Machine } from './machine.js';
 import type { Outcome } from './types.js';
 
 /** A member of the cell. The field names are stored in snapshots. */
-export interface Member {
+export interface GatewayMember {
   readonly nonce: string;
   /** The others evict it after this long without a batch from it. */
   readonly leaseMs: number;
@@ -69,7 +69,7 @@ export class ReplicatedState<State, Command, Result, Event> {
    * from starting.
    */
   verifyDigests = false;
-  readonly gateways = new Map<number, Member>();
+  readonly gateways = new Map<number, GatewayMember>();
   readonly sessions = new Map<number, Session>();
   readonly state: State;
 
@@ -111,7 +111,7 @@ export class ReplicatedState<State, Command, Result, Event> {
   }
 
   /** Returns the gateways that do not support this version. */
-  gatewaysBelow(version: number): Member[] {
+  gatewaysBelow(version: number): GatewayMember[] {
     return [...this.gateways.values()].filter(({ knows = 1 }) => knows < version);
   }
 
@@ -269,7 +269,7 @@ export class ReplicatedState<State, Command, Result, Event> {
 
 type SnapshotPart =
   | (Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'slot' | 'index' | 'bytes' | 'digest'> & {
-      readonly gateways: [number, Member][];
+      readonly gateways: [number, GatewayMember][];
     })
   | { readonly sessions: [number, Session][] }
   | { readonly version: number }

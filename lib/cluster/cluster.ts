@@ -16,7 +16,7 @@ import {
 } from './context.js';
 import { Directory, type DiscoverOptions, type Target } from './directory.js';
 import type { ClusterEventName, ClusterEvents } from './events.js';
-import { expireSilent } from './expiry.js';
+import { expireUnresponsive } from './expiry.js';
 import { isLive, isStatus, type Member, type MemberStatus } from './member.js';
 import {
   checkDetails,
@@ -211,7 +211,7 @@ export class Cluster implements AsyncDisposable {
    */
   async releaseBrake(options: { signal?: AbortSignal | undefined } = {}): Promise<Member[]> {
     const stop = firstOf(checkSignal('releaseBrake()', options, ['signal']), this.#closed);
-    const expired = await expireSilent(this.#context, stop).finally(() => stop.release());
+    const expired = await expireUnresponsive(this.#context, stop).finally(() => stop.release());
     return expired.flatMap(({ member }) => member ?? []);
   }
 

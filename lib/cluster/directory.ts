@@ -11,7 +11,7 @@ import { isLive, type Member } from './member.js';
 /** For how long a member is skipped after a failed request. */
 const FAILURE_COOLDOWN_MS = 10_000;
 /** After how many missed heartbeats a member is skipped. It may merely be slow. */
-const SILENT_PERIODS = 2;
+const UNRESPONSIVE_PERIODS = 2;
 /** For how long a request waits for a refresh before it uses the cached list, which may be very old. */
 const REFRESH_WAIT_MS = 250;
 
@@ -136,7 +136,7 @@ export class Directory {
       this.#loadedAt = now.mono;
       this.#members = entries.map((entry) => ({
         member: entry.member,
-        isSilent: this.#heartbeats.unchangedMs(entry, now) >= SILENT_PERIODS * entry.record.renewMs,
+        isSilent: this.#heartbeats.unchangedMs(entry, now) >= UNRESPONSIVE_PERIODS * entry.record.renewMs,
       }));
       const current = new Set(entries.map(({ incarnation }) => incarnation));
       for (const known of [this.#failed, this.#inFlight])

@@ -41,16 +41,16 @@ export class Expiry {
    */
   due(entries: readonly MemberEntry[], now: Instant): readonly MemberEntry[] {
     const held = entries.filter(isHeld);
-    const silent = held.filter((entry) => this.isUnchangedForLease(entry, now));
+    const unresponsive = held.filter((entry) => this.isUnchangedForLease(entry, now));
     const missing = held.filter((entry) => isMissing(this.#heartbeats.unchangedMs(entry, now), entry.record.leaseMs));
     const expired = entries.filter((entry) => isExpired(entry) && !this.isUnchangedForLease(entry, now));
     const counts = {
-      ...{ silent: silent.length, missing: missing.length, held: held.length, spent: expired.length },
-      ...{ now: now.mono, waitMs: longestWaitMs(silent, this.context) },
+      ...{ silent: unresponsive.length, missing: missing.length, held: held.length, spent: expired.length },
+      ...{ now: now.mono, waitMs: longestWaitMs(unresponsive, this.context) },
     };
     const { allowed, since } = brake(counts, this.#brakedSince);
     this.#reportBrake(since, missing.length, held.length);
-    return silent.slice(0, allowed);
+    return unresponsive.slice(0, allowed);
   }
 
   /** The delay until the next poll. */
@@ -63,10 +63,10 @@ export class Expiry {
     this.#reportBrake(undefined, 0, 0);
   }
 
-  #reportBrake(since: number | undefined, silent: number, members: number): void {
+  #reportBrake(since: number | undefined, unresponsive: number, members: number): void {
     const hasChanged = (this.#brakedSince === undefined) !== (since === undefined);
     this.#brakedSince = since;
-    if (hasChanged) this.context.emitter.emit('brake', { on: since !== undefined, silent, members });
+    if (hasChanged) this.context.emitter.emit('brake', { on: since !== undefined, silent: unresponsive, members });
   }
 }
 
@@ -74,7 +74,10 @@ export class Expiry {
  * Observes the members for a whole lease, then expires all that sent no heartbeat, ignoring the brake.
  * @returns the expired members; none if `stop` was set first
  */
-export async function expireSilent(context: ClusterContext, stop: ReadonlyLatch): Promise<readonly MemberEntry[]> {
+export async function expireUnresponsive(
+  context: ClusterContext,
+  stop: ReadonlyLatch,
+): Promise<readonly MemberEntry[]> {
   const { store, clock, timings, leaseAt } = context;
   const heartbeats = new HeartbeatTracker(timings.drift);
   const poll = async () => {
@@ -87,8 +90,10 @@ export async function expireSilent(context: ClusterContext, stop: ReadonlyLatch)
   await sleep(clock, longestWaitMs(first.held, context), stop);
   if (stop.isSet) return [];
   const { now, held } = await poll();
-  const silent = held.filter((entry) => heartbeats.isUnchangedForLease(entry, now));
+  const unresponsive = held.filter((entry) => heartbeats.isUnchangedForLease(entry, now));
   const at = Math.round(now.wall);
-  const replies = await Promise.all(silent.map(({ place, record }) => leaseAt(place).expire({ seen: record, at })));
-  return silent.filter((_, n) => replies[n]!.applied);
+  const replies = await Promise.all(
+    unresponsive.map(({ place, record }) => leaseAt(place).expire({ seen: record, at })),
+  );
+  return unresponsive.filter((_, n) => replies[n]!.applied);
 }

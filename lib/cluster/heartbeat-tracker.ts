@@ -7,14 +7,14 @@ import { versionKey } from '../lease/record.js';
 import { checkExpiry, waitMs } from '../lease/timing.js';
 import type { MemberEntry } from './member.js';
 
-interface Observation {
+interface HeartbeatObservation {
   readonly version: string;
   readonly since: Instant;
   readonly entry: MemberEntry;
 }
 
 export class HeartbeatTracker {
-  #seen = new Map<string, Observation>();
+  #seen = new Map<string, HeartbeatObservation>();
 
   constructor(private readonly drift: number) {}
 
@@ -24,7 +24,7 @@ export class HeartbeatTracker {
       entries.map((entry) => {
         const version = versionKey(entry.record);
         const last = this.#seen.get(entry.incarnation);
-        const isSame = last?.version === version && this.#judge(last, at) !== 'restart';
+        const isSame = last?.version === version && this.#evaluate(last, at) !== 'restart';
         return [entry.incarnation, { version, since: isSame ? last.since : at, entry }];
       }),
     );
@@ -33,7 +33,7 @@ export class HeartbeatTracker {
   /** Whether the item has been observed unchanged for the member's whole lease. */
   isUnchangedForLease({ incarnation }: MemberEntry, now: Instant): boolean {
     const observation = this.#seen.get(incarnation);
-    return observation !== undefined && this.#judge(observation, now) === 'expired';
+    return observation !== undefined && this.#evaluate(observation, now) === 'expired';
   }
 
   /** For how many ms the item has been observed unchanged. */
@@ -60,7 +60,7 @@ export class HeartbeatTracker {
     return isUrgent ? share * pollMs : pollMs;
   }
 
-  #judge({ since, entry }: Observation, now: Instant) {
+  #evaluate({ since, entry }: HeartbeatObservation, now: Instant) {
     return checkExpiry(since, now, entry.record.leaseMs, this.drift);
   }
 }

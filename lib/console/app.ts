@@ -106,8 +106,8 @@ export function consoleApp(parts: ConsoleAppOptions): Hono {
     if (!isTenureError(error))
       return c.json({ error: "Internal error in the console. Please report it with the console's log." }, 500);
     const words = describeTableError(error);
-    const said = words === undefined ? error.message : `The outcome is unknown: ${words}.`;
-    return c.json({ error: said }, error.code === 'BadOption' ? 400 : 502);
+    const message = words === undefined ? error.message : `The outcome is unknown: ${words}.`;
+    return c.json({ error: message }, error.code === 'BadOption' ? 400 : 502);
   });
   return app;
 }

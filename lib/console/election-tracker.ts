@@ -26,7 +26,7 @@ export interface Heartbeat {
   readonly at: number;
 }
 
-export interface Vacancy {
+export interface LeaderlessPeriod {
   readonly term: number;
   readonly previous?: string;
   readonly reason?: string;
@@ -123,7 +123,7 @@ export class ElectionTracker {
     this.emit({ is: 'proclaimed', election: this.election, at, term, value: text });
   }
 
-  vacated({ term, previous, reason, dead = false, successor, at }: Vacancy): void {
+  vacated({ term, previous, reason, dead = false, successor, at }: LeaderlessPeriod): void {
     const proved = term === this.#term && this.#holder === undefined && dead && !this.#dead;
     const isNew = term > this.#term || (term === this.#term && this.#holder !== undefined);
     if (!isNew && !proved) return;

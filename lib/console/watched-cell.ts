@@ -39,8 +39,8 @@ export class WatchedCell {
       this.#reading = undefined;
     });
     const view = viewOf(this.protocol.inspector, this.place.name, await this.#reading, path);
-    const asked = view.gateways.map(async (one) => ({ ...one, watches: await this.watchesAt?.(one.id) }));
-    return { ...view, gateways: await Promise.all(asked) };
+    const requested = view.gateways.map(async (one) => ({ ...one, watches: await this.watchesAt?.(one.id) }));
+    return { ...view, gateways: await Promise.all(requested) };
   }
 
   close(): void {

@@ -31,7 +31,7 @@ interface GroupEvents<P, Report> {
 
 type Truthy<T> = Exclude<T, false | null | undefined>;
 
-export abstract class ProcessGroup<
+export abstract class DemoProcesses<
   P extends GroupedProcess,
   Report,
   Options extends ProcessGroupOptions,

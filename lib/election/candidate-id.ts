@@ -25,8 +25,8 @@ const CLONE_SEPARATOR = '~';
 const CLONE_SUFFIX_CHARS = 8;
 
 /** A new id for a clone: the original's id with a random suffix. */
-export function cloneId(id: string, chance: Random): string {
-  const suffix = CLONE_SEPARATOR + chance.attempt().slice(0, CLONE_SUFFIX_CHARS);
+export function cloneId(id: string, random: Random): string {
+  const suffix = CLONE_SEPARATOR + random.attempt().slice(0, CLONE_SUFFIX_CHARS);
   let stem = id.replace(/~[\w-]{1,8}$/, '');
   while (Buffer.byteLength(stem + suffix) > MAX_ID_BYTES || !isPlain(stem)) stem = stem.slice(0, -1);
   return stem + suffix;

@@ -5,10 +5,10 @@ import { show, TenureError } from '../base/errors.js';
 import { DEFAULT_LEASE_MS } from '../cell/options.js';
 import { drain, type ListeningServer, listen } from '../http/server/listen.js';
 import { adminApp, type CellMetrics, createMeter } from './admin.js';
-import { type JoinOptions, joinCell, LOOPBACK } from './join.js';
+import { type JoinCellOptions, joinCell, LOOPBACK } from './join.js';
 import type { Protocol, ProtocolServer } from './protocol.js';
 
-export interface GatewayOptions extends JoinOptions {
+export interface GatewayOptions extends JoinCellOptions {
   /** The HTTP endpoint for `/health`, `/metrics` and the protocol's admin routes. Default: none. Its `host` defaults to the gateway's. */
   readonly admin?: { readonly port: number; readonly host?: string | undefined } | undefined;
 }

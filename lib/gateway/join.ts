@@ -21,7 +21,7 @@ export const LOOPBACK = '127.0.0.1';
 const NOTIFICATION = /^tenure-slot ([A-Za-z0-9._-]{1,64}) (\d{1,15})$/;
 const MAX_NOTIFICATION_BYTES = 128;
 
-export interface JoinOptions extends Partial<CellOptions> {
+export interface JoinCellOptions extends Partial<CellOptions> {
   /** The table of the cell, shared by any number of gateways. Default: the cell is in memory. */
   readonly table?: CellTable | undefined;
   /** The stores of an in-memory cell. Gateways that are given the same ones share the cell. Default: new ones. */
@@ -40,7 +40,7 @@ export interface JoinOptions extends Partial<CellOptions> {
 /** @throws TenureError `BadOption`, or a permanent table error such as `TableMissing` */
 export async function joinCell<S, C, R, E>(
   { machine, snapshotProgram }: Pick<Protocol<S, C, R, E>, 'machine' | 'snapshotProgram'>,
-  options: JoinOptions,
+  options: JoinCellOptions,
   listener: CellListener<E>,
 ): Promise<OpenCell<S, C, R, E>> {
   const { name = 'main', leaseMs, pollMs, table, memory = cellInMemory(), report = () => {} } = options;

@@ -16,7 +16,7 @@ export interface TlsOptions {
   readonly ca?: string | Buffer | undefined;
 }
 
-export interface Listener {
+export interface PortListener {
   /** The bound address, such as `127.0.0.1:2181`. */
   readonly address: string;
   /** Stops accepting connections. Open ones stay. */
@@ -24,7 +24,7 @@ export interface Listener {
 }
 
 /** @throws TenureError `BadOption` if the port cannot be bound */
-export const listenPlain = (host: string, port: number, accept: (socket: Socket) => void): Promise<Listener> =>
+export const listenPlain = (host: string, port: number, accept: (socket: Socket) => void): Promise<PortListener> =>
   listen(createServer({ noDelay: true }, accept), host, port);
 
 /**
@@ -36,7 +36,7 @@ export function listenTls(
   options: TlsOptions,
   handshakeMs: number,
   accept: (socket: Socket) => void,
-): Promise<Listener> {
+): Promise<PortListener> {
   const { port, key, cert, ca } = options;
   const asksClients = ca !== undefined;
   try {
@@ -50,7 +50,7 @@ export function listenTls(
   }
 }
 
-function listen(server: Server, host: string, port: number): Promise<Listener> {
+function listen(server: Server, host: string, port: number): Promise<PortListener> {
   return new Promise((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
       const why = cause.code === 'EADDRINUSE' ? 'it is taken: choose another, or 0 for a free one' : cause.message;

@@ -15,7 +15,11 @@ export type Transition = keyof typeof LEADERSHIP_EVENTS;
 export type LeadershipEventType = (typeof LEADERSHIP_EVENTS)[Transition];
 
 /** The events after which there is no leader. They wake the heartbeaters. */
-export const VACANCY_EVENTS: readonly LeadershipEventType[] = ['Leader Resigned', 'Leader Expired', 'Leader Revoked'];
+export const LEADERLESS_EVENTS: readonly LeadershipEventType[] = [
+  'Leader Resigned',
+  'Leader Expired',
+  'Leader Revoked',
+];
 
 /**
  * The events that wake scheduled heartbeaters. Resignations are excluded: every scheduled run ends with one, which

@@ -10,7 +10,7 @@ import { Election } from '../election/election.js';
 import type { Work } from '../election/term/work.js';
 import type { LostReason } from '../lease/outcome.js';
 import { ENVIRONMENT } from '../names/environment.js';
-import { EVENT_SOURCE, LEADERSHIP_EVENTS, VACANCY_EVENTS } from '../names/leadership-events.js';
+import { EVENT_SOURCE, LEADERLESS_EVENTS, LEADERSHIP_EVENTS } from '../names/leadership-events.js';
 import { RELAY_WINDOW_MS, SCHEDULED_RESERVED_MS } from '../names/limits.js';
 import { failIfLeaderless, type LambdaContext, shutdownSignal } from './lambda.js';
 import { checkSink, type MetricSink, meter } from './meter.js';
@@ -37,8 +37,8 @@ export function parseWake(event: unknown, election: string): Wake | { readonly m
   if (type === 'Scheduled Event' && TICK_SOURCES.includes(source)) return 'tick';
   if (isPlain(event) && Object.keys(event).length === 0) return 'call';
   const { election: name, term, beat } = fieldsOf(detail);
-  const isVacancy = source === EVENT_SOURCE && (VACANCY_EVENTS as readonly unknown[]).includes(type);
-  if (!isVacancy || typeof name !== 'string' || !isInRange(term, 1) || !isInRange(beat, 0)) {
+  const isLeaderlessEvent = source === EVENT_SOURCE && (LEADERLESS_EVENTS as readonly unknown[]).includes(type);
+  if (!isLeaderlessEvent || typeof name !== 'string' || !isInRange(term, 1) || !isInRange(beat, 0)) {
     return {
       malformed:
         'expects the minute tick (`Scheduled Event`), a Tenure vacancy event with `detail` {election, term, beat}, ' +

@@ -19,7 +19,7 @@ const STOPPED = z.object({
 });
 
 /** The state of an ECS task. */
-export interface TaskState {
+export interface EcsTaskState {
   readonly taskId: string;
   readonly stopped: boolean;
   /** Whether a stop proves that the process is dead, because no host can still be running it. */
@@ -27,7 +27,7 @@ export interface TaskState {
 }
 
 /** Parses an `ECS Task State Change` event, or returns the reason why it is malformed. */
-export function parseTaskState(event: unknown): TaskState | { readonly malformed: string } {
+export function parseTaskState(event: unknown): EcsTaskState | { readonly malformed: string } {
   const { data } = STOPPED.safeParse(event);
   if (data === undefined) {
     const expected = '`ECS Task State Change` of aws.ecs with `detail` {taskArn, lastStatus}';
@@ -50,7 +50,7 @@ export interface TaskStopOutcome {
  */
 export async function revokeStoppedLeader(
   election: Election,
-  { taskId, stopped, isProof }: TaskState,
+  { taskId, stopped, isProof }: EcsTaskState,
 ): Promise<TaskStopOutcome> {
   if (!stopped) return { revoked: false, why: `task ${taskId} has not stopped yet` };
   const { holder, term, reason, previous, dead } = await election.leader();

@@ -2,20 +2,20 @@ import { sleep } from '../base/clock.js';
 import { Election } from '../election/election.js';
 import type { ElectionOptions } from '../election/options.js';
 import { SimulatedStore } from '../simulation/election/store.js';
-import { Machine } from '../simulation/kernel/machine.js';
+import { SimulatedHost } from '../simulation/kernel/machine.js';
 import type { Link, Networked } from '../simulation/kernel/network.js';
 
 /** A simulated candidate process, and the faults that a test can inject into it. Create it with `world.candidate()`. */
 export class TestCandidate {
   /** The election to pass to your code. It is the real `Election`, on a simulated table and clock. */
   readonly election: Election;
-  readonly #machine: Machine;
+  readonly #machine: SimulatedHost;
   readonly #link: Link = { sends: true, hears: true };
   readonly #store: SimulatedStore;
 
   /** @internal */
   constructor(network: Networked, options: ElectionOptions) {
-    this.#machine = new Machine(network.world, 1, 0);
+    this.#machine = new SimulatedHost(network.world, 1, 0);
     this.#store = new SimulatedStore(network, this.#machine, this.#link);
     const { clock, chance } = this.#machine;
     this.election = new Election(options, { store: this.#store, roster: this.#store.roster, clock, chance });

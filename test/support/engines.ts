@@ -20,13 +20,13 @@ declare module 'vitest' {
 
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const began = performance.now();
-  const say = (line: string) => console.log(`[engines] ${line}`);
-  const main = await startEngine({ onProgress: say });
-  say(main.line);
+  const onProgress = (line: string) => console.log(`[engines] ${line}`);
+  const main = await startEngine({ onProgress });
+  onProgress(main.line);
   const second = await secondEngine(main);
-  if ('missing' in second) say(`the store's contract is not run on dynoxide: ${second.missing}`);
-  else if (second !== main) say(second.line);
-  say(`ready after ${((performance.now() - began) / 1000).toFixed(1)} s`);
+  if ('missing' in second) onProgress(`the store's contract is not run on dynoxide: ${second.missing}`);
+  else if (second !== main) onProgress(second.line);
+  onProgress(`ready after ${((performance.now() - began) / 1000).toFixed(1)} s`);
   project.provide('engines', {
     main: { name: main.name, endpoint: main.endpoint },
     dynoxide: 'missing' in second ? { missing: second.missing } : { endpoint: second.endpoint },

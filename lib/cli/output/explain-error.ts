@@ -110,7 +110,7 @@ const KNOWN_ERRORS: readonly KnownError[] = [
 export function explainError(error: unknown, where: TableLocation): Explanation {
   if (error instanceof Failure) return { message: error.message, exitCode: error.exitCode, permanent: true };
   for (const cause of chain(error)) {
-    const known = KNOWN_ERRORS.find(({ matches: is }) => is(cause));
+    const known = KNOWN_ERRORS.find(({ matches }) => matches(cause));
     if (known === undefined) continue;
     return { message: known.explain(cause, where), exitCode: EXIT.failed, permanent: known.permanent };
   }

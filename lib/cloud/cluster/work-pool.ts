@@ -13,7 +13,7 @@ import { LambdaWorker, type LambdaWorkerOptions } from './lambda-worker.js';
 import { TaskGrants } from './work-table.js';
 
 /** The parts of the cluster that a pool uses. */
-export interface PoolContext {
+export interface PoolParts {
   readonly cluster: string;
   readonly table: ILeaseTable;
   readonly workTable: ITable | ITableV2;
@@ -40,12 +40,12 @@ export interface PoolContext {
 export class WorkPool extends Construct {
   /** The name of the pool. */
   readonly pool: string;
-  readonly #context: PoolContext;
+  readonly #context: PoolParts;
   readonly #tasks: TaskGrants;
   readonly #workers: LambdaWorker[] = [];
 
   /** @internal Created by `TenureCluster.addPool()`. */
-  constructor(scope: Construct, pool: string, context: PoolContext) {
+  constructor(scope: Construct, pool: string, context: PoolParts) {
     if (typeof pool !== 'string' || !/^[A-Za-z0-9_-]+$/.test(pool) || context.cluster.length + pool.length > 58) {
       const expected =
         'a literal of letters, digits, `_` or `-`, at most 58 characters together with the name of the cluster';

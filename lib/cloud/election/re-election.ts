@@ -6,7 +6,7 @@ import { type IEventBus, Rule } from 'aws-cdk-lib/aws-events';
 import { LambdaFunction } from 'aws-cdk-lib/aws-events-targets';
 import type { Schedule } from 'aws-cdk-lib/aws-scheduler';
 import { Construct } from 'constructs';
-import { EVENT_SOURCE, LOSS_EVENTS, VACANCY_EVENTS } from '../../names/leadership-events.js';
+import { EVENT_SOURCE, LEADERLESS_EVENTS, LOSS_EVENTS } from '../../names/leadership-events.js';
 import { checkName, synthesisError } from '../shared/errors.js';
 import { MAX_EVENT_AGE } from '../shared/function.js';
 import { grantKeyToEventBridge } from '../shared/grants.js';
@@ -61,7 +61,7 @@ export class ReElection extends Construct {
     checkName(this, 'an election', props.election);
     this.#props = props;
     this.#vacancies = {
-      always: new Rules((number) => this.#busRule(`Vacancy${number}`, VACANCY_EVENTS, 'when there is no leader')),
+      always: new Rules((number) => this.#busRule(`Vacancy${number}`, LEADERLESS_EVENTS, 'when there is no leader')),
       scheduled: new Rules((number) =>
         this.#busRule(`Loss${number}`, LOSS_EVENTS, 'in mode scheduled when the leader fails'),
       ),

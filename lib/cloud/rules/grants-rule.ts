@@ -1,7 +1,7 @@
 /** Checks that a role may use the resources named in its function's environment, or in its schedule's target. */
 import { ENVIRONMENT } from '../../names/environment.js';
 import { type Deployment, isTenureFunction, type StackResource } from './deployment.js';
-import { isAllowed, type Request } from './policies.js';
+import { type IamRequest, isAllowed } from './policies.js';
 
 /** A function or container, with its environment and its role. */
 interface Process {
@@ -56,7 +56,7 @@ function missingOfProcesses(deployment: Deployment): Missing[] {
       const keys = variable === ENVIRONMENT.table ? partitionsOf(variables) : [undefined];
       const isDenied = keys.some((key) => {
         const context = { 'dynamodb:LeadingKeys': key === undefined ? [] : [key] };
-        const request: Request = { by: role.id, action, on: `{${used.id}!${attribute}}`, context };
+        const request: IamRequest = { by: role.id, action, on: `{${used.id}!${attribute}}`, context };
         return !isAllowed(deployment, request);
       });
       if (!isDenied) return [];

@@ -5,7 +5,7 @@
 import type { Deployment, StackResource, StackTemplate } from './deployment.js';
 
 /** A request to evaluate. */
-export interface Request {
+export interface IamRequest {
   /** The id of a role in the deployment, or `service:` followed by an AWS service principal. */
   readonly by: string;
   readonly action: string;
@@ -32,7 +32,7 @@ interface Applied {
 }
 
 /** Whether the request is allowed. */
-export function isAllowed(deployment: Deployment, request: Request): boolean {
+export function isAllowed(deployment: Deployment, request: IamRequest): boolean {
   const applied = [...policiesOfRole(deployment, request.by), ...policiesOfResource(deployment, request.on)];
   const effects = applied.filter((one) => applies(deployment, one, request)).map(({ statement }) => statement.Effect);
   return effects.includes('Allow') && !effects.includes('Deny');
@@ -79,7 +79,7 @@ function policiesOfRole(deployment: Deployment, role: string): Applied[] {
 const statementsOf = (document: unknown): Statement[] =>
   [(document as { Statement?: Statement | Statement[] } | undefined)?.Statement ?? []].flat();
 
-function applies(deployment: Deployment, { statement, stack, self }: Applied, request: Request): boolean {
+function applies(deployment: Deployment, { statement, stack, self }: Applied, request: IamRequest): boolean {
   const texts = (value: unknown) => [value ?? []].flat().map((one) => deployment.text(stack, one));
   const isPrincipal = self === undefined || matchesPrincipal(statement.Principal, texts, request.by);
   const isAction = texts(statement.Action).some((pattern) => matches(pattern, request.action, 'i'));
@@ -99,7 +99,7 @@ function matchesPrincipal(principal: Statement['Principal'], texts: (value: unkn
 function matchesCondition(
   condition: Statement['Condition'],
   texts: (value: unknown) => string[],
-  context: NonNullable<Request['context']>,
+  context: NonNullable<IamRequest['context']>,
 ): boolean {
   return Object.entries(condition ?? {}).every(([operator, keys]) =>
     Object.entries(keys).every(([key, value]) => {

@@ -4,7 +4,7 @@ import { packageRoot } from '../../base/package-root.js';
 import { engineEnv } from '../../local/engine/client.js';
 import { runnable } from '../../local/process/runnable.js';
 import { Subprocess } from '../../local/process/subprocess.js';
-import { type GroupedProcess, ProcessGroup, type ProcessGroupOptions } from '../process-group.js';
+import { DemoProcesses, type GroupedProcess, type ProcessGroupOptions } from '../process-group.js';
 import type { CellLogReader } from './log-reader.js';
 import { countWatches } from './watch-count.js';
 
@@ -19,7 +19,7 @@ export interface GatewayProcess extends GroupedProcess {
   readonly address: string;
 }
 
-export class CellGroup extends ProcessGroup<GroupedProcess, never, CellGroupOptions> {
+export class CellGroup extends DemoProcesses<GroupedProcess, never, CellGroupOptions> {
   /** By their number in the log, including killed ones. */
   readonly gateways = new Map<number, GatewayProcess>();
   /** By name. */

@@ -5,7 +5,7 @@ import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Election } from '../../election/election.js';
 import type { Timings } from '../../lease/timing.js';
 import { assignerElectionOf } from '../../workforce/worker.js';
-import { ProcessGroup, type ProcessGroupOptions } from '../process-group.js';
+import { DemoProcesses, type ProcessGroupOptions } from '../process-group.js';
 import type { MemberReport, MemberSettings } from './member-messages.js';
 import { MemberProcess } from './member-process.js';
 
@@ -20,7 +20,7 @@ interface MemberGroupOptions extends ProcessGroupOptions {
   readonly work: Omit<MemberSettings, 'id' | 'zone' | 'leaseMs' | 'renewMs'>;
 }
 
-export class MemberGroup extends ProcessGroup<MemberProcess, MemberReport, MemberGroupOptions> {
+export class MemberGroup extends DemoProcesses<MemberProcess, MemberReport, MemberGroupOptions> {
   /** How often each task was started. */
   readonly started = new Map<string, number>();
   /** The keys of the finished tasks. */

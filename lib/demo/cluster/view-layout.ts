@@ -1,5 +1,13 @@
 /** Renders the cluster's live view as lines of text: the leader, the progress of the tasks, and each member's lanes. */
-import { bar, count, type Line, linesOf, type Style, type TerminalTraits, type TimedText } from '../terminal/layout.js';
+import {
+  bar,
+  count,
+  type Line,
+  linesOf,
+  type TerminalTraits,
+  type TextStyle,
+  type TimedText,
+} from '../terminal/layout.js';
 
 interface MemberView {
   readonly id: string;
@@ -21,7 +29,7 @@ export interface ClusterViewState {
   readonly events: readonly TimedText[];
 }
 
-const STATUS_STYLE: Record<string, Style> = { paused: 'yellow', dead: 'red', left: 'gray', starting: 'gray' };
+const STATUS_STYLE: Record<string, TextStyle> = { paused: 'yellow', dead: 'red', left: 'gray', starting: 'gray' };
 const KEYS = 'q quit';
 
 /** @returns at most `rows` lines of at most `columns` visible characters */

@@ -1,7 +1,7 @@
 /** The candidate processes of the election demo. Every report is checked against the invariants. */
 import type { Timings } from '../../lease/timing.js';
 import { canProxy } from '../../local/process/tcp-proxy.js';
-import { ProcessGroup, type ProcessGroupOptions } from '../process-group.js';
+import { DemoProcesses, type ProcessGroupOptions } from '../process-group.js';
 import type { CandidateReport } from './candidate-messages.js';
 import { CandidateProcess } from './candidate-process.js';
 import { Invariants } from './invariants.js';
@@ -15,7 +15,7 @@ interface CandidateGroupOptions extends ProcessGroupOptions {
   readonly guarded?: boolean;
 }
 
-export class CandidateGroup extends ProcessGroup<CandidateProcess, CandidateReport, CandidateGroupOptions> {
+export class CandidateGroup extends DemoProcesses<CandidateProcess, CandidateReport, CandidateGroupOptions> {
   readonly invariants: Invariants;
 
   constructor(options: CandidateGroupOptions) {

@@ -2,7 +2,7 @@
 import type { CandidateState } from '../../election/events.js';
 import type { LostReason } from '../../lease/outcome.js';
 
-export interface CandidateSettings {
+export interface CandidateProgramSettings {
   readonly id: string;
   readonly election: string;
   readonly tableName: string;

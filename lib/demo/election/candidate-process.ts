@@ -6,11 +6,11 @@ import type { LostReason } from '../../lease/outcome.js';
 import { hostMs } from '../../local/process/host-clock.js';
 import { SupervisedProcess } from '../../local/process/supervised-process.js';
 import { canProxy, openTcpProxy, type TcpProxy } from '../../local/process/tcp-proxy.js';
-import type { CandidateCommand, CandidateReport, CandidateSettings, FencedBy } from './candidate-messages.js';
+import type { CandidateCommand, CandidateProgramSettings, CandidateReport, FencedBy } from './candidate-messages.js';
 
 const PROGRAM = join(packageRoot(), 'lib', 'demo', 'election', 'candidate-program.ts');
 
-export interface Refusal {
+export interface RejectedWrite {
   readonly by: FencedBy;
   readonly term: number;
   readonly found?: number;
@@ -43,12 +43,12 @@ export class CandidateProcess {
   accepted: Record<FencedBy, number> = { stamp: 0, check: 0 };
   /** The term of its last accepted stamped write. */
   lastWriteTerm = 0;
-  readonly refusals: Refusal[] = [];
+  readonly refusals: RejectedWrite[] = [];
   /** The terms of late writes that were accepted. */
   readonly lateAccepted: number[] = [];
   #proxy: TcpProxy | undefined;
 
-  constructor(settings: CandidateSettings, endpoint: string, { onReport, onExit, onError }: CandidateListeners) {
+  constructor(settings: CandidateProgramSettings, endpoint: string, { onReport, onExit, onError }: CandidateListeners) {
     this.id = settings.id;
     this.priority = settings.priority;
     this.process = new SupervisedProcess({

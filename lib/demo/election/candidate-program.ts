@@ -11,7 +11,12 @@ import type { Leadership } from '../../election/term/leadership.js';
 import { ENDPOINT_VARIABLE } from '../../local/engine/client.js';
 import { hostMs } from '../../local/process/host-clock.js';
 import { givenTask, SupervisorChannel } from '../../local/process/supervisor-channel.js';
-import type { CandidateCommand, CandidateReport, CandidateSettings, EngineAddress } from './candidate-messages.js';
+import type {
+  CandidateCommand,
+  CandidateProgramSettings,
+  CandidateReport,
+  EngineAddress,
+} from './candidate-messages.js';
 import { FencedJournal, type PreparedWrite } from './fenced-journal.js';
 
 const CHECK_HELD_EVERY_MS = 20;
@@ -19,7 +24,7 @@ const CHECK_HELD_EVERY_MS = 20;
 const STAMPED_PER_CHECKED = 5;
 const RETRY_MS = 50;
 
-const { election: name, tableName, ...settings } = givenTask<CandidateSettings>();
+const { election: name, tableName, ...settings } = givenTask<CandidateProgramSettings>();
 const { id, leaseMs, requestTimeoutMs } = settings;
 const channel = new SupervisorChannel<CandidateReport, CandidateCommand>();
 const { endpoint } = await channel.nextCommand<EngineAddress>();

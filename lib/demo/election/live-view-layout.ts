@@ -5,8 +5,8 @@ import {
   barWidth,
   type Line,
   linesOf,
-  type Style,
   type TerminalTraits,
+  type TextStyle,
   type TimedText,
 } from '../terminal/layout.js';
 
@@ -53,7 +53,7 @@ const KEYS: readonly (readonly [key: string, short: string, does: string])[] = [
 const ALL_KEYS = KEYS.map(([key, short]) => `${key} ${short}`).join('  ');
 const SHORT_KEYS = 'k kill leader  p pause  r resume  ? all keys  q quit';
 
-const STATUS_STYLE: Record<string, Style> = {
+const STATUS_STYLE: Record<string, TextStyle> = {
   leading: 'green',
   contending: 'yellow',
   'stepping down': 'yellow',

@@ -12,10 +12,10 @@ export interface TerminalTraits {
 /** SGR codes. `util.styleText` is missing from some supported Node versions, and reads the environment itself. */
 const SGR = { bold: 1, red: 31, green: 32, yellow: 33, gray: 90 } as const;
 
-export type Style = keyof typeof SGR;
+export type TextStyle = keyof typeof SGR;
 
 /** A part of a line. It is truncated before it is coloured, so that escape codes take no width. */
-type Piece = string | readonly [Style, string];
+type Piece = string | readonly [TextStyle, string];
 
 export type Line = readonly Piece[];
 
@@ -32,7 +32,7 @@ const MAX_BAR_WIDTH = 50;
 const BAR_LABEL_WIDTH = 30;
 
 /** The parts of a view, from top to bottom. */
-export interface View {
+export interface LiveView {
   readonly blocks: readonly Line[];
   /** Oldest first. Only the latest that fit are shown. */
   readonly events: readonly TimedText[];
@@ -43,7 +43,7 @@ export interface View {
 }
 
 /** @returns at most `rows` lines of at most `columns` visible characters */
-export function linesOf({ blocks, events, help, keys }: View, terminal: TerminalTraits): string[] {
+export function linesOf({ blocks, events, help, keys }: LiveView, terminal: TerminalTraits): string[] {
   const { rows } = terminal;
   const isTight = blocks.length + (help?.length ?? MIN_EVENTS) + 2 > rows;
   const above = (isTight ? blocks.filter((line) => line.length > 0) : blocks).slice(0, Math.max(0, rows - 1));
@@ -59,7 +59,7 @@ export const barWidth = ({ columns }: TerminalTraits): number =>
   Math.max(5, Math.min(MAX_BAR_WIDTH, columns - BAR_LABEL_WIDTH));
 
 /** Draws a progress bar. `part` is from 0 to 1. */
-export function bar(part: number, style: Style, terminal: TerminalTraits): Line {
+export function bar(part: number, style: TextStyle, terminal: TerminalTraits): Line {
   const width = barWidth(terminal);
   const full = Math.round(Math.min(1, Math.max(0, part)) * width);
   const [on, off] = terminal.unicode ? ['\u2588', '\u2591'] : ['#', '.'];

@@ -233,12 +233,12 @@ export class Acquisition {
   }
 
   /** Interprets the reply to a claim. A refusal returns the current record, so it also counts as a read. */
-  #handleReply({ applied, record }: Reply, id: string, { attempt, sentAt: stamp }: LeaseClaim): WonTerm | undefined {
+  #handleReply({ applied, record }: Reply, id: string, { attempt, sentAt }: LeaseClaim): WonTerm | undefined {
     const { context } = this;
     if (context.id !== id) return undefined; // this process was found to be a clone while the write was in flight
     if (record !== undefined && (applied || showsOwnAcquisition(record, id, attempt))) {
       context.view.see(record);
-      return applied ? this.#onWin({ record, sentAt: stamp, handedOver: false }) : this.#findWin(record);
+      return applied ? this.#onWin({ record, sentAt, handedOver: false }) : this.#findWin(record);
     }
     this.#resetFailures();
     context.guardian?.forget();
@@ -256,14 +256,14 @@ export class Acquisition {
   #findWin(record: LeaseRecord | undefined): WonTerm | undefined {
     const claim = this.#claims.wonBy(record, this.context.id);
     if (claim !== undefined) {
-      const { nonces: marks } = claim;
-      const wasRenewedByClone = record!.beat > 0 && !marks.includes(record!.mark!);
+      const { nonces } = claim;
+      const wasRenewedByClone = record!.beat > 0 && !nonces.includes(record!.mark!);
       if (!wasRenewedByClone)
         return this.#onWin({
           record: record!,
           sentAt: undefined,
           handedOver: claim.kind === 'challenge',
-          nonces: marks,
+          nonces,
         });
       this.onCloned(); // the claim is ours, but a clone has renewed it
       return undefined;

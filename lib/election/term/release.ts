@@ -52,9 +52,9 @@ export async function releaseLease(
   for (let tries = 1; ; tries += 1) {
     const limitMs = Math.min(attemptTimeoutMs(timings.requestTimeoutMs), until - clock.now().mono);
     const yields = quit().reason === 'yielded';
-    const asked = yields ? challenger : undefined;
-    const recipient = asked?.stands ? asked : undefined;
-    const vacated = recipient === undefined ? asked : undefined;
+    const requested = yields ? challenger : undefined;
+    const recipient = requested?.stands ? requested : undefined;
+    const vacated = recipient === undefined ? requested : undefined;
     const successor = quit().to ?? vacated?.to;
     const expired = quit().expired === true;
     const released = writes.release(limitMs, recipient, { successor, expired, answers: vacated?.attempt });
@@ -65,7 +65,7 @@ export async function releaseLease(
       challenger = record.challenger; // a stronger or corrected challenge takes precedence
     }
     if (outcome.is !== 'unclear' || clock.now().mono >= until || ended.isSet) return outcome;
-    if (record === undefined || !yields || challenger?.attempt === asked?.attempt) {
+    if (record === undefined || !yields || challenger?.attempt === requested?.attempt) {
       const pauseMs = backoffMs(tries, timings.renewMs, chance.unit());
       await sleep(clock, Math.min(pauseMs, until - clock.now().mono), ended);
       if (ended.isSet) return outcome;

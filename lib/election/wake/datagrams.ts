@@ -20,7 +20,7 @@ export interface Datagrams {
    * @param listening called once `address` is known
    * @param failed called if listening fails; sending still works
    */
-  listen(heard: (hint: Hint) => void, listening: () => void, failed: (cause: Error) => void): void;
+  listen(onHint: (hint: Hint) => void, listening: () => void, failed: (cause: Error) => void): void;
   /** Sends one datagram to each address, with its index as `turn`. Delivery is not guaranteed. */
   send(vacated: Omit<Hint, 'turn'>, to: readonly string[]): void;
   close(): void;
@@ -50,13 +50,13 @@ export class UdpDatagrams implements Datagrams {
     this.#advertise = options.advertise;
   }
 
-  listen(heard: (hint: Hint) => void, listening: () => void, failed: (cause: Error) => void): void {
+  listen(onHint: (hint: Hint) => void, listening: () => void, failed: (cause: Error) => void): void {
     const key = `${this.#host} ${this.#port}`;
     const shared = sockets.get(key) ?? open(this.#host, this.#port);
     sockets.set(key, shared);
     this.#shared = shared;
     shared.listeners.set(this, (hint) => {
-      if (hint.election === this.election) heard(hint);
+      if (hint.election === this.election) onHint(hint);
     });
     const { socket } = shared;
     const bound = () => {
@@ -97,7 +97,7 @@ function open(host: string, port: number): Shared {
   socket.setMaxListeners(0);
   socket.on('message', (bytes) => {
     const hint = bytes.length > 256 ? undefined : parseHint(bytes.toString());
-    if (hint !== undefined) for (const heard of listeners.values()) heard(hint);
+    if (hint !== undefined) for (const onHint of listeners.values()) onHint(hint);
   });
   socket.bind(port, host);
   socket.unref();

@@ -6,12 +6,12 @@ import { Election } from '../../election/election.js';
 import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
 import type { LeaseStore } from '../../lease/store.js';
 import { resolveTimings } from '../../lease/timing.js';
-import { Machine } from '../kernel/machine.js';
+import { SimulatedHost } from '../kernel/machine.js';
 import type { Link } from '../kernel/network.js';
 import { SimulatedDatagrams } from './datagrams.js';
 import { SimulatedGuardian } from './guardian.js';
 import type { Lockstep } from './lockstep.js';
-import type { Node } from './node.js';
+import type { CandidateNode } from './node.js';
 import type { Settings } from './settings.js';
 import type { Simulation } from './simulation.js';
 import { SimulatedStore } from './store.js';
@@ -22,7 +22,7 @@ interface NodeParts {
   readonly id: string;
   readonly index: number;
   readonly build?: string | undefined;
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly leaseMs: number;
   /** Set for a process that will be cloned, and for its clone. */
   readonly lockstep?: Lockstep | undefined;
@@ -30,24 +30,34 @@ interface NodeParts {
 }
 
 /** Creates a node whose candidate is not campaigning yet. */
-export function makeNode(simulation: Simulation, id: string, index: number, build?: string, lockstep?: Lockstep): Node {
+export function makeNode(
+  simulation: Simulation,
+  id: string,
+  index: number,
+  build?: string,
+  lockstep?: Lockstep,
+): CandidateNode {
   const { world, settings } = simulation;
   const { random } = world;
   const rate = rateOf(settings, random);
   // Lambda's wall clocks usually agree. A few seeds skew them anyway, because timestamps must only be hints.
   const skewMs = build !== undefined && random.withProbability(0.8) ? 50 : 3_600_000;
-  const machine = new Machine(world, rate, random.between(-skewMs, skewMs));
+  const machine = new SimulatedHost(world, rate, random.between(-skewMs, skewMs));
   const mixed = settings.faults['mixed leases'] > 0 ? random.pick([0.5, 1, 2]) : 1;
   return assemble(simulation, { id, index, build, machine, leaseMs: settings.leaseMs * mixed, lockstep });
 }
 
 /** Creates the clone of a new node, running in lockstep with it. */
-export function copyOf(simulation: Simulation, { id, machine, leaseMs, lockstep }: Node, index: number): Node {
+export function copyOf(
+  simulation: Simulation,
+  { id, machine, leaseMs, lockstep }: CandidateNode,
+  index: number,
+): CandidateNode {
   return assemble(simulation, { id, index, machine: machine.copy(), leaseMs, lockstep, isCopy: true });
 }
 
 /** Ends the lockstep of a clone and its original. Until now, both have had the same history. */
-export function release({ checker }: Simulation, original: Node, copy: Node): void {
+export function release({ checker }: Simulation, original: CandidateNode, copy: CandidateNode): void {
   const { lead, observed, succession, lockstep } = original;
   Object.assign(copy, { lead, observed });
   copy.succession.takeOver(succession);
@@ -55,7 +65,7 @@ export function release({ checker }: Simulation, original: Node, copy: Node): vo
   lockstep!.release();
 }
 
-function assemble(simulation: Simulation, parts: NodeParts): Node {
+function assemble(simulation: Simulation, parts: NodeParts): CandidateNode {
   const { id, index, build, machine, leaseMs, lockstep, isCopy = false } = parts;
   const { world, settings, table, checker, traffic, log } = simulation;
   const link: Link = { sends: true, hears: true };
@@ -92,7 +102,7 @@ function assemble(simulation: Simulation, parts: NodeParts): Node {
   );
   /** A clone's events are ignored while it runs in lockstep. */
   const isSeen = () => !isCopy || lockstep!.released;
-  const node: Node = {
+  const node: CandidateNode = {
     id,
     leaseMs,
     lockstep,
@@ -143,7 +153,7 @@ function rateOf({ bias, drift, faults }: Settings, random: SeededRandom): number
  * Starts a node's candidate and observer. A pair in lockstep observes only once cloned: the observer's requests and
  * random draws would interleave with the candidate's in an order that microtasks decide.
  */
-export function run(simulation: Simulation, node: Node): void {
+export function run(simulation: Simulation, node: CandidateNode): void {
   const observe = async () => {
     for await (const status of node.election.observe()) simulation.checker.observed(node, status);
   };
@@ -155,7 +165,7 @@ export function run(simulation: Simulation, node: Node): void {
 
 interface Wiring {
   readonly store: SimulatedStore;
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly post: ExpiryTimerSender | undefined;
   readonly lockstep: Lockstep | undefined;
   readonly isCopy: boolean;
@@ -178,7 +188,7 @@ function effectsOf({ store, machine, post, lockstep, isCopy }: Wiring): Partial<
 }
 
 /** One invocation of a function: leads if there is no leader, for at most `timeoutMs`. */
-export async function invoke(simulation: Simulation, node: Node, timeoutMs: number): Promise<void> {
+export async function invoke(simulation: Simulation, node: CandidateNode, timeoutMs: number): Promise<void> {
   const end = new AbortController();
   const cancel = node.machine.clock.after(timeoutMs * 0.9, () => end.abort());
   try {

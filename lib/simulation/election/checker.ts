@@ -7,7 +7,7 @@ import { isTenureError } from '../../base/errors.js';
 import type { Leadership } from '../../election/term/leadership.js';
 import { compareVersions, type FenceRecord, type LeaseRecord } from '../../lease/record.js';
 import type { Log } from '../kernel/event-log.js';
-import type { Machine } from '../kernel/machine.js';
+import type { SimulatedHost } from '../kernel/machine.js';
 import type { Scheduler } from '../kernel/scheduler.js';
 import { Clones } from './clones.js';
 import { Failovers } from './failovers.js';
@@ -189,7 +189,7 @@ export class Checker {
   }
 
   /** A process was cloned, so its leaderships now exist twice. */
-  cloned(original: Machine, raised: FenceRecord | undefined): void {
+  cloned(original: SimulatedHost, raised: FenceRecord | undefined): void {
     this.#led.push(...this.clones.happened(original, raised, this.#led));
   }
 

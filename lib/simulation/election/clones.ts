@@ -8,7 +8,7 @@
  * the work of a term.
  */
 import type { FenceRecord } from '../../lease/record.js';
-import type { Machine } from '../kernel/machine.js';
+import type { SimulatedHost } from '../kernel/machine.js';
 import type { Scheduler } from '../kernel/scheduler.js';
 import type { ObservedLeadership } from './observed-leadership.js';
 import { raisedTo } from './table.js';
@@ -51,7 +51,7 @@ export class Clones {
    * @returns the leaderships that the clone has from now on
    */
   happened(
-    original: Machine,
+    original: SimulatedHost,
     raised: FenceRecord | undefined,
     led: readonly ObservedLeadership[],
   ): readonly ObservedLeadership[] {

@@ -1,7 +1,7 @@
 /** Simulated wake-up datagrams, which can be lost, duplicated, late or forged. */
 import type { Datagrams } from '../../election/wake/datagrams.js';
 import type { Hint } from '../../election/wake/hint.js';
-import type { Machine } from '../kernel/machine.js';
+import type { SimulatedHost } from '../kernel/machine.js';
 import type { Link, Networked } from '../kernel/network.js';
 import { count, type DatagramFault } from './faults.js';
 
@@ -14,26 +14,26 @@ export class SimulatedDatagrams implements Datagrams {
 
   constructor(
     private readonly network: Networked,
-    private readonly machine: Machine,
+    private readonly machine: SimulatedHost,
     private readonly link: Link,
   ) {
     this.#all = listening.get(network.world) ?? new Map();
     listening.set(network.world, this.#all);
   }
 
-  listen(heard: (hint: Hint) => void, isListening: () => void): void {
+  listen(onHint: (hint: Hint) => void, isListening: () => void): void {
     this.address = `node-${this.#all.size}:1`;
     this.#all.set(this.address, (hint) => {
-      if (this.link.hears) this.machine.run(() => heard(hint));
+      if (this.link.hears) this.machine.run(() => onHint(hint));
     });
     isListening();
   }
 
-  send(vacated: Omit<Hint, 'turn'>, to: readonly string[]): void {
+  send(released: Omit<Hint, 'turn'>, to: readonly string[]): void {
     const { world, settings } = this.network;
     if (!this.link.sends) return;
     for (const [turn, address] of to.entries()) {
-      const hint = { ...vacated, turn };
+      const hint = { ...released, turn };
       const come = (what: Hint, late = 0) =>
         world.after(late + world.random.between(0.1, settings.maxDelayMs), () => this.#all.get(address)?.(what));
       if (!this.#happens('datagram lost')) {

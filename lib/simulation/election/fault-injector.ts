@@ -1,7 +1,7 @@
 /** Chooses the time, kind and victim of each incident, until faults stop. */
 import { count, type Fault, INCIDENTS, type Incident } from './faults.js';
 import { DESCRIPTIONS, INCIDENT, type Population, survivableMs } from './incidents.js';
-import type { Node } from './node.js';
+import type { CandidateNode } from './node.js';
 import type { Simulation } from './simulation.js';
 
 /** The incidents that affect a single process. */
@@ -56,7 +56,7 @@ export class FaultInjector {
   }
 
   /** Returns undefined if the incident would affect only one process of a pair in lockstep. */
-  #pick({ lockstep }: Node): Incident | undefined {
+  #pick({ lockstep }: CandidateNode): Incident | undefined {
     const { bias } = this.simulation.settings;
     const drawn = this.simulation.world.random.pick(this.#on);
     const isInStep = lockstep !== undefined && !lockstep.released;
@@ -75,7 +75,7 @@ export class FaultInjector {
     this.simulation.log('fault', () => `${fault}: ${description}`);
   }
 
-  #inject(kind: Incident, node: Node): void {
+  #inject(kind: Incident, node: CandidateNode): void {
     const { world, settings, injected } = this.simulation;
     const minLeases = settings.bias === 'clocks at the margin' ? 1.1 : 0.05;
     const durationMs = world.random.between(minLeases, 2.5) * settings.leaseMs;

@@ -1,6 +1,6 @@
 /** A candidate that is a Lambda function. Ticks invoke it, and its warm environments are frozen between invocations. */
 import { invoke, makeNode } from './candidates.js';
-import type { Node } from './node.js';
+import type { CandidateNode } from './node.js';
 import type { Simulation } from './simulation.js';
 
 /** The function's timeout and its tick period, in leases. */
@@ -8,8 +8,8 @@ const TIMEOUT_LEASES = 9;
 const TICK_LEASES = 1.7;
 
 export class FunctionCandidate {
-  readonly environments: Node[] = [];
-  readonly #busy = new Set<Node>();
+  readonly environments: CandidateNode[] = [];
+  readonly #busy = new Set<CandidateNode>();
   #deploys = 0;
 
   constructor(
@@ -41,7 +41,7 @@ export class FunctionCandidate {
     });
   }
 
-  #environment(): Node {
+  #environment(): CandidateNode {
     const node = makeNode(this.simulation, `f${this.index}`, this.index, `v${this.#deploys}`);
     for (let place = this.environments.length - 1; place >= 0; place -= 1) {
       if (!this.environments[place]!.machine.alive) this.environments.splice(place, 1);

@@ -7,7 +7,7 @@ import { sleep } from '../../base/clock.js';
 import type { Guardian } from '../../election/guardian/guardian.js';
 import type { WakeTarget } from '../../election/wake/datagrams.js';
 import type { CrashReleaseWrite } from '../../lease/store.js';
-import { Machine } from '../kernel/machine.js';
+import { SimulatedHost } from '../kernel/machine.js';
 import type { Link, Networked } from '../kernel/network.js';
 import { SimulatedDatagrams } from './datagrams.js';
 import { SimulatedStore } from './store.js';
@@ -23,7 +23,7 @@ export class SimulatedGuardian implements Guardian {
   /** @param parent the machine of the guarded process */
   constructor(
     private readonly network: Networked,
-    private readonly parent: Machine,
+    private readonly parent: SimulatedHost,
     private readonly link: Link,
   ) {}
 
@@ -56,7 +56,7 @@ export class SimulatedGuardian implements Guardian {
 
   async #release(release: CrashReleaseWrite): Promise<void> {
     const { world } = this.network;
-    const machine = new Machine(world, 1, 0);
+    const machine = new SimulatedHost(world, 1, 0);
     const store = new SimulatedStore(this.network, machine, this.link);
     const datagrams = new SimulatedDatagrams(this.network, machine, this.link);
     const until = world.now + GIVE_UP_MS;

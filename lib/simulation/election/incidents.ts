@@ -1,17 +1,17 @@
 /** The effect of each incident on a candidate, its clocks or the table, and how it ends. */
 import { resolveTimings } from '../../lease/timing.js';
 import type { Incident } from './faults.js';
-import type { Node } from './node.js';
+import type { CandidateNode } from './node.js';
 import type { Settings } from './settings.js';
 import type { Simulation } from './simulation.js';
 
 /** The candidates of a simulation. */
 export interface Population {
   /** Every node that has not been replaced. */
-  all(): readonly Node[];
+  all(): readonly CandidateNode[];
   /** Replaces this node with a new process. Does nothing for a function. */
-  restart(node: Node): void;
-  isProcess(node: Node): boolean;
+  restart(node: CandidateNode): void;
+  isProcess(node: CandidateNode): boolean;
   /** Whether a process with this id is running, including one that has been replaced under the same id. */
   lives(id: string): boolean;
   /** Ends the lockstep of the process that has a clone. */
@@ -22,7 +22,7 @@ export interface Population {
 export interface Injection {
   readonly simulation: Simulation;
   readonly population: Population;
-  readonly node: Node;
+  readonly node: CandidateNode;
   readonly durationMs: number;
 }
 

@@ -10,7 +10,7 @@
 import { TenureError } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
 import type { RaiseWrite } from '../../lease/store.js';
-import type { Machine } from '../kernel/machine.js';
+import type { SimulatedHost } from '../kernel/machine.js';
 
 interface Call {
   readonly name: PropertyKey;
@@ -63,7 +63,7 @@ export class Lockstep {
   }
 
   /** Wraps the clone's store: replays the original's replies until the lockstep ends. */
-  repeating<T extends object>(store: T, machine: Machine): T {
+  repeating<T extends object>(store: T, machine: SimulatedHost): T {
     return withMethods(store, (name, method) => (...args) => {
       if (this.#released) return method(...args);
       const call = this.#calls[this.#repeated];
@@ -74,7 +74,7 @@ export class Lockstep {
     });
   }
 
-  #untilReleased(answer: Promise<unknown>, machine: Machine): Promise<unknown> {
+  #untilReleased(answer: Promise<unknown>, machine: SimulatedHost): Promise<unknown> {
     return new Promise((resolve, reject) => {
       let settled = false;
       const settle = (how: () => void) => {
@@ -94,16 +94,16 @@ export class Lockstep {
   }
 
   /** Wraps the original's random source, and records its values. */
-  drawing(chance: Random): Random {
+  drawing(random: Random): Random {
     const drawn = <T extends number | string>(value: T): T => {
       if (!this.#released) this.#draws.push(value);
       return value;
     };
-    return { unit: () => drawn(chance.unit()), attempt: () => drawn(chance.attempt()) };
+    return { unit: () => drawn(random.unit()), attempt: () => drawn(random.attempt()) };
   }
 
   /** Wraps the clone's random source: replays the original's values until the lockstep ends. */
-  redrawing(chance: Random): Random {
+  redrawing(random: Random): Random {
     const again = <T extends number | string>(kind: 'number' | 'string', draw: () => T): T => {
       if (this.#released) return draw();
       const value = this.#draws[this.#redrawn];
@@ -112,7 +112,7 @@ export class Lockstep {
       this.broken = true;
       return draw();
     };
-    return { unit: () => again('number', () => chance.unit()), attempt: () => again('string', () => chance.attempt()) };
+    return { unit: () => again('number', () => random.unit()), attempt: () => again('string', () => random.attempt()) };
   }
 }
 

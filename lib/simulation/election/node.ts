@@ -1,5 +1,5 @@
 import type { Election } from '../../election/election.js';
-import type { Machine } from '../kernel/machine.js';
+import type { SimulatedHost } from '../kernel/machine.js';
 import type { Link } from '../kernel/network.js';
 import type { CandidateHistory } from './checker.js';
 import type { SimulatedGuardian } from './guardian.js';
@@ -8,11 +8,11 @@ import type { SimulatedStore } from './store.js';
 import type { SuccessionChecker } from './succession-checker.js';
 
 /** A simulated machine, the candidate that it runs, and the checker's knowledge of both. */
-export interface Node extends CandidateHistory {
+export interface CandidateNode extends CandidateHistory {
   readonly leaseMs: number;
   readonly lockstep: Lockstep | undefined;
   readonly isCopy: boolean;
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly link: Link;
   readonly store: SimulatedStore;
   readonly guardian: SimulatedGuardian;

@@ -1,11 +1,11 @@
 import type { Leadership } from '../../election/term/leadership.js';
-import type { Machine } from '../kernel/machine.js';
+import type { SimulatedHost } from '../kernel/machine.js';
 
 /** A leadership whose work has started, with the checker's knowledge of it. */
 export interface ObservedLeadership {
   /** The candidate's id, which changes when a process finds that it was cloned. */
   readonly id: string;
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly leadership: Leadership;
   /** The candidate's lease. */
   readonly leaseMs: number;
@@ -30,7 +30,7 @@ export interface ObservedLeadership {
   throwsUntil: number;
 }
 
-export function observed(machine: Machine, leadership: Leadership, leaseMs: number): ObservedLeadership {
+export function observed(machine: SimulatedHost, leadership: Leadership, leaseMs: number): ObservedLeadership {
   return {
     id: leadership.id,
     machine,

@@ -12,14 +12,14 @@ import type { Failover } from './failovers.js';
 import { FaultInjector } from './fault-injector.js';
 import { FunctionCandidate } from './function-candidate.js';
 import { Lockstep } from './lockstep.js';
-import type { Node } from './node.js';
+import type { CandidateNode } from './node.js';
 import { type Constraints, type Settings, settingsOf } from './settings.js';
 import type { Simulation } from './simulation.js';
 import { Table } from './table.js';
 import { queueOf } from './timer-queue.js';
-import { type IdleTraffic, Traffic } from './traffic.js';
+import { type IdleTraffic, TrafficChecker } from './traffic.js';
 
-export interface Outcome {
+export interface RunResult {
   readonly seed: number;
   readonly violations: readonly string[];
   readonly elections: number;
@@ -49,7 +49,7 @@ const FAULTY_INTERVALS = 5;
 export async function simulate(
   seed: number,
   { timeline: wanted = false, ...asked }: SimulationOptions = {},
-): Promise<Outcome> {
+): Promise<RunResult> {
   const random = new SeededRandom(seed);
   const settings = settingsOf(random, asked);
   const { leaseMs, paceMs = 0 } = settings;
@@ -59,13 +59,13 @@ export async function simulate(
   const checker = new Checker(world, settings, log);
   const table = new Table(world, (was, is) => checker.changed(was, is));
   const standbys = settings.quiet && settings.functions === 0 ? settings.processes - 1 : undefined;
-  const traffic = new Traffic(world, settings, standbys, (what) => checker.violated(what));
+  const traffic = new TrafficChecker(world, settings, standbys, (what) => checker.violated(what));
   const injected: Record<string, number> = {};
   const ceased = { faults: false };
   const journal = { stamped: 0, refused: 0 };
-  const nodes: Node[] = [];
+  const nodes: CandidateNode[] = [];
   const functions: FunctionCandidate[] = [];
-  const released: Node[] = [];
+  const released: CandidateNode[] = [];
   const all = () => [...nodes, ...released, ...functions.flatMap((one) => one.environments)];
   const bare: Simulation = {
     all,
@@ -82,7 +82,7 @@ export async function simulate(
   };
   const simulation: Simulation = { ...bare, post: settings.notices ? queueOf(bare) : undefined };
 
-  let pair: { readonly node: Node; readonly copy: Node } | undefined;
+  let pair: { readonly node: CandidateNode; readonly copy: CandidateNode } | undefined;
   const lockstep = settings.faults.clone > 0 && settings.processes > 0 ? new Lockstep() : undefined;
   const startWithCopy = (index: number) => {
     const node = makeNode(simulation, `p${index}`, index, undefined, lockstep);
@@ -100,7 +100,7 @@ export async function simulate(
     released.push(copy);
     release(simulation, node, copy);
   };
-  const replaced: Node[] = [];
+  const replaced: CandidateNode[] = [];
   const start = (index: number) => {
     const node = makeNode(simulation, `p${index}`, index);
     nodes[index] = node;

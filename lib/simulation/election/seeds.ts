@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { noSums } from '../sums.js';
 import type { Failover } from './failovers.js';
-import { type Outcome, type SimulationOptions, simulate } from './run.js';
+import { type RunResult, type SimulationOptions, simulate } from './run.js';
 import { added, type IdleTraffic } from './traffic.js';
 
 /** The seeds `from`, `from + step`, ... below `end`. */
@@ -35,7 +35,7 @@ export interface Progress {
   failovers: (Failover & { readonly leases: number })[];
   violated: Violated[];
   /** The whole outcome, if a timeline was requested. */
-  outcome?: Outcome;
+  outcome?: RunResult;
   done: boolean;
 }
 

@@ -18,8 +18,14 @@ import type {
   RevokeWrite,
   WithdrawWrite,
 } from '../../lease/store.js';
-import type { Machine } from '../kernel/machine.js';
-import { Connection, type Link, type Networked, type RequestKind, type ScriptedFault } from '../kernel/network.js';
+import type { SimulatedHost } from '../kernel/machine.js';
+import {
+  type Link,
+  type Networked,
+  type RequestKind,
+  type ScriptedFault,
+  SimulatedConnection,
+} from '../kernel/network.js';
 import type { SuccessionChecker } from './succession-checker.js';
 import type { Table } from './table.js';
 
@@ -32,19 +38,19 @@ export interface RequestHooks {
 
 export class SimulatedStore implements LeaseStore {
   readonly #table: Table;
-  readonly #connection: Connection;
+  readonly #connection: SimulatedConnection;
 
   constructor(
     network: Networked,
-    readonly machine: Machine,
+    readonly machine: SimulatedHost,
     link: Link,
     private readonly watch?: RequestHooks,
   ) {
     this.#table = network.table;
-    this.#connection = new Connection(network, machine, link);
+    this.#connection = new SimulatedConnection(network, machine, link);
   }
 
-  /** For directed scenarios: see {@link Connection}. */
+  /** For directed scenarios: see {@link SimulatedConnection}. */
   set script(script: (kind: RequestKind) => ScriptedFault | undefined) {
     this.#connection.script = script;
   }
@@ -127,9 +133,9 @@ export class SimulatedStore implements LeaseStore {
     kind: RequestKind,
     options: CallOptions | undefined,
     serve: () => T,
-    heard?: (result: T) => void,
+    onReply?: (result: T) => void,
   ): Promise<T> {
     this.watch?.requested(kind);
-    return this.#connection.request(kind, options?.cutOff, serve, heard);
+    return this.#connection.request(kind, options?.cutOff, serve, onReply);
   }
 }

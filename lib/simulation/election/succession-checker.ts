@@ -7,11 +7,11 @@ import type { CandidateState } from '../../election/events.js';
 import { type LeaseRecord, versionKey } from '../../lease/record.js';
 import type { ChallengeWrite } from '../../lease/store.js';
 import { type Timings, waitMs } from '../../lease/timing.js';
-import type { Machine } from '../kernel/machine.js';
+import type { SimulatedHost } from '../kernel/machine.js';
 
 /** A candidate, as the checker sees it. */
 export interface CheckedCandidate {
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly election: { readonly id: string; readonly state: CandidateState };
   /** When its health check started to fail, in true time. */
   readonly unhealthySince: number | undefined;

@@ -1,7 +1,7 @@
 /** The simulated queue of expiry timers, and its watchdog. Timers can be lost, duplicated, late, early or forged. */
 import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
 import { type DueTimer, handleTimer } from '../../serverless/watchdog.js';
-import { Machine } from '../kernel/machine.js';
+import { SimulatedHost } from '../kernel/machine.js';
 import { count, type QueueFault } from './faults.js';
 import type { Simulation } from './simulation.js';
 import { SimulatedStore } from './store.js';
@@ -13,10 +13,10 @@ interface Sent {
 }
 
 /** Creates the queue, and returns a factory of each machine's sender. */
-export function queueOf(simulation: Simulation): (machine: Machine) => ExpiryTimerSender {
+export function queueOf(simulation: Simulation): (machine: SimulatedHost) => ExpiryTimerSender {
   const { world, ceased, injected, settings } = simulation;
   const { random } = world;
-  const watchdog = new Machine(
+  const watchdog = new SimulatedHost(
     world,
     1 + random.between(-settings.drift, settings.drift) * 0.99,
     random.between(-3_600_000, 3_600_000),

@@ -34,7 +34,7 @@ const USUAL_HEARTBEATS = 4;
 /** After this many leases, a standby's polls have settled. */
 const SETTLED_LEASES = 6;
 
-export class Traffic {
+export class TrafficChecker {
   #heartbeats = 0;
   #reads = 0;
   /** Each candidate's total, and the times of its requests in the last lease. */

@@ -3,20 +3,20 @@
 import { sleep } from '../../base/clock.js';
 import { anySet } from '../../base/latch.js';
 import type { Leadership } from '../../election/term/leadership.js';
-import type { Node } from './node.js';
+import type { CandidateNode } from './node.js';
 import { type ObservedLeadership, observed } from './observed-leadership.js';
 import type { Simulation } from './simulation.js';
 import type { SimulatedStore } from './store.js';
 
 /** Works until its time is up, its signal aborts, or it resigns. */
-export async function work(simulation: Simulation, node: Node, leadership: Leadership): Promise<void> {
+export async function work(simulation: Simulation, node: CandidateNode, leadership: Leadership): Promise<void> {
   const entry = observed(node.machine, leadership, node.leaseMs);
   simulation.checker.led(entry, simulation.table);
   await lead(simulation, node, entry);
   entry.working = false;
 }
 
-async function lead(simulation: Simulation, node: Node, entry: ObservedLeadership): Promise<void> {
+async function lead(simulation: Simulation, node: CandidateNode, entry: ObservedLeadership): Promise<void> {
   const { leadership } = entry;
   const { world, settings } = simulation;
   const { random } = world;
@@ -95,7 +95,7 @@ function answered(store: SimulatedStore, write: () => void, timeoutMs: number): 
 }
 
 /** The work of a pair in lockstep. It ends only when its signal aborts, which happens in both at the same moment. */
-export async function steadyWork(simulation: Simulation, node: Node, leadership: Leadership): Promise<void> {
+export async function steadyWork(simulation: Simulation, node: CandidateNode, leadership: Leadership): Promise<void> {
   const { lockstep, isCopy, machine } = node;
   const { checker, table, world, settings } = simulation;
   const { signal } = leadership;

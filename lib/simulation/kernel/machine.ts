@@ -3,7 +3,7 @@ import type { Random } from '../../base/random.js';
 import type { Scheduler } from './scheduler.js';
 
 /** A simulated machine. It has its own inaccurate clocks, and can pause or die. */
-export class Machine {
+export class SimulatedHost {
   alive = true;
   /** Models both `SIGSTOP` and a blocked event loop: nothing runs, but the clocks advance. */
   #frozen = false;
@@ -12,7 +12,7 @@ export class Machine {
   #monoFrom: number;
   #monoStopped = false;
   #wallOffset: number;
-  #original: Machine | undefined;
+  #original: SimulatedHost | undefined;
   #timers = 0;
   #outsideEvents = 0;
   /** When it last resumed from a pause. */
@@ -108,8 +108,8 @@ export class Machine {
   }
 
   /** Returns a machine with the same clock readings and rate. */
-  copy(): Machine {
-    const copy = new Machine(this.world, this.rate, 0);
+  copy(): SimulatedHost {
+    const copy = new SimulatedHost(this.world, this.rate, 0);
     copy.#monoBase = this.#mono();
     copy.#monoFrom = this.world.now;
     copy.#wallOffset = this.#wallOffset;

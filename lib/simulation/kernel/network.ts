@@ -7,7 +7,7 @@ import type { ReadonlyLatch } from '../../base/latch.js';
 import { count, type NetworkFault } from '../election/faults.js';
 import type { Settings } from '../election/settings.js';
 import type { Table } from '../election/table.js';
-import type { Machine } from './machine.js';
+import type { SimulatedHost } from './machine.js';
 import type { Scheduler } from './scheduler.js';
 
 /** The type of a request, for faults that are biased towards one type. */
@@ -40,7 +40,7 @@ export interface Networked {
   readonly injected: Record<string, number>;
 }
 
-export class Connection {
+export class SimulatedConnection {
   readonly world: Scheduler;
   readonly table: Table;
   readonly settings: Settings;
@@ -49,7 +49,7 @@ export class Connection {
 
   constructor(
     { world, table, settings, ceased, injected }: Networked,
-    readonly machine: Machine,
+    readonly machine: SimulatedHost,
     private readonly link: Link,
   ) {
     this.world = world;
@@ -67,7 +67,7 @@ export class Connection {
     kind: RequestKind,
     cutOff: ReadonlyLatch | undefined,
     serve: () => T,
-    heard?: (result: T) => void,
+    onReply?: (result: T) => void,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
       let settled = false;
@@ -80,7 +80,7 @@ export class Connection {
         });
       const answered = (result: T) =>
         settle(() => {
-          heard?.(result);
+          onReply?.(result);
           resolve(result);
         });
       this.#transmit(kind, serve, answered, () => settle(() => reject(LOST)));

@@ -11,7 +11,7 @@ import type { Lane } from './plan.js';
  * - `revoked`: it must finish within its current lease. This read does not extend that, because the assigner's timer
  *   starts at the revocation.
  */
-export function judgeLane(me: string, { owner, drain }: Lane): 'mine' | 'revoked' | 'not mine' {
+export function laneStatus(me: string, { owner, drain }: Lane): 'mine' | 'revoked' | 'not mine' {
   if (owner !== me) return 'not mine';
   return drain === undefined ? 'mine' : 'revoked';
 }

@@ -8,7 +8,7 @@ import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { Membership } from '../../cluster/membership.js';
 import { asTenureError } from '../../election/request.js';
 import type { PoolContext } from '../context.js';
-import { HeldLane, judgeLane, laneRemainingMs } from './held-lane.js';
+import { HeldLane, laneRemainingMs, laneStatus } from './held-lane.js';
 import { incarnationOf, type Lane, type LanePlan, STOPPED, type WorkerAck, workerName } from './plan.js';
 
 export class LaneHolder {
@@ -102,7 +102,7 @@ export class LaneHolder {
   #applyPlan(plan: LanePlan, readAt: Instant, isEnding: boolean): void {
     for (const [number, lane] of plan.lanes.entries()) {
       const held = this.#lanes.get(number);
-      const verdict = judgeLane(this.#name, lane);
+      const verdict = laneStatus(this.#name, lane);
       if (held !== undefined && (verdict === 'not mine' || held.token !== lane.token)) held.end();
       else if (verdict === 'revoked') held?.revoked.set();
       else if (verdict === 'mine') held?.extend(readAt);
@@ -110,7 +110,7 @@ export class LaneHolder {
     this.#forgetEnded();
     if (isEnding) return;
     for (const [number, lane] of plan.lanes.entries()) {
-      if (judgeLane(this.#name, lane) === 'mine' && !this.#lanes.has(number))
+      if (laneStatus(this.#name, lane) === 'mine' && !this.#lanes.has(number))
         this.#startLane(number, lane.token, readAt, plan.leaseMs);
     }
   }

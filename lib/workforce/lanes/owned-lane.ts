@@ -33,19 +33,19 @@ export type LaneWork = (lane: OwnedLane) => unknown;
 export async function workOn(context: PoolContext, lane: HeldLane, worker: string, work: LaneWork): Promise<void> {
   const { cluster, pool } = context;
   const { clock, pollMs, emitter, tableName } = cluster;
-  const { number, token, revoked: askedBack } = lane;
+  const { number, token, revoked } = lane;
   const election = `lane.${cluster.name}.${pool}.${number}`;
   const fence = new Fence({ tableName, election, term: token, attempt: worker, multiRegion: false });
-  const { signal, release } = anySignal(askedBack);
-  while (!askedBack.isSet) {
+  const { signal, release } = anySignal(revoked);
+  while (!revoked.isSet) {
     try {
-      await context.laneLimiter.run(async () => askedBack.isSet || raise(context, election, token, worker));
-      if (!askedBack.isSet) await work({ number, token, signal, fence, remainingMs: () => lane.remainingMs() });
+      await context.laneLimiter.run(async () => revoked.isSet || raise(context, election, token, worker));
+      if (!revoked.isSet) await work({ number, token, signal, fence, remainingMs: () => lane.remainingMs() });
     } catch (cause) {
-      if (!askedBack.isSet)
+      if (!revoked.isSet)
         emitter.emit('error', asTenureError(cause, `The work on lane ${number} of pool ${show(pool)}`));
     }
-    await sleep(clock, pollMs, askedBack);
+    await sleep(clock, pollMs, revoked);
   }
   release();
 }

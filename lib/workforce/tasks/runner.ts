@@ -64,19 +64,19 @@ export class TaskRunner {
 
   /** The due tasks of all lanes, by priority and then by time. */
   async #due(): Promise<DueTask[]> {
-    const { tasks, cluster, laneLimiter: laneTurns } = this.context;
+    const { tasks, cluster, laneLimiter } = this.context;
     const { wall: now, mono } = cluster.clock.now();
     const busyIn = new Map<number, number>();
     for (const [title, { lane, until }] of this.#busy) {
       if (until <= mono) this.#busy.delete(title);
       else busyIn.set(lane, (busyIn.get(lane) ?? 0) + 1);
     }
-    const lanes = this.holder.lanes.filter(({ revoked: askedBack }) => !askedBack.isSet);
+    const lanes = this.holder.lanes.filter(({ revoked }) => !revoked.isSet);
     let lastPriority = 3;
     const found = lanes.map(async (lane): Promise<DueTask[]> => {
       const wanted = this.#slots.max + (busyIn.get(lane.number) ?? 0); // so that running tasks hide no others
       try {
-        const due = await laneTurns.run(async () => (lane.revoked.isSet ? [] : tasks.due(lane.number, now, wanted)));
+        const due = await laneLimiter.run(async () => (lane.revoked.isSet ? [] : tasks.due(lane.number, now, wanted)));
         // This lane may have more tasks of that priority, so less urgent ones wait for the next poll.
         if (due.length >= wanted) lastPriority = Math.min(lastPriority, readDue(due.at(-1)!.due).priority);
         return due.filter((one) => !this.#busy.has(titleOf(one))).map((one) => ({ lane, ...one }));

@@ -8,7 +8,7 @@ import { every, realClock } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import type { OpenCell } from '../../cell/options.js';
 import type { OutcomeCallback, SessionHandle } from '../../cell/types.js';
-import { type JoinOptions, joinCell } from '../../gateway/join.js';
+import { type JoinCellOptions, joinCell } from '../../gateway/join.js';
 import { CONFIG, ROOT } from '../machine/paths.js';
 import { read } from '../machine/reads.js';
 import type { Tree } from '../machine/tree.js';
@@ -50,7 +50,7 @@ export class Import {
    * console.log(await migration.cutOver());
    * await migration.close();
    */
-  static async open(from: SourceAddress, to: JoinOptions): Promise<Import> {
+  static async open(from: SourceAddress, to: JoinCellOptions): Promise<Import> {
     const source = await Source.connect(from);
     let hangUp = () => {};
     const lost = new Promise<never>((_, reject) => {

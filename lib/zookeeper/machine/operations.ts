@@ -14,7 +14,6 @@ import {
   type Delete,
   type Identity,
   type NodeKind,
-  type Operation,
   type OperationResult,
   PERMISSION,
   type Refusal,
@@ -22,6 +21,7 @@ import {
   type SetAcl,
   type SetData,
   type TreeEvent,
+  type TreeOperation,
 } from './types.js';
 import { aclWeight, dataWeight, nodeWeight } from './weight.js';
 
@@ -51,7 +51,7 @@ const isFull = (tree: Tree, { version }: CommandMeta, more: number): boolean =>
 export const event = (type: TreeEvent['type'], path: string, { acl }: Node): TreeEvent =>
   acl === OPEN ? { type, path } : { type, path, acl };
 
-export function run(context: OperationContext, operation: Operation): OperationResult | Refused {
+export function run(context: OperationContext, operation: TreeOperation): OperationResult | Refused {
   switch (operation.do) {
     case 'create':
       return create(context, operation);

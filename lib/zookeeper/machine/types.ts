@@ -69,12 +69,12 @@ export interface Check {
 }
 
 /** One write, or one part of a `multi`. */
-export type Operation = Create | Delete | SetData | SetAcl | Check;
+export type TreeOperation = Create | Delete | SetData | SetAcl | Check;
 
 /** An atomic sequence of operations. */
 export interface Multi {
   readonly do: 'multi';
-  readonly operations: readonly Operation[];
+  readonly operations: readonly TreeOperation[];
 }
 
 /**
@@ -118,7 +118,7 @@ interface SetQuota {
   readonly bytes: number;
 }
 
-type Command = (Operation | Multi) & Caller;
+type Command = (TreeOperation | Multi) & Caller;
 export type AnyCommand = Command | Reap | Copy | SetQuota;
 
 /** ZooKeeper's `Stat`, with plain numbers. */

@@ -1,7 +1,7 @@
 /** The applicable commands of ZooKeeper's `AdminServer`, served as JSON under `/commands/`. */
 
 import type { Hono } from 'hono';
-import type { Peer, ServerContext } from './context.js';
+import type { ClientPeer, ServerContext } from './context.js';
 import { conf, metrics, NOT_SERVING, VERSION } from './statistics.js';
 
 interface AdminCommand {
@@ -60,7 +60,7 @@ function serverStats(context: ServerContext): object {
   };
 }
 
-function connection({ address, session, timeoutMs, openedAt, outstanding, traffic }: Peer): object {
+function connection({ address, session, timeoutMs, openedAt, outstanding, traffic }: ClientPeer): object {
   return {
     remote_socket_address: address,
     session_id: session,

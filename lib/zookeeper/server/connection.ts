@@ -9,7 +9,7 @@ import type { Identity, Query, QueryResult, Stat, TreeEvent } from '../machine/t
 import { ERROR, type ErrorName, OPERATION, RequestError } from '../wire/codes.js';
 import { JuteReader, JuteWriter, MalformedPacket } from '../wire/jute.js';
 import { authenticated, plainAddress } from './authentication.js';
-import { type Peer, type ServerContext, Traffic } from './context.js';
+import { type ClientPeer, type ServerContext, Traffic } from './context.js';
 import { answerWord } from './four-letter-words.js';
 import { type ConnectRequest, connectResponse, readConnect } from './handshake.js';
 import { PacketSocket, type Receiver } from './packet-socket.js';
@@ -34,7 +34,7 @@ interface Header {
   readonly receivedAtMs: number;
 }
 
-export class Connection implements ReadClient, Peer, Receiver {
+export class Connection implements ReadClient, ClientPeer, Receiver {
   readonly traffic = new Traffic();
   readonly address: string;
   readonly openedAt: number;

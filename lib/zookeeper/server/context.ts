@@ -4,11 +4,11 @@ import type { Clock } from '../../base/clock.js';
 import type { CellView } from '../../cell/types.js';
 import type { AnyCommand, Result, ZooKeeperMachine } from '../machine/types.js';
 import type { ZooKeeperSettings } from '../options.js';
-import type { Backlog } from './packet-socket.js';
+import type { OutputBacklog } from './packet-socket.js';
 import type { Watches } from './watches.js';
 
 /** A connection, as the server and the monitoring commands see it. */
-export interface Peer {
+export interface ClientPeer {
   /** 0 until the handshake completes. */
   readonly session: number;
   readonly address: string;
@@ -25,13 +25,13 @@ export interface ServerContext {
   readonly settings: ZooKeeperSettings;
   readonly clock: Clock;
   readonly watches: Watches;
-  readonly backlog: Backlog;
+  readonly backlog: OutputBacklog;
   /** All connections, including those without a session. */
-  readonly peers: ReadonlySet<Peer>;
+  readonly peers: ReadonlySet<ClientPeer>;
   readonly traffic: Traffic;
   /** Registers the connection of a session, and closes the session's previous connection. */
-  enter(peer: Peer): void;
-  leave(peer: Peer): void;
+  enter(peer: ClientPeer): void;
+  leave(peer: ClientPeer): void;
   /** Reports a bug. The client gets `SYSTEMERROR` and stays connected. */
   readonly report: (error: unknown) => void;
 }

@@ -1,5 +1,5 @@
 /** ZooKeeper's four-letter commands, sent instead of a first packet: `echo srvr | nc 127.0.0.1 2181`. */
-import type { Peer, ServerContext } from './context.js';
+import type { ClientPeer, ServerContext } from './context.js';
 import { conf, latencies, metrics, NOT_SERVING, outstandingOf, VERSION } from './statistics.js';
 
 const WORDS: Readonly<Record<string, (context: ServerContext) => string>> = {
@@ -42,16 +42,16 @@ function lines<T>(all: readonly T[], line: (one: T) => string): string {
   return all.map((one) => `${line(one)}\n`).join('');
 }
 
-const briefly = (peer: Peer): string => ` /${peer.address}[1](${packets(peer)})`;
+const briefly = (peer: ClientPeer): string => ` /${peer.address}[1](${packets(peer)})`;
 
-function inFull(peer: Peer): string {
+function inFull(peer: ClientPeer): string {
   if (peer.session === 0) return briefly(peer);
   const { min, mean, max } = latencies(peer);
   const session = `sid=0x${peer.session.toString(16)},est=${peer.openedAt},to=${peer.timeoutMs}`;
   return ` /${peer.address}[1](${packets(peer)},${session},minlat=${min},avglat=${mean},maxlat=${max})`;
 }
 
-const packets = ({ outstanding, traffic }: Peer): string =>
+const packets = ({ outstanding, traffic }: ClientPeer): string =>
   `queued=${outstanding},recved=${traffic.received},sent=${traffic.sent}`;
 
 function summary(context: ServerContext): string {

@@ -24,7 +24,7 @@ export interface Receiver {
 export class PacketSocket {
   readonly #socket: Socket;
   readonly #receiver: Receiver;
-  readonly #backlog: Backlog;
+  readonly #backlog: OutputBacklog;
   /**
    * How long the socket stays open without {@link keepOpen}, and after {@link end} if the client does not close its
    * side.
@@ -43,7 +43,7 @@ export class PacketSocket {
 
   constructor(
     socket: Socket,
-    { clock, settings, backlog }: { clock: Clock; settings: ZooKeeperSettings; backlog: Backlog },
+    { clock, settings, backlog }: { clock: Clock; settings: ZooKeeperSettings; backlog: OutputBacklog },
     receiver: Receiver,
   ) {
     this.#socket = socket;
@@ -156,7 +156,7 @@ const OWN_BYTES = 2 << 20;
 const SHARED_BYTES = 128 << 20;
 
 /** Limits the memory that unsent responses take, across all connections. */
-export class Backlog {
+export class OutputBacklog {
   readonly #behind = new Set<Socket>();
 
   /** Called after each write to a socket. Over the limit, it closes the connections with the most unsent output. */

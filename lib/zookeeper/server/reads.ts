@@ -3,11 +3,11 @@ import type { Identity, Query, QueryResult, Stat } from '../machine/types.js';
 import { ERROR, OPERATION, RequestError } from '../wire/codes.js';
 import { type JuteReader, type JuteWriter, MalformedPacket } from '../wire/jute.js';
 import { bytesOf, writeAcl, writeStat } from '../wire/records.js';
-import { setWatches, type Watcher, type Watches } from './watches.js';
+import { setWatches, type Watches, type WatchingClient } from './watches.js';
 import { readParts, writeLastPart, writePartHeader, writeRefusedPart } from './writes.js';
 
 /** The connection on whose behalf a read runs. */
-export interface ReadClient extends Watcher {
+export interface ReadClient extends WatchingClient {
   readonly session: number;
   readonly identities: readonly Identity[];
   readonly watches: Watches;

@@ -3,14 +3,14 @@ import type { Socket } from 'node:net';
 import type { Hono } from 'hono';
 import { type Clock, every } from '../../base/clock.js';
 import type { CellView } from '../../cell/types.js';
-import { type Listener, listenPlain, listenTls } from '../../gateway/listeners.js';
+import { listenPlain, listenTls, type PortListener } from '../../gateway/listeners.js';
 import type { Host, ProtocolServer, Sample, ServerLoad } from '../../gateway/protocol.js';
 import type { AnyCommand, Result, TreeEvent, ZooKeeperMachine } from '../machine/types.js';
 import type { ZooKeeperSettings } from '../options.js';
 import { addCommandRoutes } from './admin.js';
 import { Connection } from './connection.js';
-import { type Peer, type ServerContext, Traffic } from './context.js';
-import { Backlog } from './packet-socket.js';
+import { type ClientPeer, type ServerContext, Traffic } from './context.js';
+import { OutputBacklog } from './packet-socket.js';
 import { outstandingOf, samples } from './statistics.js';
 import { Watches } from './watches.js';
 
@@ -21,13 +21,13 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
   readonly clock: Clock;
   readonly report: (error: unknown) => void;
   readonly watches: Watches;
-  readonly backlog = new Backlog();
+  readonly backlog = new OutputBacklog();
   readonly traffic = new Traffic();
-  readonly peers = new Set<Peer>();
+  readonly peers = new Set<ClientPeer>();
   readonly #bindAddress: string;
-  readonly #bySession = new Map<number, Peer>();
-  #plain: Listener | undefined;
-  #tls: Listener | undefined;
+  readonly #bySession = new Map<number, ClientPeer>();
+  #plain: PortListener | undefined;
+  #tls: PortListener | undefined;
   #stopReaping = () => {};
 
   constructor(
@@ -57,12 +57,12 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
     this.#tls?.close();
   }
 
-  enter(peer: Peer): void {
+  enter(peer: ClientPeer): void {
     this.#bySession.get(peer.session)?.hangUp();
     this.#bySession.set(peer.session, peer);
   }
 
-  leave(peer: Peer): void {
+  leave(peer: ClientPeer): void {
     this.peers.delete(peer);
     if (this.#bySession.get(peer.session) === peer) this.#bySession.delete(peer.session);
   }
@@ -80,8 +80,8 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
   }
 
   load(): ServerLoad {
-    const { responses: answers, totalMs } = this.traffic;
-    return { clients: this.peers.size, outstanding: outstandingOf(this), responses: answers, totalMs };
+    const { responses, totalMs } = this.traffic;
+    return { clients: this.peers.size, outstanding: outstandingOf(this), responses, totalMs };
   }
 
   metrics(): Sample[] {

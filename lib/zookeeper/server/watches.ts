@@ -17,7 +17,7 @@ const ANY = MODE.standard | MODE.persistent | MODE.recursive;
 /** ZooKeeper's `Watcher.Event.EventType`. */
 const EVENT = { created: 1, deleted: 2, changed: 3, children: 4 } as const;
 
-export interface Watcher {
+export interface WatchingClient {
   notify(event: TreeEvent, packet: Buffer): void;
 }
 
@@ -48,18 +48,18 @@ export class Watches {
     return { watchers, paths: this.#data.paths + this.#children.paths, watches: this.size };
   }
 
-  watchData(path: string, watcher: Watcher): void {
+  watchData(path: string, watcher: WatchingClient): void {
     this.#checkLimit();
     this.#data.add(path, watcher, MODE.standard);
   }
 
-  watchChildren(path: string, watcher: Watcher): void {
+  watchChildren(path: string, watcher: WatchingClient): void {
     this.#checkLimit();
     this.#children.add(path, watcher, MODE.standard);
   }
 
   /** @param kind 0 for a persistent watch, 1 for a persistent recursive one */
-  add(path: string, watcher: Watcher, kind: number): void {
+  add(path: string, watcher: WatchingClient, kind: number): void {
     const mode = ADDED_MODE[kind];
     if (mode === undefined) throw new RequestError('MARSHALLINGERROR');
     this.#checkLimit();
@@ -68,16 +68,16 @@ export class Watches {
     if (mode === MODE.persistent) this.#children.add(path, watcher, mode);
   }
 
-  has(path: string, watcher: Watcher, kind: number): boolean {
+  has(path: string, watcher: WatchingClient, kind: number): boolean {
     return this.#listsOf(kind).some(({ list, mode }) => list.has(path, watcher, mode));
   }
 
   /** Returns whether the watch existed. */
-  remove(path: string, watcher: Watcher, kind: number): boolean {
+  remove(path: string, watcher: WatchingClient, kind: number): boolean {
     return this.#listsOf(kind).filter(({ list, mode }) => list.remove(path, watcher, mode)).length > 0;
   }
 
-  removeAll(watcher: Watcher): void {
+  removeAll(watcher: WatchingClient): void {
     this.#data.removeAll(watcher);
     this.#children.removeAll(watcher);
   }
@@ -121,7 +121,7 @@ function notification({ type, path }: TreeEvent, zxid: number): Buffer {
     .packet();
 }
 
-interface Client extends Watcher {
+interface Client extends WatchingClient {
   readonly watches: Watches;
   /**
    * Undefined if the node does not exist. No ACL check is needed, because the watch was authorized when it was first
@@ -166,8 +166,8 @@ export function setWatches(packet: JuteReader, client: Client, withPersistent: b
 /** The watchers of each path, for one kind of change: ZooKeeper's `WatchManager`. */
 class WatchList {
   /** The mode flags of each watcher, by path. */
-  readonly #watchers = new Map<string, Map<Watcher, number>>();
-  readonly #paths = new Map<Watcher, Set<string>>();
+  readonly #watchers = new Map<string, Map<WatchingClient, number>>();
+  readonly #paths = new Map<WatchingClient, Set<string>>();
   #recursive = 0;
   #size = 0;
 
@@ -180,12 +180,12 @@ class WatchList {
     return this.#watchers.size;
   }
 
-  get watchers(): Iterable<Watcher> {
+  get watchers(): Iterable<WatchingClient> {
     return this.#paths.keys();
   }
 
-  add(path: string, watcher: Watcher, mode: number): void {
-    const watchers = this.#watchers.get(path) ?? new Map<Watcher, number>();
+  add(path: string, watcher: WatchingClient, mode: number): void {
+    const watchers = this.#watchers.get(path) ?? new Map<WatchingClient, number>();
     const modes = watchers.get(watcher) ?? 0;
     if (watchers.size === 0) this.#watchers.set(path, watchers);
     if (modes === 0) {
@@ -197,12 +197,12 @@ class WatchList {
     this.#setModes(path, watcher, watchers, modes, modes | mode);
   }
 
-  has(path: string, watcher: Watcher, mode: number = ANY): boolean {
+  has(path: string, watcher: WatchingClient, mode: number = ANY): boolean {
     return ((this.#watchers.get(path)?.get(watcher) ?? 0) & mode) !== 0;
   }
 
   /** Returns whether the watch existed. */
-  remove(path: string, watcher: Watcher, mode: number = ANY): boolean {
+  remove(path: string, watcher: WatchingClient, mode: number = ANY): boolean {
     const watchers = this.#watchers.get(path);
     const modes = watchers?.get(watcher) ?? 0;
     if (watchers === undefined || (modes & mode) === 0) return false;
@@ -210,13 +210,13 @@ class WatchList {
     return true;
   }
 
-  removeAll(watcher: Watcher): void {
+  removeAll(watcher: WatchingClient): void {
     for (const path of [...(this.#paths.get(watcher) ?? [])]) this.remove(path, watcher);
   }
 
   /** Returns the watchers of a change at this path, and removes the one-time watches. */
-  fire(path: string): Set<Watcher> {
-    const fired = new Set<Watcher>();
+  fire(path: string): Set<WatchingClient> {
+    const fired = new Set<WatchingClient>();
     const watchers = this.#watchers.get(path);
     for (const [watcher, modes] of watchers ?? []) {
       fired.add(watcher);
@@ -228,7 +228,7 @@ class WatchList {
     return fired;
   }
 
-  #fireAbove(path: string, fired: Set<Watcher>): void {
+  #fireAbove(path: string, fired: Set<WatchingClient>): void {
     for (let above = path; above !== '/'; ) {
       above = above.slice(0, Math.max(1, above.lastIndexOf('/')));
       for (const [watcher, modes] of this.#watchers.get(above) ?? []) {
@@ -237,7 +237,13 @@ class WatchList {
     }
   }
 
-  #setModes(path: string, watcher: Watcher, watchers: Map<Watcher, number>, before: number, after: number): void {
+  #setModes(
+    path: string,
+    watcher: WatchingClient,
+    watchers: Map<WatchingClient, number>,
+    before: number,
+    after: number,
+  ): void {
     this.#recursive += Number((after & MODE.recursive) !== 0) - Number((before & MODE.recursive) !== 0);
     if (after !== 0) return void watchers.set(watcher, after);
     this.#size--;

@@ -1,11 +1,11 @@
 /** Write requests: decodes them into state machine commands, and encodes the results. */
-import type { Create, Multi, MultiResult, NodeKind, Operation, OperationResult, Result } from '../machine/types.js';
+import type { Create, Multi, MultiResult, NodeKind, OperationResult, Result, TreeOperation } from '../machine/types.js';
 import { ERROR, OPERATION, RequestError } from '../wire/codes.js';
 import { type JuteReader, type JuteWriter, MalformedPacket } from '../wire/jute.js';
 import { dataOf, readAcl, writeStat } from '../wire/records.js';
 
 interface Write {
-  readonly read: (packet: JuteReader) => Operation;
+  readonly read: (packet: JuteReader) => TreeOperation;
   readonly encode: (reply: JuteWriter, done: OperationResult) => void;
 }
 
@@ -69,7 +69,7 @@ export function isWrite(operation: number): boolean {
 
 /** A decoded command, with the encoder of its response. */
 export interface WriteRequest {
-  readonly command: Operation | Multi;
+  readonly command: TreeOperation | Multi;
   /** @throws RequestError if the command was rejected */
   readonly encode: (reply: JuteWriter, result: Result) => void;
 }

@@ -26,24 +26,24 @@ export interface Packet {
 }
 
 /** The credentials for resuming a session. */
-export interface Session {
+export interface ClientSession {
   /** A real ZooKeeper uses all 64 bits. */
   readonly id: bigint;
   readonly password: Buffer;
 }
 
-export interface ConnectOptions {
+export interface WireConnectOptions {
   /** Default: `127.0.0.1`. */
   readonly host?: string;
   /** The requested session timeout. Default: 30,000. */
   readonly timeoutMs?: number;
   /** Default: a new session. */
-  readonly session?: Session;
+  readonly session?: ClientSession;
   /** The last zxid that the client claims to have seen. Default: 0. */
   readonly lastZxid?: number;
 }
 
-const NEW: Session = { id: 0n, password: Buffer.alloc(16) };
+const NEW: ClientSession = { id: 0n, password: Buffer.alloc(16) };
 const MAX_PACKET_BYTES = 1 << 24;
 
 export const readLong = (from: JuteReader): bigint => (BigInt(from.int()) << 32n) | BigInt(from.int() >>> 0);
@@ -61,7 +61,7 @@ export class WireClient {
   /** Every packet since the handshake, in order. The caller removes those that it no longer needs. */
   readonly packets: Packet[] = [];
   /** An `id` of 0 means that the session has expired. */
-  session: Session = NEW;
+  session: ClientSession = NEW;
   timeoutMs = 0;
   /** Resolves when either side closes the connection. */
   readonly closed: Promise<void>;
@@ -74,7 +74,7 @@ export class WireClient {
   #xid = 0;
 
   /** Opens or resumes a session. */
-  static async connect(port: number, options: ConnectOptions = {}): Promise<WireClient> {
+  static async connect(port: number, options: WireConnectOptions = {}): Promise<WireClient> {
     const client = new WireClient(port, options.host);
     await client.open(options);
     return client;
@@ -94,7 +94,7 @@ export class WireClient {
   }
 
   /** @throws Error if the server closes the connection without a response */
-  async open({ timeoutMs = 30_000, session = NEW, lastZxid = 0 }: ConnectOptions = {}): Promise<void> {
+  async open({ timeoutMs = 30_000, session = NEW, lastZxid = 0 }: WireConnectOptions = {}): Promise<void> {
     const request = new JuteWriter().int(0).long(lastZxid).int(timeoutMs);
     const answer = new Promise<JuteReader>((resolve) => {
       this.#opened = resolve;

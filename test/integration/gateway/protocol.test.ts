@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { type Gateway, type GatewayOptions, startGateway } from '../../../lib/gateway/gateway.js';
-import { type Listener, listenPlain } from '../../../lib/gateway/listeners.js';
+import { listenPlain, type PortListener } from '../../../lib/gateway/listeners.js';
 import type { Protocol } from '../../../lib/gateway/protocol.js';
 import { until } from '../../support/until.js';
 
@@ -27,7 +27,7 @@ const counter: Protocol<Counter, number, number, number, { readonly port: number
   inspector: { size: () => ({ nodes: 1, bytes: 8 }), node: () => undefined, ownedBy: () => 0 },
   configure: (options, host) => (cell) => {
     const clients = new Set<Socket>();
-    let listener: Listener | undefined;
+    let listener: PortListener | undefined;
     let responses = 0;
     const accept = (socket: Socket) => {
       clients.add(socket);

@@ -4,7 +4,11 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod/mini';
 import type { Item } from '../../../lib/dynamo/item.js';
 import type { Reply } from '../../../lib/lease/store.js';
-import { LEADERSHIP_EVENTS, type LeadershipEventType, VACANCY_EVENTS } from '../../../lib/names/leadership-events.js';
+import {
+  LEADERLESS_EVENTS,
+  LEADERSHIP_EVENTS,
+  type LeadershipEventType,
+} from '../../../lib/names/leadership-events.js';
 import { METRICS } from '../../../lib/names/metrics.js';
 import {
   changeOf,
@@ -260,8 +264,8 @@ describe('the schemas', () => {
   });
 
   test('every vacancy event is a leadership event', () => {
-    for (const type of VACANCY_EVENTS) expect(Object.values(LEADERSHIP_EVENTS)).toContain(type);
-    expect(VACANCY_EVENTS).not.toContain('Leader Elected');
+    for (const type of LEADERLESS_EVENTS) expect(Object.values(LEADERSHIP_EVENTS)).toContain(type);
+    expect(LEADERLESS_EVENTS).not.toContain('Leader Elected');
   });
 });
 

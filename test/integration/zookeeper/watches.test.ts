@@ -6,7 +6,7 @@ import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
-import { type Session, WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { type ClientSession, WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
 import { until } from '../../support/until.js';
@@ -24,7 +24,7 @@ class Watcher {
   readonly known = new Map<string, string | undefined>();
   readonly #watched = new Map<string, 'there' | 'absent'>();
   #lastZxid = 0;
-  #session: Session | undefined;
+  #session: ClientSession | undefined;
 
   constructor(
     private readonly ports: readonly number[],

@@ -10,12 +10,9 @@ const health = at('lib/election/term/health.ts');
 const succession = at('lib/election/roster/succession.ts');
 
 /** A win that is only discovered in the record must grant no lease time. */
-const RECOGNISED = 'return this.#onWin({ record: record!, sentAt: undefined,';
+const RECOGNISED = 'record: record!,\n          sentAt: undefined,';
 const recognisedFromNow = (kind: 'bid' | 'challenge') =>
-  acquisition(
-    RECOGNISED,
-    `return this.#onWin({ record: record!, sentAt: claim.kind === '${kind}' ? this.context.clock.now() : undefined,`,
-  );
+  acquisition(RECOGNISED, `record: record!, sentAt: claim.kind === '${kind}' ? this.context.clock.now() : undefined,`);
 
 export const CANDIDATE_MUTANTS: readonly Mutant[] = [
   {

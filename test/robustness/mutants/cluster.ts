@@ -20,7 +20,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     breaks: 'S13',
     patches: [
       sightings(
-        'this.#judge(observation, now) ===',
+        'this.#evaluate(observation, now) ===',
         'this.unchangedMs({ incarnation } as MemberEntry, now) > 5000 || "" ===',
       ),
     ],

@@ -157,7 +157,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 279,
     name: "a challenger mistakes its own unacknowledged renewal for a clone's",
     breaks: 'b leads',
-    patches: [acquisition(' && !marks.includes(record!.mark!)', '')],
+    patches: [acquisition(' && !nonces.includes(record!.mark!)', '')],
     by: { scenario: HANDED_LATE },
   },
   {

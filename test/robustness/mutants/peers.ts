@@ -39,8 +39,8 @@ export const PEERS_MUTANTS: readonly Mutant[] = [
     breaks: 'S13',
     patches: [
       expiry(
-        'const silent = held.filter((entry) => this.isUnchangedForLease(entry, now));',
-        'const silent = held.filter((entry) => [...this.context.suspicionChecks].some((suspects) => suspects(entry.incarnation)));',
+        'const unresponsive = held.filter((entry) => this.isUnchangedForLease(entry, now));',
+        'const unresponsive = held.filter((entry) => [...this.context.suspicionChecks].some((suspects) => suspects(entry.incarnation)));',
       ),
     ],
     by: PARTITIONED,

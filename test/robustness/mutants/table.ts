@@ -249,8 +249,8 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     breaks: 'S2',
     patches: [
       watcher(
-        'since: isNewVersion ? at : last.since };',
-        'since: isNewVersion ? { mono: at.mono - Math.max(0, at.wall - (record?.renewedAt ?? at.wall)), wall: at.wall - Math.max(0, at.wall - (record?.renewedAt ?? at.wall)) } : last.since };',
+        'since: isNewVersion ? at : last.since,',
+        'since: isNewVersion ? { mono: at.mono - Math.max(0, at.wall - (record?.renewedAt ?? at.wall)), wall: at.wall - Math.max(0, at.wall - (record?.renewedAt ?? at.wall)) } : last.since,',
       ),
     ],
     by: seeds(100),
@@ -278,7 +278,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     number: 70,
     name: "a holder's writes do not compare the write nonce",
     breaks: 'simulated',
-    patches: [writes("[...ofTerm(office), oneOf('mark', marks.known)]", 'ofTerm(office)')],
+    patches: [writes("  oneOf('mark', marks.known),\n];", '];')],
     by: { engine: true },
   },
   {

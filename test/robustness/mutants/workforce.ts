@@ -113,7 +113,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     breaks: 'S16',
     patches: [
       tasks("[isOpen, is('attempt', attempt), ...READABLE]", "[isOpen, present('attempt'), ...READABLE]"),
-      tasks('either, is, INCREMENT', 'either, is, present, INCREMENT'),
+      tasks('either, INCREMENT, is,', 'either, INCREMENT, is, present,'),
     ],
     by: LATE_END,
   },

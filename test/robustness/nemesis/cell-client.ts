@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { create, set } from '../../../bench/zookeeper-client.js';
 import type { SeededRandom } from '../../../lib/base/seeded-random.js';
-import { type Packet, type Session, WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { type ClientSession, type Packet, WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import type { Received } from './watch-checker.js';
 
@@ -41,7 +41,7 @@ export class CellClient {
   #isWatching = false;
   /** The replies that concern the watched node. */
   readonly #ofWatched = new WeakMap<Packet, Received>();
-  #session: Session | undefined;
+  #session: ClientSession | undefined;
   /** The number of sessions it has had. Each owns an ephemeral node. */
   sessions = 0;
   /** Its session's ephemeral node, once the create was acknowledged. */

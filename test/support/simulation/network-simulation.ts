@@ -3,13 +3,13 @@ import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { Fault } from '../../../lib/simulation/election/faults.js';
 import { faultFree } from '../../../lib/simulation/election/settings.js';
 import { Table } from '../../../lib/simulation/election/table.js';
-import type { Machine } from '../../../lib/simulation/kernel/machine.js';
+import type { SimulatedHost } from '../../../lib/simulation/kernel/machine.js';
 import type { Link, Networked } from '../../../lib/simulation/kernel/network.js';
 import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
 
 /** One process, as the network sees it. */
 export interface Node {
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly link: Link;
 }
 

@@ -9,7 +9,7 @@ import { Election } from '../../../lib/election/election.js';
 import type { Leadership } from '../../../lib/election/term/leadership.js';
 import { SimulatedStore } from '../../../lib/simulation/election/store.js';
 import { Table } from '../../../lib/simulation/election/table.js';
-import { Machine } from '../../../lib/simulation/kernel/machine.js';
+import { SimulatedHost } from '../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
 import { CALM } from '../../support/simulation/election/scenarios.js';
 
@@ -31,7 +31,7 @@ async function outageOf(
   const world = new Scheduler(new SeededRandom(1 + phase));
   const endings: (string | undefined)[] = [];
   const table = new Table(world, (_, is) => is?.holder === undefined && endings.push(is?.reason));
-  const machine = new Machine(world, 1, 0);
+  const machine = new SimulatedHost(world, 1, 0);
   const network = { world, table, settings: CALM, ceased: { faults: true }, injected: {} };
   const store = new SimulatedStore(network, machine, { sends: true, hears: true });
   const election = new Election(

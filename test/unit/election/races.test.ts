@@ -7,7 +7,7 @@ import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { Election, type ElectionOptions } from '../../../lib/index.js';
 import { SimulatedStore } from '../../../lib/simulation/election/store.js';
 import { Table } from '../../../lib/simulation/election/table.js';
-import { Machine } from '../../../lib/simulation/kernel/machine.js';
+import { SimulatedHost } from '../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
 import { CALM } from '../../support/simulation/election/directed.js';
 
@@ -16,7 +16,7 @@ function setUp() {
   const table = new Table(world, () => {});
   const network = { world, table, settings: CALM, ceased: { faults: true }, injected: {} };
   const candidate = (options: Partial<ElectionOptions>) => {
-    const machine = new Machine(world, 1, 0);
+    const machine = new SimulatedHost(world, 1, 0);
     const { clock, chance } = machine;
     const store = new SimulatedStore(network, machine, { sends: true, hears: true });
     const election = new Election({ name: 'billing', tableName: 'none', ...options }, { store, clock, chance });

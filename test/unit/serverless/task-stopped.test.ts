@@ -1,6 +1,6 @@
 /** Release on crash: which stopped task revokes which leader, and when that confirms its death. */
 import { describe, expect } from 'vitest';
-import { parseTaskState, revokeStoppedLeader, type TaskState } from '../../../lib/serverless/task-stopped.js';
+import { type EcsTaskState, parseTaskState, revokeStoppedLeader } from '../../../lib/serverless/task-stopped.js';
 import { test } from '../../support/virtual-scene.js';
 
 const TASK = '3eb5301983c54a0e8c2ee4f3bb6a4e4f';
@@ -28,7 +28,7 @@ const stopped = (detail: object = {}) => ({
 
 describe('parsing the event', () => {
   const on = { taskId: TASK, stopped: true };
-  test.each<[string, object, TaskState]>([
+  test.each<[string, object, EcsTaskState]>([
     ['Fargate', {}, { ...on, isProof: true }],
     ['an EC2 instance', { launchType: 'EC2' }, { ...on, isProof: false }],
     ['elsewhere', { launchType: 'EXTERNAL' }, { ...on, isProof: false }],
@@ -55,7 +55,7 @@ describe('parsing the event', () => {
   });
 });
 
-const FARGATE: TaskState = { taskId: TASK, stopped: true, isProof: true };
+const FARGATE: EcsTaskState = { taskId: TASK, stopped: true, isProof: true };
 
 describe('the leader', () => {
   test('on a stopped Fargate task is confirmed dead, so its successor need not wait for the lease', async ({

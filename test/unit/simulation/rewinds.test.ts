@@ -9,7 +9,7 @@ import type { Fault } from '../../../lib/simulation/election/faults.js';
 import { observed } from '../../../lib/simulation/election/observed-leadership.js';
 import { simulate } from '../../../lib/simulation/election/run.js';
 import { Table } from '../../../lib/simulation/election/table.js';
-import { Machine } from '../../../lib/simulation/kernel/machine.js';
+import { SimulatedHost } from '../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
 import { CALM } from '../../support/simulation/election/scenarios.js';
 
@@ -69,7 +69,7 @@ function leads(world: Scheduler, { holder = 'nobody', term, attempt }: LeaseReco
     assertHeld: () => {},
     fence: { check },
   };
-  return observed(new Machine(world, 1, 0), leadership as unknown as Leadership, 10_000);
+  return observed(new SimulatedHost(world, 1, 0), leadership as unknown as Leadership, 10_000);
 }
 
 const history = (id: string): CandidateHistory => ({

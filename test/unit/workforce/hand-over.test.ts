@@ -4,7 +4,7 @@ import type { Instant } from '../../../lib/base/clock.js';
 import { AgeTracker } from '../../../lib/lease/observed-age.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import { isFree, type OwnerState } from '../../../lib/workforce/lanes/assign.js';
-import { judgeLane, laneRemainingMs } from '../../../lib/workforce/lanes/held-lane.js';
+import { laneRemainingMs, laneStatus } from '../../../lib/workforce/lanes/held-lane.js';
 import { type Lane, STOPPED } from '../../../lib/workforce/lanes/plan.js';
 
 const LEASE_MS = 10_000;
@@ -91,7 +91,7 @@ describe('at every timing of a drain, the owner has stopped before the lane is f
     const served = (t: number): Lane => (t >= drainedAt ? REVOKED : OWNED);
     let readAt = at(0);
     for (let sent = 0; sent <= 20_000; sent += 1_000) {
-      if (judgeLane('m1.w', served(sent + ownerLate)) === 'mine') readAt = at(sent * rate.owner);
+      if (laneStatus('m1.w', served(sent + ownerLate)) === 'mine') readAt = at(sent * rate.owner);
     }
     let stopsAt = 0;
     while (laneRemainingMs(readAt, at(stopsAt * rate.owner), { leaseMs: LEASE_MS, drift: DRIFT }, 1e9) > 0)

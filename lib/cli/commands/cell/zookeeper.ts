@@ -116,11 +116,11 @@ function addCommands(cell: Command, toAction: ToAction): void {
 }
 
 async function importTree(call: CommandCall<ImportFlags>): Promise<number> {
-  const { args: words, options, connection, print, json } = call;
+  const { args, options, connection, print, json } = call;
   const { cell: name, user, lease, cutOver, undo } = options;
   if (cutOver && undo) throw usage('--cut-over and --undo exclude each other.');
-  const [, host, port] = /^(.+):(\d{1,5})$/.exec(words[0]!) ?? [];
-  if (host === undefined) throw usage(`Expected a host and a port, such as zk1:2181, but found ${words[0]}.`);
+  const [, host, port] = /^(.+):(\d{1,5})$/.exec(args[0]!) ?? [];
+  if (host === undefined) throw usage(`Expected a host and a port, such as zk1:2181, but found ${args[0]}.`);
   const { client, tableName } = connection;
   const leaseMs = lease === undefined ? undefined : parseDurationMs('--lease', lease);
   await checkCellTable(call, name, 'refuse'); // an import deletes the nodes that the source lacks
@@ -139,7 +139,7 @@ async function importTree(call: CommandCall<ImportFlags>): Promise<number> {
     if (undo) {
       const restored = await migration.undo();
       if (options.json) json({ restored });
-      else print(`Clients can write at ${words[0]} again: the ACLs of ${restored} nodes were restored.`);
+      else print(`Clients can write at ${args[0]} again: the ACLs of ${restored} nodes were restored.`);
     } else if (cutOver) report(await migration.cutOver(), 'cutOver');
     else {
       let last: Imported | undefined;

@@ -25,8 +25,8 @@ export function registerBrake(program: Command, toAction: ToAction): void {
     .action(toAction(release));
 }
 
-async function release({ args: words, connection, options, print, note, json }: CommandCall<object>): Promise<number> {
-  await using cluster = await connection.cluster(words[0]!);
+async function release({ args, connection, options, print, note, json }: CommandCall<object>): Promise<number> {
+  await using cluster = await connection.cluster(args[0]!);
   const signal = terminationSignal();
   note(`tenure: Watching the members of ${cluster.name} for one lease.`);
   const began = performance.now();

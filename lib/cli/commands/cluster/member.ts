@@ -41,10 +41,10 @@ export function registerMember(program: Command, toAction: ToAction): void {
 }
 
 async function override(
-  { args: words, connection, options, print, note, json }: CommandCall<MemberOptions>,
+  { args, connection, options, print, note, json }: CommandCall<MemberOptions>,
   status: StatusArgument,
 ): Promise<number> {
-  const [name, id] = words as [string, string];
+  const [name, id] = args as [string, string];
   await using cluster = await connection.cluster(name);
   await cluster.override(id, status === 'up' ? undefined : status, { why: options.why });
   const member = (await cluster.members()).find((one) => one.id === id);

@@ -30,16 +30,8 @@ export function registerMembers(program: Command, toAction: ToAction): void {
 
 const HEAD = ['ID', 'STATUS', 'ADDRESS', 'ZONE', 'FOR', 'METADATA'];
 
-async function list({
-  args: words,
-  connection,
-  options,
-  print,
-  note,
-  json,
-  style,
-}: CommandCall<object>): Promise<number> {
-  await using cluster = await connection.cluster(words[0]!);
+async function list({ args, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
+  await using cluster = await connection.cluster(args[0]!);
   const malformed: string[] = [];
   cluster.on('error', ({ message }) => malformed.push(message));
   const members = await cluster.members();
@@ -61,16 +53,8 @@ function overrideLine({ id, status, why, setAt }: Override, members: readonly Me
   return `An operator set ${plainText(id, MAX_COLUMN_CHARS)}${absent} to ${status}${ago}${reason}`;
 }
 
-async function watch({
-  args: words,
-  connection,
-  options,
-  print,
-  note,
-  json,
-  style,
-}: CommandCall<object>): Promise<number> {
-  await using cluster = await connection.cluster(words[0]!);
+async function watch({ args, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
+  await using cluster = await connection.cluster(args[0]!);
   cluster.on('error', (error) => note(`tenure: ${explainError(error, connection).message}`));
   for await (const change of cluster.watch({ signal: terminationSignal() })) {
     if (options.json) json({ at: Date.now(), ...change });

@@ -23,8 +23,8 @@ export function registerHistory(program: Command, toAction: ToAction): void {
     .action(toAction(history));
 }
 
-async function history({ args: words, connection, options, print, note, json }: CommandCall<object>): Promise<number> {
-  const name = words[0]!;
+async function history({ args, connection, options, print, note, json }: CommandCall<object>): Promise<number> {
+  const name = args[0]!;
   await using election = connection.election(name); // validates the name
   const { events, malformed } = await allChanges(connection, election.name);
   if (options.json) json(events.map(changeJson));

@@ -30,11 +30,11 @@ export function registerList(program: Command, toAction: ToAction): void {
 const HEAD = ['ELECTION', 'STATE', 'TERM', 'LEADER', 'FOR', 'LEASE LEFT', 'PREVIOUS'];
 
 async function list({ connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
-  const { statuses: offices, malformed } = await allElections(connection.client, connection.tableName);
-  if (options.json) json(offices.map(statusJson));
-  else if (offices.length === 0) note(`There are no elections in table ${connection.tableName} ${connection.place}.`);
+  const { statuses, malformed } = await allElections(connection.client, connection.tableName);
+  if (options.json) json(statuses.map(statusJson));
+  else if (statuses.length === 0) note(`There are no elections in table ${connection.tableName} ${connection.place}.`);
   else {
-    for (const line of asTable(HEAD, offices.map(row), style)) print(line);
+    for (const line of asTable(HEAD, statuses.map(row), style)) print(line);
   }
   for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);
   return malformed.length > 0 ? EXIT.failed : EXIT.done;

@@ -43,10 +43,10 @@ export function registerRevoke(program: Command, toAction: ToAction): void {
 }
 
 async function revoke(call: CommandCall<RevokeOptions>): Promise<number> {
-  const { options, connection, args: words } = call;
+  const { options, connection, args } = call;
   const { dead = false } = options;
   const term = termOf(options.term);
-  await using election = connection.election(words[0]!);
+  await using election = connection.election(args[0]!);
   const before = await election.leader();
   const printOutcome = outcomePrinter(call, 'revoked');
   // --dead may follow an earlier revoke, which has already cleared the holder.

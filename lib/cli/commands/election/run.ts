@@ -87,8 +87,8 @@ Examples:
 }
 
 async function run(call: CommandCall<RunFlags>): Promise<number> {
-  const { args: words, options, connection } = call;
-  const [name = '', ...command] = words;
+  const { args, options, connection } = call;
+  const [name = '', ...command] = args;
   if (process.platform === 'win32')
     throw new Failure('`tenure run` needs process groups, which Windows does not have.');
   const { candidate, graceMs, killMs, once, endsWhenLost, limits } = settingsOf(options);

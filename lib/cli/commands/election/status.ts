@@ -66,11 +66,11 @@ async function status(call: CommandCall<StatusFlags>): Promise<number> {
 }
 
 async function statusOfAll({ connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
-  const { statuses: offices, malformed } = await allElections(connection.client, connection.tableName);
-  if (options.json) json(offices.map(statusJson));
-  else if (offices.length === 0) note(`There are no elections in table ${connection.tableName} ${connection.place}.`);
+  const { statuses, malformed } = await allElections(connection.client, connection.tableName);
+  if (options.json) json(statuses.map(statusJson));
+  else if (statuses.length === 0) note(`There are no elections in table ${connection.tableName} ${connection.place}.`);
   else {
-    const blocks = offices.map((leader, at) => [...(at === 0 ? [] : ['']), ...describe(leader, style)]);
+    const blocks = statuses.map((leader, at) => [...(at === 0 ? [] : ['']), ...describe(leader, style)]);
     for (const line of blocks.flat()) print(line);
   }
   for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);

@@ -34,9 +34,9 @@ Examples:
 }
 
 async function watch(call: CommandCall<object>): Promise<number> {
-  const { args: words, connection, options, print, note, json, style } = call;
+  const { args, connection, options, print, note, json, style } = call;
   const termination = terminationSignal();
-  const width = Math.max(0, ...words.map((word) => word.length));
+  const width = Math.max(0, ...args.map((word) => word.length));
   const show = (status: LeaderStatus) => {
     if (options.json) return json({ at: Date.now(), ...statusJson(status) });
     const time = new Date().toISOString();
@@ -51,7 +51,7 @@ async function watch(call: CommandCall<object>): Promise<number> {
     });
     for await (const status of election.observe({ signal: termination })) show(status);
   };
-  if (words.length > 0) await Promise.all(words.map(follow));
+  if (args.length > 0) await Promise.all(args.map(follow));
   else await followAll(call, follow, termination);
   return EXIT.done;
 }

@@ -54,7 +54,7 @@ export function registerAgent(program: Command, toAction: ToAction): void {
 const repeated = (name: string, others: readonly string[] = []): readonly string[] => [...others, name];
 
 async function serve(call: CommandCall<AgentFlags>): Promise<number> {
-  const { args: words, connection, options, print, note, json } = call;
+  const { args, connection, options, print, note, json } = call;
   const { port, host, tokenFile, beyondThisMachine, allowHost, cluster } = options;
   await preflight(call);
   // Loaded lazily, to keep the start-up of other commands short.
@@ -63,7 +63,7 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
     ...{ tableName: connection.tableName, client: connection.client, port, host, beyondThisMachine },
     ...(options.token ? { tokenFile } : { token: false }),
     allowedHosts: allowHost,
-    elections: words.length > 0 ? [...words] : undefined,
+    elections: args.length > 0 ? [...args] : undefined,
     clusters: cluster,
     report: (error) => note(`tenure: ${explainError(error, connection).message}`),
   });

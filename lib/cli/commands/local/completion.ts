@@ -40,12 +40,12 @@ Examples:
     .action(toAction<object>((call) => complete(program, call)));
 }
 
-async function completion({ args: words }: CommandCall<object>): Promise<number> {
-  writeOut(`${COMPLETION_SCRIPTS[words[0] as keyof typeof COMPLETION_SCRIPTS]}\n`);
+async function completion({ args }: CommandCall<object>): Promise<number> {
+  writeOut(`${COMPLETION_SCRIPTS[args[0] as keyof typeof COMPLETION_SCRIPTS]}\n`);
   return EXIT.done;
 }
 
-async function complete(program: Command, { args: words, options }: CommandCall<object>): Promise<number> {
+async function complete(program: Command, { args, options }: CommandCall<object>): Promise<number> {
   const names: Names = {
     elections: (given) =>
       lookUpNames(tableGiven(given, options), (connection, client) => electionNames(client, connection.tableName)),
@@ -57,16 +57,16 @@ async function complete(program: Command, { args: words, options }: CommandCall<
       }),
   };
   // Written unescaped: suggestions contain no control characters, and the tab is the separator.
-  for (const { value, about } of await suggest(program, words, names)) writeOut(`${value}\t${about}\n`);
+  for (const { value, about } of await suggest(program, args, names)) writeOut(`${value}\t${about}\n`);
   return EXIT.done;
 }
 
 /** The connection options on the line being completed. */
-function tableGiven(words: readonly string[], options: SharedOptions): SharedOptions {
+function tableGiven(args: readonly string[], options: SharedOptions): SharedOptions {
   const given = (name: string) => {
-    const at = words.lastIndexOf(`--${name}`);
-    const joined = words.findLast((word) => word.startsWith(`--${name}=`));
-    return at >= 0 ? words[at + 1] : joined?.slice(name.length + 3);
+    const at = args.lastIndexOf(`--${name}`);
+    const joined = args.findLast((word) => word.startsWith(`--${name}=`));
+    return at >= 0 ? args[at + 1] : joined?.slice(name.length + 3);
   };
   return {
     ...options,
@@ -112,12 +112,12 @@ interface Names {
 
 /** @param written the words after the program name, as typed; the last may be empty */
 export async function suggest(program: Command, written: readonly string[], names: Names): Promise<Suggestion[]> {
-  const words = written.map(unquoted);
-  const current = words.at(-1) ?? '';
-  const { command, operands, awaiting, verbatim } = walk(program, words.slice(0, -1));
+  const args = written.map(unquoted);
+  const current = args.at(-1) ?? '';
+  const { command, operands, awaiting, verbatim } = walk(program, args.slice(0, -1));
   if (verbatim) return []; // the user's own command
   const matching = (found: Suggestion[]) => found.filter(({ value }) => value.startsWith(current));
-  const given = words.slice(0, -1);
+  const given = args.slice(0, -1);
   if (awaiting?.long === '--to' && operands[0] !== undefined) {
     return matching(asWords(await names.standbys(given, operands[0]), 'a standby'));
   }
@@ -167,11 +167,11 @@ const asWords = (names: readonly string[], about: string): Suggestion[] =>
 const unquoted = (word: string): string => word.replace(/\\(.)|['"]/g, '$1');
 
 /** Parses the words before the current one. */
-function walk(program: Command, words: readonly string[]) {
+function walk(program: Command, args: readonly string[]) {
   let command = program;
   const operands: string[] = [];
   let awaiting: Option | undefined;
-  for (const word of words) {
+  for (const word of args) {
     if (awaiting !== undefined) {
       awaiting = undefined;
       continue;

@@ -30,15 +30,15 @@ export function registerConsole(program: Command, toAction: ToAction): void {
 }
 
 async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
-  const { args: words, connection, options, print, json } = call;
+  const { args, connection, options, print, json } = call;
   const { client, tableName } = connection;
   if (options.cell !== undefined) return serveCell(call, options.cell);
   const found = await electionNames(client, tableName); // fail fast if the table cannot be read
   // Loaded lazily, to keep the start-up of other commands short.
   const { startConsole, tableSource } = await import('../../../console/console.js');
-  const elections = words.length > 0 ? words : () => electionNames(client, tableName);
+  const elections = args.length > 0 ? args : () => electionNames(client, tableName);
   const page = await startConsole({ source: tableSource({ tableName, client, elections }), port: options.port });
-  if (options.json) json({ url: page.url, viewUrl: page.viewUrl, elections: words.length > 0 ? words : found });
+  if (options.json) json({ url: page.url, viewUrl: page.viewUrl, elections: args.length > 0 ? args : found });
   else {
     print(page.url);
     print(`Ctrl-C stops it. Read-only view: ${page.viewUrl}`);
@@ -49,8 +49,8 @@ async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
 }
 
 async function serveCell(call: CommandCall<ConsoleFlags>, cell: string): Promise<number> {
-  const { args: words, connection, options, print, json } = call;
-  if (words.length > 0) throw usage('--cell cannot be combined with election names.');
+  const { args, connection, options, print, json } = call;
+  if (args.length > 0) throw usage('--cell cannot be combined with election names.');
   const { client, tableName } = connection;
   await checkCellTable(call, cell);
   const { openCellConsole } = await import('../../../console/cell-source.js');

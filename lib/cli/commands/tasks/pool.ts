@@ -28,11 +28,11 @@ export const TASKS_TABLE_HELP = 'the tasks table for a new pool (default: TENURE
  * @throws Failure if the pool does not exist and no tasks table is given
  */
 export async function withPool(
-  { args: words, connection, warn }: CommandCall<object>,
+  { args, connection, warn }: CommandCall<object>,
   use: (opened: OpenPool) => Promise<number>,
   { tasksTable, ...ofCluster }: PoolFlags & Pick<ClusterOptions, 'leaseMs'> = {},
 ): Promise<number> {
-  const title = words[0]!;
+  const title = args[0]!;
   const [clusterName, name, ...rest] = title.split('/');
   if (!clusterName || !name || rest.length > 0) {
     throw usage(`The pool must be named with its cluster, as in shop/sums, but is ${show(title)}.`);

@@ -34,17 +34,9 @@ export function registerPools(program: Command, toAction: ToAction): void {
     .action(toAction(listLanes));
 }
 
-async function listAll({
-  args: words,
-  connection,
-  options,
-  print,
-  note,
-  json,
-  style,
-}: CommandCall<object>): Promise<number> {
+async function listAll({ args, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
   const { Workforce, listPools } = await import('../../../workforce/index.js'); // loaded lazily
-  await using cluster = await connection.cluster(words[0]!);
+  await using cluster = await connection.cluster(args[0]!);
   const pools = [];
   for (const { name, tableName } of await listPools(cluster)) {
     await using pool = new Workforce({ cluster, name, tableName });

@@ -101,13 +101,13 @@ function row(task: TaskView): string[] {
 }
 
 function showOne(call: CommandCall<object>): Promise<number> {
-  const { args: words, options, print, note, json } = call;
+  const { args, options, print, note, json } = call;
   return withPool(call, async ({ pool, title }) => {
-    const { describeTask: taskNow } = await import('../../../workforce/overview.js');
+    const { describeTask } = await import('../../../workforce/overview.js');
     const { checkTaskKey } = await import('../../../workforce/tasks/submission.js');
-    const task = await taskNow(pool.context, checkTaskKey('key', words[1]));
+    const task = await describeTask(pool.context, checkTaskKey('key', args[1]));
     if (options.json) json(task ?? null);
-    else if (task === undefined) note(`${title} has no task ${show(words[1])}. Finished tasks are kept for a week.`);
+    else if (task === undefined) note(`${title} has no task ${show(args[1])}. Finished tasks are kept for a week.`);
     else for (const line of linesOf(task)) print(line);
     return task === undefined ? EXIT.nobody : EXIT.done;
   });
@@ -133,8 +133,8 @@ function linesOf(task: TaskView): string[] {
 }
 
 function cancel(call: CommandCall<object>): Promise<number> {
-  const { args: words, options, print, note, json } = call;
-  const key = words[1]!;
+  const { args, options, print, note, json } = call;
+  const key = args[1]!;
   return withPool(call, async ({ pool, title }) => {
     const cancelled = await pool.cancel(key);
     if (options.json) json({ key, cancelled });

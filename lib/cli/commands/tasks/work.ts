@@ -62,8 +62,8 @@ Examples:
 }
 
 function work(call: CommandCall<WorkFlags>): Promise<number> {
-  const { args: words, options } = call;
-  const command = words.slice(1);
+  const { args, options } = call;
+  const command = args.slice(1);
   if (process.platform === 'win32')
     throw new Failure('`tenure work` needs process groups, which Windows does not have.');
   const timeoutMs = options.timeout === undefined ? undefined : parseDurationMs('--timeout', options.timeout);
@@ -79,7 +79,7 @@ async function workIn(
   { title, cluster, pool }: OpenPool,
   ofCommand: { readonly command: readonly string[]; readonly timeoutMs: number | undefined },
 ): Promise<number> {
-  const { args: words, options, connection } = call;
+  const { args, options, connection } = call;
   const report = reporter(call, title);
   const shouldReport = repeatFilter();
   cluster.on('error', (error) => {
@@ -87,7 +87,7 @@ async function workIn(
     if (shouldReport(message)) report('error', message);
   });
   await pool.context.tasks.read('-'); // fail fast on a permanent error
-  const [clusterName, poolName] = words[0]!.split('/');
+  const [clusterName, poolName] = args[0]!.split('/');
   const work = await import('./task-command.js'); // loaded lazily
   const enforcer = new DeadlineEnforcerClient();
   enforcer.start();

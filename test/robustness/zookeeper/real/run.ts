@@ -1,6 +1,6 @@
 /** Runs a program on a server, and records what each client saw. */
 
-import { type Packet, type Session, WireClient } from '../../../../lib/zookeeper/wire/client.js';
+import { type ClientSession, type Packet, WireClient } from '../../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../../lib/zookeeper/wire/codes.js';
 import type { Program, Step } from './program.js';
 import { isChange, type Names, type Request, readAnswer, writeRequest } from './requests.js';
@@ -25,11 +25,11 @@ class Client {
   #answered = new Map<Packet, Answered>();
   /** The packets of earlier connections. */
   readonly #parts: { packets: Packet[]; answered: Map<Packet, Answered> }[] = [];
-  readonly sessions: Session[] = [];
+  readonly sessions: ClientSession[] = [];
 
   constructor(private readonly port: number) {}
 
-  async open(session?: Session, lastZxid = 0): Promise<void> {
+  async open(session?: ClientSession, lastZxid = 0): Promise<void> {
     this.#connection = await WireClient.connect(this.port, { ...(session && { session }), lastZxid });
     this.#answered = new Map();
     this.#parts.push({ packets: this.#connection.packets, answered: this.#answered });

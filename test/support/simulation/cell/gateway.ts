@@ -1,7 +1,7 @@
 /** A simulated gateway: the production cell with a minimal protocol server that reports everything to the checker. */
 import type { Cell } from '../../../../lib/cell/cell.js';
 import type { CellListener, Outcome, SessionHandle } from '../../../../lib/cell/types.js';
-import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import type { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
 import type { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 import type { CellChecker } from './checker.js';
@@ -62,7 +62,7 @@ export class Gateway implements CellListener<LedgerEvent> {
   readonly #delivered = new Set<number>();
 
   constructor(
-    readonly machine: Machine,
+    readonly machine: SimulatedHost,
     readonly link: Link,
     private readonly checker: CellChecker,
   ) {}

@@ -4,7 +4,7 @@ import type { Entry } from '../../../../lib/cell/batch.js';
 import { ReplicatedState } from '../../../../lib/cell/replicated-state.js';
 import { OPEN } from '../../../../lib/zookeeper/machine/acl.js';
 import { zookeeper } from '../../../../lib/zookeeper/machine/machine.js';
-import type { AnyCommand, Create, Multi, Operation } from '../../../../lib/zookeeper/machine/types.js';
+import type { AnyCommand, Create, Multi, TreeOperation } from '../../../../lib/zookeeper/machine/types.js';
 import { must, scenario } from '../cluster/scenarios.js';
 
 /**
@@ -42,7 +42,7 @@ class TreeLog {
     return actual[0]!;
   }
 
-  expect(expected: string, operation: Operation | Multi): void {
+  expect(expected: string, operation: TreeOperation | Multi): void {
     const actual = this.append({ do: 'run', session: 0, command: { ...operation, as: [] } });
     must(
       `${operation.do} is ${expected}: ${actual}`,
@@ -65,7 +65,7 @@ const create = (path: string, more: Partial<Create> = {}): Create => ({
   sequential: false,
   ...more,
 });
-const set = (path: string, data: string): Operation => ({ do: 'set', path, data, version: -1 });
+const set = (path: string, data: string): TreeOperation => ({ do: 'set', path, data, version: -1 });
 
 export const TREE_SCENARIOS = [
   scenario('a full tree rejects growth, and lets clients free space', async () => {

@@ -5,8 +5,8 @@ import { Cell } from '../../../../lib/cell/cell.js';
 import type { CellTimings, Notifier } from '../../../../lib/cell/context.js';
 import type { Slot } from '../../../../lib/log/store.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
-import { Machine } from '../../../../lib/simulation/kernel/machine.js';
-import { type ScriptedFault, Connection as Way } from '../../../../lib/simulation/kernel/network.js';
+import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
+import { type ScriptedFault, SimulatedConnection as Way } from '../../../../lib/simulation/kernel/network.js';
 import { NetworkSimulation } from '../network-simulation.js';
 import { CellChecker } from './checker.js';
 import { Client } from './client.js';
@@ -55,7 +55,7 @@ export class CellSimulation extends NetworkSimulation {
 
   /** @param rate the speed of its clocks */
   start(rate = 1, script: FaultScript = () => undefined): Gateway {
-    const machine = new Machine(this.world, rate, 0);
+    const machine = new SimulatedHost(this.world, rate, 0);
     const link = { sends: true, hears: true };
     const gateway = new Gateway(machine, link, this.checker);
     this.gateways.push(gateway);

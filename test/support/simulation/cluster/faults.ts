@@ -1,12 +1,12 @@
 /** Temporary faults of a process or the table, shared by the simulations of clusters, workforces and recipes. */
 import type { SeededRandom } from '../../../../lib/base/seeded-random.js';
-import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import type { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
 import type { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 import { LEASE_MS } from './table.js';
 
 interface Victim {
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly link: Link;
 }
 
@@ -14,7 +14,7 @@ interface Victim {
  * The clock fault that each machine has had. A holder trusts whichever clock has advanced further, so one lease must
  * not see both a suspension, which stops the monotonic clock, and a backward step of the wall clock.
  */
-const failures = new WeakMap<Machine, 'suspended' | 'set back'>();
+const failures = new WeakMap<SimulatedHost, 'suspended' | 'set back'>();
 
 /** Each fault heals within three leases, except a clock step. */
 export function faultsOf(cluster: { readonly world: Scheduler; outage: boolean }, random: SeededRandom) {

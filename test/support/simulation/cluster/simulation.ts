@@ -7,8 +7,8 @@ import { electionKeys, type LeaseKeys } from '../../../../lib/lease/key.js';
 import type { LeaseStore } from '../../../../lib/lease/store.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
-import { Machine } from '../../../../lib/simulation/kernel/machine.js';
-import { Connection, type Link, type ScriptedFault } from '../../../../lib/simulation/kernel/network.js';
+import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
+import { type Link, type ScriptedFault, SimulatedConnection } from '../../../../lib/simulation/kernel/network.js';
 import { NetworkSimulation } from '../network-simulation.js';
 import { SimulatedSockets } from './peers/sockets.js';
 import { ClusterTable, LEASE_MS, NAME } from './table.js';
@@ -24,7 +24,7 @@ type FaultScript = (what: string) => RequestFault;
 /** A simulated process: its machine, its network link and its view of the cluster. */
 export interface Process {
   readonly id: string;
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly link: Link;
   readonly cluster: Cluster;
   /** The last known status of each member, by incarnation. */
@@ -75,7 +75,7 @@ export class ClusterSimulation extends NetworkSimulation {
     id: string,
     { rate = 1, leaseMs = LEASE_MS, registrar = true, script = NO_FAULTS }: StartOptions = {},
   ): Process {
-    const machine = new Machine(this.world, rate, 0);
+    const machine = new SimulatedHost(this.world, rate, 0);
     const link = { ...HEALTHY_LINK };
     const scripted: Pick<Process, 'script'> = { script };
     const effects = this.#effects(machine, link, (what) => scripted.script(what));
@@ -119,7 +119,7 @@ export class ClusterSimulation extends NetworkSimulation {
 
   /** The stores of a separate process, for the contract tests. Each call advances virtual time. */
   stores() {
-    const { store, leaseAt } = this.#effects(new Machine(this.world, 1, 0), HEALTHY_LINK, NO_FAULTS);
+    const { store, leaseAt } = this.#effects(new SimulatedHost(this.world, 1, 0), HEALTHY_LINK, NO_FAULTS);
     const timed = <T extends object>(target: T): T =>
       new Proxy(target, {
         get:
@@ -142,9 +142,9 @@ export class ClusterSimulation extends NetworkSimulation {
     }
   }
 
-  #effects(machine: Machine, link: Link, script: FaultScript): ClusterEffects {
+  #effects(machine: SimulatedHost, link: Link, script: FaultScript): ClusterEffects {
     const { table } = this;
-    const connection = new Connection(this.network, machine, link);
+    const connection = new SimulatedConnection(this.network, machine, link);
     // Models the client's timeout.
     const send = <T>(what: string, serve: () => T): Promise<T> =>
       new Promise((resolve, reject) => {
@@ -188,7 +188,7 @@ export class ClusterSimulation extends NetworkSimulation {
   }
 
   /** A candidate's store. The item is looked up when a request lands, because it may be deleted by then. */
-  #leaseAt(place: LeaseKeys, machine: Machine, link: Link, script: FaultScript): LeaseStore {
+  #leaseAt(place: LeaseKeys, machine: SimulatedHost, link: Link, script: FaultScript): LeaseStore {
     const shared = this.network.table;
     const table = new Proxy(shared, {
       get: (_, name) => {

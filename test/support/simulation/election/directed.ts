@@ -8,13 +8,13 @@ import { type DueTimer, handleTimer } from '../../../../lib/serverless/watchdog.
 import { copyOf, makeNode, release, run } from '../../../../lib/simulation/election/candidates.js';
 import { Checker } from '../../../../lib/simulation/election/checker.js';
 import { Lockstep } from '../../../../lib/simulation/election/lockstep.js';
-import type { Node } from '../../../../lib/simulation/election/node.js';
+import type { CandidateNode } from '../../../../lib/simulation/election/node.js';
 import { DRIFT, faultFree } from '../../../../lib/simulation/election/settings.js';
 import type { Simulation } from '../../../../lib/simulation/election/simulation.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
 import { Table } from '../../../../lib/simulation/election/table.js';
-import { Traffic } from '../../../../lib/simulation/election/traffic.js';
-import { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import { TrafficChecker } from '../../../../lib/simulation/election/traffic.js';
+import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 
 export interface Scenario {
@@ -31,14 +31,14 @@ export class DirectedWorld {
   readonly world = new Scheduler(new SeededRandom(1));
   readonly checker = new Checker(this.world, CALM, () => {});
   readonly table = new Table(this.world, (was, is) => this.checker.changed(was, is));
-  readonly #nodes: Node[] = [];
+  readonly #nodes: CandidateNode[] = [];
   readonly mailed: { readonly notice: ExpiryTimer; readonly at: number }[] = [];
   readonly simulation: Simulation = {
     world: this.world,
     settings: CALM,
     table: this.table,
     checker: this.checker,
-    traffic: new Traffic(this.world, CALM, undefined, (what) => this.checker.violated(what)),
+    traffic: new TrafficChecker(this.world, CALM, undefined, (what) => this.checker.violated(what)),
     ceased: { faults: true },
     injected: {},
     all: () => this.#nodes,
@@ -47,21 +47,21 @@ export class DirectedWorld {
     journal: { stamped: 0, refused: 0 },
   };
 
-  node(id: string, post = this.simulation.post): Node {
+  node(id: string, post = this.simulation.post): CandidateNode {
     const node = makeNode({ ...this.simulation, post }, id, 0);
     this.#nodes.push(node);
     return node;
   }
 
   /** A candidate that campaigns and works until it is stopped. */
-  candidate(id: string, post = this.simulation.post): Node {
+  candidate(id: string, post = this.simulation.post): CandidateNode {
     const node = this.node(id, post);
     run(this.simulation, node);
     return node;
   }
 
   /** A candidate that listens for datagrams. */
-  listener(id: string): Node {
+  listener(id: string): CandidateNode {
     const simulation = { ...this.simulation, settings: { ...CALM, wakes: true } };
     const node = makeNode(simulation, id, 0);
     this.#nodes.push(node);
@@ -70,7 +70,7 @@ export class DirectedWorld {
   }
 
   /** A candidate and its clone, in lockstep until `release` is called. */
-  copied(id: string): { original: Node; copy: Node; release: () => void } {
+  copied(id: string): { original: CandidateNode; copy: CandidateNode; release: () => void } {
     const lockstep = new Lockstep();
     const original = makeNode(this.simulation, id, 0, undefined, lockstep);
     const copy = copyOf(this.simulation, original, 0);
@@ -91,13 +91,13 @@ export class DirectedWorld {
     if (!holds()) this.checker.violated(`timed out after ${limitMs} ms: ${what}`);
   }
 
-  leads(node: Node): () => boolean {
+  leads(node: CandidateNode): () => boolean {
     return () => node.election.state === 'leading';
   }
 
   /** Delivers expiry timers to the watchdog, as if the queue had held them for this long. */
   async watchdog(...notices: DueTimer[]): Promise<void> {
-    const machine = new Machine(this.world, 1, 0);
+    const machine = new SimulatedHost(this.world, 1, 0);
     const link = { sends: true, hears: true };
     const store = new SimulatedStore(this.simulation, machine, link);
     for (const due of notices) void handleTimer(due, { store, clock: machine.clock, drift: DRIFT });

@@ -18,7 +18,7 @@ import type { LeaseStore } from '../../../../lib/lease/store.js';
 import { engineClient } from '../../../../lib/local/engine/client.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
 import { Table } from '../../../../lib/simulation/election/table.js';
-import { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 import { CALM } from './scenarios.js';
 
@@ -69,7 +69,7 @@ async function compare(
   const table = new Table(world, () => {});
   const network = { world, table, settings: CALM, ceased: { faults: true }, injected: {} };
   const link = { sends: true, hears: true };
-  const simulated = new SimulatedStore(network, new Machine(world, 1, 0), link);
+  const simulated = new SimulatedStore(network, new SimulatedHost(world, 1, 0), link);
   const real = new DynamoLeaseStore(client, tableName, electionKeys(name));
   const past: LeaseRecord[] = [];
   const found: string[] = [];

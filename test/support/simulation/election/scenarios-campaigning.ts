@@ -3,14 +3,14 @@
 import { resolveTimings } from '../../../../lib/lease/timing.js';
 import type { Order } from '../../../../lib/names/succession.js';
 import { makeNode, run } from '../../../../lib/simulation/election/candidates.js';
-import type { Node } from '../../../../lib/simulation/election/node.js';
+import type { CandidateNode } from '../../../../lib/simulation/election/node.js';
 import { DRIFT, type Settings } from '../../../../lib/simulation/election/settings.js';
 import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 const { renewMs: RENEW_MS } = resolveTimings({ leaseMs: LEASE_MS });
 
 /** A candidate whose record was restored to term 4 while the fence kept a later term. */
-function restoredBehindFence(on: DirectedWorld, fenceTerm: number): Node {
+function restoredBehindFence(on: DirectedWorld, fenceTerm: number): CandidateNode {
   on.table.updateFence(() => ({ term: fenceTerm, attempt: 'of the lost leader' }));
   on.table.update(() => ({
     term: 4,
@@ -32,7 +32,7 @@ function restoredBehindFence(on: DirectedWorld, fenceTerm: number): Node {
 const lineOf = (order: Order, expected: string) =>
   scenario(`the line of succession: ${order}`, async (on) => {
     const settings: Settings = { ...CALM, succession: order, priorities: [0, 5, 10] };
-    const nodes: Node[] = [];
+    const nodes: CandidateNode[] = [];
     for (const [index, id] of ['c', 'a', 'd', 'b'].entries()) {
       const node = makeNode({ ...on.simulation, settings }, id, index);
       run(on.simulation, node);
@@ -56,7 +56,7 @@ const lineOf = (order: Order, expected: string) =>
   });
 
 /** The leader has died, and a standby is making its last read before it acquires. */
-async function lastLook(on: DirectedWorld, lookMs: number): Promise<Node> {
+async function lastLook(on: DirectedWorld, lookMs: number): Promise<CandidateNode> {
   const a = on.candidate('a');
   await on.until('a leads', on.leads(a));
   const b = on.candidate('b');
@@ -112,7 +112,7 @@ export const CAMPAIGNING = [
     };
     await on.until('the acquisition is in flight', () => isSent);
     release();
-    const begun = new Set<Node>();
+    const begun = new Set<CandidateNode>();
     for (const node of [original, copy]) node.election.on('elected', () => begun.add(node));
     await on.pass(LEASE_MS / 5);
     if (begun.size !== 1) on.checker.violated(`${begun.size} of two clones started the work of a term`);

@@ -2,8 +2,8 @@
 import type { Version } from '../../../../lib/lease/record.js';
 import type { AcquireWrite, RenewWrite } from '../../../../lib/lease/store.js';
 import { SimulatedDatagrams } from '../../../../lib/simulation/election/datagrams.js';
-import type { Node } from '../../../../lib/simulation/election/node.js';
-import { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import type { CandidateNode } from '../../../../lib/simulation/election/node.js';
+import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import { type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 /** A leader and a standby on each other's roster, and a way to send any datagram to both. */
@@ -17,7 +17,7 @@ async function pair(on: DirectedWorld) {
 
 /** Sends a datagram to all that listen. */
 function forgerOf(on: DirectedWorld) {
-  const forger = new SimulatedDatagrams(on.simulation, new Machine(on.world, 1, 0), { sends: true, hears: true });
+  const forger = new SimulatedDatagrams(on.simulation, new SimulatedHost(on.world, 1, 0), { sends: true, hears: true });
   return (version: Version) => {
     const addresses = [...on.table.roster.values()].flatMap(({ wakeAt }) => wakeAt ?? []);
     for (const address of addresses) forger.send({ election: 'sim', ...version }, [address]);
@@ -49,12 +49,12 @@ async function namedTooSoon(on: DirectedWorld) {
 }
 
 /** A challenger whose renewal was applied before it knew that it leads. */
-function mustLeadOn(on: DirectedWorld, b: Node): void {
+function mustLeadOn(on: DirectedWorld, b: CandidateNode): void {
   if (!on.leads(b)() || on.table.record?.term !== 2) on.checker.violated("b took its own renewal for a clone's");
 }
 
 /** Records a candidate's requests from now on. */
-function requestsOf({ election }: Node): string[] {
+function requestsOf({ election }: CandidateNode): string[] {
   const requests: string[] = [];
   election.on('request', ({ operation, outcome }) => {
     if (!operation.toLowerCase().includes('roster')) requests.push(`${operation} ${outcome}`);
@@ -72,7 +72,7 @@ async function heartbeat(on: DirectedWorld): Promise<Version> {
 }
 
 /** Its process dies, and its guardian notices. */
-function crash({ machine, guardian }: Node): void {
+function crash({ machine, guardian }: CandidateNode): void {
   machine.alive = false;
   guardian.checkParent();
 }

@@ -11,7 +11,7 @@ import { toItem } from '../../../../lib/dynamo/item.js';
 import type { RecipeEffects } from '../../../../lib/recipes/context.js';
 import type { FencedLease, Lease } from '../../../../lib/recipes/index.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
-import { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { NetworkSimulation } from '../network-simulation.js';
@@ -22,7 +22,7 @@ export const OPTIONS = { name: 'x', tableName: 'in-memory', leaseMs: LEASE_MS };
 
 /** A simulated process: its machine, its network link and its client. */
 export interface Process {
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly link: Link;
   readonly effects: RecipeEffects;
   readonly send: ReturnType<typeof requestsOf>;
@@ -53,7 +53,7 @@ export class RecipeSimulation extends NetworkSimulation {
   }
 
   start(rate = 1): Process {
-    const machine = new Machine(this.world, rate, this.random.between(-3, 3) * LEASE_MS);
+    const machine = new SimulatedHost(this.world, rate, this.random.between(-3, 3) * LEASE_MS);
     const link = { sends: true, hears: true };
     const send = requestsOf(this.network, { machine, link, script: () => undefined });
     const client = {

@@ -5,12 +5,12 @@
 import { ConditionalCheckFailedException, TransactionCanceledException } from '@aws-sdk/client-dynamodb';
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { Item } from '../../../../lib/dynamo/item.js';
-import type { Machine } from '../../../../lib/simulation/kernel/machine.js';
+import type { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import {
-  Connection,
   type Link,
   type Networked,
   type ScriptedFault,
+  SimulatedConnection,
 } from '../../../../lib/simulation/kernel/network.js';
 import { evaluate, type Scope, updated } from './expressions.js';
 
@@ -214,7 +214,7 @@ export class MemoryTable {
 
 /** A process that sends requests, with a scenario's fault for each. `hangs` never settles. */
 interface Caller {
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly link: Link;
   readonly script: (what: string) => ScriptedFault | 'hangs' | undefined;
 }
@@ -225,7 +225,7 @@ interface Caller {
  */
 export function requestsOf(network: Networked, caller: Caller, timeoutMs = () => 1_000) {
   const { machine, link } = caller;
-  const connection = new Connection(network, machine, link);
+  const connection = new SimulatedConnection(network, machine, link);
   return <T>(what: string, serve: () => T): Promise<T> =>
     new Promise((resolve, reject) => {
       const fault = caller.script(what);

@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { formatDuration } from '../../../../base/durations.js';
 import type { Timings } from '../../../../lease/timing.js';
 import { FAULTS, type Fault } from '../../../../simulation/election/faults.js';
-import type { Outcome } from '../../../../simulation/election/run.js';
+import type { RunResult } from '../../../../simulation/election/run.js';
 import type { SeedRange } from '../../../../simulation/election/seeds.js';
 import { type Constraints, NEVER_PLANNED, type PlannedDeployment } from '../../../../simulation/election/settings.js';
 import { inThreads, WORKER } from '../../../../simulation/election/threads.js';
@@ -75,7 +75,7 @@ async function one(
 ): Promise<number> {
   const { seed } = options;
   const totals = new Totals();
-  let outcome: Outcome | undefined;
+  let outcome: RunResult | undefined;
   const task: Omit<SeedRange, 'step'> = { from: seed, end: seed + 1, options: { ...constraints, timeline: true } };
   await inThreads<SeedRange>(
     WORKER,

@@ -3,12 +3,12 @@ import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { Detector } from '../../../../../lib/cluster/peers/detector.js';
 import type { Message, PeerKey } from '../../../../../lib/cluster/peers/message.js';
 import { SWIM_DEFAULTS, type SwimSettings } from '../../../../../lib/cluster/peers/settings.js';
-import { Machine } from '../../../../../lib/simulation/kernel/machine.js';
+import { SimulatedHost } from '../../../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../../../lib/simulation/kernel/scheduler.js';
 
 export interface SimulatedPeer {
   readonly key: PeerKey;
-  readonly machine: Machine;
+  readonly machine: SimulatedHost;
   readonly detector: Detector;
   /** The peers that it has reported as unreachable. */
   readonly unreachable: Set<PeerKey>;
@@ -64,7 +64,7 @@ export class PeerGroup {
   }
 
   #start(key: PeerKey, settings: SwimSettings): void {
-    const machine = new Machine(this.world, 1, 0);
+    const machine = new SimulatedHost(this.world, 1, 0);
     const unreachable = new Set<PeerKey>();
     const effects = {
       clock: machine.clock,

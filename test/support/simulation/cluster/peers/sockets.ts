@@ -1,6 +1,6 @@
 /** Simulated UDP sockets, with latency and scripted loss. */
 import type { OpenSocket } from '../../../../../lib/base/udp.js';
-import type { Machine } from '../../../../../lib/simulation/kernel/machine.js';
+import type { SimulatedHost } from '../../../../../lib/simulation/kernel/machine.js';
 import type { Scheduler } from '../../../../../lib/simulation/kernel/scheduler.js';
 
 export class SimulatedSockets {
@@ -15,7 +15,7 @@ export class SimulatedSockets {
     return [...this.#open.keys()];
   }
 
-  opener(machine: Machine): OpenSocket {
+  opener(machine: SimulatedHost): OpenSocket {
     return async (_, heard) => {
       const address = `node-${this.#open.size}:1`;
       this.#open.set(address, (bytes, from) => machine.run(() => heard(bytes, from)));
