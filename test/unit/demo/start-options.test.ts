@@ -14,7 +14,7 @@ describe('the arguments of npm start', () => {
       timings: { leaseMs: 3_000, renewMs: 900, stepDownMs: 300, requestTimeoutMs: 450, drift: 0.01 },
       engine: undefined,
       candidates: 3,
-      again: 'npm start -- --tour',
+      reproduceCommand: 'npm start -- --tour',
     });
   });
 
@@ -25,7 +25,7 @@ describe('the arguments of npm start', () => {
       timings: { leaseMs: 2_000, renewMs: 500, stepDownMs: 200, requestTimeoutMs: 250 },
       engine: 'dynamodb-local',
       candidates: 5,
-      again: `npm start -- ${argv.join(' ')}`,
+      reproduceCommand: `npm start -- ${argv.join(' ')}`,
     });
   });
 
