@@ -181,7 +181,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     patches: [
       acquisition(
         "const reply = await sendRequest(context, 'renew',",
-        "const record = { ...context.view.latest!, ...announcedRelease, holder: id, attempt: challenge.attempt };\n      if (announcedRelease) return this.#onWin({ record, sentAt: undefined, handedOver: true });\n      const reply = await sendRequest(context, 'renew',",
+        "const record = { ...context.view.latest!, ...named, holder: id, attempt: challenge.attempt };\n      if (named) return this.#onWin({ record, sentAt: undefined, handedOver: true });\n      const reply = await sendRequest(context, 'renew',",
       ),
     ],
     by: { scenario: 'a datagram announces a hand-over while the leader is still working' },
