@@ -124,12 +124,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 275,
     name: 'an announced release is read before it is acquired',
     breaks: 'b leads before a has its answer',
-    patches: [
-      acquisition(
-        'const named = this.#pause.named();',
-        'const announcedRelease = this.#pause.announcedRelease() && undefined;',
-      ),
-    ],
+    patches: [acquisition('const named = this.#pause.named();', 'const named = this.#pause.named() && undefined;')],
     by: { scenario: 'the next candidate takes a released lease without reading' },
   },
   {
