@@ -15,7 +15,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
  * @param {string} [version] defaults to this process's version
  * @returns {string | undefined}
  */
-export function nodeComplaint(root, version = process.versions.node) {
+export function nodeVersionError(root, version = process.versions.node) {
   const { engines } = readJson(join(root, 'package.json')) ?? {};
   const needed = /\d+(\.\d+)*/.exec(engines?.node ?? '')?.[0] ?? '0';
   if (!isBelow(version, needed)) return undefined;
@@ -52,8 +52,8 @@ export function whatIsMissing(root) {
  * @returns {Promise<boolean>} whether anything was installed
  */
 export async function ensureInstalled(root, { say = console.error } = {}) {
-  const complaint = nodeComplaint(root);
-  if (complaint !== undefined) throw new Error(complaint);
+  const versionError = nodeVersionError(root);
+  if (versionError !== undefined) throw new Error(versionError);
   if (whatIsMissing(root) === undefined) return false;
   say('installing the dependencies (once, up to a minute) ...');
   const { ended, output } = await installLocked(root);
@@ -69,10 +69,10 @@ export async function ensureInstalled(root, { say = console.error } = {}) {
 async function installLocked(root) {
   const script = process.env.npm_execpath ?? '';
   const [file, ...before] = script.endsWith('npm-cli.js') ? [process.execPath, script] : ['npm'];
-  const wishes = ['--ignore-scripts', '--include=dev', '--include=optional', '--no-audit', '--no-fund'];
+  const flags = ['--ignore-scripts', '--include=dev', '--include=optional', '--no-audit', '--no-fund'];
   // The flags of the npm command that started this, such as `npm pack --dry-run`, are inherited through the environment.
   const overrides = ['--no-dry-run', '--no-global', '--no-json', '--loglevel=error'];
-  const child = spawn(file, [...before, 'ci', ...wishes, ...overrides], {
+  const child = spawn(file, [...before, 'ci', ...flags, ...overrides], {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
     shell: process.platform === 'win32' && file === 'npm',

@@ -1,4 +1,4 @@
-/** The Lambda candidate. The minute tick and vacancy events invoke it, and it runs the bundled work while it leads. */
+/** The Lambda candidate. The minute tick and leadership events invoke it, and it runs the bundled work while it leads. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

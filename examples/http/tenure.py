@@ -192,7 +192,7 @@ class Term:
     def held(self):
         """True while the work may go on. A pause may come right after it: writes carry `number`.
 
-        Asking is the work's sign of life: nobody sends heartbeats for work that has not asked for a lease.
+        Calling it shows that the work is alive: heartbeats stop if it is not called for a whole lease.
         """
         with self._lock:
             self._asked = Stamp()

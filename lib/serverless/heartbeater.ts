@@ -1,5 +1,5 @@
 /**
- * A Lambda candidate, invoked by the minute tick and by vacancy events. In mode `always` it leads for the whole
+ * A Lambda candidate, invoked by the minute tick and by leadership events. In mode `always` it leads for the whole
  * invocation and then hands over to its own next invocation (a relay). In mode `scheduled` it runs its work once and
  * resigns.
  */
@@ -28,7 +28,7 @@ export type Wake = 'tick' | 'vacancy' | 'resignation' | 'call';
 const TICK_SOURCES: readonly unknown[] = ['aws.scheduler', 'aws.events'];
 
 /**
- * Parses the event that invoked a heartbeater: the tick, a vacancy in this election, or `{}` for a manual invocation.
+ * Parses the event that invoked a heartbeater: the tick, the end of a term in this election, or `{}` for a manual invocation.
  * @returns the trigger, or the reason why the event is malformed
  */
 export function parseWake(event: unknown, election: string): Wake | { readonly malformed: string } {
@@ -41,7 +41,7 @@ export function parseWake(event: unknown, election: string): Wake | { readonly m
   if (!isLeaderlessEvent || typeof name !== 'string' || !isInRange(term, 1) || !isInRange(beat, 0)) {
     return {
       malformed:
-        'expects the minute tick (`Scheduled Event`), a Tenure vacancy event with `detail` {election, term, beat}, ' +
+        'expects the minute tick (`Scheduled Event`), a Tenure leadership event with `detail` {election, term, beat}, ' +
         `or {} for a manual invocation, but got ${show(event)}`,
     };
   }
@@ -73,7 +73,7 @@ export interface HeartbeaterOptions {
 }
 
 /**
- * Creates a Lambda handler that is a candidate, invoked by the minute tick and by vacancy events. It returns at once if
+ * Creates a Lambda handler that is a candidate, invoked by the minute tick and by leadership events. It returns at once if
  * there is a leader. Otherwise it campaigns, leads for as long as the invocation lasts, and hands over to its own next
  * invocation.
  *

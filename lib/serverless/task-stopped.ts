@@ -54,7 +54,7 @@ export async function revokeStoppedLeader(
 ): Promise<TaskStopOutcome> {
   if (!stopped) return { revoked: false, why: `task ${taskId} has not stopped yet` };
   const { holder, term, reason, previous, dead } = await election.leader();
-  // If the leader was already revoked without proof of its death, add the proof to that vacancy.
+  // If the leader was already revoked without proof of its death, add the proof to the record.
   const isOfTask = (id: string | undefined) => id !== undefined && belongsTo(id, taskId);
   const late = isProof && !dead && holder === undefined && reason === 'revoked' && isOfTask(previous);
   const leader = late ? previous : holder;

@@ -1,4 +1,4 @@
-/** A Lambda candidate. The minute tick and vacancy events invoke it, and it leads within its invocations. */
+/** A Lambda candidate. The minute tick and leadership events invoke it, and it leads within its invocations. */
 
 import type { IGrantable, IPrincipal } from 'aws-cdk-lib/aws-iam';
 import { type IFunction, Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
@@ -63,7 +63,7 @@ export interface HeartbeaterProps extends HeartbeaterOptions, Timings, FunctionS
   readonly deadLetterQueue: IQueue;
 }
 
-/** This also covers a lost vacancy event, because the next tick finds the vacancy. */
+/** This also covers a lost event, because the next tick finds that there is no leader. */
 const LOST_TICK_REASON = 'The next tick, a minute later, replaces a lost one. A delayed re-election would be useless.';
 
 /**

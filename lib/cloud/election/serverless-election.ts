@@ -154,7 +154,7 @@ export class ServerlessElection extends ElectionBase {
     return this.standbyCounter;
   }
 
-  /** Adds a Lambda candidate, invoked by the minute tick and by vacancy events. */
+  /** Adds a Lambda candidate, invoked by the minute tick and by leadership events. */
   addHeartbeater(candidate: CandidateSettings = {}): Heartbeater {
     const number = this.#heartbeaters.length;
     const { mode, work, priority, timeout, memorySize } = this.#props;

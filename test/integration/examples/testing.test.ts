@@ -27,7 +27,7 @@ async function scene() {
   return { world, lost, leader: await world.nextLeader() };
 }
 
-describe('what a test can do', () => {
+describe('the faults and waits of a TestWorld', () => {
   test('a kill costs one lease', async () => {
     const { world, leader } = await scene();
     const killedAt = world.nowMs;
@@ -74,8 +74,8 @@ describe('what a test can do', () => {
     await world.nextLeader();
   });
 
-  test('what never comes is an error that says so', async () => {
+  test('until() rejects when its condition never holds', async () => {
     const world = new TestWorld();
-    await expect(world.until(() => false, 1_000)).rejects.toThrow('1000 ms have passed');
+    await expect(world.until(() => false, 1_000)).rejects.toThrow('Timed out after 1000 virtual ms');
   });
 });

@@ -12,6 +12,9 @@ import { LONG_TIMINGS, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost } from './hosts.js';
 
+/** A client timeout well below the lease, and long enough that a busy machine does not trigger it early. */
+const TIMING_OUT = { contactMs: 5_000, leaseMs: 12_000, renewMs: 2_400 };
+
 /** A client of the agent. */
 class Program {
   readonly id = randomBytes(12).toString('hex');
@@ -82,16 +85,16 @@ describe.concurrent('managed candidates', () => {
   test('resigns for an unresponsive client, but not before its grant expires', async ({ scene }) => {
     const host = await agentHost(scene);
     const program = new Program(host, scene.name);
-    await program.campaign({ contactMs: 1_500 });
+    await program.campaign(TIMING_OUT);
     await program.lead();
     const sentAt = performance.now();
     const { body } = await program.leadership();
-    expect(body.remainingMs).toBeLessThanOrEqual(1_500);
-    await until('the vacancy', async () => (await scene.item())?.holder === undefined);
+    expect(body.remainingMs).toBeLessThanOrEqual(TIMING_OUT.contactMs);
+    await until('the release', async () => (await scene.item())?.holder === undefined);
     expect(performance.now() - sentAt).toBeGreaterThanOrEqual(body.remainingMs);
     expect((await program.leadership()).body).toMatchObject({
       held: false,
-      ended: 'the program did not ask for 1500 ms',
+      ended: 'the program did not ask for 5000 ms',
     });
     const next = scene.candidate();
     expect((await next.lead()).term).toBe(2);
@@ -120,7 +123,7 @@ describe.concurrent('managed candidates', () => {
   test('a second client process does not share a term, and takes over when the first times out', async ({ scene }) => {
     const host = await agentHost(scene);
     const [first, second] = [new Program(host, scene.name), new Program(host, scene.name)];
-    await first.campaign({ contactMs: 1_500 });
+    await first.campaign(TIMING_OUT);
     await first.lead();
     expect(await second.campaign()).toMatchObject({ status: 409, body: { code: 'Busy' } });
     expect((await second.leadership()).body).toMatchObject({ code: 'Busy' });
@@ -143,7 +146,7 @@ describe.concurrent('managed candidates', () => {
     healthy = false;
     await until('the end', async () => !(await program.leadership()).body.held);
     await program.leadership();
-    await until('the vacancy', async () => (await scene.item())?.reason?.S === 'resigned');
+    await until('the release', async () => (await scene.item())?.reason?.S === 'resigned');
   });
 
   test('closing the agent releases the lease once the client has resigned', async ({ scene }) => {

@@ -95,7 +95,7 @@ test.each([
   ['20.5.9', /needs Node 20\.6\.0/],
   ['20.6.0', undefined],
   ['24.1.0', undefined],
-])('Node %s is judged', async (version, complaint) => {
+])('checks the version of Node %s', async (version, complaint) => {
   const found = nodeVersionError(await clone(), version);
   if (complaint === undefined) expect(found).toBeUndefined();
   else expect(found).toMatch(complaint);

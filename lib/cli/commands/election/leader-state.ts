@@ -31,7 +31,7 @@ export function statusJson(status: LeaderStatus) {
   return { ...status, state: stateOf(status), leaseLeftMs: leaseLeftMs(status) };
 }
 
-/** Describes when a vacant lease can be acquired, and by whom. */
+/** Describes when a free lease can be acquired, and by whom. */
 export function availabilityOf(status: LeaderStatus): string {
   const { successor, leaseMs, renewMs } = status;
   if (!endingOf(status).isFree)

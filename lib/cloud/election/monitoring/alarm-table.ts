@@ -19,7 +19,7 @@ export const ALARMS = {
     ...minutes(minutesToRecover(monitored)),
     describe: (_, when) =>
       `${monitored.mode === 'scheduled' ? 'No scheduled run took place' : 'No leader was seen'} ${when}. The expiry timer, ` +
-      'the vacancy event and the minute tick all failed to trigger a failover, or no candidate is running. ' +
+      'the leadership event and the minute tick all failed to trigger a failover, or no candidate is running. ' +
       'If noTick is also firing, start there. ' +
       `FIRST ${invokeCandidate(monitored)} ` +
       `THEN read the record: ${readRecord(monitored)}. A holder with an old renewedAt means that candidates cannot read or write (denied, ` +
