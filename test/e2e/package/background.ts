@@ -24,7 +24,7 @@ export class Background extends Subprocess {
   }
 }
 
-/** Starts a command, waits for what it should print, and ends it as a deploy would. */
+/** Starts a command, waits for its expected output, and stops it gracefully. */
 export async function startsAndEnds(
   command: string,
   cwd: string,

@@ -29,5 +29,5 @@ export async function cdkApp(folder: string, tarball: string): Promise<string> {
 export async function checkCdkApp(checks: Checks, app: string): Promise<void> {
   const tested = await run('sh', ['-c', 'npm test 2>&1'], app);
   checks.ended('a `cdk init` app: `npm test` passes', tested, /Test Suites: 2 passed, 2 total/);
-  checks.ended('a `cdk init` app: its types are sound', await run('npm', ['run', '--silent', 'build'], app), /^$/);
+  checks.ended('a `cdk init` app: it type-checks', await run('npm', ['run', '--silent', 'build'], app), /^$/);
 }

@@ -1,9 +1,9 @@
-/** What the checks of the package share: programs that run as a user would run them, and a count of what passed. */
+/** Runs programs in a user's environment, and counts the checks that pass and fail. */
 import { execFile } from 'node:child_process';
 import { devNull } from 'node:os';
 
 const LIMIT_MS = 600_000;
-/** What would change how the package behaves, or belongs to the command that runs this. How npm reaches its registry stays. */
+/** Variables that would affect the package, or that belong to the test run. npm's registry settings are kept. */
 const NOT_OF_A_USER = /^(AWS_|TENURE_|NODE_OPTIONS$|NODE_V8_COVERAGE$|npm_(?!config_))/;
 
 export interface Ended {
@@ -12,7 +12,7 @@ export interface Ended {
   readonly err: string;
 }
 
-/** Finds no AWS credentials: not in variables, not in the home folder, and not at the metadata address. */
+/** An environment without AWS credentials from variables, the home folder or instance metadata. */
 export const ownEnvironment = (): NodeJS.ProcessEnv => ({
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !NOT_OF_A_USER.test(name))),
   AWS_EC2_METADATA_DISABLED: 'true',
@@ -30,7 +30,7 @@ export function run(file: string, args: readonly string[], cwd: string, env: Nod
   });
 }
 
-/** For what has to work before there is anything to check. */
+/** Throws if a set-up command failed. */
 export async function must(what: string, ended: Promise<Ended>): Promise<string> {
   const { code, out, err } = await ended;
   if (code !== 0) throw new Error(`${what} ended with ${code}:\n${out}${err}`);
@@ -41,7 +41,7 @@ export class Checks {
   readonly failures: string[] = [];
   passed = 0;
 
-  /** One check; `problem` is undefined or empty where all is well. */
+  /** Records a check. It passes if `problem` is undefined or empty. */
   that(what: string, problem: string | undefined): void {
     if (!problem) {
       this.passed += 1;
@@ -52,12 +52,12 @@ export class Checks {
     console.log(`  FAILED  ${what}\n${problem.replace(/^/gm, '          ')}`);
   }
 
-  /** One check that fails by throwing. */
+  /** Records a check that fails by throwing. */
   async passes(what: string, check: () => Promise<unknown>): Promise<void> {
     this.that(what, await check().then(() => undefined, String));
   }
 
-  /** A program that ended as expected, with nothing on standard error. */
+  /** Checks a program's exit code, output and standard error. */
   ended(what: string, ended: Ended, expected: RegExp, { code = 0, err = ended.err } = {}): void {
     const isFine = ended.code === code && expected.test(ended.out) && err === '';
     const came = `came:\n${ended.out}${ended.err}exit code ${ended.code}`;

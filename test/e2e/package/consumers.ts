@@ -1,4 +1,4 @@
-/** Projects of other people: their compiler's settings, and their bundlers. */
+/** Consumer projects with different compiler settings and bundle formats. */
 import { join } from 'node:path';
 import { build, type Format } from 'esbuild';
 import type { Engine } from '../../../lib/local/engine/engine.js';
@@ -7,7 +7,7 @@ import { engineOfAUser, NOTICE_OF_THE_SDK } from './elections.js';
 import type { NodeRelease } from './nodes.js';
 import { ROOT } from './packed.js';
 
-/** How a project may resolve imports; both are strict, and look into the package's own declarations. */
+/** Module resolution modes. Both are strict, and check the package's declarations too. */
 const RESOLUTIONS: Readonly<Record<string, readonly string[]>> = {
   node16: ['--module', 'node16'],
   bundler: ['--module', 'preserve', '--moduleResolution', 'bundler'],
@@ -21,7 +21,7 @@ export async function checkTypes(checks: Checks, project: string): Promise<void>
   }
 }
 
-/** A bundle holds all it needs: it runs where nothing is installed. */
+/** A bundle must run where no packages are installed. */
 export async function checkBundles(
   checks: Checks,
   releases: readonly NodeRelease[],
@@ -36,7 +36,7 @@ export async function checkBundles(
   for (const [format, extension] of formats) {
     const outfile = join(folder, `bundle.${extension}`);
     const entryPoints = [join(project, 'bundled.mjs')];
-    // The SDK's CommonJS build asks for Node's modules in a way that an ES module does not have.
+    // The SDK's CommonJS build calls `require`, which an ES module bundle lacks.
     const mainFields = format === 'esm' ? ['module', 'main'] : ['main', 'module'];
     await build({ entryPoints, outfile, format, mainFields, bundle: true, platform: 'node', logLevel: 'error' });
     for (const { version, file } of releases) {

@@ -1,4 +1,4 @@
-/** What is in the package, and that nothing else is: a list by rules, a count and a size. */
+/** Checks which files the package contains, their number and their size. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
@@ -9,7 +9,7 @@ const MOST_PACKED_BYTES = 3_000_000;
 const MOST_BYTES = 5_000_000;
 const MOST_FILES = 900;
 
-/** Each file is one of these. What is built has its source, so nothing is left over from an earlier build. */
+/** The allowed files, apart from build output. Build output must have a source file, which rules out stale files. */
 const EXPECTED: readonly RegExp[] = [
   /^dist\/(cjs\/)?lib\/joined\/[\w-]+\.js$/, // by bin/build/modules.mjs
   /^dist\/cjs\/package\.json$/,
@@ -22,9 +22,9 @@ const EXPECTED: readonly RegExp[] = [
   /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md)|requirements\.txt|package\.json|Dockerfile)$/,
 ];
 
-/** How many files of the package `import 'tenure'` may load: each takes Node's time, however small it is. */
+/** The maximum number of files that `import 'tenure'` loads. Each adds start-up time, whatever its size. */
 const MOST_LOADED = 3;
-/** And of other packages, only this one: the SDK's client, under both of its names. */
+/** The only other package that it may load: the DynamoDB client, under either name. */
 const CLIENT = ['#dynamodb', '@aws-sdk/client-dynamodb'];
 
 const isBuilt = (path: string): boolean => {
@@ -53,7 +53,7 @@ export function checkContents(checks: Checks, { files, size, unpackedSize }: Pac
   checks.that(`it is small: ${figures}`, isSmall ? undefined : limits);
 }
 
-/** What `import 'tenure'` costs beside the SDK's client: `npm run bench -- --only import` says it in time. */
+/** Checks what `import 'tenure'` loads. `npm run bench -- --only import` measures the time. */
 function checkLoaded(checks: Checks, clone: string): void {
   const { inputs } = buildSync({
     ...{ absWorkingDir: clone, entryPoints: ['dist/lib/index.js'], write: false, metafile: true },
@@ -71,7 +71,7 @@ function checkLoaded(checks: Checks, clone: string): void {
   checks.that("and no package but the SDK's client", packages.join('\n'));
 }
 
-/** Its entries and types resolve, by the tools that look for what others got wrong. */
+/** Checks with publint and attw that the entry points and types resolve. */
 export async function checkEntries(checks: Checks, { file }: Packed): Promise<void> {
   const tool = (name: string, ...args: string[]) => run(join(ROOT, 'node_modules', '.bin', name), args, ROOT);
   const [publint, attw] = [await tool('publint', file, '--strict'), await tool('attw', file)];

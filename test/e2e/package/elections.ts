@@ -1,20 +1,20 @@
-/** The installed package leads an election, on each line of Node: by the command line and by the library. */
+/** Runs an election with the installed CLI and library, on each Node version. */
 import { join } from 'node:path';
 import { type Engine, engineEnv } from '../../../lib/local/engine/engine.js';
 import { type Checks, run } from './checks.js';
 import type { NodeRelease } from './nodes.js';
 import { MANIFEST } from './packed.js';
 
-/** As docs/reference/cli.md has it: nobody leads. */
+/** The documented exit code for "no leader". */
 const NOBODY = 3;
-/** AWS's own notice to authors of programs for Node 20: the command line keeps it from its users, the library must not. */
+/** The SDK's warning about Node 20. The CLI suppresses it; the library must not. */
 export const NOTICE_OF_THE_SDK =
   /^\(node:\d+\) Warning: NodeVersionSupportWarning: [\s\S]*?https:\S+\n\(Use `node --trace-warnings[^\n]*\n/;
 
-/** A DynamoDB on this machine, for programs that know nothing of these tests. */
+/** The environment that points a user's program at the local engine. */
 export function engineOfAUser(engine: Engine): NodeJS.ProcessEnv {
   const env = engineEnv(engine.endpoint);
-  // The keys alone: the notice of the SDK is for the programs to deal with.
+  // The programs must handle the SDK's warning themselves.
   delete env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED;
   return env;
 }
@@ -31,16 +31,16 @@ export async function electionOn(
   const tenure = (...args: string[]) =>
     run(file, [join('node_modules', 'tenure', MANIFEST.bin.tenure), '--table', table, ...args], project, env);
 
-  checks.ended(`${on}: it says its version`, await tenure('--version'), new RegExp(`^${MANIFEST.version}\\n$`));
-  checks.ended(`${on}: the command line makes a table`, await tenure('table', 'create'), /is ready/);
+  checks.ended(`${on}: the CLI prints its version`, await tenure('--version'), new RegExp(`^${MANIFEST.version}\\n$`));
+  checks.ended(`${on}: the CLI creates a table`, await tenure('table', 'create'), /is ready/);
   const worker = [file, '-p', 'process.env.TENURE_TERM'];
   checks.ended(
-    `${on}: the command line leads, and runs a command`,
+    `${on}: the CLI leads and runs a command`,
     await tenure('run', 'by-command', '--once', '--quiet', '--', ...worker),
     /^1\n$/,
   );
   checks.ended(
-    `${on}: it says how that term ended`,
+    `${on}: the CLI reports how that term ended`,
     await tenure('status', 'by-command', '--json'),
     /"term":1,.*"reason":"resigned"/,
     { code: NOBODY },

@@ -1,6 +1,6 @@
 /**
- * What a stranger does with a page: makes an empty folder, pastes the commands, saves the code under the name that the page
- * gives it, and starts it. On each line of Node, as JavaScript and as TypeScript.
+ * Follows a page as a new user would: pastes its commands into an empty folder, saves its program and runs it, as
+ * JavaScript and as TypeScript.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
@@ -14,7 +14,7 @@ import { ROOT } from './packed.js';
 
 const PAGES = ['README.md', 'docs/start/election.md'];
 const JEST = '30.5.2';
-/** How the pages name the reader's clone. */
+/** The pages' placeholder for the reader's clone. */
 const CLONE = 'git+file:///path/to/tenure';
 /** Programs of the examples that need nothing but a table. */
 const EXAMPLES: readonly [string, RegExp, NodeJS.ProcessEnv?][] = [
@@ -42,14 +42,14 @@ export function pasted(page: string): Pasted {
   return { install, file, code };
 }
 
-/** As in a terminal where this Node is the one that is installed. */
+/** An environment with this Node version first on the path. */
 const environmentWith = ({ file }: NodeRelease, engine: Engine): NodeJS.ProcessEnv => ({
   ...ownEnvironment(),
   ...engineOfAUser(engine),
   PATH: `${dirname(file)}${delimiter}${process.env.PATH}`,
 });
 
-/** Node 20 does not know TypeScript. */
+/** Node 20 cannot run TypeScript. */
 const typescript = (version: string, file: string): string =>
   version.startsWith('20.') ? `npx --yes tsx ${file}` : `node ${file}`;
 
@@ -85,11 +85,7 @@ export async function checkFirstCode(
     const types = ['--strict', '--noEmit', '--skipLibCheck', '--module', 'nodenext', '--types', 'node'];
     const tsc = join(ROOT, 'node_modules', '.bin', 'tsc');
     const typeRoots = ['--typeRoots', join(ROOT, 'node_modules', '@types')];
-    checks.ended(
-      `${page}: its program is sound TypeScript`,
-      await run(tsc, [...types, ...typeRoots, typed], empty),
-      /^$/,
-    );
+    checks.ended(`${page}: its program type-checks`, await run(tsc, [...types, ...typeRoots, typed], empty), /^$/);
   }
 }
 

@@ -1,7 +1,4 @@
-/**
- * The releases of Node that the package is tried on. npm brings each as a package of its own, with nothing but the binary;
- * they stay in a folder of the installed packages, so that each is fetched once.
- */
+/** The Node versions on which the package is tested. Each binary is fetched once, as an npm package, and cached. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
@@ -13,7 +10,7 @@ const run = promisify(execFile);
 
 /** The oldest release that `engines` allows. Its `require` cannot load an ES module. */
 export const OLDEST = '20.12.0';
-/** One of each line that is maintained, the lowest first. */
+/** One version of each maintained major release, oldest first. */
 const VERSIONS = ['20.20.2', '22.23.3', '24.21.0'];
 
 export interface NodeRelease {
@@ -39,7 +36,7 @@ export async function nodeRelease(version: string, say: (line: string) => void):
   return { version, file };
 }
 
-/** The folder appears whole or not at all: an interrupted fetch leaves none that looks complete. */
+/** Installs atomically, so that an interrupted download never looks complete. */
 async function fetchInto(folder: string, spec: string): Promise<void> {
   await mkdir(dirname(folder), { recursive: true });
   const unfinished = await mkdtemp(`${folder}-`);

@@ -89,6 +89,11 @@ describe('without a worker', () => {
     expect(rest.at(-1)).toMatch(/^made +delayed +.* more/);
     const listed = JSON.parse((await tenure(scene, ['tasks', title, '--json'])).out);
     expect(listed[0]).toMatchObject({ key: 'order-17', state: 'open', priority: 1, payload: [1, 2], tries: 0 });
+    for (const flag of ['--limit', '--most']) {
+      const limited = await tenure(scene, ['tasks', title, '--json', flag, '1']);
+      expect(JSON.parse(limited.out)).toHaveLength(1);
+      expect(limited.err).toContain('more than 1: --limit');
+    }
 
     const [counted] = JSON.parse((await tenure(scene, ['pools', scene.name, '--json'])).out);
     expect(counted).toMatchObject({ name: 'sums', tableName: tasksTable, lanes: 2, workers: 0, unowned: 2, open: 4 });

@@ -1,4 +1,4 @@
-/** The payment story: what the fence prevents is seen to happen without it. */
+/** The billing examples, with and without the fence. The runs without it show that the double charge really occurs. */
 import { DynamoDBDocumentClient, QueryCommand } from '@aws-sdk/lib-dynamodb';
 import { afterAll, expect, test } from 'vitest';
 import { freshTable } from '../../support/table.js';
@@ -6,10 +6,9 @@ import { endPrograms, Program } from './program.js';
 
 const SUBSCRIBERS = ['ann', 'bob', 'cat', 'dan', 'eve', 'fay', 'gus'];
 
-afterAll(endPrograms); // the stories run side by side: most of the time they wait for leases
+afterAll(endPrograms); // concurrent, because they mostly wait for leases
 
-// Caught: a fence that lets the late payment pass; a story in which nothing would happen without it.
-test.concurrent('story.ts: without the fence eve is charged twice, with it everybody once', async () => {
+test.concurrent('story.ts: eve is charged twice without the fence, and every customer once with it', async () => {
   const table = await freshTable();
   const story = new Program('billing/story.ts', table.endpoint, { TENURE_TABLE: table.tableName });
   expect(await story.closed, story.output).toEqual({ code: 0, signal: null });
@@ -42,8 +41,7 @@ test.concurrent('story.ts: without the fence eve is charged twice, with it every
   expect(story.output).toContain('7 subscribers, 7 payments, 70 charged');
 });
 
-// Caught: a worker whose late charge counts; a story in which nothing would happen without the fence.
-test.concurrent('thousand.ts: workers are lost; without the fence some are charged twice, with it each once', async () => {
+test.concurrent('thousand.ts: when workers fail, some customers are charged twice without the fence, and none with it', async () => {
   const { endpoint } = await freshTable();
   const story = new Program('billing/thousand.ts', endpoint, { SUBSCRIBERS: '300' });
   expect(await story.closed, story.output).toEqual({ code: 0, signal: null });

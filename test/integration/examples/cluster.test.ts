@@ -1,4 +1,4 @@
-/** The members of the example, as real processes: all see each join and leave once, and the table says the same. */
+/** The cluster example as real processes: each member sees each join and leave once. */
 import { afterEach, expect, test } from 'vitest';
 import { Cluster, type Member } from '../../../lib/cluster/index.js';
 import { freshTable } from '../../support/table.js';
@@ -7,14 +7,14 @@ import { endPrograms, Program } from './program.js';
 
 afterEach(endPrograms);
 
-/** What a process has printed of a member: `joined`, `left expired`. */
+/** The events that a process has printed for a member, such as `joined` and `left expired`. */
 const printed = ({ output }: Program, { id }: Member): string[] =>
   output
     .split('\n')
     .map((line) => line.split(' '))
     .flatMap(([what, who, , ...why]) => (who === id ? [[what, ...why].join(' ').trim()] : []));
 
-test('three members join; one is killed and one ends by SIGTERM: the third sees both leave, each for its reason', async () => {
+test('a member sees one peer expire after SIGKILL and another leave after SIGTERM', async () => {
   const { client, tableName, endpoint } = await freshTable();
   await using cluster = new Cluster({ name: 'shop', tableName, client });
   const ids = new Map<Program, Member>();
@@ -24,7 +24,7 @@ test('three members join; one is killed and one ends by SIGTERM: the third sees 
     ids.set(program, await until('it has joined', async () => (await cluster.members()).find(isNew)));
     return program;
   };
-  // The first one is the registrar, as a rule. Were it killed, two leases would have to run out, one after the other.
+  // The first member is usually the registrar. Killing it would take two lease expiries, so another is killed.
   const [third, ended, killed] = [await start(), await start(), await start()];
   const changes: string[] = [];
   const stop = new AbortController();

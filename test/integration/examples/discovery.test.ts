@@ -1,4 +1,4 @@
-/** Discovery with real servers: found, lost by kill and by pause, found again; and an old leader that sends callers on. */
+/** The discovery example with real servers that are killed, paused and stopped. */
 import { afterEach, expect, test } from 'vitest';
 import { LeaderClient } from '../../../examples/discovery/client.js';
 import { Election } from '../../../lib/index.js';
@@ -18,8 +18,7 @@ interface Answer {
 
 afterEach(endPrograms);
 
-// Caught: a client that stays with a dead or stopped leader, and a server that answers from a lease that is over.
-test('a client follows the office through kill, pause and SIGTERM; an old leader answers 421 with the new address', async () => {
+test('a client follows the leader through kill, pause and SIGTERM; an old leader answers 421 with the new address', async () => {
   const table = await freshTable();
   const { tableName, client } = table;
   const start = async (): Promise<Server> => {
@@ -68,7 +67,7 @@ test('a client follows the office through kill, pause and SIGTERM; an old leader
   byId(third.id).program.child.kill('SIGTERM');
   expect(await byId(third.id).program.closed).toEqual({ code: 0, signal: null });
   const fourth = await ask();
-  expect(fourth.id).toBe(second.id); // the paused one: it went back to the line
+  expect(fourth.id).toBe(second.id); // the paused server is a standby again
   expect(caller.leader).toEqual({ term: fourth.term, address: paused.address });
 
   await until('the roster lists the members', async () => {

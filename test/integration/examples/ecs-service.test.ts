@@ -1,4 +1,4 @@
-/** The ECS service as real processes: a deploy by SIGTERM, with its hand-over, its health, and no order lost or doubled. */
+/** The ECS service example as real processes: a rolling deployment neither loses nor repeats an order. */
 import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb';
 import { App } from 'aws-cdk-lib';
@@ -21,8 +21,7 @@ interface Line {
 
 afterEach(endPrograms);
 
-// Caught: a process that ends with the office in its hands (the other waits out the lease), and work that two do.
-test('SIGTERM, twice: the other takes over without waiting for the lease, and each order is processed once', async () => {
+test('after each of two SIGTERMs the standby takes over before the lease expires, and each order is processed once', async () => {
   const table = await freshTable();
   const documents = DynamoDBDocumentClient.from(table.client);
   const workTable = `${table.tableName}-work`;
@@ -81,7 +80,7 @@ test('SIGTERM, twice: the other takes over without waiting for the lease, and ea
     console.log(`[ecs-service] hand-over ${round + 1}: no leader for ${gapMs} ms (the lease is ${LEASE_MS} ms)`);
     expect(successor.term).toBeGreaterThan(term!);
     expect(gapMs).toBeGreaterThanOrEqual(0);
-    expect(gapMs).toBeLessThan(LEASE_MS); // nobody waited for a lease
+    expect(gapMs).toBeLessThan(LEASE_MS); // no lease had to expire
     expect(await table.item('orders')).toMatchObject({ reason: { S: 'resigned' } });
     await works(successor.term!);
   }
@@ -89,12 +88,12 @@ test('SIGTERM, twice: the other takes over without waiting for the lease, and ea
   expect(await tasks[2]!.closed, tasks[2]!.output).toEqual({ code: 0, signal: null });
 
   const processed = await orders();
-  expect(processed.map(({ order }) => order)).toEqual(processed.map((_, n) => n + 1)); // none left out
+  expect(processed.map(({ order }) => order)).toEqual(processed.map((_, n) => n + 1)); // no order is missing
   const terms = processed.map(({ term }) => term);
-  expect(terms).toEqual([...terms].sort((a, b) => a - b)); // and no leader went on after the next one had begun
+  expect(terms).toEqual([...terms].sort((a, b) => a - b)); // no leader wrote after its successor had started
 });
 
-test('stack.ts: two tasks that may stand, and a deploy that starts the new ones first', () => {
+test('stack.ts runs two tasks, and a deployment starts new tasks before it stops old ones', () => {
   const app = new App({ context: { 'aws:cdk:bundling-stacks': [] } });
   const env = { account: '123456789012', region: 'us-east-1' };
   const template = checkedTemplate(new OrdersStack(app, 'Orders', { env }));

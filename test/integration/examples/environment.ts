@@ -1,4 +1,7 @@
-/** An execution environment of `examples/scheduled/handler.ts`, as a process: each message is an event, each answer its result. */
+/**
+ * Hosts `examples/scheduled/handler.ts` in a process, like a Lambda execution environment. Events and results travel
+ * over IPC.
+ */
 import { handler } from '../../../examples/scheduled/handler.js';
 
 export interface Answer {

@@ -1,4 +1,4 @@
-/** An example as a real process: what it prints, and its end. It goes when the tests go. */
+/** Runs an example as a child process, which ends with the tests. */
 
 import { fileURLToPath } from 'node:url';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
@@ -10,7 +10,7 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const running = new Set<Program>();
 
 export class Program extends Subprocess {
-  /** @param file below `examples/` */
+  /** @param file relative to `examples/` */
   constructor(file: string, endpoint: string, env: Record<string, string>) {
     super(process.execPath, [built(`examples/${file}`)], {
       cwd: ROOT,
@@ -26,7 +26,7 @@ export class Program extends Subprocess {
     return whole.filter((line) => line.startsWith('{')).map((line) => JSON.parse(line) as T);
   }
 
-  /** Waits for its first line of JSON that passes. A process that ended has nothing more to say. */
+  /** Waits for the first line of JSON that satisfies the predicate. */
   line<T>(what: string, passes: (line: T) => boolean): Promise<T> {
     return until(what, () => this.lines<T>().find(passes)).catch((error: Error) => {
       throw new Error(`${error.message}\nit printed:\n${this.output}`, { cause: error });

@@ -1,4 +1,4 @@
-/** The examples of the recipes, on the engine that runs. */
+/** The recipe examples, on the test engine. */
 import { once } from 'node:events';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { expect, test, vi } from 'vitest';
@@ -7,7 +7,7 @@ import { engineEnv } from '../../../lib/local/engine/client.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 
-test('each does what the page says', async () => {
+test('each example behaves as documented', async () => {
   const { client, tableName, endpoint } = await freshTable();
   for (const [name, value] of Object.entries(engineEnv(endpoint))) vi.stubEnv(name, value);
   const documents = DynamoDBDocumentClient.from(client);

@@ -1,4 +1,4 @@
-/** The scheduled function, in execution environments that are processes: doubled, overlapping, cut off, frozen. */
+/** The scheduled function under duplicate, overlapping, killed and frozen invocations. */
 
 import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb';
 import { App } from 'aws-cdk-lib';
@@ -38,7 +38,7 @@ class Environment {
   async invoke(event: { time: string }): Promise<Answer> {
     const answered = this.#answers.length;
     this.child.send(event);
-    // One that is paused answers when it goes on, whenever that is.
+    // A paused process responds only after it is resumed.
     return until('an answer', () => this.#answers[answered]);
   }
 }
@@ -79,7 +79,7 @@ class Stage {
     return (await this.documents.send(command)).Item;
   }
 
-  /** How many statements each customer got. */
+  /** The number of statements for each customer. */
   async statements(): Promise<number[]> {
     const command = new ScanCommand({ TableName: this.workTable, ConsistentRead: true });
     const { Items = [] } = await this.documents.send(command);
@@ -87,8 +87,7 @@ class Stage {
   }
 }
 
-// Caught: a handler that runs in each invocation, and one that runs again when the schedule fires again.
-test.concurrent('three invocations at a time, and the schedule fires again: each customer gets one statement a day', async (context) => {
+test.concurrent('concurrent and repeated invocations produce one statement for each customer and day', async (context) => {
   const stage = await Stage.open(context);
   await stage.customers(20);
   const all = [stage.start(), stage.start(), stage.start()];
@@ -105,7 +104,6 @@ test.concurrent('three invocations at a time, and the schedule fires again: each
   expect(await stage.statements()).toEqual(Array(20).fill(2));
 });
 
-// Caught: work that starts from the beginning, a lease that nobody takes over, and late writes of a frozen invocation.
 test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(
   '%s in the middle: another invocation finishes the day',
   async (signal, context) => {
@@ -113,13 +111,13 @@ test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(
     const ids = await stage.customers(400);
     const [first, second] = [stage.start(), stage.start()];
     const answered = first.invoke(TODAY);
-    answered.catch(() => {}); // killed, it never answers
+    answered.catch(() => {}); // a killed process never responds
     await until('it is at work', () => stage.item(`customer#${ids[5]}`));
     first.child.kill(signal);
-    expect(await stage.item(`day#2026-11-21`)).toBeUndefined(); // in the middle, and not afterwards
+    expect(await stage.item(`day#2026-11-21`)).toBeUndefined(); // the signal arrived before the work was finished
 
     let answer = await second.invoke(TODAY);
-    expect(answer.result).toMatchObject({ ran: false, why: 'statements is at it' }); // its lease has not run out
+    expect(answer.result).toMatchObject({ ran: false, why: 'statements is at it' }); // its lease has not expired
     await until('the retry leads', async () => {
       answer = await second.invoke(TODAY);
       return answer.result?.ran;
@@ -130,13 +128,13 @@ test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(
 
     if (signal === 'SIGSTOP') {
       first.child.kill('SIGCONT');
-      expect((await answered).error).toBeDefined(); // it does not say that it has done it
+      expect((await answered).error).toBeDefined(); // the frozen invocation does not report success
     }
     expect(await stage.statements()).toEqual(Array(ids.length).fill(1));
   },
 );
 
-test('stack.ts: the schedule alone wakes the function, which is tried again when it fails', () => {
+test('stack.ts lets only the schedule invoke the function, and retries failures', () => {
   const app = new App({ context: { 'aws:cdk:bundling-stacks': [] } });
   const env = { account: '123456789012', region: 'us-east-1' };
   const template = checkedTemplate(new StatementsStack(app, 'Statements', { env }));

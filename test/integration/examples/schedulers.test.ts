@@ -1,4 +1,4 @@
-/** Schedulers on several hosts, with the real node-cron: each time runs once, on one of them. */
+/** node-cron on several hosts: each scheduled run happens on exactly one of them. */
 import cron from 'node-cron';
 import { beforeAll, expect, test, vi } from 'vitest';
 import type { TenureCoordinator } from '../../../examples/schedulers/node-cron.js';
@@ -19,7 +19,7 @@ beforeAll(async () => {
   ({ onOneHost: once } = await import('../../../examples/schedulers/on-one-host.js'));
 });
 
-test('node-cron: each time runs on one host, with a fence', async () => {
+test('node-cron: each scheduled run happens on one host, with a fence', async () => {
   const runs: { at: string; term: number }[] = [];
   const tasks = [1, 2, 3].map(() => {
     const runCoordinator = new Coordinator();
@@ -34,14 +34,14 @@ test('node-cron: each time runs on one host, with a fence', async () => {
   expect(new Set(runs.map(({ term }) => term)).size).toBe(runs.length);
 });
 
-test('a host that asks late finds the time done, and the next time free', async () => {
+test('a late host skips a run that is done, and can take the next one', async () => {
   const [first, second] = [new Date('2026-11-21T03:00:00Z'), new Date('2026-11-22T03:00:00Z')];
   expect(await once('nightly', first, async () => {})).toBe(true);
   expect(await once('nightly', first, async () => {})).toBe(false);
   expect(await once('nightly', second, async () => {})).toBe(true);
 });
 
-test('work that fails is an error of the caller', async () => {
+test('a failure of the work reaches the caller', async () => {
   const work = () => Promise.reject(new Error('no paper'));
   await expect(once('printing', new Date(), work)).rejects.toThrow('no paper');
 });

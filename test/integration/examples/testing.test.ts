@@ -1,4 +1,4 @@
-/** The unit tests of the how-to run as they stand there, and `tenure/testing` does to candidates what it says. */
+/** Runs the tests of the testing guide as printed, and checks the faults of `tenure/testing`. */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -46,7 +46,7 @@ describe('the faults and waits of a TestWorld', () => {
     expect(lost).toEqual([]);
   });
 
-  test('a leader that is cut off steps down before the next one leads, and stands again', async () => {
+  test('a partitioned leader steps down before the next one leads, and campaigns again', async () => {
     const { world, leader, lost } = await scene();
     leader.cutOff();
     const next = await world.nextLeader();
@@ -58,14 +58,14 @@ describe('the faults and waits of a TestWorld', () => {
     expect(await world.nextLeader()).toBe(leader);
   });
 
-  test('a wall clock that is set wrong changes nothing', async () => {
+  test('a wrong wall clock has no effect', async () => {
     const { world, leader, lost } = await scene();
     leader.stepClock(-3_600_000);
     await world.pass(30_000);
     expect(lost).toEqual([]);
   });
 
-  test('while the table does not answer nobody is elected, and then somebody is', async () => {
+  test('no leader is elected during a table outage, and one is afterwards', async () => {
     const { world, lost } = await scene();
     world.outage = true;
     await world.pass(60_000);

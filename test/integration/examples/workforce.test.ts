@@ -1,4 +1,4 @@
-/** The examples of the workforce, with a real worker. */
+/** The task examples, with a real worker. */
 import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, expect, test } from 'vitest';
@@ -20,7 +20,7 @@ async function scene() {
   return { client, endpoint, tableName, work, cluster, poolOf };
 }
 
-test('tasks are submitted, and a worker does them; it ends in order', async () => {
+test('a worker completes submitted tasks and shuts down gracefully', async () => {
   const { endpoint, tableName, work, cluster, poolOf } = await scene();
   const worker = new Program('workforce/worker.ts', endpoint, { TENURE_TABLE: tableName, TENURE_WORK_TABLE: work });
   const lines: string[] = [];

@@ -21,11 +21,12 @@ export function registerTasks(program: Command, toAction: ToAction): void {
       "Lists open tasks in the order in which they will start. It reads each lane's index, never the whole table.",
     )
     .argument('<pool>', POOL_HELP)
-    .option('--most <number>', 'the maximum number of tasks to list, up to 1000', parseCount(1, 1000), 50)
+    .option('--limit <number>', 'the maximum number of tasks to list, up to 1000 (default: 50)', parseCount(1, 1000))
+    .option('--most <number>', 'deprecated: use --limit', parseCount(1, 1000), 50)
     .option('--dead', 'list the dead tasks of the last week instead')
     .addHelpText(
       'after',
-      `\nExamples:\n  $ tenure tasks shop/sums\n  $ tenure tasks shop/sums --dead\n  $ tenure tasks shop/sums --most 1000 --json | jq -r '.[] | select(.tries > 2) | .key'`,
+      `\nExamples:\n  $ tenure tasks shop/sums\n  $ tenure tasks shop/sums --dead\n  $ tenure tasks shop/sums --limit 1000 --json | jq -r '.[] | select(.tries > 2) | .key'`,
     )
     .action(toAction(list));
   const task = program
@@ -64,18 +65,23 @@ export function registerTasks(program: Command, toAction: ToAction): void {
 
 const HEAD = ['KEY', 'STATE', 'FOR', 'PRIORITY', 'FAILED', 'DEATHS', 'WORKER', 'ERROR'];
 
-function list(call: CommandCall<{ readonly most: number; readonly dead?: boolean }>): Promise<number> {
+interface ListFlags {
+  readonly limit?: number;
+  readonly most: number;
+  readonly dead?: boolean;
+}
+
+function list(call: CommandCall<ListFlags>): Promise<number> {
   const { options, print, note, json, style } = call;
   return withPool(call, async ({ pool, title }) => {
     const { deadTasks, openTasks } = await import('../../../workforce/overview.js');
-    const { tasks, isMore, malformed } = await (options.dead ? deadTasks : openTasks)(pool.context, options.most);
+    const limit = options.limit ?? options.most;
+    const { tasks, isMore, malformed } = await (options.dead ? deadTasks : openTasks)(pool.context, limit);
     if (options.json) json(tasks);
     else if (tasks.length === 0) note(`No task is ${options.dead ? 'dead' : 'open'} in ${title}.`);
     else for (const line of asTable(HEAD, tasks.map(row), style)) print(line);
     if (isMore)
-      note(
-        `tenure: there are more than ${options.most}: --most lists up to 1000, and \`tenure lanes\` counts open tasks.`,
-      );
+      note(`tenure: there are more than ${limit}: --limit lists up to 1000, and \`tenure lanes\` counts open tasks.`);
     for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);
     return malformed.length > 0 ? EXIT.failed : EXIT.done;
   });
