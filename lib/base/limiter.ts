@@ -16,17 +16,18 @@ export class Limiter {
   readonly #maxOthers: number;
 
   /**
-   * @param max the number of permits
+   * @param places the number of permits
    * @param maxOthers how many of them `other` operations may hold; the rest are reserved for leaders
    */
   constructor(
-    readonly max = Number.POSITIVE_INFINITY,
-    maxOthers = max,
+    readonly places = Number.POSITIVE_INFINITY,
+    maxOthers = places,
   ) {
     this.#maxOthers = maxOthers;
   }
 
-  get hasWaiters(): boolean {
+  /** Whether an operation is waiting for a permit. */
+  get isWanted(): boolean {
     return this.#queues.leader.length + this.#queues.other.length > 0;
   }
 
@@ -72,6 +73,6 @@ export class Limiter {
 
   #hasRoom(priority: RequestPriority, permits: number): boolean {
     const { leader, other } = this.#inUse;
-    return leader + other + permits <= this.max && (priority === 'leader' || other + permits <= this.#maxOthers);
+    return leader + other + permits <= this.places && (priority === 'leader' || other + permits <= this.#maxOthers);
   }
 }

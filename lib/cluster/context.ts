@@ -76,17 +76,15 @@ export interface ClusterContext extends ClusterEffects {
   /**
    * One predicate per membership with peers: whether they suspect this incarnation. Only a hint for choosing members.
    */
-  readonly suspicionChecks: Set<(incarnation: string) => boolean>;
+  readonly doubts: Set<(incarnation: string) => boolean>;
   /** Released when the cluster is closed; undefined in a simulation. */
   readonly lent: ClientHandle | undefined;
   /** The effects of the registrar's election. Empty outside simulations, where it has its own client. */
   readonly ofElection: GivenEffects;
 }
 
-export const isSuspectedByPeers = (
-  { suspicionChecks }: Pick<ClusterContext, 'suspicionChecks'>,
-  incarnation: string,
-): boolean => [...suspicionChecks].some((suspects) => suspects(incarnation));
+export const isSuspectedByPeers = ({ doubts }: Pick<ClusterContext, 'doubts'>, incarnation: string): boolean =>
+  [...doubts].some((suspects) => suspects(incarnation));
 
 /** The name of the election whose leader is the registrar. */
 export const registrarOf = (cluster: string): string => `cluster.${cluster}`;
@@ -114,7 +112,7 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
     timings,
     pollMs,
     emitter: new ClusterEmitter(),
-    suspicionChecks: new Set<never>(),
+    doubts: new Set<never>(),
   };
   if (effects !== undefined) {
     const { clock, chance, leaseAt } = effects;

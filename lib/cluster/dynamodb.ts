@@ -69,7 +69,7 @@ export class DynamoClusterStore implements ClusterStore {
     return count;
   }
 
-  async recordLogged(slot: number, { what, member }: Change): Promise<boolean> {
+  async note(slot: number, { what, member }: Change): Promise<boolean> {
     const place = memberKeys(this.cluster, member.id, member.incarnation);
     const key = keyOf(place, place.sk);
     // No owner token is compared: an incarnation is never reused, so neither is its item.

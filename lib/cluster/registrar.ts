@@ -155,7 +155,7 @@ export class Registrar {
     await Promise.all(
       changesIn(name, slot).map(async (change) => {
         const { what, member } = change;
-        const hasItem = await store.recordLogged(slot.slot, change);
+        const hasItem = await store.note(slot.slot, change);
         if (what === 'left') this.#orphans.delete(member.incarnation);
         else if (!hasItem) this.#orphans.set(member.incarnation, member);
       }),

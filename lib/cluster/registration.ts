@@ -79,7 +79,7 @@ export class Registration {
     const place = memberKeys(name, this.id, incarnation);
     const options = { name: registrarOf(name), tableName, id: this.id, ...timings, value };
     const base = contextOf(options, { store: leaseAt(place), clock, chance });
-    const candidate = new Candidate({ ...base, place, limiter: lent?.limiter ?? base.limiter }, undefined);
+    const candidate = new Candidate({ ...base, place, limiter: lent?.gate ?? base.limiter }, undefined);
     base.emitter.on('error', (error) => emitter.emit('error', error));
     const giveUp = new Latch();
     const cancel = clock.after(timings.leaseMs, () => giveUp.set());

@@ -24,7 +24,7 @@ export interface ClusterStore {
    * Records on a member's item that this slot mentions it. An older slot never replaces a newer one.
    * @returns false if the item no longer exists
    */
-  recordLogged(slot: number, change: Change): Promise<boolean>;
+  note(slot: number, change: Change): Promise<boolean>;
   /** Deletes the item of a member that has left, if its lease and logged state are unchanged. */
   remove(entry: MemberEntry): Promise<void>;
   /**

@@ -63,9 +63,9 @@ export interface ClientHandle {
   /** The underlying SDK client; undefined if the application passed a substitute. */
   readonly sdk: DynamoDBClient | undefined;
   /** Shared by all elections that use this client and table. */
-  readonly limiter: Limiter;
+  readonly gate: Limiter;
   /** An error if a client that is used unchanged has settings that endanger leases. */
-  readonly configError: Promise<TenureError | undefined>;
+  readonly unfit: Promise<TenureError | undefined>;
   /** Closes idle connections, so that the next request opens a new one. */
   dropIdle(): void;
   release(): void;
@@ -108,8 +108,8 @@ export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = f
   return {
     client: entry.client,
     sdk: entry.sdk,
-    limiter,
-    configError: entry.connections === undefined ? findConfigError(entry.client) : Promise.resolve(undefined),
+    gate: limiter,
+    unfit: entry.connections === undefined ? findConfigError(entry.client) : Promise.resolve(undefined),
     dropIdle: () => entry.connections?.dropIdle(),
     release() {
       if (!isHeld) return;

@@ -90,13 +90,13 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects): C
   const post = effects.post ?? (noticeQueueUrl === undefined ? undefined : sqsTimerSender(noticeQueueUrl));
   const processGuardian = () =>
     new ProcessGuardian({ election: name, tableName, leaseMs, client: clientHandle?.sdk, emitter });
-  void clientHandle?.configError.then((error) => error && emitter.emit('error', error));
+  void clientHandle?.unfit.then((error) => error && emitter.emit('error', error));
   return {
     election: name,
     place,
     store: effects.store ?? new DynamoLeaseStore(clientHandle!.client, tableName, place),
     rosterStore,
-    limiter: clientHandle?.limiter ?? new Limiter(),
+    limiter: clientHandle?.gate ?? new Limiter(),
     clock,
     chance,
     emitter,

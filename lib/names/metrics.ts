@@ -11,6 +11,8 @@ export interface Metric {
   /** The CloudWatch statistic to aggregate it with. */
   readonly statistic: 'Maximum' | 'Minimum' | 'Sum' | 'p99';
   /** A description for the dashboard and the docs. */
+  readonly description: string;
+  /** @deprecated Use `description`. */
   readonly label: string;
   /** The component that emits it. `roll call` is the standby counter. */
   readonly emitter: 'candidate' | 'publisher' | 'candidate or publisher' | 'watchdog' | 'roll call' | 'any function';
@@ -21,88 +23,120 @@ export const METRICS = {
   LeaderSeen: {
     unit: 'Count',
     statistic: 'Maximum',
+    description: 'A candidate led, or saw a leader (1), or saw none (0)',
     label: 'A candidate led, or saw a leader (1), or saw none (0)',
     emitter: 'candidate',
   },
   Candidates: {
     unit: 'Count',
     statistic: 'Sum',
-    label: 'Candidates that were active within the minute',
+    description: 'Candidates that were active within the minute',
+    label: 'Candidates that gave a sign of life within the minute',
     emitter: 'candidate',
   },
   Standbys: {
     unit: 'Count',
     // One count a minute. A second one means that the counter was invoked by hand.
     statistic: 'Maximum',
-    label: 'Live candidates on the roster that are not leading',
+    description: 'Live candidates on the roster that are not leading',
+    label: 'Candidates on the roster that are alive and do not lead',
     emitter: 'roll call',
   },
-  Ticks: { unit: 'Count', statistic: 'Sum', label: 'Minute ticks that woke a heartbeater', emitter: 'candidate' },
+  Ticks: {
+    unit: 'Count',
+    statistic: 'Sum',
+    description: 'Minute ticks that woke a heartbeater',
+    label: 'Minute ticks that woke a heartbeater',
+    emitter: 'candidate',
+  },
   HeartbeatLatency: {
     unit: 'Milliseconds',
     statistic: 'p99',
-    label: 'Round-trip time of a heartbeat',
+    description: 'Round-trip time of a heartbeat',
+    label: 'How long a heartbeat took, from its sending to its answer',
     emitter: 'candidate',
   },
   LeaseLeft: {
     unit: 'Milliseconds',
     statistic: 'Minimum',
-    label: 'Time left of the lease when a heartbeat was sent',
+    description: 'Time left of the lease when a heartbeat was sent',
+    label: 'What was left of the lease when a heartbeat was sent',
     emitter: 'candidate',
   },
   UnknownOutcomes: {
     unit: 'Count',
     statistic: 'Sum',
-    label: 'Writes whose outcome is unknown',
+    description: 'Writes whose outcome is unknown',
+    label: 'Writes whose answer was lost or said nothing',
     emitter: 'candidate',
   },
   RefusedFencedWrites: {
     unit: 'Count',
     statistic: 'Sum',
-    label: 'Writes of a deposed leader that the fence rejected',
+    description: 'Writes of a deposed leader that the fence rejected',
+    label: 'Writes of a deposed leader that the fence refused',
     emitter: 'candidate',
   },
   TermFell: {
     unit: 'Count',
     statistic: 'Maximum',
-    label: 'The term decreased: the table was restored, replaced or edited',
+    description: 'The term decreased: the table was restored, replaced or edited',
+    label: 'The term went back: the table was restored, replaced or edited',
     emitter: 'candidate or publisher',
   },
-  Term: { unit: 'None', statistic: 'Maximum', label: 'The term, which is the fencing token', emitter: 'publisher' },
-  Elections: { unit: 'Count', statistic: 'Sum', label: 'Leaders elected, excluding relays', emitter: 'publisher' },
+  Term: {
+    unit: 'None',
+    statistic: 'Maximum',
+    description: 'The term, which is the fencing token',
+    label: 'The term, and fencing token',
+    emitter: 'publisher',
+  },
+  Elections: {
+    unit: 'Count',
+    statistic: 'Sum',
+    description: 'Leaders elected, excluding relays',
+    label: 'Leaders elected, relays left out',
+    emitter: 'publisher',
+  },
   Relays: {
     unit: 'Count',
     statistic: 'Sum',
+    description: 'Hand-overs from one invocation to the next of the same candidate',
     label: 'Hand-overs from one invocation to the next of the same candidate',
     emitter: 'publisher',
   },
   Expirations: {
     unit: 'Count',
     statistic: 'Sum',
-    label: 'Leaders whose lease expired, or that crashed',
+    description: 'Leaders whose lease expired, or that crashed',
+    label: 'Leaders whose lease ran out, or that were proved dead',
     emitter: 'publisher',
   },
   TimeWithoutLeader: {
     unit: 'Milliseconds',
     statistic: 'Maximum',
-    label: 'Time from the release or expiry of the lease to the next leader',
+    description: 'Time from the release or expiry of the lease to the next leader',
+    label: 'How long nobody led, from the vacancy to the next leader',
     emitter: 'publisher',
   },
   FailoverTime: {
     unit: 'Milliseconds',
     statistic: 'Maximum',
-    label: 'Time from the last heartbeat of a lost leader to the next leader',
+    description: 'Time from the last heartbeat of a lost leader to the next leader',
+    label: 'From the last heartbeat of a lost leader to the next leader',
     emitter: 'publisher',
   },
   EarlyNotices: {
     unit: 'Count',
     statistic: 'Sum',
-    label: 'Expiry timers that arrived too early and were discarded',
+    description: 'Expiry timers that arrived too early and were discarded',
+    label: 'Death notices that came too early and were discarded',
     emitter: 'watchdog',
   },
   Malformed: {
     unit: 'Count',
     statistic: 'Sum',
+    description: 'Messages, records and events that were sent to the dead-letter queue',
     label: 'Messages, records and events that were sent to the dead-letter queue',
     emitter: 'any function',
   },

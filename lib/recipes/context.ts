@@ -54,7 +54,7 @@ export interface RecipeContext extends RecipeEffects {
   readonly id: string;
   readonly timings: Timings;
   readonly pollMs: number;
-  readonly limiter: Limiter;
+  readonly gate: Limiter;
   readonly onError: (error: TenureError) => void;
 }
 
@@ -92,9 +92,9 @@ export function recipeContext(
     pollMs: checkMs('pollMs', pollMs, 10, 60_000),
     id: id === undefined ? defaultId() : checkId('id', id),
   };
-  if (effects !== undefined) return { ...common, ...effects, limiter: new Limiter() };
+  if (effects !== undefined) return { ...common, ...effects, gate: new Limiter() };
   const requestTimeoutMs = more.includes('leaseMs') ? timings.requestTimeoutMs : REQUEST_TIMEOUT_MS;
   // Never released, so that recipes need no close(). An idle client does not keep the process alive.
   const lent = acquireClient({ tableName, requestTimeoutMs, client });
-  return { ...common, client: lent.client, limiter: lent.limiter, clock: realClock, chance: systemRandom };
+  return { ...common, client: lent.client, gate: lent.gate, clock: realClock, chance: systemRandom };
 }

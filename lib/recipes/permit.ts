@@ -19,14 +19,14 @@ export class Permit {
 
   /** @param place the key of its lease. Default: the election's, where operators' tools find it */
   constructor(
-    { tableName, id, timings, client, clock, chance, limiter, onError }: RecipeContext,
+    { tableName, id, timings, client, clock, chance, gate, onError }: RecipeContext,
     readonly election: string,
     readonly place: LeaseKeys = electionKeys(election),
   ) {
     const store = new DynamoLeaseStore(client, tableName, place);
     const base = contextOf({ name: election, tableName, id, ...timings }, { store, clock, chance });
     base.emitter.on('error', onError);
-    this.#context = { ...base, place, limiter };
+    this.#context = { ...base, place, limiter: gate };
   }
 
   /** Reads its lease with strong consistency; undefined if it was never taken. */

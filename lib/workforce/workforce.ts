@@ -132,7 +132,7 @@ export class Workforce implements AsyncDisposable {
       pool: name,
       tableName,
       plans,
-      laneLimiter: new Limiter(MAX_IN_FLIGHT.lanes),
+      laneTurns: new Limiter(MAX_IN_FLIGHT.lanes),
       lanes: lanesOf(plans, { tableName, lanes, drainMs }, cluster.timings.leaseMs),
       tasks,
       groups: new Groups({ send } as Sender, { tableName, ...place }, tasks),

@@ -50,11 +50,13 @@ export function row(
 }
 
 /** A table of metrics from lib/names. */
-export type MetricTable = Readonly<Record<string, { readonly label: string }>>;
+export type MetricTable = Readonly<Record<string, { readonly label: string; readonly description?: string }>>;
 
 /** Explains each metric, in two columns. */
 export function legendRow(metrics: MetricTable): Row {
-  const lines = Object.entries(metrics).map(([name, { label }]) => `${labelOf(name)} | ${label}`);
+  const lines = Object.entries(metrics).map(
+    ([name, { label, description = label }]) => `${labelOf(name)} | ${description}`,
+  );
   const half = Math.ceil(lines.length / 2);
   const columns = [lines.slice(0, half), lines.slice(half)];
   return row(

@@ -93,7 +93,7 @@ export class Peers {
     const isFirst = this.#incarnation === '';
     this.#incarnation = incarnation;
     if (isFirst) {
-      this.context.suspicionChecks.add(this.#isSuspected);
+      this.context.doubts.add(this.#isSuspected);
       void this.#follow();
     } else this.#startDetector();
   }
@@ -101,7 +101,7 @@ export class Peers {
   close(): void {
     this.#stop.set();
     this.#current?.detector.stop();
-    this.context.suspicionChecks.delete(this.#isSuspected);
+    this.context.doubts.delete(this.#isSuspected);
     this.#socket.close();
   }
 

@@ -59,7 +59,7 @@ export class Assigner {
   async #round(leadership: Leadership, waits: AgeTracker, heartbeats: HeartbeatTracker): Promise<void> {
     const { plans, cluster } = this.context;
     // Read the members last: any worker that owns or has asked for a lane registered before that.
-    const { plan, acks, malformed } = await plans.readWithAcks();
+    const { plan, acks, malformed } = await plans.look();
     const { entries, malformed: unreadable } = await cluster.store.list();
     const now = cluster.clock.now();
     const waited = waits.beginRead(now);

@@ -78,7 +78,7 @@ export class DynamoPlanStore implements PlanStore {
     return Item && planOf(this.#title, Item);
   }
 
-  async readWithAcks(): Promise<PlanWithAcks> {
+  async look(): Promise<PlanWithAcks> {
     let plan: LanePlan | undefined;
     const acks = new Map<string, WorkerAck>();
     const faults: TenureError[] = [];
@@ -112,7 +112,7 @@ export class DynamoPlanStore implements PlanStore {
     await this.#update('plan', { when, set: { rev: seen.rev + 1, term, lanes: textOf(lanes), expiring }, remove: [] });
   }
 
-  async acknowledge(worker: string, { ackedRevision, busyLanes }: WorkerAck, seq: number): Promise<void> {
+  async say(worker: string, { ackedRevision, busyLanes }: WorkerAck, seq: number): Promise<void> {
     const set = { nth: seq, followed: ackedRevision, atWork: JSON.stringify(busyLanes) };
     await this.#update(`worker#${worker}`, { when: [either(absent('pk'), below('nth', seq))], set, remove: [] });
   }

@@ -87,7 +87,7 @@ export class LaneHolder {
         const ack = this.#ack(plan?.lanes ?? [], lastAck?.ackedRevision ?? 0, isEnding);
         if (!isDeepStrictEqual(ack, lastAck)) {
           seq += 1;
-          await plans.acknowledge(this.#name, ack, seq);
+          await plans.say(this.#name, ack, seq);
           lastAck = ack;
         }
       } catch (cause) {
@@ -160,7 +160,7 @@ export class LaneHolder {
     const until = clock.now().mono + timings.leaseMs;
     while (clock.now().mono < until) {
       try {
-        return await plans.acknowledge(this.#name, { ackedRevision: STOPPED, busyLanes: [] }, STOPPED); // the highest sequence number
+        return await plans.say(this.#name, { ackedRevision: STOPPED, busyLanes: [] }, STOPPED); // the highest sequence number
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Releasing the lanes'));
         await sleep(clock, timings.renewMs);

@@ -39,7 +39,7 @@ export async function workOn(context: PoolContext, lane: HeldLane, worker: strin
   const { signal, release } = anySignal(revoked);
   while (!revoked.isSet) {
     try {
-      await context.laneLimiter.run(async () => revoked.isSet || raise(context, election, token, worker));
+      await context.laneTurns.run(async () => revoked.isSet || raise(context, election, token, worker));
       if (!revoked.isSet) await work({ number, token, signal, fence, remainingMs: () => lane.remainingMs() });
     } catch (cause) {
       if (!revoked.isSet)

@@ -58,7 +58,7 @@ export const STOPPED = Number.MAX_SAFE_INTEGER;
  */
 export interface PlanStore {
   read(): Promise<LanePlan | undefined>;
-  readWithAcks(): Promise<PlanWithAcks>;
+  look(): Promise<PlanWithAcks>;
   /** Creates a plan without owners. Returns the stored plan, even if another process created it first. */
   create(plan: Pick<LanePlan, 'leaseMs' | 'table'> & { readonly lanes: number }): Promise<LanePlan>;
   /**
@@ -67,7 +67,7 @@ export interface PlanStore {
    */
   replace(seen: LanePlan, next: Pick<LanePlan, 'term' | 'lanes' | 'expiring'>): Promise<void>;
   /** @param seq increases with each acknowledgement, so that a delayed one never replaces a newer one */
-  acknowledge(worker: string, ack: WorkerAck, seq: number): Promise<void>;
+  say(worker: string, ack: WorkerAck, seq: number): Promise<void>;
   /** Deletes the acknowledgement of a worker whose registration is gone. */
   forget(worker: string): Promise<void>;
 }

@@ -64,7 +64,7 @@ export class TaskRunner {
 
   /** The due tasks of all lanes, by priority and then by time. */
   async #due(): Promise<DueTask[]> {
-    const { tasks, cluster, laneLimiter } = this.context;
+    const { tasks, cluster, laneTurns } = this.context;
     const { wall: now, mono } = cluster.clock.now();
     const busyIn = new Map<number, number>();
     for (const [title, { lane, until }] of this.#busy) {
@@ -74,9 +74,9 @@ export class TaskRunner {
     const lanes = this.holder.lanes.filter(({ revoked }) => !revoked.isSet);
     let lastPriority = 3;
     const found = lanes.map(async (lane): Promise<DueTask[]> => {
-      const wanted = this.#slots.max + (busyIn.get(lane.number) ?? 0); // so that running tasks hide no others
+      const wanted = this.#slots.places + (busyIn.get(lane.number) ?? 0); // so that running tasks hide no others
       try {
-        const due = await laneLimiter.run(async () => (lane.revoked.isSet ? [] : tasks.due(lane.number, now, wanted)));
+        const due = await laneTurns.run(async () => (lane.revoked.isSet ? [] : tasks.due(lane.number, now, wanted)));
         // This lane may have more tasks of that priority, so less urgent ones wait for the next poll.
         if (due.length >= wanted) lastPriority = Math.min(lastPriority, readDue(due.at(-1)!.due).priority);
         return due.filter((one) => !this.#busy.has(titleOf(one))).map((one) => ({ lane, ...one }));
@@ -95,7 +95,7 @@ export class TaskRunner {
    */
   async #process(found: DueTask, leave: () => void): Promise<void> {
     const { clock, pollMs, emitter } = this.context.cluster;
-    const allSlots = this.#slots.max;
+    const allSlots = this.#slots.places;
     const { lane, group } = found;
     const title = titleOf(found);
     this.#busy.set(title, { lane: lane.number, until: Number.POSITIVE_INFINITY });
@@ -111,7 +111,7 @@ export class TaskRunner {
         const next = group && (await this.#advance(lane, group));
         if (!next || next === due || !isDue(next, clock.now().wall)) break;
         // A group continues without the lagging index, but yields to waiting work after each task.
-        if (outcome === 'ran' && this.#slots.hasWaiters) {
+        if (outcome === 'ran' && this.#slots.isWanted) {
           polls = 0;
           break;
         }

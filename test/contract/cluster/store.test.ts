@@ -94,12 +94,12 @@ function contract(fresh: () => Stores): void {
     await joined(stores, 'a');
     const member = memberOf('a');
     const changed = memberOf('a', { status: 'draining' });
-    expect(await store.recordLogged(4, { what: 'joined', member })).toBe(true);
+    expect(await store.note(4, { what: 'joined', member })).toBe(true);
     expect((await entryOf(stores, 'a'))?.logged).toEqual({ slot: 4, member, left: false });
-    expect(await store.recordLogged(6, { what: 'changed', member: changed })).toBe(true);
-    expect(await store.recordLogged(5, { what: 'left', member })).toBe(true);
+    expect(await store.note(6, { what: 'changed', member: changed })).toBe(true);
+    expect(await store.note(5, { what: 'left', member })).toBe(true);
     expect((await entryOf(stores, 'a'))?.logged).toEqual({ slot: 6, member: changed, left: false });
-    expect(await store.recordLogged(7, { what: 'joined', member: memberOf('b') })).toBe(false);
+    expect(await store.note(7, { what: 'joined', member: memberOf('b') })).toBe(false);
     expect((await store.list()).entries).toHaveLength(1);
   });
 
@@ -107,7 +107,7 @@ function contract(fresh: () => Stores): void {
     const stores = fresh();
     await joined(stores, 'a');
     const before = await entryOf(stores, 'a');
-    await stores.store.recordLogged(1, { what: 'joined', member: memberOf('a') });
+    await stores.store.note(1, { what: 'joined', member: memberOf('a') });
     expect((await entryOf(stores, 'a'))?.record).toEqual(before?.record);
     expect((await leaseOf(stores, 'a').renew(5)).applied).toBe(true);
     expect((await entryOf(stores, 'a'))?.logged?.slot).toBe(1);
@@ -121,11 +121,11 @@ function contract(fresh: () => Stores): void {
     await leaseOf(stores, 'a').resign();
     await leaseOf(stores, 'b').resign();
     const seen = (await entryOf(stores, 'a'))!;
-    await store.recordLogged(1, { what: 'joined', member: memberOf('a') });
+    await store.note(1, { what: 'joined', member: memberOf('a') });
     await store.remove(seen); // it was annotated since
     await store.remove((await entryOf(stores, 'a'))!); // the log has it as joined
     expect((await store.list()).entries).toHaveLength(2);
-    await store.recordLogged(2, { what: 'left', member: memberOf('a') });
+    await store.note(2, { what: 'left', member: memberOf('a') });
     for (const { entries } of [await store.list()]) for (const entry of entries) await store.remove(entry);
     await store.remove(seen); // again
     expect((await store.list()).entries).toEqual([]);
@@ -183,7 +183,7 @@ onEachEngine('the store of a cluster', (endpoint) => {
       await joined(stores, 'a', 'b');
       const hasLeft = !path.startsWith('value'); // removable, except for the corruption
       if (hasLeft) await leaseOf(stores, 'a').resign();
-      await store.recordLogged(1, { what: 'left', member: memberOf('a') });
+      await store.note(1, { what: 'left', member: memberOf('a') });
       const seen = (await entryOf(stores, 'a'))!;
       await spoil(seen.place.sk, path, value);
       const item = await itemAt(seen.place.sk);
@@ -193,7 +193,7 @@ onEachEngine('the store of a cluster', (endpoint) => {
         expect.objectContaining({ message: expect.stringContaining('member "a" of cluster') }),
       ]);
       await store.remove(seen);
-      if (hasLeft) await store.recordLogged(9, { what: 'left', member: memberOf('a') }); // a condition cannot inspect a value's content
+      if (hasLeft) await store.note(9, { what: 'left', member: memberOf('a') }); // a condition cannot inspect a value's content
       expect(await itemAt(seen.place.sk)).toEqual(item);
     },
   );

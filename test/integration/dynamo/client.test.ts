@@ -69,8 +69,8 @@ describe('is shared', () => {
 
   test('but each table has its own limiter', () => {
     const [one, again, other] = [lend(), lend(), lend(undefined, { tableName: 'other' })];
-    expect(again.limiter).toBe(one.limiter);
-    expect(other.limiter).not.toBe(one.limiter);
+    expect(again.gate).toBe(one.gate);
+    expect(other.gate).not.toBe(one.gate);
     for (const lent of [one, again, other]) lent.release();
   });
 
@@ -168,16 +168,16 @@ describe('the hidden state of the SDK', () => {
 
   test('mode `adaptive` is reported for a client that is used unchanged', async () => {
     const lent = lend(theirs({ retryMode: 'adaptive' }), { asGiven: true });
-    expect(await lent.configError).toMatchObject({ code: 'BadOption', message: expect.stringContaining("'standard'") });
-    expect(await lend(theirs(), { asGiven: true }).configError).toBeUndefined();
-    expect(await borrowed(theirs({ retryMode: 'adaptive' })).configError).toBeUndefined(); // its retries are not used
+    expect(await lent.unfit).toMatchObject({ code: 'BadOption', message: expect.stringContaining("'standard'") });
+    expect(await lend(theirs(), { asGiven: true }).unfit).toBeUndefined();
+    expect(await borrowed(theirs({ retryMode: 'adaptive' })).unfit).toBeUndefined(); // its retries are not used
     const unreadable = {
       send: () => Promise.resolve({}),
       config: { retryMode: () => Promise.reject(new Error('no')) },
     };
-    expect(await lend(unreadable as unknown as DynamoDBClient).configError).toBeUndefined();
+    expect(await lend(unreadable as unknown as DynamoDBClient).unfit).toBeUndefined();
     const plain = { send: () => Promise.resolve({}), config: { retryMode: 'adaptive' } };
-    expect(await lend(plain as unknown as DynamoDBClient).configError).toMatchObject({ code: 'BadOption' });
+    expect(await lend(plain as unknown as DynamoDBClient).unfit).toMatchObject({ code: 'BadOption' });
   });
 
   test('connection pool: an application that exhausts its sockets does not delay the lease', async () => {

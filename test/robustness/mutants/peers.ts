@@ -40,7 +40,7 @@ export const PEERS_MUTANTS: readonly Mutant[] = [
     patches: [
       expiry(
         'const unresponsive = held.filter((entry) => this.isUnchangedForLease(entry, now));',
-        'const unresponsive = held.filter((entry) => [...this.context.suspicionChecks].some((suspects) => suspects(entry.incarnation)));',
+        'const unresponsive = held.filter((entry) => [...this.context.doubts].some((suspects) => suspects(entry.incarnation)));',
       ),
     ],
     by: PARTITIONED,

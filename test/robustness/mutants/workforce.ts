@@ -312,7 +312,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 208,
     name: 'a group does not yield to waiting tasks',
     breaks: 'the other task was not the last',
-    patches: [runner(' && this.#slots.hasWaiters', ' && false')],
+    patches: [runner(' && this.#slots.isWanted', ' && false')],
     by: { scenario: 'a long group yields to other work, and does not wait for the index' },
   },
   {

@@ -81,12 +81,12 @@ test('an operation that takes all permits runs alone, and is not overtaken', asy
   const releaseFirst = await limiter.acquire(1);
   const exclusive = limiter.acquire(2).finally(() => started.push('exclusive'));
   const later = limiter.run(async () => started.push('later'));
-  expect(limiter.hasWaiters).toBe(true);
+  expect(limiter.isWanted).toBe(true);
   releaseFirst();
   const releaseExclusive = await exclusive;
   expect(started).toEqual(['exclusive']);
   releaseExclusive();
   await later;
   expect(started).toEqual(['exclusive', 'later']);
-  expect(limiter.hasWaiters).toBe(false);
+  expect(limiter.isWanted).toBe(false);
 });

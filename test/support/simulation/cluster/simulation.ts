@@ -167,7 +167,7 @@ export class ClusterSimulation extends NetworkSimulation {
         list: (id) =>
           send('list', () => ({ entries: table.entries(id), overrides: new Map(table.overrides), malformed: [] })),
         count: () => send('count', () => table.items),
-        recordLogged: (slot, change) => send('note', () => table.note(slot, change)),
+        note: (slot, change) => send('note', () => table.note(slot, change)),
         remove: (entry) => send('remove', () => table.remove(entry)),
         override: (id, set) => send('override', () => table.override(id, set)),
         secret: (drawn) => send('secret', () => table.secretOr(drawn)),
