@@ -7,6 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import type { GatewayReady, GatewayTask } from '../../../bench/gateway-program.js';
 import { create } from '../../../bench/zookeeper-client.js';
+import { isTenureError } from '../../../lib/base/errors.js';
 import { anySignal } from '../../../lib/base/latch.js';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { observeCell } from '../../../lib/cell/options.js';
@@ -89,7 +90,7 @@ export async function runGateways(options: GatewayOptions): Promise<GatewayOutco
 
     // Acknowledged writes must be in the table, not only in the memory of the gateways that acknowledged them.
     await Promise.all(slots.map((place) => place.process.end()));
-    violations.push(...judgeWrites(shared.writes, await storedWrites(endpoint, tableName)));
+    violations.push(...(await judgeStoredWrites(shared, endpoint, tableName)));
     violations.push(...judgeWatches(clients));
     const fired = clients.flatMap(({ received }) => received).filter(({ is }) => is === 'event').length;
     const moved = clients.reduce((sum, client) => sum + client.watchesMoved, 0);
@@ -113,13 +114,16 @@ async function everyoneWrites({ writes, violations }: Shared): Promise<void> {
   );
 }
 
-/** The written nodes, by replaying the table's log with the correct code. */
-async function storedWrites(endpoint: string, tableName: string): Promise<string[]> {
+/** Replays the table's log with the correct code, and compares the result with the clients' writes. */
+async function judgeStoredWrites({ writes }: Shared, endpoint: string, tableName: string): Promise<string[]> {
   const client = engineClient(endpoint);
   const cell = (await observeCell({ name: 'main', tableName, client, leaseMs: 60_000 }, zookeeper))!;
   try {
-    const { state } = await until('the log to be read', () => cell.observer.read(), { limitMs: RECOVERY_LIMIT_MS });
-    return [...(state.at('/log')?.children ?? [])];
+    const { state } = await cell.observer.read();
+    return judgeWrites(writes, [...(state.at('/log')?.children ?? [])]);
+  } catch (error) {
+    if (!isTenureError(error, 'MalformedRecord') && !isTenureError(error, 'StateDiverged')) throw error;
+    return [`C3: the acknowledged writes cannot be read back: ${error.message}`];
   } finally {
     cell.close();
     client.destroy();
