@@ -263,7 +263,7 @@ describe('the schemas', () => {
     }
   });
 
-  test('every vacancy event is a leadership event', () => {
+  test('every event that reports a free lease is a leadership event', () => {
     for (const type of LEADERLESS_EVENTS) expect(Object.values(LEADERSHIP_EVENTS)).toContain(type);
     expect(LEADERLESS_EVENTS).not.toContain('Leader Elected');
   });

@@ -1,6 +1,6 @@
 /**
  * A load run of the servers: `npx tsx test/robustness/measurements/http-load.ts [STREAMS] [SECONDS]`. It follows one election with many streams, and
- * floods the same server with requests, while a leader holds its office through it. All on this machine, for seconds.
+ * floods the same server with requests, while a leader renews its lease through it.
  */
 import '../../support/no-aws.js';
 import { readFileSync } from 'node:fs';

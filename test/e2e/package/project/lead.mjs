@@ -1,4 +1,4 @@
-/** In a user's project: one election by the library, from the first vacancy to the resignation. */
+/** Runs in a consumer project: one election with the library, from the first campaign to the resignation. */
 import { Election } from 'tenure';
 
 const [, , tableName] = process.argv;
