@@ -22,8 +22,8 @@ const PRIMITIVES: [TS.TypeFlags, Shape][] = [
   [TypeFlags.NonPrimitive, 'object'],
 ];
 
-/** A member that is not public: the hook by which the agent adds its own routes. */
-const NOT_COMPARED = /: leaseApi\(2\)\.agent$/;
+/** Members that are no interface: the wording of labels, and the hook by which the agent adds its own routes. */
+const NOT_COMPARED = /: (METRICS\.\w+\.label|leaseApi\(2\)\.agent)$/;
 
 export function describeTypes(build: Build): Model {
   const compile = compilerFor(build);
