@@ -29,6 +29,7 @@ function engineCases(): EngineCase[] {
 /** Defines the same tests for each engine. A missing engine is skipped, with the reason in the title. */
 export function onEachEngine(what: string, tests: (endpoint: string) => void): void {
   for (const { name, endpoint, missing } of engineCases()) {
+    // Only dynoxide can be missing: it is optional, and is not built for every platform. The main engine always runs.
     if (endpoint === undefined) test.skip(`${what} on ${name}, which is missing: ${missing}`, () => {});
     else describe(`${what} on ${name}`, () => tests(endpoint));
   }

@@ -184,6 +184,7 @@ describe('tenure dev', () => {
     expect(await dev.ended).toMatchObject({ code: 1, err: expect.stringMatching(advice) });
   });
 
+  // DynamoDB Local needs Java.
   test.skipIf(!hasJava)("falls back to DynamoDB Local in the user's cache, with --file too", async ({ cli }) => {
     mkdirSync(cli.file('cache'));
     mkdirSync(join(packageRoot(), '.engines'), { recursive: true });

@@ -17,6 +17,7 @@ function bash(cli: Cli, line: string): Promise<Ended> {
 const COMMANDS = ['ls', 'status "$NAME"', 'history "$NAME" --json', '--help', 'completion zsh', 'simulate --seed 3'];
 
 describe.concurrent('output that cannot be written', () => {
+  // Not every system has /dev/full.
   test.runIf(existsSync('/dev/full')).for(COMMANDS)(
     '%s > /dev/full fails with a message',
     async (command, { cli, scene }) => {

@@ -5,6 +5,7 @@ import { expect, test, vi } from 'vitest';
 import { systemRandom } from '../../../lib/base/random.js';
 import { defaultId } from '../../../lib/election/candidate-id.js';
 
+// Windows has no /dev/urandom.
 test.skipIf(process.platform === 'win32')('ids and tokens are read from the kernel when they are used', () => {
   let reads = 0;
   const read = vi.spyOn(fs, 'readSync').mockImplementation((_, bytes) => (bytes as Buffer).fill(++reads).length);
