@@ -11,7 +11,7 @@ export class CellObserver<State, Command, Result, Event> {
   /** @param onApplied called for each entry that is read from the log, but not for those in the initial snapshot */
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
-    private readonly onApplied: (onApplied: AppliedEntry<Command, Event>) => void = () => {},
+    private readonly onApplied: (entry: AppliedEntry<Command, Event>) => void = () => {},
   ) {}
 
   /**

@@ -124,7 +124,7 @@ export interface ObservedCell<State, Command, Result, Event> {
 export async function observeCell<S, C, R, E>(
   options: CellOptions & CellTable,
   machine: Machine<S, C, R, E>,
-  onApplied?: (onApplied: AppliedEntry<C, E>) => void,
+  onApplied?: (entry: AppliedEntry<C, E>) => void,
 ): Promise<ObservedCell<S, C, R, E> | undefined> {
   const { name, timings } = checked(options);
   const lent = lentFor(options, timings);

@@ -23,7 +23,7 @@ export class Replica<State, Command, Result, Event> {
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
     readonly replicated: ReplicatedState<State, Command, Result, Event>,
-    private readonly onApplied: (onApplied: AppliedEntry<Command, Event>) => void,
+    private readonly onApplied: (entry: AppliedEntry<Command, Event>) => void,
   ) {}
 
   /**
@@ -93,7 +93,7 @@ export class Replica<State, Command, Result, Event> {
  * reloaded.
  */
 export class OutOfSync extends Error {
-  override readonly name = 'OutOfStep';
+  override readonly name = 'OutOfSync';
 }
 
 const TRANSIENT: readonly string[] = ['RequestFailed', 'SnapshotGone'];

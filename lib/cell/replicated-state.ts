@@ -87,7 +87,7 @@ export class ReplicatedState<State, Command, Result, Event> {
    * @throws TenureError `MalformedRecord` for unknown content; `StateDiverged` if {@link verifyDigests} is on and the
    * writer's state differed; `NewerFormat` after an upgrade to a version that the machine does not support
    */
-  apply(slot: Slot, onApplied: (onApplied: AppliedEntry<Command, Event>) => void): void {
+  apply(slot: Slot, onApplied: (entry: AppliedEntry<Command, Event>) => void): void {
     this.#checkVersion();
     const body = bodyOf<Command>(this.title, slot);
     if (this.verifyDigests && body.digest !== this.digest) throw diverged(this.title, slot.slot);

@@ -50,6 +50,7 @@ export class ClusterMonitoring extends Monitor<ClusterAlarmName> {
     this.#clusterAlarm('brakeOn');
   }
 
+  // These three getters are unused here, but a release's declarations contain them.
   /** @internal */
   get leaseMs(): number {
     return this.#monitored.leaseMs;
