@@ -152,9 +152,9 @@ function scaleSentences(runs: NonNullable<Results['scale']>['runs']): string[] {
   });
 }
 
-function caption({ command, date, machine, node, engine, commit }: Setting): string[] {
+function caption({ command, date, machine, node, engine }: Setting): string[] {
   return [
-    `${command}   ·   ${date} UTC   ·   commit ${commit}`,
+    `${command}   ·   ${date} UTC`,
     `${machine}   ·   Node ${node}   ·   ${engine}   ·   tables: docs/reference/benchmarks.md`,
   ];
 }

@@ -177,11 +177,14 @@ function typeCell(text, found, link) {
 /** Renders a constant whose values share one shape, such as `METRICS`, as a table. */
 function constantTable(it) {
   const parts = it.type?.declaration?.children;
-  const keys = parts?.[0]?.type?.declaration?.children?.map(({ name }) => name);
-  if (keys === undefined) return undefined;
+  const names = parts?.[0]?.type?.declaration?.children?.map(({ name }) => name);
+  if (names === undefined) return undefined;
+  // Where both exist, `label` is the deprecated predecessor of `description`.
+  const prose = names.includes('description') ? 'description' : 'label';
+  const keys = names.filter((name) => name !== 'label' || name === prose);
   const cell = (part, key) => {
     const { type } = part.type.declaration.children.find(({ name }) => name === key);
-    return key === 'label' ? String(type.value) : `\`${type.value ?? typeText(type)}\``;
+    return key === prose ? String(type.value) : `\`${type.value ?? typeText(type)}\``;
   };
   return table(
     ['name', ...keys],
