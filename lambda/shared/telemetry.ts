@@ -4,7 +4,7 @@
  */
 import { escapeInvisible } from '../../lib/base/plain-text.js';
 import { ENVIRONMENT } from '../../lib/names/environment.js';
-import { METRIC_DIMENSION, METRICS, type MetricName } from '../../lib/names/metrics.js';
+import { METRIC_DIMENSION, METRIC_UNITS, type MetricName } from '../../lib/names/metrics.js';
 import type { MetricSink } from '../../lib/serverless/meter.js';
 import { metricLine } from '../../lib/serverless/metric-line.js';
 
@@ -67,7 +67,7 @@ function makeSink(election: string): MetricSink {
   const kept = new Map<MetricName, number[]>();
   const flush = () => {
     if (kept.size === 0) return;
-    writeMetrics({ [METRIC_DIMENSION]: election }, METRICS, Object.fromEntries(kept));
+    writeMetrics({ [METRIC_DIMENSION]: election }, METRIC_UNITS, Object.fromEntries(kept));
     kept.clear();
   };
   const add = (name: MetricName, value: number) => {

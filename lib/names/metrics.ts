@@ -144,3 +144,27 @@ export const METRICS = {
 
 /** The name of a metric. */
 export type MetricName = keyof typeof METRICS;
+
+/**
+ * The units alone, so that the Lambda bundles do not carry the descriptions. The type keeps them equal to those of
+ * {@link METRICS}.
+ */
+export const METRIC_UNITS: { readonly [Name in MetricName]: Pick<(typeof METRICS)[Name], 'unit'> } = {
+  LeaderSeen: { unit: 'Count' },
+  Candidates: { unit: 'Count' },
+  Standbys: { unit: 'Count' },
+  Ticks: { unit: 'Count' },
+  HeartbeatLatency: { unit: 'Milliseconds' },
+  LeaseLeft: { unit: 'Milliseconds' },
+  UnknownOutcomes: { unit: 'Count' },
+  RefusedFencedWrites: { unit: 'Count' },
+  TermFell: { unit: 'Count' },
+  Term: { unit: 'None' },
+  Elections: { unit: 'Count' },
+  Relays: { unit: 'Count' },
+  Expirations: { unit: 'Count' },
+  TimeWithoutLeader: { unit: 'Milliseconds' },
+  FailoverTime: { unit: 'Milliseconds' },
+  EarlyNotices: { unit: 'Count' },
+  Malformed: { unit: 'Count' },
+};
