@@ -2,7 +2,7 @@
 
 const emitted = new Set<string>();
 
-/** Emits a `TenureWarning` once per process for each message. */
+/** Emits a `TenureWarning` once for each message. The ES module and CommonJS copies count separately. */
 export function warnOnce(message: string, code: 'Deprecated' | 'NoEffect' = 'Deprecated'): void {
   if (emitted.has(message)) return;
   emitted.add(message);
