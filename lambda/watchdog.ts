@@ -1,7 +1,7 @@
 /** Consumes expiry timers and expires the leases of dead leaders. */
 
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import type { SQSBatchResponse, SQSEvent, SQSRecord } from 'aws-lambda';
-import { DynamoDBClient } from '#dynamodb';
 import { realClock } from '../lib/base/clock.js';
 import { isTenureError } from '../lib/base/errors.js';
 import { leaseClientConfig } from '../lib/dynamo/client.js';

@@ -4,7 +4,7 @@
  * lease. Replace it with your own module that exports `lead`.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { DynamoDBClient, UpdateItemCommand } from '#dynamodb';
+import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { toItem } from '../lib/dynamo/item.js';
 import type { Leadership } from '../lib/index.js';
 import type { Handler } from '../lib/workforce/index.js';

@@ -6,7 +6,7 @@ import { transformSync } from 'esbuild';
 import { rollup } from 'rollup';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const { exports, imports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 
 /** The library's entry points, such as `lib/cloud/index.js`. */
 export const ENTRIES = Object.values(exports).flatMap((entry) => entry.default?.replace('./dist/', '') ?? []);
@@ -27,7 +27,7 @@ const HARMLESS = ['EMPTY_BUNDLE', 'THIS_IS_UNDEFINED'];
 
 const OUTPUT = { generatedCode: 'es2015', hoistTransitiveImports: false, minifyInternalExports: false };
 
-const isPackage = (id) => id !== INLINED && /^[@#a-z]/.test(id) && !/^[a-z]:[\\/]/i.test(id);
+const isPackage = (id) => id !== INLINED && /^[@a-z]/.test(id) && !/^[a-z]:[\\/]/i.test(id);
 const pathIn = (folder, file) => relative(folder, file).replaceAll(sep, '/');
 
 function readModules(compiled, paths, plugin) {
@@ -123,7 +123,6 @@ export async function writeCommonJs(compiled, dist) {
     dir: join(dist, 'cjs'),
     format: 'cjs',
     chunkFileNames: 'lib/joined/[name].js',
-    paths: imports,
     dynamicImportInCjs: false, // jest supports import() only behind a flag
   });
 }

@@ -1,5 +1,5 @@
 /** Publishes events to EventBridge. */
-import { EventBridgeClient, PutEventsCommand } from '#eventbridge';
+import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { EVENT_SOURCE } from '../../lib/names/leadership-events.js';
 import type { Logger } from './telemetry.js';
 

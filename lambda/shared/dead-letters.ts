@@ -1,5 +1,5 @@
 /** The dead-letter queue of a function. */
-import { SendMessageCommand, SQSClient } from '#sqs';
+import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { ENVIRONMENT } from '../../lib/names/environment.js';
 import { sendMalformed } from '../../lib/serverless/dead-letters.js';
 import { required } from './environment.js';

@@ -2,7 +2,7 @@
 
 import { Readable } from 'node:stream';
 import { createDeflateRaw, createInflateRaw } from 'node:zlib';
-import { DeleteItemCommand, GetItemCommand, PutItemCommand } from '#dynamodb';
+import { DeleteItemCommand, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { realClock } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
 import { splitLines } from '../base/lines.js';

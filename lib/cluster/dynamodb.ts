@@ -1,7 +1,7 @@
 /** The `ClusterStore` on DynamoDB. */
 
 import type { QueryCommandInput, QueryCommandOutput } from '@aws-sdk/client-dynamodb';
-import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
+import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { isTenureError, show, type TenureError } from '../base/errors.js';
 import type { Sender } from '../dynamo/client.js';
 import { isConditionFailure, sendUpdate } from '../dynamo/conditional-update.js';

@@ -3,7 +3,7 @@
  * needs no extra read.
  */
 
-import { UpdateItemCommand } from '#dynamodb';
+import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../base/call-options.js';
 import type { Sender } from './client.js';
 import { renderUpdate, type Update } from './expression.js';

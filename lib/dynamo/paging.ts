@@ -1,5 +1,5 @@
 /** Paginated reads. */
-import { QueryCommand } from '#dynamodb';
+import { QueryCommand } from '@aws-sdk/client-dynamodb';
 import type { Sender } from './client.js';
 import { type Item, toItem } from './item.js';
 

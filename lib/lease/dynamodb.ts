@@ -3,7 +3,7 @@
  * transactions, no deletes, and no conditions on time.
  */
 
-import { GetItemCommand } from '#dynamodb';
+import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../base/call-options.js';
 import { show } from '../base/errors.js';
 import type { Sender } from '../dynamo/client.js';

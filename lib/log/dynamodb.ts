@@ -2,7 +2,7 @@
 
 import { promisify } from 'node:util';
 import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib';
-import { GetItemCommand, QueryCommand } from '#dynamodb';
+import { GetItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../base/call-options.js';
 import { show, TenureError } from '../base/errors.js';
 import type { Sender } from '../dynamo/client.js';

@@ -1,6 +1,6 @@
 /** The recipes' items other than leases, and the conditions on them: versioned values and barrier arrivals. */
 
-import { GetItemCommand } from '#dynamodb';
+import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { isTenureError, TenureError } from '../base/errors.js';
 import { tryParseJson } from '../base/json-text.js';
 import type { Sender } from '../dynamo/client.js';

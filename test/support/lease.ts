@@ -3,14 +3,12 @@
 import { randomBytes } from 'node:crypto';
 import { type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
-import { describe, inject, test, vi } from 'vitest';
-import { DynamoDBClient as FunctionClient } from '../../lambda/shared/aws.js';
+import { describe, inject, test } from 'vitest';
 import { type Item, keyOf } from '../../lib/dynamo/item.js';
 import { DynamoLeaseStore } from '../../lib/lease/dynamodb.js';
 import { electionKeys, type LeaseKeys } from '../../lib/lease/key.js';
 import type { Challenger, LeaseRecord } from '../../lib/lease/record.js';
 import type { TermOwnership, TermSettings, WriteNonces } from '../../lib/lease/store.js';
-import { engineEnv } from '../../lib/local/engine/client.js';
 import type { TestTable } from './table.js';
 
 interface EngineCase {
@@ -112,16 +110,3 @@ export class LeaseFixture {
 
 /** Wraps a client as a document client. */
 export const documentClient = (client: DynamoDBClient): DynamoDBDocumentClient => DynamoDBDocumentClient.from(client);
-
-/**
- * The lightweight client of the Lambda bundles, adapted to the SDK's commands. It reads its endpoint from the
- * environment, which this stubs. It is twice as fast as the SDK's client and passes the same contract tests, so use it
- * for tests that send thousands of requests.
- */
-export function functionClient({ endpoint }: Pick<TestTable, 'endpoint'>): DynamoDBClient {
-  for (const [name, value] of Object.entries(engineEnv(endpoint))) vi.stubEnv(name, value);
-  const client = new FunctionClient({ maxAttempts: 1 });
-  const send = (command: { input: object }, options: { abortSignal?: AbortSignal }) =>
-    client.send({ operation: command.constructor.name.replace(/Command$/, ''), input: command.input }, options);
-  return { send } as unknown as DynamoDBClient;
-}

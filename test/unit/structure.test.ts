@@ -104,7 +104,7 @@ test('no files import each other in a cycle', () => {
 });
 
 test('the CDK constructs load no AWS SDK code', () => {
-  const isSdk = (target: string) => /^(@aws-sdk\/|@smithy\/|#dynamodb$)/.test(target);
+  const isSdk = (target: string) => /^(@aws-sdk\/|@smithy\/)/.test(target);
   expect(loadedBy('dynamo').filter(isSdk)).not.toEqual([]);
   expect(loadedBy('cloud').filter(isSdk)).toEqual([]);
 });

@@ -5,7 +5,13 @@
  */
 import { once } from 'node:events';
 import { MessageChannel, type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { DeleteItemCommand, GetItemCommand, PutItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
+import {
+  DeleteItemCommand,
+  GetItemCommand,
+  PutItemCommand,
+  QueryCommand,
+  UpdateItemCommand,
+} from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { startThread } from '../../base/thread.js';

@@ -108,15 +108,7 @@ export function makeFunction(parent: Construct, id: string, props: FunctionProps
       // start.
       keepNames: true,
       define: { TENURE_IN_FUNCTION: 'true' },
-      esbuildArgs: {
-        // Replaces the SDK's provider chain, which is a third of a small bundle. A function needs only its role.
-        '--alias:@aws-sdk/credential-provider-node': lambdaEntry(scope, 'shared/credentials'),
-        // Tenure's own requests use minimal clients. Users' imports of the SDK are not affected.
-        '--alias:#dynamodb': lambdaEntry(scope, 'shared/aws'),
-        '--alias:#sqs': lambdaEntry(scope, 'shared/aws'),
-        '--alias:#eventbridge': lambdaEntry(scope, 'shared/aws'),
-        ...(props.work && { '--alias:tenure-work': props.work }),
-      },
+      ...(props.work && { esbuildArgs: { '--alias:tenure-work': props.work } }),
     },
   });
   if (props.file === 'heartbeater') refuseManagedInstances(made);

@@ -3,7 +3,7 @@
  * partition, so that a role that may delete stale entries cannot delete the lease record.
  */
 
-import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '#dynamodb';
+import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../../base/call-options.js';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
 import type { Sender } from '../../dynamo/client.js';

@@ -26,7 +26,7 @@ async function load(): Promise<{ sqs: Sqs; client: SQSClient }> {
   await new Promise(setImmediate);
   let sqs: Sqs;
   try {
-    sqs = await import('#sqs');
+    sqs = await import('@aws-sdk/client-sqs');
   } catch (cause) {
     throw new TenureError(
       'NoticeFailed',

@@ -3,7 +3,7 @@
  * They share a key prefix, so the assigner reads them with one query.
  */
 
-import { DeleteItemCommand, GetItemCommand } from '#dynamodb';
+import { DeleteItemCommand, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
 import { tryParseJson } from '../../base/json-text.js';
 import type { Sender } from '../../dynamo/client.js';

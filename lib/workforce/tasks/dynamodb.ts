@@ -12,7 +12,12 @@
  */
 
 import type { BatchStatementError, BatchStatementRequest } from '@aws-sdk/client-dynamodb';
-import { BatchExecuteStatementCommand, BatchGetItemCommand, GetItemCommand, QueryCommand } from '#dynamodb';
+import {
+  BatchExecuteStatementCommand,
+  BatchGetItemCommand,
+  GetItemCommand,
+  QueryCommand,
+} from '@aws-sdk/client-dynamodb';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
 import { encodeJson as textOf } from '../../base/json-text.js';
 import type { Sender } from '../../dynamo/client.js';

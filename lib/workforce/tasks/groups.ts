@@ -9,7 +9,7 @@
  * afterwards, or its successor does after a crash.
  */
 
-import { GetItemCommand, TransactGetItemsCommand, TransactWriteItemsCommand } from '#dynamodb';
+import { GetItemCommand, TransactGetItemsCommand, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
 import { show } from '../../base/errors.js';
 import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate, updateInput } from '../../dynamo/conditional-update.js';

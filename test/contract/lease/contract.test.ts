@@ -9,7 +9,6 @@ import {
   challengerOf,
   documentClient,
   freshName,
-  functionClient,
   LeaseFixture,
   onEachEngine,
   ownershipOf,
@@ -440,10 +439,12 @@ onEachEngine(
   'the contract',
   contract(({ client }) => client),
 );
-onEachEngine("the contract, with the Lambda functions' client", contract(functionClient));
 onEachEngine(
   "the contract, under a member's key",
-  contract(functionClient, (name) => memberKeys('shop', name, '0123456789abcdefghijkl')),
+  contract(
+    ({ client }) => client,
+    (name) => memberKeys('shop', name, '0123456789abcdefghijkl'),
+  ),
 );
 // Unit tests rely on it to behave like the real engines.
 describe('the contract on the virtual engine', () => contract(({ client }) => client)(new VirtualEngine()));

@@ -3,23 +3,13 @@
  * unchanged.
  */
 
-import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { beforeAll, expect, test } from 'vitest';
 import { isTenureError, type TenureError } from '../../../lib/base/errors.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { parseRecord } from '../../../lib/lease/attributes.js';
 import { electionKeys, partitionKey } from '../../../lib/lease/key.js';
 import type { LeaseStore } from '../../../lib/lease/store.js';
-import {
-  AT,
-  by,
-  challengerOf,
-  functionClient,
-  LeaseFixture,
-  onEachEngine,
-  ownershipOf,
-  TERM_SETTINGS,
-} from '../../support/lease.js';
+import { AT, by, challengerOf, LeaseFixture, onEachEngine, ownershipOf, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 
 type Corruption = Readonly<Record<string, Item[string] | undefined>>;
@@ -137,14 +127,12 @@ const WRITES: [string, Item, (store: LeaseStore) => Promise<unknown>][] = [
 
 onEachEngine('malformed items', (endpoint) => {
   let table: TestTable;
-  let client: DynamoDBClient;
   beforeAll(async () => {
     table = await freshTable(endpoint);
-    client = functionClient(table);
   });
 
   test.each(WRITES)('%s: applied to a well-formed record', async (name, item, write) => {
-    const stage = new LeaseFixture(table, client);
+    const stage = new LeaseFixture(table);
     await table.put(stage.name, item);
     expect(await write(stage.store)).toMatchObject({ applied: name !== 'create' });
   });
@@ -156,7 +144,7 @@ onEachEngine('malformed items', (endpoint) => {
       const sounds = new Set(WRITES.map(([, sound]) => sound));
       await Promise.all(
         [...sounds].map(async (sound) => {
-          const stage = new LeaseFixture(table, client);
+          const stage = new LeaseFixture(table);
           await table.put(stage.name, only({ ...sound, ...corrupt }));
           const before = await stage.item();
           for (const [write, from, send] of WRITES) {
@@ -179,7 +167,7 @@ onEachEngine('malformed items', (endpoint) => {
     { term: N('1.00000000000000000000000000001') },
     { reason: S('é'.repeat(600)) },
   ])('is rejected when read: %o', async (corrupt) => {
-    const stage = new LeaseFixture(table, client);
+    const stage = new LeaseFixture(table);
     await table.put(stage.name, only({ ...HELD, ...corrupt }));
     await expect(stage.store.read()).rejects.toMatchObject({ code: 'MalformedRecord' });
   });
@@ -191,14 +179,14 @@ onEachEngine('malformed items', (endpoint) => {
     ['a negative priority', { priority: N(-3) }],
     ['a challenge without reason', challenger({ why: undefined })],
   ])('%s is accepted', async (_, change) => {
-    const stage = new LeaseFixture(table, client);
+    const stage = new LeaseFixture(table);
     await table.put(stage.name, only({ ...HELD, ...change }));
     expect((await stage.store.renew({ ...by(office), beat: 1, at: AT })).applied).toBe(true);
     expect(await stage.item()).toMatchObject(only(change));
   });
 
   test('the election continues once the record is repaired', async () => {
-    const stage = new LeaseFixture(table, client);
+    const stage = new LeaseFixture(table);
     const seen = await stage.held();
     await table.set(stage.name, 'leaseMs', S('long'));
     await expect(stage.store.renew({ ...by(office), beat: 1, at: AT })).rejects.toMatchObject({
@@ -215,7 +203,7 @@ onEachEngine('malformed items', (endpoint) => {
     ['an owner token as number', { term: N(3), attempt: N(4) }, 'attempt'],
     ['no owner token', { term: N(3) }, 'attempt'],
   ])('a fence with %s is reported, and not overwritten', async (_, item, named) => {
-    const stage = new LeaseFixture(table, client);
+    const stage = new LeaseFixture(table);
     await table.put(stage.name, item, 'fence');
     const raised = await stage.store.raise({ term: 9, attempt: 'mine', mark: 'm' }).catch((error) => error);
     expect(isTenureError(raised, 'MalformedRecord') && raised.details.attribute).toBe(named);

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { expect, inject, test } from 'vitest';
 import { compareVersions, type LeaseRecord, versionKey } from '../../../lib/lease/record.js';
 import type { LeaseStore, Reply, TermOwnership } from '../../../lib/lease/store.js';
-import { AT, by, challengerOf, functionClient, LeaseFixture, TERM_SETTINGS } from '../../support/lease.js';
+import { AT, by, challengerOf, LeaseFixture, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable } from '../../support/table.js';
 
 const RUNS = 200;
@@ -107,11 +107,10 @@ function check(before: LeaseRecord | undefined, kind: Step['kind'], reply: Reply
 test(`${RUNS} random histories`, async () => {
   const { dynoxide, main } = inject('engines');
   const table = await freshTable(dynoxide.endpoint ?? main.endpoint);
-  const client = functionClient(table);
   const done = new Map<string, number>();
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 8, maxLength: 24 }), async (steps) => {
-      const stage = new LeaseFixture(table, client);
+      const stage = new LeaseFixture(table);
       const actors = [0, 1, 2].map((n) => new Actor(`actor-${n}`));
       const attempts = new Map<number, string>();
       let record: LeaseRecord | undefined;

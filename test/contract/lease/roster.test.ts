@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { type DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, expect, test } from 'vitest';
 import { DynamoRosterStore, type Member, rosterKey } from '../../../lib/election/roster/roster-store.js';
-import { documentClient, functionClient, onEachEngine } from '../../support/lease.js';
+import { documentClient, onEachEngine } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 
 const member = (id: string, change: Partial<Member> = {}): Member => ({
@@ -121,4 +121,3 @@ onEachEngine(
   'the roster',
   roster(({ client }) => client),
 );
-onEachEngine("the roster, with the Lambda functions' client", roster(functionClient));

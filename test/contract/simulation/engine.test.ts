@@ -2,7 +2,7 @@
  * A differential test of the simulated table against real engines. The simulator's results depend on their agreeing.
  */
 import { expect, test } from 'vitest';
-import { functionClient, onEachEngine } from '../../support/lease.js';
+import { onEachEngine } from '../../support/lease.js';
 import { differences } from '../../support/simulation/election/engine.js';
 
 const OPERATIONS = Number(process.env.SIMULATION_OPERATIONS ?? 4_000);
@@ -15,7 +15,6 @@ onEachEngine(`${OPERATIONS} random operations`, (endpoint) => {
       operations: OPERATIONS,
       seed: SEED,
       endpoint,
-      sender: functionClient({ endpoint }),
     });
     expect(found, `repeat it with: ${repeat}`).toEqual([]);
   }, 1_200_000);

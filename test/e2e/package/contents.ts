@@ -24,8 +24,8 @@ const EXPECTED: readonly RegExp[] = [
 
 /** The maximum number of files that `import 'tenure'` loads. Each adds start-up time, whatever its size. */
 const MOST_LOADED = 3;
-/** The only other package that it may load: the DynamoDB client, under either name. */
-const CLIENT = ['#dynamodb', '@aws-sdk/client-dynamodb'];
+/** The only other package that it may load: the DynamoDB client. */
+const CLIENT = '@aws-sdk/client-dynamodb';
 
 const isBuilt = (path: string): boolean => {
   const [, source] = /^dist\/(?:cjs\/)?((?:lib|lambda|bin)\/.+?)(?:\.d\.ts|\.js)$/.exec(path) ?? [];
@@ -57,7 +57,7 @@ export function checkContents(checks: Checks, { files, size, unpackedSize }: Pac
 function checkLoaded(checks: Checks, clone: string): void {
   const { inputs } = buildSync({
     ...{ absWorkingDir: clone, entryPoints: ['dist/lib/index.js'], write: false, metafile: true },
-    ...{ bundle: true, format: 'esm', platform: 'node', packages: 'external', external: ['#*'] },
+    ...{ bundle: true, format: 'esm', platform: 'node', packages: 'external' },
   }).metafile;
   const loaded = Object.keys(inputs);
   checks.that(
@@ -67,7 +67,7 @@ function checkLoaded(checks: Checks, clone: string): void {
   const packages = Object.values(inputs)
     .flatMap(({ imports }) => imports.filter(({ external, kind }) => external && kind === 'import-statement'))
     .map(({ path }) => path)
-    .filter((path) => !path.startsWith('node:') && !CLIENT.includes(path));
+    .filter((path) => !path.startsWith('node:') && path !== CLIENT);
   checks.that("and no package but the SDK's client", packages.join('\n'));
 }
 

@@ -1,7 +1,7 @@
-/** The real function bundles: their contents, their size, and that they load and run. They are built once. */
+/** The real function bundles: their contents, and that they load and run. They are built once. */
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
@@ -20,22 +20,6 @@ import { makeApp, makeDemo, Synthesised } from './template.js';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** The maximum size of each bundle, relative to a bare handler that uses only `client-dynamodb`. */
-const MAX_SIZE_RATIO = {
-  heartbeater: 0.5,
-  watchdog: 0.27,
-  publisher: 0.23,
-  'crash-release': 0.53,
-  'standby-counter': 0.48,
-  'lease-api': 0.97,
-  registrar: 0.72,
-  worker: 0.7,
-};
-const BARE = `
-import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-const client = new DynamoDBClient({});
-export const handler = (event) => client.send(new UpdateItemCommand(event));
-`;
 const PATHS = {
   heartbeater: 'Election/HeartbeaterA/Heartbeater/Function',
   watchdog: 'Election/Leases/Shared/Watchdog/Watchdog/Function',
@@ -50,8 +34,6 @@ type Name = keyof typeof PATHS;
 
 let template: Synthesised;
 let folder: string;
-/** The bundle of the bare handler. */
-let bare: string;
 
 /** The folder of a function's code. */
 function asset(of: Synthesised, out: string, path: string): string {
@@ -67,19 +49,6 @@ beforeAll(() => {
   new TenureCluster(stack, 'Shop', { cluster: 'shop', table }).addPool('sums').addLambdaWorker();
   template = new Synthesised(stack);
   folder = (stack.node.root as App).synth().directory;
-  bare = join(folder, 'bare.mjs');
-  buildSync({
-    stdin: { contents: BARE, resolveDir: ROOT },
-    ...{
-      bundle: true,
-      minify: true,
-      format: 'esm',
-      platform: 'node',
-      target: 'node24',
-      mainFields: ['module', 'main'],
-    },
-    outfile: bare,
-  });
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -91,34 +60,20 @@ describe.each(Object.keys(PATHS) as Name[])('the bundle of the %s', (name) => {
     expect(readFileSync(bundle(), 'utf8').includes('"loggerOf"')).toBe(true);
   });
 
-  test('contains no constructs, tests or SDK clients', () => {
+  test('contains no constructs or tests', () => {
     const { metafile } = buildSync({
       ...{ entryPoints: [join(ROOT, 'lambda', `${name}.ts`)], absWorkingDir: ROOT, outdir: folder, write: false },
       ...{ bundle: true, format: 'esm', platform: 'node', metafile: true, logLevel: 'error' },
-      alias: {
-        'tenure-work': join(ROOT, 'lambda/work.ts'),
-        ...Object.fromEntries(
-          ['#dynamodb', '#sqs', '#eventbridge'].map((name) => [name, join(ROOT, 'lambda/shared/aws.ts')]),
-        ),
-      },
+      alias: { 'tenure-work': join(ROOT, 'lambda/work.ts') },
     });
     const places = Object.keys(metafile.inputs);
     expect(places).toContain(`lambda/${name}.ts`);
     expect(places.filter((place) => /^(lib\/(cloud|local)|test)\//.test(place))).toEqual([]);
     expect(places.filter((place) => /(^|\/)node_modules\/(aws-cdk-lib|constructs|cdk-nag)\//.test(place))).toEqual([]);
-    expect(places.filter((place) => place.includes('/@aws-sdk/client-'))).toEqual([]);
-    // Also check the output itself for unused credential providers and client code.
-    for (const heavy of [/sso-oidc|AssumeRoleWithWebIdentity|credential_process/, /com\.amazonaws\.dynamodb/]) {
-      expect(heavy.exec(readFileSync(bundle(), 'utf8'))?.[0]).toBeUndefined();
-      expect(heavy.test(readFileSync(bare, 'utf8'))).toBe(true);
-    }
     if (name === 'heartbeater') expect(places.filter((place) => place.includes('node_modules/zod/'))).toEqual([]);
   });
 
-  test('stays within its size limit, and exports a handler', () => {
-    const [size, least] = [bundle(), bare].map((path) => statSync(path).size / 1024) as [number, number];
-    console.log(`${name}: ${size.toFixed(0)} KB, ${(size / least).toFixed(2)} of a bare handler with client-dynamodb`);
-    expect(size / least).toBeLessThan(MAX_SIZE_RATIO[name]);
+  test('exports a handler', () => {
     expect(handlerOf(bundle(), template.environment(PATHS[name]))).toBe('function');
   });
 });

@@ -28,24 +28,21 @@ const HOLDERS = ['a', 'b', 'c'];
 
 /**
  * @param options.endpoint the engine's URL
- * @param options.sender sends the requests; by default the SDK's client
  * @returns one line for each difference, with the seed that repeats it
  */
 export async function differences(options: {
   operations: number;
   seed: number;
   endpoint: string;
-  sender?: DynamoDBClient;
 }): Promise<readonly string[]> {
   const client = engineClient(options.endpoint);
-  const { sender = client } = options;
   const tableName = `simulation-${randomBytes(6).toString('hex')}`;
   const found: string[] = [];
   try {
     await createTable({ client, tableName, stream: false });
     const each = Math.ceil(options.operations / SIDE_BY_SIDE);
     const histories = Array.from({ length: SIDE_BY_SIDE }, (_, index) =>
-      compare(sender, tableName, `election-${index}`, each, new SeededRandom(options.seed * 1_000 + index)),
+      compare(client, tableName, `election-${index}`, each, new SeededRandom(options.seed * 1_000 + index)),
     );
     found.push(
       ...(await Promise.all(histories)).flat(),
