@@ -9,7 +9,7 @@
 import { show, TenureError } from '../../base/errors.js';
 import { Latch } from '../../base/latch.js';
 import { retry } from '../../base/retry.js';
-import { openUdp, type UdpSocket } from '../../base/udp.js';
+import { bindAdvice, openUdp, type UdpSocket } from '../../base/udp.js';
 import type { WakeOptions } from '../../election/options.js';
 import { asTenureError } from '../../election/request.js';
 import type { ClusterContext } from '../context.js';
@@ -64,7 +64,7 @@ export class Peers {
     } catch (cause) {
       const message =
         `A member of cluster ${show(context.name)} cannot listen for its peers: ${(cause as Error).message}. It continues without ` +
-        'them. Set `peers` to a host and port that are available on this machine.';
+        `them. ${bindAdvice('peers')}`;
       context.emitter.emit('error', new TenureError('PeersFailed', message, { cause }));
     }
     return peers;

@@ -1,8 +1,7 @@
 /** The UDP transport for wake-up hints. All elections in a process share one socket for each address. */
 
-import type { Socket } from 'node:dgram';
 import { processWide } from '../../base/process-wide.js';
-import { advertisedAddress, bindEndpoint, sendDatagram, socketFor } from '../../base/udp.js';
+import { advertisedAddress, bindEndpoint, type Endpoint, openUdp, sendDatagram } from '../../base/udp.js';
 import type { WakeOptions } from '../options.js';
 import { type Hint, hintText, parseHint } from './hint.js';
 
@@ -26,54 +25,88 @@ export interface Datagrams {
   close(): void;
 }
 
-interface Shared {
-  readonly socket: Socket;
-  readonly listeners: Map<UdpDatagrams, (hint: Hint) => void>;
+interface Listener {
+  onHint(hint: Hint): void;
+  listening(port: number): void;
+  failed(cause: Error): void;
 }
 
-const sockets = processWide('wake-sockets', () => new Map<string, Shared>());
+const sockets = processWide('wake-listeners', () => new Map<string, SharedSocket>());
+
+/** A socket and the elections that listen on it. It closes when the last one leaves. */
+class SharedSocket {
+  readonly #listeners = new Set<Listener>();
+  #socket: Awaited<ReturnType<typeof openUdp>> | undefined;
+
+  static at(endpoint: Endpoint): SharedSocket {
+    const key = `${endpoint.host} ${endpoint.port}`;
+    const shared = sockets.get(key) ?? new SharedSocket(endpoint, () => sockets.delete(key));
+    sockets.set(key, shared);
+    return shared;
+  }
+
+  private constructor(
+    endpoint: Endpoint,
+    private readonly forget: () => void,
+  ) {
+    openUdp(endpoint, (bytes) => this.#receive(bytes)).then(
+      (socket) => {
+        this.#socket = socket;
+        this.#closeIfUnused();
+        for (const listener of [...this.#listeners]) listener.listening(socket.port);
+      },
+      (cause) => {
+        forget(); // so that the next election in this process tries again
+        for (const listener of this.#listeners) listener.failed(cause);
+      },
+    );
+  }
+
+  add(listener: Listener): void {
+    this.#listeners.add(listener);
+    if (this.#socket !== undefined) listener.listening(this.#socket.port);
+  }
+
+  remove(listener: Listener): void {
+    if (this.#listeners.delete(listener)) this.#closeIfUnused();
+  }
+
+  #receive(bytes: Buffer): void {
+    const hint = bytes.length > 256 ? undefined : parseHint(bytes.toString());
+    if (hint !== undefined) for (const listener of this.#listeners) listener.onHint(hint);
+  }
+
+  #closeIfUnused(): void {
+    if (this.#socket === undefined || this.#listeners.size > 0) return;
+    this.forget();
+    this.#socket.close();
+  }
+}
 
 export class UdpDatagrams implements Datagrams {
-  readonly #host: string;
-  readonly #port: number;
-  readonly #advertise: string | undefined;
-  #shared: Shared | undefined;
+  #stopListening: (() => void) | undefined;
   address: string | undefined;
 
   constructor(
     private readonly election: string,
-    options: WakeOptions,
-  ) {
-    const { host, port } = bindEndpoint(options);
-    this.#host = host;
-    this.#port = port;
-    this.#advertise = options.advertise;
-  }
+    private readonly options: WakeOptions,
+  ) {}
 
   listen(onHint: (hint: Hint) => void, listening: () => void, failed: (cause: Error) => void): void {
-    const key = `${this.#host} ${this.#port}`;
-    const shared = sockets.get(key) ?? open(this.#host, this.#port);
-    sockets.set(key, shared);
-    this.#shared = shared;
-    shared.listeners.set(this, (hint) => {
-      if (hint.election === this.election) onHint(hint);
-    });
-    const { socket } = shared;
-    const bound = () => {
-      if (this.#shared !== shared) return; // closed in the meantime
-      this.address = advertisedAddress(this.#advertise ?? this.#host, socket.address().port);
-      listening();
+    const endpoint = bindEndpoint(this.options);
+    const shared = SharedSocket.at(endpoint);
+    const listener: Listener = {
+      onHint: (hint) => {
+        if (hint.election === this.election) onHint(hint);
+      },
+      listening: (port) => {
+        this.address = advertisedAddress(this.options.advertise ?? endpoint.host, port);
+        listening();
+      },
+      failed,
     };
-    socket.on('error', (cause) => {
-      sockets.delete(key); // so that the next election in this process tries again
-      if (this.#shared === shared) failed(cause);
-    });
-    try {
-      socket.address();
-      bound();
-    } catch {
-      socket.once('listening', bound);
-    }
+    this.#stopListening = () => shared.remove(listener);
+    shared.add(listener);
   }
 
   send(vacated: Omit<Hint, 'turn'>, to: readonly string[]): void {
@@ -81,25 +114,7 @@ export class UdpDatagrams implements Datagrams {
   }
 
   close(): void {
-    const shared = this.#shared;
-    this.#shared = undefined;
+    this.#stopListening?.();
     this.address = undefined;
-    shared?.listeners.delete(this);
-    if (shared === undefined || shared.listeners.size > 0) return;
-    for (const [key, one] of sockets) if (one === shared) sockets.delete(key);
-    shared.socket.close();
   }
-}
-
-function open(host: string, port: number): Shared {
-  const socket = socketFor(host);
-  const listeners: Shared['listeners'] = new Map();
-  socket.setMaxListeners(0);
-  socket.on('message', (bytes) => {
-    const hint = bytes.length > 256 ? undefined : parseHint(bytes.toString());
-    if (hint !== undefined) for (const onHint of listeners.values()) onHint(hint);
-  });
-  socket.bind(port, host);
-  socket.unref();
-  return { socket, listeners };
 }

@@ -3,6 +3,7 @@
  * Forged ones cause polls with exponential backoff (hints are harmless; bounded traffic).
  */
 import { TenureError } from '../../base/errors.js';
+import { bindAdvice } from '../../base/udp.js';
 import { compareVersions, type Version, versionKey } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import type { Roster } from '../roster/roster.js';
@@ -53,7 +54,7 @@ export class Waker {
       (cause) => {
         const message =
           `Candidate ${this.context.id} of election "${election}" cannot listen for wake datagrams: ${cause.message}. It falls ` +
-          'back to polling. Give `wake` a free port.';
+          `back to polling. ${bindAdvice('wake')}`;
         emitter.emit('error', new TenureError('WakeFailed', message, { cause }));
       },
     );
