@@ -7,13 +7,13 @@ import { realClock } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
 import { splitLines } from '../base/lines.js';
 import { systemRandom } from '../base/random.js';
-import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, below, either } from '../dynamo/expression.js';
 import { withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../dynamo/item.js';
 import { itemsWithPrefix } from '../dynamo/paging.js';
 import { type Attributes, integer, parse, required, text } from '../dynamo/schema.js';
+import { type Sender, sendCommand } from '../dynamo/send.js';
 import { DynamoLogStore } from '../log/dynamodb.js';
 import type { CellEffects } from './context.js';
 import type { SnapshotPointer, SnapshotStore } from './snapshot/store.js';
@@ -70,7 +70,7 @@ export async function headOf({ client, tableName, name }: CellPlace, first: Head
 export async function findHead({ client, tableName, name }: CellPlace): Promise<Head | undefined> {
   const Key = keyOf({ pk: partition(name) }, 'head');
   const command = new GetItemCommand({ TableName: tableName, Key, ConsistentRead: true });
-  const { Item } = await sent({ tableName, name }, () => client.send(command));
+  const { Item } = await sent({ tableName, name }, () => sendCommand(client, command));
   return Item && headIn(name, Item);
 }
 
@@ -186,17 +186,17 @@ export class DynamoSnapshots implements SnapshotStore {
 
   async #read(key: Item): Promise<Item | undefined> {
     const command = new GetItemCommand({ TableName: this.place.tableName, Key: key, ConsistentRead: true });
-    return (await this.#sent(() => this.place.client.send(command))).Item;
+    return (await this.#sent(() => sendCommand(this.place.client, command))).Item;
   }
 
   async #put(key: Item, values: Record<string, unknown>): Promise<void> {
     const command = new PutItemCommand({ TableName: this.place.tableName, Item: { ...key, ...toItem(values) } });
-    await this.#sent(() => this.place.client.send(command));
+    await this.#sent(() => sendCommand(this.place.client, command));
   }
 
   async #delete(key: Item): Promise<void> {
     const command = new DeleteItemCommand({ TableName: this.place.tableName, Key: key });
-    await this.#sent(() => this.place.client.send(command));
+    await this.#sent(() => sendCommand(this.place.client, command));
   }
 
   #key(sk: string): Item {

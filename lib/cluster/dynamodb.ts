@@ -3,13 +3,13 @@
 import type { QueryCommandInput, QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { isTenureError, show, type TenureError } from '../base/errors.js';
-import type { Sender } from '../dynamo/client.js';
 import { isConditionFailure, sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, below, either, is, renderUpdate, shapeOf } from '../dynamo/expression.js';
 import { withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../dynamo/item.js';
 import { pages } from '../dynamo/paging.js';
 import { type Attributes, malformed, optional, parse, required, text, time } from '../dynamo/schema.js';
+import { type Sender, sendCommand } from '../dynamo/send.js';
 import { RECORD } from '../lease/attributes.js';
 import { clusterKey, MEMBER_PREFIX, memberKeys } from '../lease/key.js';
 import type { Change } from './changes.js';
@@ -91,7 +91,7 @@ export class DynamoClusterStore implements ClusterStore {
       ExpressionAttributeNames: names,
       ExpressionAttributeValues: toItem(values),
     });
-    await this.#send(() => this.client.send(command)).catch((error) => {
+    await this.#send(() => sendCommand(this.client, command)).catch((error) => {
       if (!isConditionFailure((error as TenureError).cause)) throw error;
     });
   }
@@ -106,7 +106,7 @@ export class DynamoClusterStore implements ClusterStore {
   async override(id: string, set: Omit<Override, 'id'> | undefined): Promise<void> {
     const target = { TableName: this.tableName, Key: keyOf({ pk: clusterKey(this.cluster) }, OVERRIDE_PREFIX + id) };
     if (set === undefined) {
-      await this.#sendWithRetry(() => this.client.send(new DeleteItemCommand(target)));
+      await this.#sendWithRetry(() => sendCommand(this.client, new DeleteItemCommand(target)));
       return;
     }
     const remove = set.why === undefined ? ['why'] : []; // the previous override's reason
@@ -116,7 +116,7 @@ export class DynamoClusterStore implements ClusterStore {
       ExpressionAttributeNames: names,
       ExpressionAttributeValues: toItem(values),
     };
-    await this.#sendWithRetry(() => this.client.send(new UpdateItemCommand({ ...target, ...how })));
+    await this.#sendWithRetry(() => sendCommand(this.client, new UpdateItemCommand({ ...target, ...how })));
   }
 
   async #items(first = MEMBER_PREFIX, last = AFTER_OVERRIDES): Promise<Item[]> {
@@ -143,7 +143,7 @@ export class DynamoClusterStore implements ClusterStore {
         ...how,
         ExclusiveStartKey: from,
       });
-      return this.#sendWithRetry(() => this.client.send(command));
+      return this.#sendWithRetry(() => sendCommand(this.client, command));
     });
   }
 

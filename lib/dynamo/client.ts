@@ -5,22 +5,21 @@
  */
 
 import { Agent as HttpAgent } from 'node:http';
-import { type AgentOptions, Agent as HttpsAgent } from 'node:https';
+import { Agent as HttpsAgent } from 'node:https';
 import type { DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import { DynamoDBClient as Client } from '@aws-sdk/client-dynamodb';
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { TenureError } from '../base/errors.js';
 import { Limiter } from '../base/limiter.js';
 import { checkMs } from '../base/option-checks.js';
+import { Connections } from './connections.js';
+import { type Sender, withPolicy } from './send.js';
 
 /** As long as the longest lease. */
 const MAX_REQUEST_TIMEOUT_MS = 900_000;
 
 /** The application's client: a plain client or a document client. */
 export type AnyDynamoDBClient = DynamoDBClient | DynamoDBDocumentClient;
-
-/** The part of a client that the stores use. */
-export type Sender = Pick<DynamoDBClient, 'send'>;
 
 /**
  * Limits on in-flight requests to one table: in total, and for standbys' reads and acquisitions. Without them, a
@@ -29,8 +28,6 @@ export type Sender = Pick<DynamoDBClient, 'send'>;
  * no other.
  */
 const IN_FLIGHT = { max: 128, others: 32 };
-/** The maximum number of idle connections. */
-const MAX_IDLE_SOCKETS = 16;
 
 /** The timeout of one attempt: half of the call's timeout, which leaves time for a retry. */
 export const attemptTimeoutMs = (requestTimeoutMs: number): number => Math.max(1, Math.floor(requestTimeoutMs / 2));
@@ -49,11 +46,7 @@ export function leaseClientConfig(requestTimeoutMs: number): DynamoDBClientConfi
     maxAttempts: 1,
     // `AWS_RETRY_MODE=adaptive` would add a rate limiter that blocks all requests after some throttling.
     retryMode: 'standard',
-    requestHandler: {
-      connectionTimeout: Math.min(500, attemptMs),
-      requestTimeout: attemptMs,
-      throwOnRequestTimeout: true,
-    },
+    requestHandler: { requestTimeout: attemptMs, throwOnRequestTimeout: true },
   };
 }
 
@@ -74,6 +67,8 @@ export interface ClientHandle {
 export interface ClientRequest {
   readonly tableName: string;
   readonly requestTimeoutMs: number;
+  /** The deadline of a request whose caller sets none. Default: half of `requestTimeoutMs`. */
+  readonly timeoutMs?: number | undefined;
   /** The application's client. Default: a new client with the SDK's default configuration. */
   readonly client?: AnyDynamoDBClient | undefined;
   /** Use the application's client unchanged, including its connections and retries. */
@@ -95,7 +90,14 @@ const DEFAULT_CLIENT = {};
 const shared = new WeakMap<object, Map<string, SharedClient>>();
 
 /** Returns a client for leases. Callers with the same settings share one, which is closed when the last releases it. */
-export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = false }: ClientRequest): ClientHandle {
+export function acquireClient(request: ClientRequest): ClientHandle {
+  const {
+    tableName,
+    requestTimeoutMs,
+    client,
+    asGiven = false,
+    timeoutMs = attemptTimeoutMs(requestTimeoutMs),
+  } = request;
   const byKind = shared.get(client ?? DEFAULT_CLIENT) ?? new Map<string, SharedClient>();
   shared.set(client ?? DEFAULT_CLIENT, byKind);
   const kind = `${asGiven} ${requestTimeoutMs}`;
@@ -106,7 +108,7 @@ export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = f
   entry.limiters.set(tableName, limiter);
   let isHeld = true;
   return {
-    client: entry.client,
+    client: withPolicy(entry.client, { timeoutMs }),
     sdk: entry.sdk,
     gate: limiter,
     unfit: entry.connections === undefined ? findConfigError(entry.client) : Promise.resolve(undefined),
@@ -130,22 +132,14 @@ function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: n
     return { client: given, sdk, connections: undefined, limiters, close: () => {}, users: 0 };
   }
   const connections = new Connections();
-  const config = leaseClientConfig(requestTimeoutMs);
-  const handler = { ...(config.requestHandler as object), ...connections.agents };
-  if (client === undefined) {
-    const ours = new Client({ ...config, requestHandler: handler });
-    const close = () => ours.destroy();
-    return { client: dropIdleOnTimeout(ours, connections), sdk: ours, connections, limiters, close, users: 0 };
-  }
-  const sdk = deriveClient(client as DynamoDBClient, handler, connections);
-  return {
-    client: dropIdleOnTimeout(sdk, connections),
-    sdk,
-    connections,
-    limiters,
-    close: () => connections.close(),
-    users: 0,
-  };
+  // The handler has no timeouts: each request has its own deadline.
+  const sdk =
+    client === undefined
+      ? new Client({ ...leaseClientConfig(requestTimeoutMs), requestHandler: connections.agents })
+      : deriveClient(client as DynamoDBClient, connections);
+  const close = () => (client === undefined ? sdk.destroy() : connections.close());
+  const slowMs = attemptTimeoutMs(requestTimeoutMs) / 2;
+  return { client: dropIdleWhenSlow(sdk, connections, slowMs), sdk, connections, limiters, close, users: 0 };
 }
 
 /**
@@ -162,14 +156,13 @@ function canDerive(client: AnyDynamoDBClient): boolean {
  * Derives a client with dedicated connections and no SDK retries. It keeps the application's endpoint, Region,
  * credentials, TLS options and middleware.
  */
-function deriveClient(client: DynamoDBClient, options: object, connections: Connections): DynamoDBClient {
+function deriveClient(client: DynamoDBClient, connections: Connections): DynamoDBClient {
   const { requestHandler: appHandler } = client.config;
   const handlerOptions = async () => {
     // Adopt the application's TLS options and proxy, but not its timeouts or its pool.
     const { httpAgent, httpsAgent } = await agentsOf(appHandler);
     connections.adopt(httpAgent, httpsAgent);
     return {
-      ...options,
       ...connections.agents,
       // Third-party agents, such as a proxy's, cannot be copied, so they are used unchanged.
       ...(isCustomAgent(httpAgent, HttpAgent) && { httpAgent }),
@@ -215,55 +208,21 @@ export async function agentsOf(handler: object): Promise<{ httpAgent?: unknown; 
 export const isCustomAgent = (agent: unknown, standard: unknown): boolean =>
   typeof agent === 'object' && agent !== null && agent.constructor !== standard && agent.constructor !== Object;
 
-/** Drops idle connections after a timeout, since they may be as dead as the one that timed out. */
-function dropIdleOnTimeout(client: DynamoDBClient, connections: Connections): Sender {
-  const send = async (command: never, options?: { abortSignal?: AbortSignal }) => {
+/**
+ * When a request is slow, closes the connections that have been idle since before it was sent. They may be as dead as
+ * its own, and the next attempt should not pick one. Aborting a request closes only its own connection.
+ */
+function dropIdleWhenSlow(client: DynamoDBClient, connections: Connections, slowMs: number): Sender {
+  const send = async (command: never, options: never) => {
+    const sentAt = performance.now();
+    const timer = setTimeout(() => connections.dropIdle(sentAt), slowMs).unref();
     try {
       return await client.send(command, options);
-    } catch (error) {
-      const name = error instanceof Error ? error.name : '';
-      if (options?.abortSignal?.aborted || name === 'TimeoutError' || name === 'AbortError') connections.dropIdle();
-      throw error;
+    } finally {
+      clearTimeout(timer);
     }
   };
   return { send } as Sender;
-}
-
-/** Agent options that override the application's. */
-const POOL_OPTIONS = { keepAlive: true, maxFreeSockets: MAX_IDLE_SOCKETS };
-
-/** An agent's options, without its pool limits and timeout. */
-function connectOptionsOf(agent: HttpAgent): AgentOptions {
-  const { maxSockets, maxTotalSockets, timeout, ...connectOptions } = (agent as unknown as { options: AgentOptions })
-    .options;
-  return connectOptions;
-}
-
-/** The dedicated connection pool. It is unbounded, because the limiter bounds the requests. */
-class Connections {
-  #http = new HttpAgent(POOL_OPTIONS);
-  #https = new HttpsAgent(POOL_OPTIONS);
-
-  get agents() {
-    return { httpAgent: this.#http, httpsAgent: this.#https };
-  }
-
-  /** Copies the connection options of these agents, such as certificates and DNS lookup. */
-  adopt(http: unknown, https: unknown): void {
-    if (http instanceof HttpAgent) this.#http = new HttpAgent({ ...connectOptionsOf(http), ...POOL_OPTIONS });
-    if (https instanceof HttpsAgent) this.#https = new HttpsAgent({ ...connectOptionsOf(https), ...POOL_OPTIONS });
-  }
-
-  dropIdle(): void {
-    for (const agent of [this.#http, this.#https]) {
-      for (const sockets of Object.values(agent.freeSockets)) for (const socket of sockets ?? []) socket.destroy();
-    }
-  }
-
-  close(): void {
-    this.#http.destroy();
-    this.#https.destroy();
-  }
 }
 
 /** Detects settings of an unchanged client that could lose a lease. */

@@ -5,9 +5,9 @@
 
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../base/call-options.js';
-import type { Sender } from './client.js';
 import { renderUpdate, type Update } from './expression.js';
 import { type Item, toItem } from './item.js';
+import { type Sender, sendCommand } from './send.js';
 
 /** The item after the write, or the item that failed the condition (undefined if there was none). */
 export interface UpdateResult {
@@ -24,15 +24,15 @@ export async function sendUpdate(
   tableName: string,
   key: Item,
   update: Update,
-  { signal, returns = 'ALL_NEW' }: CallOptions & { readonly returns?: 'ALL_NEW' | 'NONE' } = {},
+  options: CallOptions & { readonly returns?: 'ALL_NEW' | 'NONE' } = {},
 ): Promise<UpdateResult> {
   const command = new UpdateItemCommand({
     ...updateInput(tableName, key, update),
-    ReturnValues: returns,
+    ReturnValues: options.returns ?? 'ALL_NEW',
     ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
   });
   try {
-    return { applied: true, item: (await client.send(command, { abortSignal: signal })).Attributes };
+    return { applied: true, item: (await sendCommand(client, command, options)).Attributes };
   } catch (cause) {
     if (!isConditionFailure(cause)) throw cause;
     return { applied: false, item: cause.Item }; // raw attribute values, even from a document client

@@ -1,7 +1,7 @@
 /** Paginated reads. */
 import { QueryCommand } from '@aws-sdk/client-dynamodb';
-import type { Sender } from './client.js';
 import { type Item, toItem } from './item.js';
+import { type Sender, sendCommand } from './send.js';
 
 /**
  * Yields each page of a `Query` or `Scan`. The SDK's paginators require a `DynamoDBClient`, and cannot wrap each request.
@@ -32,7 +32,9 @@ export async function itemsWithPrefix(
     ConsistentRead: true,
   };
   const items: Item[] = [];
-  for await (const page of pages((from) => client.send(new QueryCommand({ ...query, ExclusiveStartKey: from })))) {
+  for await (const page of pages((from) =>
+    sendCommand(client, new QueryCommand({ ...query, ExclusiveStartKey: from })),
+  )) {
     items.push(...(page.Items ?? []));
   }
   return items;

@@ -6,11 +6,11 @@
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../base/call-options.js';
 import { show } from '../base/errors.js';
-import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import type { Update } from '../dynamo/expression.js';
 import { classifyError } from '../dynamo/failure.js';
 import { type Item, keyOf } from '../dynamo/item.js';
+import { type Sender, sendCommand } from '../dynamo/send.js';
 import { parseFence, parseRecord } from './attributes.js';
 import type { LeaseKeys } from './key.js';
 import type { FenceRecord } from './record.js';
@@ -78,14 +78,14 @@ export class DynamoLeaseStore implements LeaseStore {
     }
   }
 
-  async read({ signal, eventual = false }: CallOptions & { eventual?: boolean } = {}) {
-    const item = await this.#get(this.keys.sk, eventual, signal);
+  async read(options: CallOptions & { eventual?: boolean } = {}) {
+    const item = await this.#get(this.keys.sk, options.eventual ?? false, options);
     return item && parseRecord(this.keys, item);
   }
 
-  async readFence({ signal }: CallOptions = {}) {
+  async readFence(options?: CallOptions) {
     const { fenceSk } = this.keys;
-    const item = fenceSk === undefined ? undefined : await this.#get(fenceSk, false, signal);
+    const item = fenceSk === undefined ? undefined : await this.#get(fenceSk, false, options);
     return item && parseFence(this.keys, item);
   }
 
@@ -99,14 +99,14 @@ export class DynamoLeaseStore implements LeaseStore {
     }
   }
 
-  async #get(sk: string, eventual: boolean, signal: AbortSignal | undefined): Promise<Item | undefined> {
+  async #get(sk: string, eventual: boolean, options: CallOptions | undefined): Promise<Item | undefined> {
     const command = new GetItemCommand({
       TableName: this.tableName,
       Key: keyOf(this.keys, sk),
       ConsistentRead: !eventual,
     });
     try {
-      return (await this.client.send(command, { abortSignal: signal })).Item;
+      return (await sendCommand(this.client, command, options)).Item;
     } catch (cause) {
       throw this.#failure(cause);
     }

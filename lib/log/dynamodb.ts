@@ -5,12 +5,12 @@ import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zli
 import { GetItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../base/call-options.js';
 import { show, TenureError } from '../base/errors.js';
-import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, is, shapeOf } from '../dynamo/expression.js';
 import { withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../dynamo/item.js';
 import { type Attributes, integer, malformed, parse, required, text } from '../dynamo/schema.js';
+import { type Sender, sendCommand } from '../dynamo/send.js';
 import type { LeaseKeys } from '../lease/key.js';
 import { positionOf, slotBefore, slotState } from './ring.js';
 import { type AppendResult, type LogStore, SLOT_BYTES, type Slot, type SlotRange } from './store.js';
@@ -87,20 +87,20 @@ export class DynamoLogStore implements LogStore {
     return { applied, found: item && (await slotOf(this.location.title, item)) };
   }
 
-  async read(slot: number, { signal, eventual = false }: CallOptions & { eventual?: boolean } = {}) {
+  async read(slot: number, { eventual = false, ...options }: CallOptions & { eventual?: boolean } = {}) {
     const command = new GetItemCommand({
       TableName: this.tableName,
       Key: this.#key(slot),
       ConsistentRead: !eventual,
     });
-    const { Item } = await this.#send(() => this.client.send(command, { abortSignal: signal }));
+    const { Item } = await this.#send(() => sendCommand(this.client, command, options));
     return Item && slotOf(this.location.title, Item);
   }
 
   async readOn(
     slot: number,
     max: number,
-    { signal, eventual = false }: CallOptions & { eventual?: boolean } = {},
+    { eventual = false, ...options }: CallOptions & { eventual?: boolean } = {},
   ): Promise<SlotRange> {
     const command = new QueryCommand({
       TableName: this.tableName,
@@ -114,7 +114,7 @@ export class DynamoLogStore implements LogStore {
       ConsistentRead: !eventual,
       Limit: max,
     });
-    const { Items = [], LastEvaluatedKey } = await this.#send(() => this.client.send(command, { abortSignal: signal }));
+    const { Items = [], LastEvaluatedKey } = await this.#send(() => sendCommand(this.client, command, options));
     const slots: Slot[] = [];
     for (const item of Items) {
       const found = await slotOf(this.location.title, item);

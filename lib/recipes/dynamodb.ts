@@ -3,13 +3,13 @@
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { isTenureError, TenureError } from '../base/errors.js';
 import { tryParseJson } from '../base/json-text.js';
-import type { Sender } from '../dynamo/client.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, all, atMost, either, is, shapeOf, type Update } from '../dynamo/expression.js';
 import { withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf } from '../dynamo/item.js';
 import { itemsWithPrefix } from '../dynamo/paging.js';
 import { type Attributes, integer, malformed, optional, parse, required, text, time } from '../dynamo/schema.js';
+import { type Sender, sendCommand } from '../dynamo/send.js';
 import { parseRecord } from '../lease/attributes.js';
 import type { LeaseKeys } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
@@ -122,7 +122,7 @@ export class RecipeItem {
   async #get({ eventual = false } = {}): Promise<Item | undefined> {
     const Key = keyOf(this.place, this.place.sk);
     const command = new GetItemCommand({ TableName: this.tableName, Key, ConsistentRead: !eventual });
-    const { response } = await this.#sendWithRetry(() => this.client.send(command));
+    const { response } = await this.#sendWithRetry(() => sendCommand(this.client, command));
     return response.Item;
   }
 

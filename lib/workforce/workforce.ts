@@ -6,7 +6,8 @@ import { Limiter } from '../base/limiter.js';
 import { badOption, checkInteger, checkKeys, checkMs } from '../base/option-checks.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Membership } from '../cluster/membership.js';
-import { acquireClient, type ClientHandle, type Sender } from '../dynamo/client.js';
+import { acquireClient, type ClientHandle } from '../dynamo/client.js';
+import { type Sender, withPolicy } from '../dynamo/send.js';
 import { isTableName } from '../dynamo/table-name.js';
 import { checkSignal } from '../election/election-calls.js';
 import { MAX_LEASE_MS } from '../lease/timing.js';
@@ -123,10 +124,11 @@ export class Workforce implements AsyncDisposable {
     const requestTimeoutMs = REQUEST_TIMEOUT_MS;
     this.#lent = client ? undefined : acquireClient({ tableName, requestTimeoutMs, client: cluster.client });
     const place = { cluster: cluster.name, pool: name };
-    const plans = new DynamoPlanStore(client ?? cluster.lent!.client, { tableName: cluster.tableName, ...place });
-    const [sender, limiter] = [client ?? this.#lent!.client, new Limiter(MAX_IN_FLIGHT.tasks)];
-    const send = (command: never, how: never) => limiter.run(async () => sender.send(command, how));
-    const tasks = new DynamoTaskStore({ send } as Sender, { tableName, ...place });
+    const { clock } = cluster;
+    const planSender = withPolicy(client ?? cluster.lent!.client, { clock });
+    const plans = new DynamoPlanStore(planSender, { tableName: cluster.tableName, ...place });
+    const sender = withPolicy(client ?? this.#lent!.client, { clock, limiter: new Limiter(MAX_IN_FLIGHT.tasks) });
+    const tasks = new DynamoTaskStore(sender, { tableName, ...place });
     this.#context = {
       cluster,
       pool: name,
@@ -135,7 +137,7 @@ export class Workforce implements AsyncDisposable {
       laneTurns: new Limiter(MAX_IN_FLIGHT.lanes),
       lanes: lanesOf(plans, { tableName, lanes, drainMs }, cluster.timings.leaseMs),
       tasks,
-      groups: new Groups({ send } as Sender, { tableName, ...place }, tasks),
+      groups: new Groups(sender, { tableName, ...place }, tasks),
       appending: new Map(),
     };
   }

@@ -15,8 +15,8 @@ import {
 import { show, TenureError } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { startThread } from '../../base/thread.js';
-import type { Sender } from '../../dynamo/client.js';
 import type { Item } from '../../dynamo/item.js';
+import { type Sender, sendCommand } from '../../dynamo/send.js';
 import type { SnapshotThread } from '../context.js';
 import { type CellPlace, effectsOf, type Head, titleOf } from '../dynamodb.js';
 import type { Machine } from '../machine.js';
@@ -105,7 +105,7 @@ async function supervise(
 
 async function answer(client: Sender, { command, input, answerTo }: Extract<Message, { is: 'request' }>) {
   try {
-    answerTo.postMessage({ output: await client.send(new COMMANDS[command]!(input as never) as never) });
+    answerTo.postMessage({ output: await sendCommand(client, new COMMANDS[command]!(input as never) as never) });
   } catch (cause) {
     const { name, message, Item }: Failure = cause instanceof Error ? cause : new Error(show(cause));
     answerTo.postMessage({ failure: { name, message, Item } });

@@ -6,12 +6,12 @@
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../../base/call-options.js';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
-import type { Sender } from '../../dynamo/client.js';
 import { renderUpdate } from '../../dynamo/expression.js';
 import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { type Item, toItem } from '../../dynamo/item.js';
 import { pages } from '../../dynamo/paging.js';
 import { type Attributes, integer, malformed, optional, parse, required, text, time } from '../../dynamo/schema.js';
+import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { any } from '../../lease/attributes.js';
 import { FORMAT, MAX_ID_BYTES } from '../../lease/record.js';
 import { ORDERS, type Order } from '../../names/succession.js';
@@ -64,7 +64,7 @@ export class DynamoRosterStore implements RosterStore {
     private readonly election: string,
   ) {}
 
-  async draw({ signal }: CallOptions = {}): Promise<number> {
+  async draw(options?: CallOptions): Promise<number> {
     const command = new UpdateItemCommand({
       TableName: this.tableName,
       Key: this.#key('sequence'),
@@ -73,12 +73,12 @@ export class DynamoRosterStore implements RosterStore {
       ExpressionAttributeValues: { ':one': { N: '1' } },
       ReturnValues: 'UPDATED_NEW',
     });
-    const { Attributes = {} } = await this.#send(() => this.client.send(command, { abortSignal: signal }));
+    const { Attributes = {} } = await this.#send(() => sendCommand(this.client, command, options));
     const what = `seniority counter of election ${show(this.election)}`;
     return parse(what, { last: required(integer(1)) }, Attributes).last as number;
   }
 
-  async keep({ id, ...rest }: Member, { signal }: CallOptions = {}): Promise<void> {
+  async keep({ id, ...rest }: Member, options?: CallOptions): Promise<void> {
     const remove = (['value', 'order', 'wakeAt'] as const).filter((name) => rest[name] === undefined);
     const { update, names, values } = renderUpdate({ when: [], set: { format: FORMAT, ...rest }, remove });
     const command = new UpdateItemCommand({
@@ -88,10 +88,10 @@ export class DynamoRosterStore implements RosterStore {
       ExpressionAttributeNames: names,
       ExpressionAttributeValues: toItem(values),
     });
-    await this.#send(() => this.client.send(command, { abortSignal: signal }));
+    await this.#send(() => sendCommand(this.client, command, options));
   }
 
-  async list({ signal }: CallOptions = {}) {
+  async list(options?: CallOptions) {
     const members: Member[] = [];
     const malformed: TenureError[] = [];
     const roster = pages((from) => {
@@ -103,7 +103,7 @@ export class DynamoRosterStore implements RosterStore {
         ConsistentRead: true,
         ExclusiveStartKey: from,
       });
-      return this.#send(() => this.client.send(command, { abortSignal: signal }));
+      return this.#send(() => sendCommand(this.client, command, options));
     });
     for await (const page of roster) {
       for (const item of page.Items ?? []) {
@@ -118,7 +118,7 @@ export class DynamoRosterStore implements RosterStore {
     return { members, malformed };
   }
 
-  async remove({ id, seq, beat }: Member, { signal, left = false }: CallOptions & { left?: boolean } = {}) {
+  async remove({ id, seq, beat }: Member, { left = false, ...options }: CallOptions & { left?: boolean } = {}) {
     const command = new DeleteItemCommand({
       TableName: this.tableName,
       Key: this.#key(CANDIDATE + id),
@@ -127,7 +127,7 @@ export class DynamoRosterStore implements RosterStore {
       ExpressionAttributeValues: { ':seq': { N: `${seq}` }, ...(!left && { ':beat': { N: `${beat}` } }) },
     });
     await this.#send(() =>
-      this.client.send(command, { abortSignal: signal }).catch((error) => {
+      sendCommand(this.client, command, options).catch((error) => {
         if (!(error instanceof Error && error.name === 'ConditionalCheckFailedException')) throw error;
       }),
     );

@@ -6,13 +6,13 @@
 import { DeleteItemCommand, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
 import { tryParseJson } from '../../base/json-text.js';
-import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
 import { absent, atMost, below, either, is, shapeOf, type Update } from '../../dynamo/expression.js';
 import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { type Item, keyOf } from '../../dynamo/item.js';
 import { itemsWithPrefix } from '../../dynamo/paging.js';
 import { type Attributes, flag, integer, malformed, optional, parse, required, text } from '../../dynamo/schema.js';
+import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { clusterKey } from '../../lease/key.js';
 import type { Lane, LanePlan, PlanStore, PlanWithAcks, WorkerAck } from './plan.js';
 
@@ -74,7 +74,7 @@ export class DynamoPlanStore implements PlanStore {
   async read(): Promise<LanePlan | undefined> {
     const { tableName } = this.place;
     const command = new GetItemCommand({ TableName: tableName, Key: this.#key('plan'), ConsistentRead: true });
-    const { Item } = await this.#send(() => this.client.send(command));
+    const { Item } = await this.#send(() => sendCommand(this.client, command));
     return Item && planOf(this.#title, Item);
   }
 
@@ -119,7 +119,7 @@ export class DynamoPlanStore implements PlanStore {
 
   async forget(worker: string): Promise<void> {
     const command = new DeleteItemCommand({ TableName: this.place.tableName, Key: this.#key(`worker#${worker}`) });
-    await this.#send(() => this.client.send(command));
+    await this.#send(() => sendCommand(this.client, command));
   }
 
   #sk(what: string): string {

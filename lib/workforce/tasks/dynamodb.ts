@@ -20,12 +20,12 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
 import { encodeJson as textOf } from '../../base/json-text.js';
-import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
 import { absent, all, atMost, below, either, INCREMENT, is, shapeOf, type Update } from '../../dynamo/expression.js';
 import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../../dynamo/item.js';
 import { type Attributes, integer, malformed, optional, parse, required, text, time } from '../../dynamo/schema.js';
+import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { settleAll } from './batches.js';
 import {
   type Backlog,
@@ -55,7 +55,7 @@ const SK = 'task';
 /** The sort key of an ordered group; see `groups.ts`. */
 export const GROUP_SK = 'group';
 /** A batch request may take longer than one that a lease depends on. */
-const BATCH_OPTIONS = { requestTimeout: 10_000 };
+const BATCH_OPTIONS = { timeoutMs: 10_000 };
 
 const randomId = text(1, 128);
 
@@ -163,7 +163,7 @@ export class DynamoTaskStore implements TaskStore {
   async read(key: string) {
     const { tableName } = this.scope;
     const command = new GetItemCommand({ TableName: tableName, Key: this.#key(key), ConsistentRead: true });
-    const { Item } = await this.#send(() => this.client.send(command));
+    const { Item } = await this.#send(() => sendCommand(this.client, command));
     return Item && this.#parse(key, Item);
   }
 
@@ -172,7 +172,9 @@ export class DynamoTaskStore implements TaskStore {
     const Keys = [...byPk.values()].map((key) => this.#key(key));
     const RequestItems = { [this.scope.tableName]: { Keys, ConsistentRead: !eventual } };
     const command = new BatchGetItemCommand({ RequestItems });
-    const { Responses = {}, UnprocessedKeys = {} } = await this.#send(() => this.client.send(command, BATCH_OPTIONS));
+    const { Responses = {}, UnprocessedKeys = {} } = await this.#send(() =>
+      sendCommand(this.client, command, BATCH_OPTIONS),
+    );
     const found = new Map<string, TaskRecord | TenureError | undefined>(keys.map((key) => [key, undefined]));
     for (const { pk } of Object.values(UnprocessedKeys).flatMap(({ Keys = [] }) => Keys))
       found.delete(byPk.get(pk!.S!)!);
@@ -197,7 +199,8 @@ export class DynamoTaskStore implements TaskStore {
     const items = [...all].map(([key, one]) => ({ ...this.#key(key), ...toItem(submit(this.scope, one).set) }));
     const Statements = items.map((item) => insertion(tableName, item));
     await this.#send(async () => {
-      const { Responses = [] } = await this.client.send(
+      const { Responses = [] } = await sendCommand(
+        this.client,
         new BatchExecuteStatementCommand({ Statements }),
         BATCH_OPTIONS,
       );
@@ -272,7 +275,7 @@ export class DynamoTaskStore implements TaskStore {
       ScanIndexForward: !lastFirst,
       Limit: max,
     });
-    const { Items = [], LastEvaluatedKey } = await this.#send(() => this.client.send(command));
+    const { Items = [], LastEvaluatedKey } = await this.#send(() => sendCommand(this.client, command));
     const groupOf = ({ pk, sk }: Item) =>
       sk!.S === GROUP_SK ? pk!.S!.slice(taskKey(this.scope, '').pk.length) : undefined;
     const page = Items.map((item): IndexEntry => ({ due: item.due!.S!, group: groupOf(item) }));

@@ -11,12 +11,12 @@
 
 import { GetItemCommand, TransactGetItemsCommand, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
 import { show } from '../../base/errors.js';
-import type { Sender } from '../../dynamo/client.js';
 import { sendUpdate, updateInput } from '../../dynamo/conditional-update.js';
 import { absent, either, is, present, shapeOf, type Update } from '../../dynamo/expression.js';
 import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { keyOf } from '../../dynamo/item.js';
 import { type Attributes, integer, optional, parse, required, text } from '../../dynamo/schema.js';
+import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { GROUP_SK, MAX_KEY_BYTES, submit, type TaskScope, taskKey } from './dynamodb.js';
 import type { Submission, TaskRecord, TaskStore } from './store.js';
 
@@ -86,7 +86,7 @@ export class Groups {
       for (let races = 1; ; races += 1) {
         const seen = await this.#group(name);
         try {
-          await this.client.send(this.#appending(name, seen, key, submission));
+          await sendCommand(this.client, this.#appending(name, seen, key, submission));
           return true;
         } catch (error) {
           if ((error as Error).name !== 'TransactionCanceledException') throw error;
@@ -152,7 +152,7 @@ export class Groups {
   /** Fails while a transaction is writing the item. */
   async #checkCommitted(name: string, sk?: string): Promise<void> {
     const Get = { TableName: this.scope.tableName, Key: this.#key(name, sk) };
-    await this.client.send(new TransactGetItemsCommand({ TransactItems: [{ Get }] }));
+    await sendCommand(this.client, new TransactGetItemsCommand({ TransactItems: [{ Get }] }));
   }
 
   #group(name: string): Promise<Group | undefined> {
@@ -162,7 +162,7 @@ export class Groups {
   async #read<T>(name: string, sk: string, shape: Attributes): Promise<T | undefined> {
     const { tableName, pool } = this.scope;
     const command = new GetItemCommand({ TableName: tableName, Key: this.#key(name, sk), ConsistentRead: true });
-    const { Item } = await this.client.send(command);
+    const { Item } = await sendCommand(this.client, command);
     return Item && (parse(`item ${show(sk)} of group ${show(name)} of pool ${show(pool)}`, shape, Item) as T);
   }
 

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { Sender } from '../../../lib/dynamo/client.js';
+import type { Sender } from '../../../lib/dynamo/send.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { DynamoPlanStore, poolsOf } from '../../../lib/workforce/lanes/dynamodb.js';
 import { DynamoTaskStore, taskKey } from '../../../lib/workforce/tasks/dynamodb.js';

@@ -7,12 +7,14 @@ import type { AddressInfo, Socket } from 'node:net';
 import { DynamoDBClient, type DynamoDBClientConfig, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { realClock } from '../../../lib/base/clock.js';
 import {
   type AnyDynamoDBClient,
   acquireClient,
   type ClientHandle,
   leaseClientConfig,
 } from '../../../lib/dynamo/client.js';
+import { sendCommand, withPolicy } from '../../../lib/dynamo/send.js';
 import { until } from '../../support/until.js';
 
 beforeEach(() => {
@@ -37,8 +39,8 @@ describe('is shared', () => {
 
   test('by elections with the same timeout, and closed with the last of them', () => {
     const [first, second, other] = [lend(), lend(), lend(undefined, {}, 900)];
-    expect(second.client).toBe(first.client);
-    expect(other.client).not.toBe(first.client);
+    expect(second.sdk).toBe(first.sdk);
+    expect(other.sdk).not.toBe(first.sdk);
     other.release();
     expect(destroyed).toBe(1);
     first.release();
@@ -52,7 +54,7 @@ describe('is shared', () => {
     const first = lend();
     first.release();
     const second = lend();
-    expect(second.client).not.toBe(first.client);
+    expect(second.sdk).not.toBe(first.sdk);
     first.release();
     expect(destroyed).toBe(1);
     second.release();
@@ -76,23 +78,23 @@ describe('is shared', () => {
 
   test('unchanged, if it is not an SDK client or the application asks for that', () => {
     const standIn = { send: () => Promise.resolve({}) } as unknown as DynamoDBClient;
-    expect(lend(standIn).client).toBe(standIn);
+    expect(lend(standIn).sdk).toBeUndefined();
     const theirs = new DynamoDBClient({ region: 'eu-west-1' });
-    expect(lend(theirs, { asGiven: true }).client).toBe(theirs);
-    expect(lend(theirs).client).not.toBe(theirs);
+    expect(lend(theirs, { asGiven: true }).sdk).toBe(theirs);
+    expect(lend(theirs).sdk).not.toBe(theirs);
   });
 });
 
 test.each([
-  [1_500, 750, 500],
-  [400, 200, 200],
-  [5, 2, 2],
-  [1, 1, 1],
-])('two attempts share a timeout of %d ms: %d each, %d to connect', (limit, tryMs, connectMs) => {
+  [1_500, 750],
+  [400, 200],
+  [5, 2],
+  [1, 1],
+])('two attempts share a timeout of %d ms: %d each', (limit, tryMs) => {
   expect(leaseClientConfig(limit)).toMatchObject({
     maxAttempts: 1,
     retryMode: 'standard',
-    requestHandler: { connectionTimeout: connectMs, requestTimeout: tryMs, throwOnRequestTimeout: true },
+    requestHandler: { requestTimeout: tryMs, throwOnRequestTimeout: true },
   });
 });
 
@@ -138,7 +140,7 @@ describe('the hidden state of the SDK', () => {
   };
   const get = () => new GetItemCommand({ TableName: 't', Key: { pk: { S: 'a' }, sk: { S: 'b' } } });
   const sent = (lent: ClientHandle, signal?: AbortSignal) =>
-    lent.client.send(get(), { abortSignal: signal }).then(
+    sendCommand(lent.client, get(), { signal, timeoutMs: 60_000 }).then(
       () => 'answered',
       (error: Error) => error.name,
     );
@@ -193,7 +195,7 @@ describe('the hidden state of the SDK', () => {
     client.destroy();
   });
 
-  test('dead connections: after a timeout, the next attempt opens a new connection', async () => {
+  test('dead connections: once a request is slow, the next attempt opens a new connection', async () => {
     const lent = borrowed(theirs());
     const held: ServerResponse[] = [];
     answer = (_, response) => void held.push(response);
@@ -207,9 +209,53 @@ describe('the hidden state of the SDK', () => {
     const controller = new AbortController();
     const first = sent(lent, controller.signal);
     await until('it was sent', () => requests.length === 6);
+    await until('the idle connections are closed', () => sockets.size === 1);
+    expect([await sent(lent), opened]).toEqual(['answered', 6]);
     controller.abort();
     expect(await first).toBe('AbortError');
-    expect([await sent(lent), opened]).toEqual(['answered', 6]);
+  });
+
+  test('healthy connections: aborting a request closes only its own', async () => {
+    const lent = borrowed(theirs());
+    answer = () => {};
+    const controller = new AbortController();
+    const loser = sent(lent, controller.signal);
+    await until('it was sent', () => requests.length === 1);
+    answer = (_, response) => response.end('{}');
+    expect(await sent(lent)).toBe('answered');
+    controller.abort();
+    expect(await loser).toBe('AbortError');
+    await until('its connection is closed', () => sockets.size === 1);
+    expect([await sent(lent), opened]).toEqual(['answered', 2]);
+  });
+
+  describe.each([false, true])('deadline, with `asGiven` %s', (asGiven) => {
+    const senderOf = (config: DynamoDBClientConfig) => {
+      lents.push(lend(theirs(config), { asGiven }, 20));
+      return lents.at(-1)!.client;
+    };
+
+    test("a request's own deadline outlasts the client's timeouts", async () => {
+      answer = (_, response) => void setTimeout(() => response.end('{}'), 100);
+      await expect(sendCommand(senderOf(leaseClientConfig(20)), get(), { timeoutMs: 60_000 })).resolves.toBeDefined();
+    });
+
+    test('a response that stalls after its headers fails, and its connection is closed', async () => {
+      let expire = () => {};
+      const after = (_: number, run: () => void) => {
+        expire = run;
+        return () => {};
+      };
+      answer = (_, response) => response.writeHead(200).write('{', () => setTimeout(expire, 50));
+      const sender = withPolicy(senderOf({}), { clock: { ...realClock, after } });
+      await expect(sendCommand(sender, get())).rejects.toMatchObject({ name: 'TimeoutError' });
+      await until('its connection is closed', () => opened === 1 && sockets.size === 0);
+    });
+
+    test('a credential provider that never returns fails the request', async () => {
+      const sender = senderOf({ credentials: () => new Promise(() => {}) });
+      await expect(sendCommand(sender, get())).rejects.toMatchObject({ name: 'TimeoutError' });
+    });
   });
 
   test('clock offset: a clock skew error corrects the next attempt, without an SDK retry', async () => {

@@ -6,8 +6,8 @@
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { sleep } from '../../../../lib/base/clock.js';
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
-import type { Sender } from '../../../../lib/dynamo/client.js';
 import { toItem } from '../../../../lib/dynamo/item.js';
+import type { Sender } from '../../../../lib/dynamo/send.js';
 import type { RecipeEffects } from '../../../../lib/recipes/context.js';
 import type { FencedLease, Lease } from '../../../../lib/recipes/index.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';

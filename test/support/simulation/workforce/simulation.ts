@@ -5,8 +5,8 @@
  */
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { sleep } from '../../../../lib/base/clock.js';
-import type { Sender } from '../../../../lib/dynamo/client.js';
 import { type Item, toItem } from '../../../../lib/dynamo/item.js';
+import type { Sender } from '../../../../lib/dynamo/send.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import type { Task } from '../../../../lib/workforce/tasks/claim.js';
 import type { Worker } from '../../../../lib/workforce/worker.js';

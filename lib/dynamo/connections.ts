@@ -1,0 +1,50 @@
+/** The dedicated connection pool of a client for leases. */
+import { Agent as HttpAgent } from 'node:http';
+import { type AgentOptions, Agent as HttpsAgent } from 'node:https';
+
+/** Agent options that override the application's. */
+const POOL_OPTIONS = { keepAlive: true, maxFreeSockets: 16 };
+
+/** An agent's options, without its pool limits and timeout. */
+function connectOptionsOf(agent: HttpAgent): AgentOptions {
+  const { maxSockets, maxTotalSockets, timeout, ...connectOptions } = (agent as unknown as { options: AgentOptions })
+    .options;
+  return connectOptions;
+}
+
+/** The pool is unbounded, because the limiter bounds the requests. */
+export class Connections {
+  /** When each connection last finished a request, on the monotonic clock. */
+  readonly #freedAt = new WeakMap<object, number>();
+  #http = this.#agent(HttpAgent, {});
+  #https = this.#agent(HttpsAgent, {});
+
+  get agents() {
+    return { httpAgent: this.#http, httpsAgent: this.#https };
+  }
+
+  /** Copies the connection options of these agents, such as certificates and DNS lookup. */
+  adopt(http: unknown, https: unknown): void {
+    if (http instanceof HttpAgent) this.#http = this.#agent(HttpAgent, connectOptionsOf(http));
+    if (https instanceof HttpsAgent) this.#https = this.#agent(HttpsAgent, connectOptionsOf(https));
+  }
+
+  /** Closes the idle connections, except those that have carried a response since `sinceAt`. */
+  dropIdle(sinceAt = Number.POSITIVE_INFINITY): void {
+    for (const agent of [this.#http, this.#https]) {
+      for (const socket of Object.values(agent.freeSockets).flat()) {
+        if (socket !== undefined && (this.#freedAt.get(socket) ?? 0) <= sinceAt) socket.destroy();
+      }
+    }
+  }
+
+  close(): void {
+    this.#http.destroy();
+    this.#https.destroy();
+  }
+
+  #agent(Agent: new (options: AgentOptions) => HttpAgent, options: AgentOptions): HttpAgent {
+    const agent = new Agent({ ...options, ...POOL_OPTIONS });
+    return agent.on('free', (socket) => this.#freedAt.set(socket, performance.now()));
+  }
+}

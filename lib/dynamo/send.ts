@@ -1,0 +1,80 @@
+/**
+ * The only place that sends a command to DynamoDB. A request has one deadline, which covers credentials, the name
+ * lookup, the connection and the whole response. The SDK's own timeouts end at the response headers.
+ */
+import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import type { CallOptions } from '../base/call-options.js';
+import { type Clock, realClock } from '../base/clock.js';
+import { onceSet } from '../base/latch.js';
+import type { Limiter } from '../base/limiter.js';
+
+/** The deadline of a request, unless its caller or its client sets another. */
+export const DEFAULT_TIMEOUT_MS = 5_000;
+
+/** The part of a client that {@link sendCommand} uses. */
+export type Sender = Pick<DynamoDBClient, 'send'> & { readonly sendPolicy?: SendPolicy };
+
+/** How the requests of one client are sent. */
+export interface SendPolicy {
+  /** The deadline of a request whose caller sets none. */
+  readonly timeoutMs?: number | undefined;
+  readonly clock?: Clock | undefined;
+  /** Requests wait here before their deadline starts. */
+  readonly limiter?: Limiter | undefined;
+}
+
+/** A view of `client` whose requests follow `policy`, and otherwise the client's own policy. */
+export function withPolicy(client: Sender, policy: SendPolicy): Sender {
+  const send = (command: never, options: never) => client.send(command, options);
+  return { send, sendPolicy: { ...client.sendPolicy, ...policy } } as Sender;
+}
+
+/** An SDK command, of any service, that resolves with `Output`. */
+interface Command<Output> {
+  resolveMiddleware(...args: never[]): (args: never) => Promise<{ output: Output }>;
+}
+
+/**
+ * Sends a command once. Rejects with the client's error, with a `TimeoutError` at the deadline, or with an `AbortError`
+ * when the caller aborts, even if the client ignores its abort signal.
+ */
+export function sendCommand<Output>(client: Sender, command: Command<Output>, options?: CallOptions): Promise<Output> {
+  const limiter = client.sendPolicy?.limiter;
+  return limiter ? limiter.run(() => sendNow(client, command, options)) : sendNow(client, command, options);
+}
+
+function sendNow<Output>(client: Sender, command: Command<Output>, options: CallOptions = {}): Promise<Output> {
+  const { clock = realClock, timeoutMs: defaultMs = DEFAULT_TIMEOUT_MS } = client.sendPolicy ?? {};
+  const stop = options.cutOff ?? options.signal;
+  const timeoutMs = options.timeoutMs ?? (options.cutOff === undefined ? defaultMs : undefined);
+  const controller = new AbortController();
+  return new Promise((resolve, reject) => {
+    const cleanups: (() => void)[] = [];
+    const cleanUp = () => {
+      for (const cleanup of cleanups) cleanup();
+    };
+    const giveUp = (name: string, message: string) => {
+      cleanUp();
+      reject(Object.assign(new Error(message), { name }));
+      controller.abort();
+    };
+    if (stop !== undefined) cleanups.push(onceSet(stop, () => giveUp('AbortError', 'Request aborted')));
+    if (controller.signal.aborted) return;
+    if (timeoutMs !== undefined) {
+      const message = `No complete response within ${Math.round(timeoutMs)} ms`;
+      cleanups.push(clock.after(timeoutMs, () => giveUp('TimeoutError', message)));
+    }
+    // `requestTimeout: 0` turns off the timeout of the client's handler, which could be shorter.
+    const send = async () => client.send(command as never, { abortSignal: controller.signal, requestTimeout: 0 });
+    send().then(
+      (output) => {
+        cleanUp();
+        resolve(output as Output);
+      },
+      (error) => {
+        cleanUp();
+        reject(error);
+      },
+    );
+  });
+}
