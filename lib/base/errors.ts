@@ -2,6 +2,7 @@
  * Tenure's error class. Errors are part of the interface: each has a `code` to branch on, and a message with what was
  * expected, what was found and what to do.
  */
+import { channel } from 'node:diagnostics_channel';
 import { plainText } from './plain-text.js';
 import { redactSecret, withoutSecrets } from './redaction.js';
 
@@ -39,6 +40,8 @@ export type TenureErrorCode =
   | 'RefusedUnchanged'
   /** The request timed out or failed transiently. The outcome of a write is unknown. */
   | 'RequestFailed'
+  /** An unexpected exception, such as a `TypeError`: a bug in Tenure or in the client. The outcome of a write is unknown. */
+  | 'InternalError'
   /** Leadership has ended; `details.reason` has the reason. */
   | 'LeadershipLost'
   /** This process is no longer a member of the cluster. */
@@ -113,6 +116,7 @@ export class TenureError extends Error {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
     this.details = withoutSecrets({ ...options.details });
+    if (code === 'InternalError') channel('tenure:internal-error').publish(this); // even if a caller then ignores it
   }
 }
 
@@ -141,6 +145,30 @@ export function isTenureError(error: unknown, code?: TenureErrorCode): error is 
 /** Whether the error is about an item that this version cannot parse. Other items are unaffected by it. */
 export const isUnreadable = (error: unknown): error is TenureError =>
   isTenureError(error, 'MalformedRecord') || isTenureError(error, 'NewerFormat');
+
+/** The errors that the language and its assertions throw. A `SyntaxError` comes from parsing data instead. */
+const BUG_NAMES: ReadonlySet<string> = new Set(['TypeError', 'RangeError', 'ReferenceError', 'AssertionError']);
+/** `fetch` reports a network failure as a `TypeError` with one of these messages. */
+const FETCH_FAILURES: ReadonlySet<string> = new Set(['fetch failed', 'terminated', 'Failed to fetch']);
+/** Node's codes for a misused API. Its other codes come from the network or from settings, such as a bad endpoint. */
+const MISUSE_CODE = /^ERR_(ASSERTION|INVALID_ARG_TYPE|INVALID_ARG_VALUE|INVALID_THIS|OUT_OF_RANGE)$/;
+
+/** Whether an exception is a programming error, rather than a failure of the network, the service or the settings. */
+export function isBug(cause: unknown): boolean {
+  const { name = '', message = '', code } = (cause ?? {}) as Partial<NodeJS.ErrnoException>;
+  if (!BUG_NAMES.has(name) || FETCH_FAILURES.has(message)) return false;
+  // The SDK adds `$response` to whatever is thrown while it parses a response.
+  return !('$response' in (cause as object)) && (code === undefined || MISUSE_CODE.test(code));
+}
+
+/** The error for an exception that {@link isBug}. */
+export const internalError = (action: string, cause: unknown): TenureError =>
+  new TenureError(
+    'InternalError',
+    `${action} failed unexpectedly with ${show(cause)}. The outcome of a write is unknown. This is a bug in Tenure, or in ` +
+      "the client's middleware: report it with the stack trace of the error's `cause`.",
+    { cause },
+  );
 
 /** Formats any value as one short line that is safe for terminals and logs, with secrets redacted. */
 export function show(value: unknown): string {

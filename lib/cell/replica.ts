@@ -96,7 +96,7 @@ export class OutOfSync extends Error {
   override readonly name = 'OutOfSync';
 }
 
-const TRANSIENT: readonly string[] = ['RequestFailed', 'SnapshotGone'];
+const TRANSIENT: readonly string[] = ['RequestFailed', 'InternalError', 'SnapshotGone'];
 
 /** Reports an error that is transient, or that an operator can fix while the cell waits. Rethrows any other error. */
 export function reportRecoverable(

@@ -1,5 +1,5 @@
 /** Classification of SDK errors as permanent or transient `TenureError`s, each with a remedy. */
-import { isTenureError, show, TenureError, type TenureErrorCode } from '../base/errors.js';
+import { internalError, isBug, isTenureError, show, TenureError, type TenureErrorCode } from '../base/errors.js';
 
 /** The first match wins. */
 const KINDS: readonly {
@@ -64,6 +64,7 @@ const TRANSIENT_REMEDY = 'Its outcome is unknown; it will be retried.';
  */
 export function classifyError(what: string, cause: unknown): TenureError {
   if (isTenureError(cause)) return cause;
+  if (isBug(cause)) return internalError(what, cause);
   const name = cause instanceof Error ? cause.name : typeof cause;
   const message = cause instanceof Error ? cause.message : show(cause);
   const kind = KINDS.find(({ matches }) => matches(name, message));

@@ -2,7 +2,7 @@
 
 import type { CallOptions } from '../base/call-options.js';
 import type { Instant } from '../base/clock.js';
-import { isTenureError, show, TenureError } from '../base/errors.js';
+import { internalError, isBug, isTenureError, show, TenureError } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
 import { attemptTimeoutMs } from '../dynamo/client.js';
 import type { LeaseRecord } from '../lease/record.js';
@@ -125,6 +125,7 @@ export async function readNow(context: Context): Promise<LeaseRecord | undefined
 /** Wraps any failure in a `TenureError`. */
 export function asTenureError(cause: unknown, action: string): TenureError {
   if (isTenureError(cause)) return cause;
+  if (isBug(cause)) return internalError(action, cause);
   const message = cause instanceof Error ? `${cause.name}: ${cause.message}` : show(cause);
   return new TenureError('RequestFailed', `${action} failed: ${message}`, { cause });
 }

@@ -32,6 +32,7 @@ const TENURE_STATUS: Record<TenureErrorCode, number> = {
   FenceUnsupported: 501,
   RequestFailed: 503,
   RefusedUnchanged: 503,
+  InternalError: 500,
   RequestInvalid: 500,
   WrongKey: 500,
   AccessDenied: 500,

@@ -5,6 +5,7 @@ export const TABLE_UNRESPONSIVE = 'the table does not answer';
 
 const DESCRIPTIONS: Partial<Record<TenureErrorCode, string>> = {
   RequestFailed: TABLE_UNRESPONSIVE,
+  InternalError: 'an internal error occurred, so the outcome is unknown',
   RequestInvalid: 'the table rejected the request as invalid',
   TableMissing: 'there is no such table',
   WrongKey: "the table's keys are not pk and sk",
