@@ -3,23 +3,31 @@ import { InvalidArgumentError } from 'commander';
 import { show } from '../base/errors.js';
 import { usage } from './failure.js';
 
-const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, min: 60_000, h: 3_600_000 };
+const UNITS: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1_000,
+  m: 60_000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
 
 /** A deprecated form of a duration, read as milliseconds. `option-rules.ts` warns about it. */
 export const isBareNumber = (text: string): boolean => /^\d+(\.0+)?$/.test(text);
 
-/** Parses `10s`, `500ms`, `15m` or `1.5h` into a whole number of milliseconds. */
+/** Parses `10s`, `500ms`, `15m`, `1.5h` or `7d` into a whole number of milliseconds. */
 export function parseDurationMs(option: string, text: string): number {
-  const [, number, unit] = /^(\d+(?:\.\d+)?)\s*(ms|s|min|m|h)?$/.exec(text.trim()) ?? [];
-  // Rounded to six decimals, because 5.31 * 1000 is not exactly 5310.
-  const ms = Math.round(Number(number) * UNITS[unit ?? 'ms']! * 1e6) / 1e6;
+  const [, number, unit] = /^(\d+(?:\.\d+)?)\s*(ms|s|min|m|h|d)?$/.exec(text.trim()) ?? [];
+  // Rounded to 15 digits, because 5.31 * 1000 is not exactly 5310.
+  const ms = Number((Number(number) * UNITS[unit ?? 'ms']!).toPrecision(15));
   if (Number.isSafeInteger(ms)) return ms;
-  throw usage(`${option} must be a duration such as 10s, 500ms or 15m, but is ${show(text)}.`);
+  throw usage(`${option} must be a duration such as 10s, 500ms, 15m, 2h or 7d, but is ${show(text)}.`);
 }
 
-/** Formats a duration as an option value: `5.5s`, `900ms`, `15m`. */
+/** Formats a duration as an option value: `5.5s`, `900ms`, `15m`, `7d`. */
 export function asFlag(ms: number): string {
-  if (ms >= 60_000 && ms % 60_000 === 0) return `${ms / 60_000}m`;
+  const whole = ['d', 'h', 'm'].find((unit) => ms > 0 && ms % UNITS[unit]! === 0);
+  if (whole !== undefined) return `${ms / UNITS[whole]!}${whole}`;
   return ms >= 1_000 ? `${ms / 1_000}s` : `${ms}ms`;
 }
 

@@ -2,13 +2,15 @@
 
 export const ms = (duration) => `${Math.round(duration).toLocaleString('en-US')} ms`;
 
-/** Formats as 0.8 s, 3 min 5 s or 2 h 4 min. It truncates, so that the remaining lease is never overstated. */
+/** Formats as 0.8 s, 3 min 5 s, 2 h 4 min or 4 d 3 h. It truncates, so that the remaining lease is never overstated. */
 export function span(duration) {
   const seconds = Math.floor(Math.max(0, duration) / 100) / 10;
   if (seconds < 60) return `${seconds.toFixed(1)} s`;
   const minutes = Math.floor(seconds / 60);
   if (minutes < 60) return `${minutes} min ${Math.floor(seconds % 60)} s`;
-  return `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
+  const hours = Math.floor(minutes / 60);
+  if (hours < 24) return `${hours} h ${minutes % 60} min`;
+  return `${Math.floor(hours / 24)} d ${hours % 24} h`;
 }
 
 export const clock = (at) => new Date(at).toTimeString().slice(0, 8);

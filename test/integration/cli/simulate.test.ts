@@ -93,7 +93,7 @@ test.each([
   ['--lease 10s --fault mixed-leases', /--fault mixed-leases cannot be combined with fixed timings/],
   ['--seeds 0', /'0' is invalid. It must be a whole number from 1 to/],
   ['--seed -1', /'-1' is invalid. It must be a whole number from 0 to/],
-  ['--lease soon', /--lease must be a duration such as 10s, 500ms or 15m, but is "soon"/],
+  ['--lease soon', /--lease must be a duration such as 10s, 500ms, 15m, 2h or 7d, but is "soon"/],
   [
     '--lease 10s --heartbeat 9s',
     /--heartbeat 9s\) take 18s.* 9\.9s of the lease can be used\. Use --lease 25\.5s, or a shorter --heartbeat/,

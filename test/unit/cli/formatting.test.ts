@@ -10,7 +10,7 @@ import {
   statusJson,
 } from '../../../lib/cli/commands/election/leader-state.js';
 import { Failure } from '../../../lib/cli/failure.js';
-import { parseDurationMs } from '../../../lib/cli/option-values.js';
+import { asFlag, parseDurationMs } from '../../../lib/cli/option-values.js';
 import { explainError } from '../../../lib/cli/output/explain-error.js';
 import { inColumns, styleOf } from '../../../lib/cli/output/style.js';
 import { makeProgram } from '../../../lib/cli/program.js';
@@ -23,6 +23,9 @@ test.each([
   ['500ms', 500],
   ['1.5s', 1_500],
   ['15m', 900_000],
+  ['7d', 604_800_000],
+  ['1.5d', 129_600_000],
+  ['200.1d', 17_288_640_000],
   ['5.31s', 5_310],
   ['250', 250],
   ['0', 0],
@@ -30,7 +33,11 @@ test.each([
   expect(parseDurationMs('--lease', text)).toBe(ms);
 });
 
-test.each(['', 's', '10 years', '-1s', '0.5ms', '1.5', 'NaN', '1e3'])('the duration "%s" is refused', (text) => {
+test.each(['0ms', '900ms', '5.5s', '90s', '90m', '36h', '7d'])('the duration %s is printed as it was given', (text) => {
+  expect(asFlag(parseDurationMs('--lease', text))).toBe(text);
+});
+
+test.each(['', 's', 'd', '10 years', '-1s', '0.5ms', '1.5', 'NaN', '1e3'])('the duration "%s" is refused', (text) => {
   expect(() => parseDurationMs('--lease', text)).toThrow(/--lease must be a duration such as 10s/);
 });
 
