@@ -12,6 +12,7 @@ import { type Environment, type TableFlags, type TableKind, tableKindOf, tableNa
 export interface SharedOptions {
   /** Only from the command line: `Connection.tableName` is the resolved name. */
   readonly table?: string | undefined;
+  readonly profile?: string;
   readonly region?: string;
   readonly endpoint?: string;
   readonly json?: boolean;

@@ -47,7 +47,7 @@ const libraryOnly = (...ignored: string[]): Rule => ({
 });
 
 const NO_TABLE: Rule = {
-  ignored: ['--table', '--region', '--endpoint'],
+  ignored: ['--table', '--profile', '--region', '--endpoint'],
   reason: 'on this command, which uses no table',
 };
 const NO_JSON: Rule = { ignored: ['--json'], reason: 'on this command, which prints only text' };
@@ -117,10 +117,11 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
       reason: 'without --cell <name>: nothing would be stored in the table',
       refuse: true,
     },
-    needs('--cell', '--region', '--endpoint'),
+    needs('--cell', '--profile', '--region', '--endpoint'),
   ],
   dev: [
     { ignored: ['--endpoint'], reason: 'on this command, which starts its own DynamoDB: use --port', refuse: true },
+    { ignored: ['--profile'], reason: 'on this command, which never contacts AWS' },
   ],
   'table create': [
     {
@@ -140,19 +141,15 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
  * @throws Failure for an option that must not be ignored
  */
 export function checkOptions(command: Command, env: Environment = process.env): string[] {
-  const chain = commandChain(command);
-  const options: ParsedCommand['options'] = command.optsWithGlobals();
-  const set = chain.flatMap((one) => one.options.filter((option) => sourceOf(one, option, env) !== undefined));
-  const has = (name: string) => (name.startsWith('--') ? set.some(({ long }) => long === name) : Boolean(env[name]));
-  const parsed: ParsedCommand = { has, options, args: command.args };
-  const path = chain.slice(1).map((one) => one.name());
+  const { set, parsed, rules } = parse(command, env);
+  const { has, options } = parsed;
   const warnings: string[] = [];
-  for (const { ignored, when = () => true, reason, refuse } of RULES[path.join(' ')] ?? []) {
+  for (const { ignored, reason, refuse } of rules) {
     const names = ignored.filter(has).map((name) => {
       const option = set.find(({ long }) => long === name);
       return (option && sourceOf(command, option, env)) ?? name;
     });
-    if (names.length === 0 || !when(parsed)) continue;
+    if (names.length === 0) continue;
     const message = `${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no effect ${reason}.`;
     if (refuse) throw usage(message);
     warnings.push(message);
@@ -167,6 +164,20 @@ export function checkOptions(command: Command, env: Environment = process.env): 
     );
   }
   return warnings;
+}
+
+/** Whether the flag has no effect on this command line. */
+export const isIgnored = (command: Command, flag: string): boolean =>
+  parse(command, process.env).rules.some(({ ignored }) => ignored.includes(flag));
+
+/** The options that are set, and the rules that apply. */
+function parse(command: Command, env: Environment): { set: Option[]; parsed: ParsedCommand; rules: Rule[] } {
+  const chain = commandChain(command);
+  const set = chain.flatMap((one) => one.options.filter((option) => sourceOf(one, option, env) !== undefined));
+  const has = (name: string) => (name.startsWith('--') ? set.some(({ long }) => long === name) : Boolean(env[name]));
+  const parsed: ParsedCommand = { has, options: command.optsWithGlobals(), args: command.args };
+  const path = chain.slice(1).map((one) => one.name());
+  return { set, parsed, rules: (RULES[path.join(' ')] ?? []).filter(({ when }) => when?.(parsed) ?? true) };
 }
 
 /** The flag or variable that set an option, if any. */

@@ -31,9 +31,10 @@ import { registerSubmit } from './commands/tasks/submit.js';
 import { registerTasks } from './commands/tasks/tasks.js';
 import { registerWork } from './commands/tasks/work.js';
 import { Connection, type SharedOptions } from './connection.js';
-import { checkOptions, commandChain } from './option-rules.js';
+import { checkOptions, commandChain, isIgnored } from './option-rules.js';
 import { styleOf } from './output/style.js';
 import { terminal, writeErr, writeOut } from './output/terminal.js';
+import { useProfile } from './profiles.js';
 
 /** The commands, by their heading in `--help`. */
 const COMMANDS: Readonly<Record<string, readonly RegisterCommand[]>> = {
@@ -67,12 +68,15 @@ export function makeProgram(invocation: Invocation): Command {
     .version(version(), '-V, --version', 'print the version')
     .configureOutput({ writeOut, writeErr })
     .option('--table <name>', 'the table (default: TENURE_TABLE or tenure, with the suffix -cells for cells)')
+    .option('--profile <name>', 'the AWS profile (default: AWS_PROFILE, or the standard credential chain)')
     .option('--region <name>', 'the AWS Region (default: AWS_REGION or your profile)')
     .option('--endpoint <url>', 'the DynamoDB endpoint (default: AWS_ENDPOINT_URL_DYNAMODB, AWS_ENDPOINT_URL or AWS)')
     .option('--json', 'print JSON')
     .option('--no-color', 'disable colours (also: NO_COLOR)')
     .hook('preAction', (_, command) => {
       for (const warning of checkOptions(command)) warn(command, warning);
+      const { profile } = command.optsWithGlobals<SharedOptions>();
+      if (profile !== undefined && !isIgnored(command, '--profile')) useProfile(profile);
     })
     .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError(true)

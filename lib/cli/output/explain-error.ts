@@ -1,11 +1,9 @@
 /** Turns errors into messages that say what failed, where, and how to fix it. */
 
-import { readFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { isTenureError } from '../../base/errors.js';
 import { EXIT, Failure } from '../failure.js';
-import { createCommandOf, type Environment, type TableKind } from '../tables.js';
+import { profileNames } from '../profiles.js';
+import { createCommandOf, type TableKind } from '../tables.js';
 
 export interface Explanation {
   readonly message: string;
@@ -63,8 +61,8 @@ const KNOWN_ERRORS: readonly KnownError[] = [
   {
     matches: named('CredentialsProviderError', 'TokenProviderError'),
     explain: ({ message }) =>
-      `No AWS credentials were found (${message}). Set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, ` +
-      'or sign in: aws sso login',
+      `No AWS credentials were found (${message}). Pass --profile, set AWS_PROFILE or AWS_ACCESS_KEY_ID and ` +
+      'AWS_SECRET_ACCESS_KEY, or sign in: aws sso login',
     permanent: true,
   },
   {
@@ -77,7 +75,7 @@ const KNOWN_ERRORS: readonly KnownError[] = [
       'MissingAuthenticationToken',
     ),
     explain: ({ name, message }) =>
-      `The AWS credentials were rejected (${name}: ${message}). Sign in again, or check AWS_PROFILE and the keys.`,
+      `The AWS credentials were rejected (${name}: ${message}). Sign in again, or check --profile, AWS_PROFILE and the keys.`,
     permanent: true,
   },
   {
@@ -129,22 +127,7 @@ function* chain(error: unknown): Generator<NodeJS.ErrnoException> {
 }
 
 /** The value of AWS_PROFILE, if no AWS configuration file defines that profile. */
-function unknownProfile(env: Environment = process.env): string | undefined {
-  const profile = env.AWS_PROFILE;
-  if (!profile) return undefined;
-  const files = [
-    env.AWS_CONFIG_FILE || join(homedir(), '.aws', 'config'),
-    env.AWS_SHARED_CREDENTIALS_FILE || join(homedir(), '.aws', 'credentials'),
-  ];
-  return files.some((file) => profilesIn(file).includes(profile)) ? undefined : profile;
-}
-
-/** The names in a file's section headers: `[name]` or `[profile name]`. */
-function profilesIn(file: string): string[] {
-  try {
-    const headers = readFileSync(file, 'utf8').matchAll(/^\s*\[\s*(?:profile\s+)?["']?([^\]"']+?)["']?\s*\]/gm);
-    return Array.from(headers, ([, name]) => name!);
-  } catch {
-    return [];
-  }
+function unknownProfile(): string | undefined {
+  const profile = process.env.AWS_PROFILE;
+  return profile && !profileNames().includes(profile) ? profile : undefined;
 }

@@ -2,22 +2,14 @@
  * Suppresses the SDK's notice on Node 20 that its releases from January 2027 need Node 22, which users of these
  * programs cannot act on. Other warnings are still printed.
  */
+import { overrideVariable } from '../process/environment.js';
+
 const VARIABLE = 'AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED';
 
 /** For the environment of a child process. */
 export const QUIET_SDK_ENV = { [VARIABLE]: 'true' } as const;
 
-let wasSetHere = false;
-
 /** Suppresses the notice in this process. Call it before creating the first client, when the SDK reads the variable. */
 export function quietSdk(): void {
-  wasSetHere ||= process.env[VARIABLE] === undefined;
-  process.env[VARIABLE] ??= 'true';
-}
-
-/** The environment without our variable, for running the user's own commands. */
-export function givenEnvironment(): NodeJS.ProcessEnv {
-  const env = { ...process.env };
-  if (wasSetHere) delete env[VARIABLE];
-  return env;
+  if (process.env[VARIABLE] === undefined) overrideVariable(VARIABLE, 'true');
 }

@@ -9,7 +9,7 @@ import type { Election } from '../../../election/election.js';
 import { guardianProcess } from '../../../election/guardian/guardian-process.js';
 import type { Leadership } from '../../../election/term/leadership.js';
 import type { LostReason } from '../../../lease/outcome.js';
-import { givenEnvironment } from '../../../local/engine/quiet-sdk.js';
+import { givenEnvironment } from '../../../local/process/environment.js';
 import {
   type Deadline,
   type DeadlineEnforcerClient,

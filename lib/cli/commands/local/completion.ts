@@ -9,6 +9,7 @@ import type { CommandCall, ToAction } from '../../command.js';
 import { Connection, type SharedOptions } from '../../connection.js';
 import { EXIT } from '../../failure.js';
 import { writeOut } from '../../output/terminal.js';
+import { profileNames, useProfile } from '../../profiles.js';
 import { electionNames } from '../election/table-scan.js';
 import { COMPLETION_SCRIPTS } from './completion-scripts.js';
 
@@ -19,7 +20,7 @@ export function registerCompletion(program: Command, toAction: ToAction): void {
     .command('completion')
     .summary('print a shell completion script')
     .description(
-      'Prints a script that completes commands, options, the names of elections, clusters and pools, and the ' +
+      'Prints a script that completes commands, options, AWS profiles, the names of elections, clusters and pools, and the ' +
         'standbys for `transfer --to`. Names are omitted if the table takes more than 1.5 s.',
     )
     .addArgument(new Argument('<shell>', 'your shell').choices(Object.keys(COMPLETION_SCRIPTS)))
@@ -71,6 +72,7 @@ function tableGiven(args: readonly string[], options: SharedOptions): SharedOpti
   return {
     ...options,
     table: given('table') ?? options.table,
+    profile: given('profile') ?? options.profile,
     region: given('region') ?? options.region,
     endpoint: given('endpoint') ?? options.endpoint,
   };
@@ -84,6 +86,7 @@ async function lookUpNames(
   let connection: Connection | undefined;
   let timer: NodeJS.Timeout | undefined;
   try {
+    if (options.profile !== undefined) useProfile(options.profile);
     connection = new Connection(options);
     const client = connection.clientWith({ maxAttempts: 1 });
     const late = new Promise<string[]>((resolve) => {
@@ -121,11 +124,11 @@ export async function suggest(program: Command, written: readonly string[], name
   if (awaiting?.long === '--to' && operands[0] !== undefined) {
     return matching(asWords(await names.standbys(given, operands[0]), 'a standby'));
   }
-  if (awaiting !== undefined) return matching(choices(awaiting));
+  if (awaiting !== undefined) return matching(valuesOf(awaiting));
   const [, flag, start] = /^(--[^=]+)=(.*)$/.exec(current) ?? [];
   if (flag !== undefined) {
     const option = optionsOf(command).find(({ long }) => long === flag);
-    return choices(option)
+    return valuesOf(option)
       .map((choice) => ({ ...choice, value: `${flag}=${choice.value}` }))
       .filter(({ value }) => value.startsWith(`${flag}=${start}`));
   }
@@ -207,6 +210,9 @@ function argumentAt(command: Command, n: number): Argument | undefined {
   const last = known.at(-1);
   return known[n] ?? (last?.variadic ? last : undefined);
 }
+
+const valuesOf = (option: Option | undefined): Suggestion[] =>
+  option?.long === '--profile' ? asWords(profileNames(), 'an AWS profile') : choices(option);
 
 const choices = (of: { argChoices?: readonly string[] } | undefined): Suggestion[] =>
   (of?.argChoices ?? []).map((value) => ({ value, about: '' }));

@@ -6,7 +6,7 @@
 import type { Readable } from 'node:stream';
 import { realClock, sleep } from '../../../base/clock.js';
 import { anySet, firstOf, Latch } from '../../../base/latch.js';
-import { givenEnvironment } from '../../../local/engine/quiet-sdk.js';
+import { givenEnvironment } from '../../../local/process/environment.js';
 import { ReleaseTask, type Task } from '../../../workforce/tasks/claim.js';
 import {
   type Deadline,
