@@ -13,7 +13,10 @@ const resolve = {
   alias: [
     { find: /^tenure$/, replacement: at('lib/index.ts') },
     { find: /^tenure\/lambda$/, replacement: at('lib/serverless/index.ts') },
-    { find: /^tenure\/(cloud|cluster|workforce|recipes|http|testing)$/, replacement: at('lib/$1/index.ts') },
+    {
+      find: /^tenure\/(cloud|cluster|workforce|recipes|http|opentelemetry|testing)$/,
+      replacement: at('lib/$1/index.ts'),
+    },
     { find: /^tenure-work$/, replacement: at('lambda/work.ts') },
   ],
 };

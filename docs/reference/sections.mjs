@@ -196,6 +196,17 @@ export const ENTRIES = [
     },
   },
   {
+    name: 'tenure/opentelemetry',
+    file: 'lib/opentelemetry/index.ts',
+    module: 'opentelemetry',
+    page: 'opentelemetry.md',
+    about:
+      "Metrics: `import { instrumentElections } from 'tenure/opentelemetry'`. Needs `@opentelemetry/api`. See [Metrics](../../operating/metrics.md).",
+    sections: {
+      Instrumentation: ['instrumentElections', 'InstrumentationOptions'],
+    },
+  },
+  {
     name: 'tenure/testing',
     file: 'lib/testing/index.ts',
     module: 'testing',

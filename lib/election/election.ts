@@ -3,6 +3,7 @@ import { TenureError } from '../base/errors.js';
 import { anySet, firstOf, Latch, type ReadonlyLatch } from '../base/latch.js';
 import { badOption, checkFlag, definedOverrides } from '../base/option-checks.js';
 import type { LeaseRecord, Version } from '../lease/record.js';
+import { announceCampaign } from './campaign/campaign-listeners.js';
 import { Candidate } from './campaign/candidate.js';
 import { OPERATOR_RANK } from './campaign/challenge-rules.js';
 import { resolveTryOptions, type TryOptions, type TryResult } from './campaign/try-run.js';
@@ -340,6 +341,7 @@ export class Election implements AsyncDisposable {
   #startCampaign(signal: AbortSignal | undefined): { stop: ReadonlyLatch; finish: () => void } {
     if (this.#closed.isSet) throw closedError(this.name, this.id);
     if (this.#campaignEnded !== undefined || this.#leads) throw busyError(this.name, this.id);
+    announceCampaign(this.#context);
     this.#context.guardian?.start();
     const stop = firstOf(signal, this.#closed);
     const ended = new Latch();

@@ -98,6 +98,7 @@ const KNOWN: Readonly<Record<EventName, true>> = {
 export class Emitter {
   #warned = false;
   readonly #listeners = new Map<EventName, Set<Listener<never>>>();
+  readonly #passive = new WeakSet<Listener<never>>();
 
   /** Returns a function that removes the listener. */
   on<N extends EventName>(name: N, listener: Listener<N>): () => void {
@@ -105,6 +106,12 @@ export class Emitter {
     const set = this.#listeners.get(name) ?? new Set();
     this.#listeners.set(name, set.add(listener as Listener<never>));
     return () => this.off(name, listener);
+  }
+
+  /** Adds a listener that only measures, so a permanent failure still causes its warning. */
+  onPassive<N extends EventName>(name: N, listener: Listener<N>): void {
+    this.#passive.add(listener);
+    this.on(name, listener);
   }
 
   off<N extends EventName>(name: N, listener: Listener<N>): void {
@@ -127,7 +134,8 @@ export class Emitter {
 
   /** Emits one process warning for a permanent failure, if `error` has no listener. */
   warnIfNoListener(error: TenureError): void {
-    if (this.#warned || (this.#listeners.get('error')?.size ?? 0) > 0) return;
+    const listeners = [...(this.#listeners.get('error') ?? [])];
+    if (this.#warned || listeners.some((listener) => !this.#passive.has(listener))) return;
     this.#warned = true;
     process.emitWarning(error.message, { type: 'TenureWarning', code: error.code });
   }

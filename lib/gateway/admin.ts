@@ -1,6 +1,7 @@
 /** Health and metrics of a gateway: over HTTP for load balancers and Prometheus, and per interval for CloudWatch. */
 import { Hono } from 'hono';
 import type { CellView } from '../cell/types.js';
+import { metricsResponse } from '../http/server/prometheus.js';
 import type { CellMetricName } from '../names/cell-metrics.js';
 import type { Inspector, ProtocolServer, Sample } from './protocol.js';
 
@@ -15,15 +16,14 @@ export function adminApp(cell: Monitored<unknown>, server: ProtocolServer<unknow
     const isServing = cell.isServing && !isClosing();
     return c.json({ serving: isServing }, isServing ? 200 : 503);
   });
-  app.get('/metrics', (c) => {
+  app.get('/metrics', () => {
     const serving: Sample = { name: 'serving', type: 'gauge', value: Number(cell.isServing) };
-    return c.text([serving, ...server.metrics()].map(prometheusText).join(''));
+    const samples = [serving, ...server.metrics()];
+    return metricsResponse(samples.map(({ name, type, value }) => ({ name, type, samples: [{ value }] })));
   });
   server.addAdminRoutes?.(app);
   return app;
 }
-
-const prometheusText = ({ name, type, value }: Sample): string => `# TYPE ${name} ${type}\n${name} ${value}\n`;
 
 /** Each call of the returned function covers the time since the previous call. */
 export function createMeter<State>(

@@ -12,7 +12,7 @@ const LAYERS: readonly (readonly string[])[] = [
   ['dynamo', 'local'],
   ['lease'],
   ['log', 'election', 'cloud'],
-  ['cluster', 'recipes', 'cell'],
+  ['cluster', 'recipes', 'cell', 'opentelemetry'],
   ['workforce'],
   ['serverless', 'http'],
   ['gateway', 'simulation'],

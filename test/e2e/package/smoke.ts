@@ -29,8 +29,9 @@ import { add, emptyProject, freshClone, MANIFEST, pack } from './packed.js';
 
 const { long } = parseArgs({ options: { long: { type: 'boolean' } } }).values;
 const checks = new Checks();
-const WITHOUT_CDK = Object.keys(MANIFEST.exports)
-  .filter((entry) => entry !== './cloud' && entry !== './package.json')
+/** The entry points that need no optional peer. */
+const WITHOUT_PEERS = Object.keys(MANIFEST.exports)
+  .filter((entry) => !['./cloud', './opentelemetry', './package.json'].includes(entry))
   .map((entry) => `tenure${entry.slice(1)}`);
 
 async function checkImports(releases: readonly NodeRelease[], project: string, ...entries: string[]): Promise<void> {
@@ -54,9 +55,11 @@ async function inPlainProject(folder: string, tarball: string, releases: NodeRel
   await add(project, tarball);
   await checkFailover(checks, 'the tarball', project);
   await checkServeFile(checks, project);
-  await checkImports(releases, project, ...WITHOUT_CDK);
+  await checkImports(releases, project, ...WITHOUT_PEERS);
   for (const release of releases) await electionOn(checks, release, project, engine);
   await checkBundles(checks, releases, project, folder, engine);
+  await add(project, `@opentelemetry/api@${MANIFEST.devDependencies['@opentelemetry/api']}`);
+  await checkImports(releases, project, 'tenure/opentelemetry');
   if (!long) return;
   const { 'aws-cdk-lib': cdk, constructs, esbuild, '@types/node': node } = MANIFEST.devDependencies;
   await add(project, `constructs@${constructs}`, `esbuild@${esbuild}`, `@types/node@${node}`);

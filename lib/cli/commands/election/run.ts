@@ -15,6 +15,7 @@ import { lostSentence } from '../../../names/reasons.js';
 import { ORDERS, type Order } from '../../../names/succession.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
+import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js';
 import { parseDurationMs } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
 import { repeatFilter } from '../../output/terminal.js';
@@ -74,6 +75,7 @@ export function registerRun(program: Command, toAction: ToAction): void {
       ).choices(ORDERS),
     )
     .option('--value <text>', 'a value to proclaim while leading, such as an address')
+    .addOption(metricsOption())
     .option('--quiet', 'print only errors')
     .addHelpText(
       'after',
@@ -105,6 +107,8 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
     return EXIT.notLeading;
   }
 
+  await using metrics = await serveMetrics(options);
+  if (metrics !== undefined) report('metrics', `serving metrics at ${metrics.url}`, { url: metrics.url });
   const stopping = new AbortController();
   const enforcer = new DeadlineEnforcerClient();
   enforcer.start();
@@ -229,7 +233,7 @@ function catchSignals(command: LeaderCommand, onSignal: (signal: NodeJS.Signals,
   };
 }
 
-interface RunFlags {
+interface RunFlags extends MetricsFlags {
   readonly id?: string;
   readonly lease: string;
   readonly heartbeat?: string;

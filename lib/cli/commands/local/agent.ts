@@ -3,12 +3,13 @@ import { type Command, Option } from 'commander';
 import { isUnreadable } from '../../../base/errors.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
+import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js';
 import { parsePort } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
 import { untilTerminated } from '../../process/termination.js';
 import { electionNames } from '../election/table-scan.js';
 
-interface AgentFlags {
+interface AgentFlags extends MetricsFlags {
   readonly port: number;
   readonly host: string;
   readonly tokenFile?: string;
@@ -44,6 +45,7 @@ export function registerAgent(program: Command, toAction: ToAction): void {
       ).env('TENURE_AGENT_TOKEN_FILE'),
     )
     .option('--no-token', 'disable authentication, so that any local process can send requests')
+    .addOption(metricsOption())
     .addHelpText(
       'after',
       '\nExamples:\n  $ tenure agent billing\n  $ examples/http/lease.sh http://127.0.0.1:7654 billing worker-1 ./charge-invoices.sh',
@@ -57,6 +59,7 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
   const { args, connection, options, print, note, json } = call;
   const { port, host, tokenFile, beyondThisMachine, allowHost, cluster } = options;
   await preflight(call);
+  await using metrics = await serveMetrics(options);
   // Loaded lazily, to keep the start-up of other commands short.
   const { startAgent } = await import('../../../http/agent/agent.js');
   const agent = await startAgent({
@@ -68,11 +71,12 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
     report: (error) => note(`tenure: ${explainError(error, connection).message}`),
   });
   const { url } = agent;
-  if (options.json) json({ url, tokenFile: agent.tokenFile });
+  if (options.json) json({ url, tokenFile: agent.tokenFile, metricsUrl: metrics?.url });
   else print(`The lease API is listening on ${url}; see ${url}/openapi.json.`);
   if (agent.tokenFile === undefined) {
     note('tenure: authentication is disabled: any process on this machine can act as any candidate.');
   } else if (!options.json) print(`Each request needs the token in ${agent.tokenFile}.`);
+  if (metrics !== undefined && !options.json) print(`The metrics are at ${metrics.url}.`);
   await untilTerminated();
   await agent.close();
   return EXIT.done;

@@ -8,6 +8,7 @@ import { anySet, Latch } from '../../../base/latch.js';
 import type { Handler } from '../../../workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
+import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js';
 import { parseCount, parseDurationMs } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
 import { repeatFilter } from '../../output/terminal.js';
@@ -18,7 +19,7 @@ import { requestedTasksTable } from '../../tables.js';
 import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from './pool.js';
 import type { TaskCommands } from './task-command.js';
 
-interface WorkFlags extends PoolFlags {
+interface WorkFlags extends PoolFlags, MetricsFlags {
   readonly concurrency: number;
   readonly timeout?: string;
   readonly lease: string;
@@ -50,6 +51,7 @@ export function registerWork(program: Command, toAction: ToAction): void {
     .option('--id <text>', 'the member id (default: host name, pid and a random suffix)')
     .option('--zone <text>', "this member's zone")
     .option('--tasks-table <name>', TASKS_TABLE_HELP)
+    .addOption(metricsOption())
     .option('--quiet', 'print only errors')
     .addHelpText(
       'after',
@@ -87,8 +89,11 @@ async function workIn(
     if (shouldReport(message)) report('error', message);
   });
   await pool.context.tasks.read('-'); // fail fast on a permanent error
+  await using metrics = await serveMetrics(options);
+  if (metrics !== undefined) report('metrics', `serving metrics at ${metrics.url}`, { url: metrics.url });
   const [clusterName, poolName] = args[0]!.split('/');
   const work = await import('./task-command.js'); // loaded lazily
+  const { measureTasks } = await import('../../../workforce/tasks/metrics.js');
   const enforcer = new DeadlineEnforcerClient();
   enforcer.start();
   const commands = new work.TaskCommands(enforcer, {
@@ -113,7 +118,9 @@ async function workIn(
     });
     if (me === undefined) return exitCode;
     report('works', `working as ${me.id}`, { member: me.id });
-    const worker = pool.work(me, reported(commands, report), { concurrency: options.concurrency });
+    const handler = reported(commands, report);
+    const measured = metrics === undefined ? handler : measureTasks(handler, metrics.meter, title);
+    const worker = pool.work(me, measured, { concurrency: options.concurrency });
     stopNow.onceSet(() => commands.kill());
     await anySet(stop, me.signal);
     await worker.close();

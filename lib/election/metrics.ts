@@ -1,0 +1,146 @@
+/**
+ * The metrics of elections, for OpenTelemetry and for `/metrics`. They follow OpenTelemetry's naming conventions, and
+ * are documented in docs/operating/metrics.md.
+ */
+import { LOST_REASONS } from '../names/reasons.js';
+import { type Campaign, campaignListeners } from './campaign/campaign-listeners.js';
+import type { EventName, Listener } from './events.js';
+
+export type Attributes = Readonly<Record<string, string>>;
+
+export interface InstrumentOptions {
+  readonly description: string;
+  readonly unit: string;
+  readonly advice?: { readonly explicitBucketBoundaries: number[] };
+}
+
+export interface Counter {
+  add(value: number, attributes: Attributes): void;
+}
+
+export interface Recorder {
+  record(value: number, attributes: Attributes): void;
+}
+
+/** The part of OpenTelemetry's `Meter` that Tenure uses. */
+export interface Meter {
+  createCounter(name: string, options: InstrumentOptions): Counter;
+  createUpDownCounter(name: string, options: InstrumentOptions): Counter;
+  createGauge(name: string, options: InstrumentOptions): Recorder;
+  createHistogram(name: string, options: InstrumentOptions): Recorder;
+}
+
+const instrumentsOf = (meter: Meter) => ({
+  leading: meter.createUpDownCounter('tenure.election.leading', {
+    description: 'The number of candidates in this process that hold the lease.',
+    unit: '{candidate}',
+  }),
+  term: meter.createGauge('tenure.election.term', {
+    description: 'The latest term that this process has seen.',
+    unit: '{term}',
+  }),
+  started: meter.createCounter('tenure.election.terms.started', {
+    description: 'The number of terms that this process has started as the leader.',
+    unit: '{term}',
+  }),
+  ended: meter.createCounter('tenure.election.terms.ended', {
+    description: 'The number of terms of this process that have ended.',
+    unit: '{term}',
+  }),
+  utilization: meter.createHistogram('tenure.election.lease.utilization', {
+    description: 'The fraction of the lease that had elapsed when it was renewed, or 1 if it expired.',
+    unit: '1',
+    advice: { explicitBucketBoundaries: [0.2, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9] },
+  }),
+  requests: meter.createHistogram('tenure.election.request.duration', {
+    description: 'The duration of each try of a request to the table.',
+    unit: 's',
+    advice: { explicitBucketBoundaries: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] },
+  }),
+  rejections: meter.createCounter('tenure.election.fence.rejections', {
+    description: 'The number of fenced writes that were rejected because a later term had started.',
+    unit: '{write}',
+  }),
+  errors: meter.createCounter('tenure.election.errors', {
+    description: 'The number of error events.',
+    unit: '{error}',
+  }),
+});
+
+type Instruments = ReturnType<typeof instrumentsOf>;
+
+/** Bounds the cardinality, because an agent's clients choose the names. All other attributes have fixed values. */
+const MAX_NAMES = 1_000;
+/** Stands for all further names. No election can have this name. */
+const OTHER = '(other)';
+
+/**
+ * Records the metrics of every election that starts to campaign in this process from now on. A second call with the
+ * same meter has no further effect.
+ * @returns a function that stops recording
+ */
+export function measureElections(meter: Meter): () => void {
+  const listeners = campaignListeners();
+  if (!listeners.has(meter)) {
+    const instruments = instrumentsOf(meter);
+    const names = new Set<string>();
+    const measured = new WeakSet<Campaign>();
+    const onCampaign = (campaign: Campaign): void => {
+      if (measured.has(campaign)) return;
+      measured.add(campaign);
+      if (names.size < MAX_NAMES) names.add(campaign.election);
+      const name = names.has(campaign.election) ? campaign.election : OTHER;
+      measure(campaign, name, instruments, () => listeners.get(meter) === onCampaign);
+    };
+    listeners.set(meter, onCampaign);
+  }
+  return () => void listeners.delete(meter);
+}
+
+function measure(campaign: Campaign, name: string, instruments: Instruments, isRecording: () => boolean): void {
+  const { leading, term, started, ended, utilization, requests, rejections, errors } = instruments;
+  const { emitter, timings, view } = campaign;
+  const election = { 'tenure.election.name': name };
+  const because = (reason: string): Attributes => ({ ...election, 'tenure.election.reason': reason });
+  const on = <N extends EventName>(event: N, listener: Listener<N>) =>
+    emitter.onPassive(event, (payload) => isRecording() && listener(payload));
+  const seeTerm = (seen: number | undefined) => {
+    // Terms of different elections cannot be combined.
+    if (seen !== undefined && name !== OTHER) term.record(seen, election);
+  };
+
+  // A series must exist before its first increase, or a rate misses that increase.
+  for (const counter of [leading, started, rejections]) counter.add(0, election);
+  for (const reason of Object.keys(LOST_REASONS)) ended.add(0, because(reason));
+  seeTerm(view.latest?.term);
+
+  let isLeading = false;
+  on('elected', () => {
+    isLeading = true;
+    leading.add(1, election);
+    started.add(1, election);
+  });
+  // Also after recording has stopped, or the process would be reported as the leader forever.
+  emitter.onPassive('lost', () => {
+    if (isLeading) leading.add(-1, election);
+    isLeading = false;
+  });
+  on('lost', ({ reason }) => {
+    ended.add(1, because(reason));
+    if (reason === 'expired') utilization.record(1, election);
+  });
+  on('office', (status) => seeTerm(status.term));
+  on('heartbeat', (heartbeat) => {
+    // The first heartbeat after a hand-over starts the lease instead of renewing it.
+    if (!isLeading) return;
+    seeTerm(heartbeat.term); // an exporter of deltas omits a gauge that was not recorded again
+    const leftMs = Math.max(0, heartbeat.leftMs - heartbeat.latencyMs);
+    utilization.record(1 - leftMs / timings.leaseMs, election);
+  });
+  on('request', ({ operation, outcome, latencyMs }) => {
+    const request = { 'tenure.election.operation': operation, 'tenure.election.outcome': outcome };
+    requests.record(latencyMs / 1_000, { ...election, ...request });
+  });
+  on('fenced', () => rejections.add(1, election));
+  on('error', ({ code }) => errors.add(1, { ...election, 'error.type': code }));
+}
