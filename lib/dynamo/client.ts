@@ -13,6 +13,7 @@ import { TenureError } from '../base/errors.js';
 import { Limiter } from '../base/limiter.js';
 import { checkMs } from '../base/option-checks.js';
 import { Connections } from './connections.js';
+import { credentialRefresher } from './credentials.js';
 import { type Sender, withPolicy } from './send.js';
 
 /** As long as the longest lease. */
@@ -139,7 +140,7 @@ function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: n
       : deriveClient(client as DynamoDBClient, connections);
   const close = () => (client === undefined ? sdk.destroy() : connections.close());
   const slowMs = attemptTimeoutMs(requestTimeoutMs) / 2;
-  return { client: dropIdleWhenSlow(sdk, connections, slowMs), sdk, connections, limiters, close, users: 0 };
+  return { client: keepReady(sdk, connections, slowMs), sdk, connections, limiters, close, users: 0 };
 }
 
 /**
@@ -209,18 +210,18 @@ export const isCustomAgent = (agent: unknown, standard: unknown): boolean =>
   typeof agent === 'object' && agent !== null && agent.constructor !== standard && agent.constructor !== Object;
 
 /**
- * When a request is slow, closes the connections that have been idle since before it was sent. They may be as dead as
- * its own, and the next attempt should not pick one. Aborting a request closes only its own connection.
+ * Keeps a dedicated client ready for its next request. It refreshes credentials early. When a request is slow, it closes
+ * the connections that have been idle since before that was sent: they may be dead too, and the next attempt should not
+ * pick one. Aborting a request closes only its own connection.
  */
-function dropIdleWhenSlow(client: DynamoDBClient, connections: Connections, slowMs: number): Sender {
+function keepReady(client: DynamoDBClient, connections: Connections, slowMs: number): Sender {
+  const refreshCredentials = credentialRefresher(client.config);
   const send = async (command: never, options: never) => {
     const sentAt = performance.now();
     const timer = setTimeout(() => connections.dropIdle(sentAt), slowMs).unref();
-    try {
-      return await client.send(command, options);
-    } finally {
-      clearTimeout(timer);
-    }
+    const output = await Promise.resolve(client.send(command, options)).finally(() => clearTimeout(timer));
+    refreshCredentials();
+    return output;
   };
   return { send } as Sender;
 }

@@ -1,6 +1,7 @@
 /** The dedicated connection pool of a client for leases. */
 import { Agent as HttpAgent } from 'node:http';
 import { type AgentOptions, Agent as HttpsAgent } from 'node:https';
+import { Lookups } from './lookup.js';
 
 /** Agent options that override the application's. */
 const POOL_OPTIONS = { keepAlive: true, maxFreeSockets: 16 };
@@ -16,6 +17,7 @@ function connectOptionsOf(agent: HttpAgent): AgentOptions {
 export class Connections {
   /** When each connection last finished a request, on the monotonic clock. */
   readonly #freedAt = new WeakMap<object, number>();
+  readonly #lookups = new Lookups();
   #http = this.#agent(HttpAgent, {});
   #https = this.#agent(HttpsAgent, {});
 
@@ -44,7 +46,10 @@ export class Connections {
   }
 
   #agent(Agent: new (options: AgentOptions) => HttpAgent, options: AgentOptions): HttpAgent {
-    const agent = new Agent({ ...options, ...POOL_OPTIONS });
-    return agent.on('free', (socket) => this.#freedAt.set(socket, performance.now()));
+    const agent = new Agent({ ...options, ...POOL_OPTIONS, lookup: this.#lookups.remembering(options.lookup) });
+    return agent.on('free', (socket) => {
+      this.#freedAt.set(socket, performance.now());
+      this.#lookups.refreshOld();
+    });
   }
 }

@@ -1,7 +1,9 @@
-/** The log on DynamoDB, with one item for each position of the ring. */
+/**
+ * The log on DynamoDB, with one item for each position of the ring. Slots are compressed synchronously: a gateway's
+ * heartbeat is a slot too, and must not queue behind other work in Node's thread pool.
+ */
 
-import { promisify } from 'node:util';
-import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { GetItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../base/call-options.js';
 import { show, TenureError } from '../base/errors.js';
@@ -15,20 +17,12 @@ import type { LeaseKeys } from '../lease/key.js';
 import { positionOf, slotBefore, slotState } from './ring.js';
 import { type AppendResult, type LogStore, SLOT_BYTES, type Slot, type SlotRange } from './store.js';
 
-const deflate = promisify(deflateRaw);
-const inflate = promisify(inflateRaw);
-
 /** The slot format that this version reads and writes. A slot in a newer format is neither skipped nor overwritten. */
 const FORMAT = 1;
 /** The limit of a compressed body, safely below DynamoDB's item limit of 400 KB. */
 const MAX_BODY_BYTES = 300_000;
 /** The limit of a decompressed body. */
 const MAX_JSON_BYTES = 16_000_000;
-/**
- * Smaller bodies are compressed synchronously. That takes at most 0.25 ms, and half the CPU time of using the thread
- * pool.
- */
-const SMALL_BYTES = 32_768;
 
 const SLOT: Attributes = {
   format: required(integer(1, FORMAT)),
@@ -42,12 +36,11 @@ const SLOT: Attributes = {
  * @param title the log's owner, for messages
  * @throws TenureError `NewerFormat` or `MalformedRecord`, with the item in `details.item`
  */
-export async function slotOf(title: string, item: Item): Promise<Slot> {
+export function slotOf(title: string, item: Item): Slot {
   const what = `item ${show(item.sk?.S)} of the log of ${title}`;
   const { slot, by, body } = parse(what, SLOT, item) as { slot: number; by: string; body: Uint8Array };
   try {
-    const limit = { maxOutputLength: MAX_JSON_BYTES };
-    const json = body.byteLength < SMALL_BYTES ? inflateRawSync(body, limit) : await inflate(body, limit);
+    const json = inflateRawSync(body, { maxOutputLength: MAX_JSON_BYTES });
     return { slot, by, body: JSON.parse(json.toString()) };
   } catch {
     throw malformed(what, SLOT, item, 'body', 'deflated JSON');
@@ -72,7 +65,7 @@ export class DynamoLogStore implements LogStore {
     const before = slotBefore(this.ring, slot);
     const when = before === undefined ? [absent('pk')] : [is('slot', before), ...shapeOf(SLOT)];
     const json = JSON.stringify(body);
-    const set = { format: FORMAT, slot, by, body: await this.#compress(json) };
+    const set = { format: FORMAT, slot, by, body: this.#compress(json) };
     const { applied, item } = await this.#send(() =>
       sendUpdate(
         this.client,
@@ -84,7 +77,7 @@ export class DynamoLogStore implements LogStore {
     );
     // Return the body as readers will parse it.
     if (applied) return { applied, found: { slot, by, body: JSON.parse(json) } };
-    return { applied, found: item && (await slotOf(this.location.title, item)) };
+    return { applied, found: item && slotOf(this.location.title, item) };
   }
 
   async read(slot: number, { eventual = false, ...options }: CallOptions & { eventual?: boolean } = {}) {
@@ -117,7 +110,7 @@ export class DynamoLogStore implements LogStore {
     const { Items = [], LastEvaluatedKey } = await this.#send(() => sendCommand(this.client, command, options));
     const slots: Slot[] = [];
     for (const item of Items) {
-      const found = await slotOf(this.location.title, item);
+      const found = slotOf(this.location.title, item);
       const is = slotState(slot + slots.length, found.slot);
       if (is !== 'there') return { slots, lapped: is === 'lapped', isEnd: is === 'not yet' };
       slots.push(found);
@@ -135,8 +128,8 @@ export class DynamoLogStore implements LogStore {
     return `slot#${String(positionOf(this.ring, slot)).padStart(5, '0')}`;
   }
 
-  async #compress(json: string): Promise<Buffer> {
-    const compressed = json.length < SMALL_BYTES ? deflateRawSync(json) : await deflate(json);
+  #compress(json: string): Buffer {
+    const compressed = deflateRawSync(json);
     if (compressed.byteLength <= MAX_BODY_BYTES) return compressed;
     throw new TenureError(
       'RecordTooLarge',

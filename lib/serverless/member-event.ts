@@ -78,7 +78,7 @@ export async function memberEventsOf(
   { dynamodb: { NewImage = {}, ApproximateCreationDateTime: seconds } = {} }: StreamRecord,
 ): Promise<{ readonly events: readonly MemberEvent[] } | { readonly malformed: string }> {
   try {
-    const slot = await slotOf(`cluster ${show(cluster)}`, decoded(NewImage));
+    const slot = slotOf(`cluster ${show(cluster)}`, decoded(NewImage));
     const events = changesIn(cluster, slot).flatMap((change, place) => {
       const at = seconds === undefined ? change.member.joinedAt : Math.round(seconds * 1000);
       return eventOf(change, { format: 1, cluster, at, cursor: cursorAfter(slot.slot, place) });

@@ -320,6 +320,31 @@ describe('the hidden state of the SDK', () => {
     expect([await sent(lent), asked]).toEqual(['answered', 2]);
   });
 
+  test('DNS: a reconnect does not wait for a lookup that hangs', async () => {
+    const answers = [[{ address: '127.0.0.1', family: 4 }]];
+    const lookup = (_host: string, _options: unknown, done: (error: null, found: object[]) => void) => {
+      for (const found of answers.splice(0)) done(null, found);
+    };
+    const { port } = server.address() as AddressInfo;
+    const requestHandler = { httpAgent: { lookup: lookup as never } };
+    const lent = borrowed(theirs({ endpoint: `http://table.test:${port}`, requestHandler }));
+    answer = (_, response) => response.writeHead(200, { connection: 'close' }).end('{}');
+    expect([await sent(lent), await sent(lent), opened]).toEqual(['answered', 'answered', 2]);
+  });
+
+  test('credentials: they are refreshed before the SDK would wait for them, and a slow refresh delays nothing', async () => {
+    let asked = 0;
+    const provider = async () => {
+      asked += 1;
+      if (asked > 1) await new Promise(() => {});
+      return { ...credentials, expiration: new Date(Date.now() + 9 * 60_000) };
+    };
+    const lent = borrowed(theirs({ credentials: provider }));
+    expect(await sent(lent)).toBe('answered');
+    await until('the refresh has begun', () => asked === 2);
+    expect(await sent(lent)).toBe('answered');
+  });
+
   test("the application's middleware applies: a header for its proxy is also sent with the lease's requests", async () => {
     const client = theirs();
     client.middlewareStack.add(
