@@ -1,6 +1,39 @@
 /** Classification of SDK errors as permanent or transient `TenureError`s, each with a remedy. */
 import { internalError, isBug, isTenureError, show, TenureError, type TenureErrorCode } from '../base/errors.js';
 
+/** The SDK's messages for a missing Region and for missing credentials. */
+export const NO_REGION = 'Region is missing';
+const NO_CREDENTIALS = 'Could not load credentials from any providers';
+
+/**
+ * What DynamoDB, DynamoDB Local and dynoxide say when a request's key does not fit the table. Some go on to name the
+ * attribute. Other messages mention a key too, but are about a value, an index or encryption.
+ */
+const WRONG_KEY_MESSAGES = [
+  'The provided key element does not match the schema',
+  'The number of conditions on the keys is invalid',
+  'One of the required keys was not given a value',
+  'One or more parameter values were invalid: Missing the key',
+  'One or more parameter values were invalid: Type mismatch for key',
+  'One or more parameter values were invalid: Condition parameter type does not match schema type',
+  'Query condition missed key schema element',
+  'Query key condition not supported',
+  'Query filter contains a sort key condition but the table has no sort key',
+];
+
+/** How DynamoDB's messages begin when it cannot use the table's encryption key, under any error name. */
+const KMS_MESSAGES = ['KMS key disabled error', 'KMS key access denied error', 'KMS validation error'];
+
+const beginsWithAny = (message: string, beginnings: readonly string[]) =>
+  beginnings.some((beginning) => message.startsWith(beginning));
+
+const ACCESS_DENIED_NAMES = [
+  'AccessDenied',
+  'AccessDeniedException',
+  'UnrecognizedClientException',
+  'MissingAuthenticationTokenException',
+];
+
 /** The first match wins. */
 const KINDS: readonly {
   readonly code: TenureErrorCode;
@@ -16,25 +49,27 @@ const KINDS: readonly {
   },
   {
     code: 'WrongKey',
-    // A value that violates the key of one of the application's indexes does not mean that the table's key is wrong.
-    matches: (name, message) =>
-      name === 'ValidationException' && /\bkeys?\b/i.test(message) && !/attribute name|index/i.test(message),
+    matches: (name, message) => name === 'ValidationException' && beginsWithAny(message, WRONG_KEY_MESSAGES),
     remedy: 'The table has a different key: expected pk (HASH, S) and sk (RANGE, S). Choose another `tableName`.',
   },
   {
     code: 'AccessDenied',
-    matches: (name) =>
-      /^(AccessDenied(Exception)?|UnrecognizedClientException|MissingAuthenticationTokenException)$/.test(name),
+    matches: (_name, message) => beginsWithAny(message, KMS_MESSAGES),
+    remedy: "DynamoDB cannot use the table's KMS key. Enable the key, or allow the role to use it. Keep the table.",
+  },
+  {
+    code: 'AccessDenied',
+    matches: (name) => ACCESS_DENIED_NAMES.includes(name),
     remedy: 'Grant the role the actions in docs/operating/iam.md, or check which credentials the process uses.',
   },
   {
     code: 'NoRegion',
-    matches: (_name, message) => /^Region is missing/.test(message),
+    matches: (_name, message) => message === NO_REGION,
     remedy: 'Set AWS_REGION, or pass a `client` that has a Region.',
   },
   {
     code: 'NoCredentials',
-    matches: (name, message) => name === 'CredentialsProviderError' && /from any providers/.test(message),
+    matches: (name, message) => name === 'CredentialsProviderError' && message === NO_CREDENTIALS,
     remedy: 'Give the process a role, set the AWS_ variables or a profile, or pass a `client` that has credentials.',
   },
   {

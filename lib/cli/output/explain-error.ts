@@ -1,6 +1,7 @@
 /** Turns errors into messages that say what failed, where, and how to fix it. */
 
 import { isTenureError } from '../../base/errors.js';
+import { NO_REGION } from '../../dynamo/failure.js';
 import { EXIT, Failure } from '../failure.js';
 import { profileNames } from '../profiles.js';
 import { createCommandOf, type TableKind } from '../tables.js';
@@ -31,10 +32,8 @@ const named = (...names: string[]) => {
   return ({ name, code }: NodeJS.ErrnoException) => names.includes(name) || names.includes(code ?? '');
 };
 
-/**
- * The SDK's messages for missing credentials or a missing Region. It also uses them when the profile does not exist.
- */
-const IS_UNSET = /region is missing|could not (load|resolve) credentials|from any providers/i;
+/** The SDK reports a profile that does not exist as missing credentials or a missing Region. */
+const isUnset = ({ name, message }: Error) => name === 'CredentialsProviderError' || message === NO_REGION;
 
 const KNOWN_ERRORS: readonly KnownError[] = [
   {
@@ -53,7 +52,7 @@ const KNOWN_ERRORS: readonly KnownError[] = [
     permanent: true,
   },
   {
-    matches: ({ message }) => IS_UNSET.test(message) && unknownProfile() !== undefined,
+    matches: (error) => isUnset(error) && unknownProfile() !== undefined,
     explain: () =>
       `There is no AWS profile "${unknownProfile()}", which AWS_PROFILE names. See \`aws configure list-profiles\`.`,
     permanent: true,
@@ -79,7 +78,7 @@ const KNOWN_ERRORS: readonly KnownError[] = [
     permanent: true,
   },
   {
-    matches: ({ message }) => /region is missing/i.test(message),
+    matches: ({ message }) => message === NO_REGION,
     explain: () => 'No AWS Region is set. Pass --region, or set AWS_REGION.',
     permanent: true,
   },

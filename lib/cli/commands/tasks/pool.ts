@@ -57,7 +57,7 @@ export async function withPool(
   try {
     return await use({ title, cluster, pool });
   } catch (error) {
-    if (!isTenureError(error, 'TableMissing') || !error.message.includes(show(tableName))) throw error;
+    if (!isTenureError(error, 'TableMissing') || !error.message.includes(`table ${show(tableName)}`)) throw error;
     const remedy = `Create it with \`${createCommandOf('tasks', tableName)}\`.`;
     throw new Failure(`There is no table ${show(tableName)} ${connection.place} for the tasks of ${title}. ${remedy}`);
   }
