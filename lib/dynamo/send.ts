@@ -11,8 +11,14 @@ import type { Limiter } from '../base/limiter.js';
 /** The deadline of a request, unless its caller or its client sets another. */
 export const DEFAULT_TIMEOUT_MS = 5_000;
 
-/** The part of a client that {@link sendCommand} uses. */
+/** The part of a DynamoDB client that the stores use. */
 export type Sender = Pick<DynamoDBClient, 'send'> & { readonly sendPolicy?: SendPolicy };
+
+/** A client of any AWS service. */
+export interface AnyClient {
+  send(command: never, options: never): unknown;
+  readonly sendPolicy?: SendPolicy;
+}
 
 /** How the requests of one client are sent. */
 export interface SendPolicy {
@@ -24,13 +30,13 @@ export interface SendPolicy {
 }
 
 /** A view of `client` whose requests follow `policy`, and otherwise the client's own policy. */
-export function withPolicy(client: Sender, policy: SendPolicy): Sender {
+export function withPolicy(client: AnyClient, policy: SendPolicy): Sender {
   const send = (command: never, options: never) => client.send(command, options);
   return { send, sendPolicy: { ...client.sendPolicy, ...policy } } as Sender;
 }
 
 /** An SDK command, of any service, that resolves with `Output`. */
-interface Command<Output> {
+export interface Command<Output> {
   resolveMiddleware(...args: never[]): (args: never) => Promise<{ output: Output }>;
 }
 
@@ -38,12 +44,16 @@ interface Command<Output> {
  * Sends a command once. Rejects with the client's error, with a `TimeoutError` at the deadline, or with an `AbortError`
  * when the caller aborts, even if the client ignores its abort signal.
  */
-export function sendCommand<Output>(client: Sender, command: Command<Output>, options?: CallOptions): Promise<Output> {
+export function sendCommand<Output>(
+  client: AnyClient,
+  command: Command<Output>,
+  options?: CallOptions,
+): Promise<Output> {
   const limiter = client.sendPolicy?.limiter;
   return limiter ? limiter.run(() => sendNow(client, command, options)) : sendNow(client, command, options);
 }
 
-function sendNow<Output>(client: Sender, command: Command<Output>, options: CallOptions = {}): Promise<Output> {
+function sendNow<Output>(client: AnyClient, command: Command<Output>, options: CallOptions = {}): Promise<Output> {
   const { clock = realClock, timeoutMs: defaultMs = DEFAULT_TIMEOUT_MS } = client.sendPolicy ?? {};
   const stop = options.cutOff ?? options.signal;
   const timeoutMs = options.timeoutMs ?? (options.cutOff === undefined ? defaultMs : undefined);
@@ -65,7 +75,8 @@ function sendNow<Output>(client: Sender, command: Command<Output>, options: Call
       cleanups.push(clock.after(timeoutMs, () => giveUp('TimeoutError', message)));
     }
     // `requestTimeout: 0` turns off the timeout of the client's handler, which could be shorter.
-    const send = async () => client.send(command as never, { abortSignal: controller.signal, requestTimeout: 0 });
+    const send = async () =>
+      client.send(command as never, { abortSignal: controller.signal, requestTimeout: 0 } as never);
     send().then(
       (output) => {
         cleanUp();

@@ -12,6 +12,7 @@ import {
 import { show, TenureError } from '../base/errors.js';
 import { warnOnce } from '../base/warnings.js';
 import type { AnyDynamoDBClient } from './client.js';
+import { type Command, type Sender, sendCommand } from './send.js';
 import { isTableName } from './table-name.js';
 
 const KEY = 'pk HASH S, sk RANGE S';
@@ -37,7 +38,8 @@ export async function createTable(options: {
 }): Promise<void> {
   const { client, tableName, stream } = checkOptions(options);
   try {
-    await client.send(
+    await sendTableCommand(
+      client,
       new CreateTableCommand({
         TableName: tableName,
         KeySchema: [
@@ -55,8 +57,7 @@ export async function createTable(options: {
   } catch (error) {
     if (!(error instanceof Error) || error.name !== 'ResourceInUseException') throw error;
   }
-  await waitUntilTableExists({ client, maxWaitTime: 60, minDelay: 1, maxDelay: 2 }, { TableName: tableName });
-  const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
+  const Table = await activeTable(client, tableName);
   const key = describeKey(Table);
   if (key !== KEY) {
     throw new TenureError(
@@ -76,10 +77,31 @@ export async function createTable(options: {
   }
 }
 
+/** Sends a command that creates, changes or describes a table. These are slower than requests for items. */
+export const sendTableCommand = <Output>(client: Sender, command: Command<Output>): Promise<Output> =>
+  sendCommand(client, command, { timeoutMs: 30_000 });
+
+/** Rejects with the client's error. */
+export async function describeTable(client: Sender, tableName: string): Promise<TableDescription | undefined> {
+  return (await sendTableCommand(client, new DescribeTableCommand({ TableName: tableName }))).Table;
+}
+
+/** Waits until the table is active, and describes it. */
+export async function activeTable(client: DynamoDBClient, tableName: string): Promise<TableDescription | undefined> {
+  const send = (command: DescribeTableCommand) => sendTableCommand(client, command);
+  const waiter = {
+    client: { config: client.config, send } as DynamoDBClient,
+    maxWaitTime: 60,
+    minDelay: 1,
+    maxDelay: 2,
+  };
+  await waitUntilTableExists(waiter, { TableName: tableName });
+  return describeTable(client, tableName);
+}
+
 /** Describes the table's key if it is not that of a lease table; otherwise returns undefined. */
 export async function unexpectedKey(client: DynamoDBClient, tableName: string): Promise<string | undefined> {
-  const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
-  const key = describeKey(Table);
+  const key = describeKey(await describeTable(client, tableName));
   return key === KEY ? undefined : key;
 }
 

@@ -1,14 +1,9 @@
 /** Creates the work table. It is separate from the lease table, so that a flood of tasks cannot delay heartbeats. */
-import {
-  CreateTableCommand,
-  DescribeTableCommand,
-  type DynamoDBClient,
-  UpdateTimeToLiveCommand,
-  waitUntilTableExists,
-} from '@aws-sdk/client-dynamodb';
+import { CreateTableCommand, type DynamoDBClient, UpdateTimeToLiveCommand } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../../base/errors.js';
 import { badOption, checkKeys } from '../../base/option-checks.js';
 import type { AnyDynamoDBClient } from '../../dynamo/client.js';
+import { activeTable, sendTableCommand } from '../../dynamo/table.js';
 import { isTableName } from '../../dynamo/table-name.js';
 import { OPEN_INDEX } from './dynamodb.js';
 
@@ -30,8 +25,7 @@ export async function createWorkTable(options: { client: AnyDynamoDBClient; tabl
   if (typeof tableName !== 'string' || !isTableName(tableName))
     throw badOption('`tableName`', 'the name of a table', tableName);
   const isNew = await create(client, tableName);
-  await waitUntilTableExists({ client, maxWaitTime: 60, minDelay: 1, maxDelay: 2 }, { TableName: tableName });
-  const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
+  const Table = await activeTable(client, tableName);
   if (!Table?.GlobalSecondaryIndexes?.some(({ IndexName }) => IndexName === OPEN_INDEX)) {
     throw new TenureError(
       'BadOption',
@@ -41,7 +35,7 @@ export async function createWorkTable(options: { client: AnyDynamoDBClient; tabl
   }
   if (!isNew) return;
   const TimeToLiveSpecification = { Enabled: true, AttributeName: 'expiresAt' };
-  await client.send(new UpdateTimeToLiveCommand({ TableName: tableName, TimeToLiveSpecification }));
+  await sendTableCommand(client, new UpdateTimeToLiveCommand({ TableName: tableName, TimeToLiveSpecification }));
 }
 
 /** Returns false if the table already exists. */
@@ -66,7 +60,7 @@ async function create(client: DynamoDBClient, tableName: string): Promise<boolea
     BillingMode: 'PAY_PER_REQUEST',
   });
   try {
-    await client.send(command);
+    await sendTableCommand(client, command);
     return true;
   } catch (error) {
     if (error instanceof Error && error.name === 'ResourceInUseException') return false;

@@ -5,9 +5,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { DescribeTableCommand, GetItemCommand } from '@aws-sdk/client-dynamodb';
+import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { _Record, DynamoDBStreamsClient } from '@aws-sdk/client-dynamodb-streams';
 import { keyOf } from '../../../dynamo/item.js';
+import { sendCommand } from '../../../dynamo/send.js';
+import { describeTable } from '../../../dynamo/table.js';
 import { electionKeys } from '../../../lease/key.js';
 import type { Connection } from '../../connection.js';
 import { Failure } from '../../failure.js';
@@ -43,7 +45,7 @@ export async function* recordsOf(
   const place = electionKeys(election);
   const key = keyOf(place, place.sk);
   const command = new GetItemCommand({ TableName: connection.tableName, Key: key, ConsistentRead: true });
-  const { Item: current } = await connection.client.send(command);
+  const { Item: current } = await sendCommand(connection.client, command);
   const shards = await shardsOf(streams, client, arn);
   let isComplete = false;
   for (const shard of options.newestFirst ? shards.reverse() : shards) {
@@ -61,7 +63,7 @@ export async function* recordsOf(
 
 /** @throws Failure that explains how to enable the stream */
 async function streamArn({ client, tableName, place }: Connection): Promise<string> {
-  const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
+  const Table = await describeTable(client, tableName);
   const { StreamSpecification: stream, LatestStreamArn, Replicas = [] } = Table ?? {};
   if (Replicas.length > 0) {
     throw new Failure(
@@ -87,7 +89,8 @@ async function shardsOf(streams: Streams, client: DynamoDBStreamsClient, arn: st
   const shards: string[] = [];
   let last: string | undefined;
   do {
-    const { StreamDescription } = await client.send(
+    const { StreamDescription } = await sendCommand(
+      client,
       new streams.DescribeStreamCommand({ StreamArn: arn, ExclusiveStartShardId: last }),
     );
     for (const { ShardId } of StreamDescription?.Shards ?? []) if (ShardId !== undefined) shards.push(ShardId);
@@ -104,7 +107,7 @@ async function* read(
   { emptyPages, signal }: ReadOptions,
 ): AsyncGenerator<_Record> {
   const from = new GetShardIteratorCommand({ ...shard, ShardIteratorType: 'TRIM_HORIZON' });
-  let { ShardIterator } = await client.send(from).catch((error: Error) => {
+  let { ShardIterator } = await sendCommand(client, from).catch((error: Error) => {
     // The shard was trimmed after it was listed.
     if (error.name === 'TrimmedDataAccessException' || error.name === 'ResourceNotFoundException') {
       return { ShardIterator: undefined };
@@ -114,7 +117,8 @@ async function* read(
   const startedAt = Date.now();
   for (let empty = 0; ShardIterator !== undefined && empty < emptyPages; ) {
     signal?.throwIfAborted();
-    const page: { Records?: _Record[]; NextShardIterator?: string } = await client.send(
+    const page: { Records?: _Record[]; NextShardIterator?: string } = await sendCommand(
+      client,
       new GetRecordsCommand({ ShardIterator }),
     );
     yield* page.Records ?? [];

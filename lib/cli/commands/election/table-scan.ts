@@ -5,6 +5,7 @@ import { show, TenureError } from '../../../base/errors.js';
 import { checkName, isElectionName } from '../../../base/option-checks.js';
 import type { Item } from '../../../dynamo/item.js';
 import { pages } from '../../../dynamo/paging.js';
+import { sendCommand } from '../../../dynamo/send.js';
 import { unexpectedKey } from '../../../dynamo/table.js';
 import { type LeaderStatus, leaderStatusOf } from '../../../election/leader-status.js';
 import { parseRecord } from '../../../lease/attributes.js';
@@ -49,7 +50,8 @@ const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 /** @throws TenureError `WrongKey` if the scan is empty because the table has a different key schema */
 async function* records(client: DynamoDBClient, tableName: string, only?: string): AsyncGenerator<Item> {
   const scan = pages((from) =>
-    client.send(
+    sendCommand(
+      client,
       new ScanCommand({
         TableName: tableName,
         FilterExpression: '#sk = :leader AND begins_with(#pk, :election)',

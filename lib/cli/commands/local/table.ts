@@ -1,7 +1,7 @@
 /** `tenure table create`: creates a table for development or a manual deployment. */
-import { DescribeTableCommand, UpdateTableCommand } from '@aws-sdk/client-dynamodb';
+import { UpdateTableCommand } from '@aws-sdk/client-dynamodb';
 import type { Command } from 'commander';
-import { createTable } from '../../../dynamo/table.js';
+import { createTable, describeTable, sendTableCommand } from '../../../dynamo/table.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT, usage } from '../../failure.js';
@@ -67,7 +67,7 @@ async function create({ options, connection, print, json }: CommandCall<CreateOp
   let stream = await streamOf(connection);
   if (stream === undefined && options.stream) {
     const StreamSpecification = { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' } as const;
-    await client.send(new UpdateTableCommand({ TableName: tableName, StreamSpecification }));
+    await sendTableCommand(client, new UpdateTableCommand({ TableName: tableName, StreamSpecification }));
     await createTable({ client, tableName }); // waits until the table is active again
     stream = await streamOf(connection);
   }
@@ -81,7 +81,7 @@ async function create({ options, connection, print, json }: CommandCall<CreateOp
 
 /** The stream's view type, or undefined if the stream is disabled. */
 async function streamOf({ client, tableName }: Connection): Promise<string | undefined> {
-  const { Table } = await client.send(new DescribeTableCommand({ TableName: tableName }));
+  const Table = await describeTable(client, tableName);
   const { StreamEnabled, StreamViewType } = Table?.StreamSpecification ?? {};
   return StreamEnabled ? StreamViewType : undefined;
 }
