@@ -30,7 +30,7 @@ const tier = (order: number, name: string, maxWorkers: number, { engines = true 
     maxWorkers,
     sequence: { groupOrder: order },
     globalSetup: engines ? ['test/support/engines.ts'] : [],
-    setupFiles: ['test/support/quiet.ts', 'test/support/shared-process.ts'],
+    setupFiles: ['test/support/quiet.ts', 'test/support/shared-process.ts', 'test/support/no-internal-errors.ts'],
     // Files share a process, so that slow imports are loaded once.
     isolate: false,
     // A larger young generation means fewer collections, which saves CPU time.

@@ -79,6 +79,9 @@ export type TenureErrorCode =
   /** A cell's snapshot was replaced while it was being read, or one of its chunks is missing. */
   | 'SnapshotGone';
 
+/** Receives each `InternalError` when it is created, so that tests and simulations can fail on it. */
+export const internalErrors = channel('tenure:internal-error');
+
 /** Failures that persist until the table, the role or the configuration is fixed. */
 const PERMANENT: ReadonlySet<TenureErrorCode> = new Set([
   'TableMissing',
@@ -116,7 +119,7 @@ export class TenureError extends Error {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
     this.details = withoutSecrets({ ...options.details });
-    if (code === 'InternalError') channel('tenure:internal-error').publish(this); // even if a caller then ignores it
+    if (code === 'InternalError') internalErrors.publish(this); // even if a caller then ignores it
   }
 }
 

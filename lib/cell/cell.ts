@@ -5,7 +5,7 @@
 
 import { hash } from 'node:crypto';
 import { sleep } from '../base/clock.js';
-import { isTenureError, isUnreadable, show, TenureError } from '../base/errors.js';
+import { internalError, isBug, isTenureError, isUnreadable, show, TenureError } from '../base/errors.js';
 import { anySet, Latch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
 import { Appender } from './appender.js';
@@ -317,5 +317,6 @@ const hashOf = (secret: Uint8Array): string => hash('sha256', secret, 'base64url
 
 function asFailure(title: string, cause: unknown): TenureError {
   if (isTenureError(cause)) return cause;
+  if (isBug(cause)) return internalError(`The ${title}, which is reloading its state,`, cause);
   return new TenureError('RequestFailed', `The ${title} failed and is reloading its state: ${show(cause)}`);
 }

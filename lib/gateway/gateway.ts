@@ -1,7 +1,7 @@
 /** A gateway serves one protocol on a cell. Any number of gateways share a cell, and none of them is a leader. */
 
 import { realClock } from '../base/clock.js';
-import { show, TenureError } from '../base/errors.js';
+import { internalError, isBug, show, TenureError } from '../base/errors.js';
 import { DEFAULT_LEASE_MS } from '../cell/options.js';
 import { drain, type ListeningServer, listen } from '../http/server/listen.js';
 import { adminApp, type CellMetrics, createMeter } from './admin.js';
@@ -42,7 +42,12 @@ export async function startGateway<S, C, R, E, Options>(
     address: host,
     leaseMs,
     clock: realClock,
-    report: (cause) => report?.(new TenureError('RequestFailed', `A request failed: ${show(cause)}`)),
+    report(cause) {
+      const error = isBug(cause)
+        ? internalError('A request', cause)
+        : new TenureError('RequestFailed', `A request failed: ${show(cause)}`);
+      report?.(error);
+    },
   });
 
   // The server needs an open cell. Until it exists, there are no clients to pass events to.

@@ -12,7 +12,7 @@ import {
   QueryCommand,
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb';
-import { show, TenureError } from '../../base/errors.js';
+import { isBug, show, TenureError } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { startThread } from '../../base/thread.js';
 import type { Item } from '../../dynamo/item.js';
@@ -67,7 +67,7 @@ export function inThread(
     } catch (error) {
       hasFailed = true;
       const message = `The snapshot thread of ${titleOf(name)} failed, and the serving thread takes over: ${show(error)}`;
-      report(new TenureError('RequestFailed', message));
+      report(new TenureError(isBug(error) ? 'InternalError' : 'RequestFailed', message, { cause: error }));
     }
     const pointer = await inProcess();
     hasFailed = false;

@@ -4,6 +4,7 @@
  */
 
 import { nextTick } from 'node:process';
+import { internalErrors } from '../../base/errors.js';
 import type { SeededRandom } from '../../base/seeded-random.js';
 
 interface Event {
@@ -48,10 +49,13 @@ export class Scheduler {
     return event;
   }
 
-  /** Runs all events up to `time`. After each one, it drains the microtasks and calls `check`. */
+  /** Runs all events up to `time`. After each one, it drains the microtasks and calls `check`. Rejects on any `InternalError`. */
   runUntil(time: number, check: () => void): Promise<void> {
     this.runs += 1;
-    return new Promise((resolve, reject) => {
+    let onBug = (_: unknown) => {};
+    return new Promise<void>((resolve, reject) => {
+      onBug = reject;
+      internalErrors.subscribe(onBug);
       // Callbacks instead of promises, because a run has thousands of events. A `nextTick` callback that is queued from
       // a microtask runs only once the microtask queue is empty.
       const safely = (run: () => void) => () => {
@@ -81,7 +85,7 @@ export class Scheduler {
         resolve();
       };
       queueMicrotask(() => nextTick(safely(runEvents)));
-    });
+    }).finally(() => internalErrors.unsubscribe(onBug));
   }
 
   /** Removes the next event up to `time`, and advances the clock to it. */

@@ -8,6 +8,7 @@ import { installPeers } from '../../../bench/setup.js';
 import { TITLES } from '../../../bench/systems/system.js';
 import { type Engine, quietSdk, startEngine } from '../../../lib/local/engine/engine.js';
 import { BadArguments } from '../../../lib/local/process/arguments.js';
+import { collectInternalErrors, takeInternalErrors } from '../../support/internal-errors.js';
 import { bundle } from '../../support/simulation/build.js';
 import { Clocks, missingFaketime } from './clocks.js';
 import { runGateways } from './gateways.js';
@@ -46,6 +47,7 @@ async function main(argv: readonly string[]): Promise<number> {
     return 0;
   }
   quietSdk();
+  collectInternalErrors();
   const stop = new AbortController();
   setMaxListeners(0, stop.signal); // every run listens
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -58,7 +60,10 @@ async function main(argv: readonly string[]): Promise<number> {
   console.log(engine.line);
   const clocks = await Clocks.open();
   try {
-    return await runAndCheck(settings, { engine, clocks, signal: stop.signal });
+    const code = await runAndCheck(settings, { engine, clocks, signal: stop.signal });
+    const bugs = new Set(takeInternalErrors());
+    for (const bug of bugs) console.log(`INTERNAL ERROR ${bug}`);
+    return bugs.size > 0 ? 1 : code;
   } finally {
     await clocks.close();
     await engine.stop();

@@ -37,7 +37,7 @@ export class Runner {
       program,
       task: settings,
       endpoint,
-      env: { ...fake.env, NODE_OPTIONS: `--max-old-space-size=${MOST_MB}` },
+      env: { ...fake.env, NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --max-old-space-size=${MOST_MB}` },
       onReport: (reports) => {
         for (const report of reports) {
           if (report.is === 'ready') {

@@ -5,6 +5,7 @@ import { Election, type ElectionOptions } from '../../../../lib/index.js';
 import { DynamoLeaseStore } from '../../../../lib/lease/dynamodb.js';
 import { electionKeys } from '../../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
+import { takeInternalErrors } from '../../../support/internal-errors.js';
 import { isAcquire, isCreate, isHeartbeat } from '../../../support/requests.js';
 import { gate, LONG_TIMINGS, longer, type Scene, TIMINGS, WAIT_MS } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
@@ -52,6 +53,7 @@ describe('pitfall 15, a background error', () => {
     await until('a leads again', () => terms.length === 2);
     await stop();
     expect(unhandled).toEqual([]);
+    expect(takeInternalErrors()).toContainEqual(expect.stringContaining('no such thing'));
     expect(a.seen('error').every((error) => error.name === 'TenureError')).toBe(true);
   });
 });
