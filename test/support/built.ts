@@ -4,7 +4,7 @@
  */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { inject } from 'vitest';
 import { writeCharts } from '../../bin/build/charts.mjs';
@@ -17,6 +17,18 @@ const UNFINISHED = `${PACKAGE}-unfinished`;
 
 /** The built counterpart of a source file. @param source a path from the root, such as `examples/leader.ts` */
 export const built = (source: string): string => join(PACKAGE, 'dist', source.replace(/\.ts$/, '.js'));
+
+/**
+ * The environment that runs a Node program on the clock of `stall-free-clock.ts`, starting from this process's time. For programs
+ * whose requests have short timeouts, and whose leases no other process waits for.
+ */
+export function stallFreeEnv(engine: string): { NODE_OPTIONS: string } {
+  const url = pathToFileURL(built('test/support/stall-free-preload.ts'));
+  // biome-ignore lint/complexity/useDateNow: only `new Date()` still reads the real clock
+  const lagMs = new Date().getTime() - Date.now();
+  url.search = `${new URLSearchParams({ engine, lagMs: `${lagMs}` })}`;
+  return { NODE_OPTIONS: `--import=${url}` };
+}
 
 async function buildInto(folder: string): Promise<void> {
   cpSync(join(ROOT, 'package.json'), join(folder, 'package.json'));

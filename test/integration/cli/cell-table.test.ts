@@ -9,8 +9,11 @@ import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { type Cli, test } from './cli.js';
+
+ignoreStalls();
 
 const LEASE = ['--lease', '20s'];
 

@@ -8,8 +8,11 @@ import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { tenure } from './in-process.js';
+
+ignoreStalls();
 
 const QUOTA_EXCEEDED = -125;
 const [EPHEMERAL, SEQUENTIAL] = [1, 2];

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
-import { built } from '../../support/built.js';
+import { built, stallFreeEnv } from '../../support/built.js';
 import { type Scene, test as staged } from '../../support/scene.js';
 import { type CliResult, tenure } from './in-process.js';
 
@@ -18,6 +18,9 @@ export interface Ended {
 
 /** The built program. */
 export const PROGRAM = built('bin/tenure.ts');
+
+/** Commands that compete for leases, or that tests pause. All others run on the stall-free clock. */
+const IN_REAL_TIME = new Set(['run', 'work', 'serve', 'console', 'dev']);
 
 /** A running `tenure` process. */
 export class Tenure extends Subprocess {
@@ -55,7 +58,8 @@ export class Cli {
   }
 
   start(args: readonly string[], { env = {}, input }: { env?: NodeJS.ProcessEnv; input?: string } = {}): Tenure {
-    const tenure = new Tenure(args, { ...this.env, ...env }, input);
+    const clock = args.some((arg) => IN_REAL_TIME.has(arg)) ? {} : stallFreeEnv(this.scene.table.endpoint);
+    const tenure = new Tenure(args, { ...this.env, ...clock, ...env }, input);
     this.scene.afterwards(async () => {
       await tenure.stop();
     });

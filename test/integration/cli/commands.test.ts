@@ -8,11 +8,14 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { engineClient } from '../../../lib/local/engine/engine.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { LONG_TIMINGS, type Scene, untilAborted } from '../../support/scene.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { test } from './cli.js';
 import { tenure } from './in-process.js';
+
+ignoreStalls();
 
 const json = (text: string) => JSON.parse(text);
 const linesOfJson = (text: string) => text.trim().split('\n').filter(Boolean).map(json);

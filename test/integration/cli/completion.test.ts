@@ -3,10 +3,13 @@ import { execFile } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { describe, expect } from 'vitest';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { type Cli, PROGRAM, test } from './cli.js';
 import { tenure } from './in-process.js';
+
+ignoreStalls();
 
 const exec = promisify(execFile);
 

@@ -10,7 +10,10 @@ import { changeRow } from '../../../lib/cli/commands/election/leader-changes.js'
 import type { Item } from '../../../lib/dynamo/item.js';
 import { changeOf } from '../../../lib/serverless/leadership-event.js';
 import { corrupted, INVISIBLE, texts } from '../../support/hostile.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { tenure } from './in-process.js';
+
+ignoreStalls();
 
 const SEED = Number(process.env.TENURE_SEED ?? Math.floor(Math.random() * 2 ** 31));
 /** Each run executes commands, so there are few, and the seed varies instead. */

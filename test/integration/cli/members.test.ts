@@ -2,9 +2,12 @@
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { Cluster, type JoinOptions } from '../../../lib/cluster/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import type { Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from './cli.js';
+
+ignoreStalls();
 
 /** A cluster with these members, in this process. */
 async function clusterOf(scene: Scene, ...members: JoinOptions[]): Promise<Cluster> {

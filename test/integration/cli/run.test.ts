@@ -4,8 +4,8 @@ import { until } from '../../support/until.js';
 import { type Cli, isAlive, linesOf, type Tenure, test } from './cli.js';
 import { tenure } from './in-process.js';
 
-/** For tests in which the lease expires. Long enough for a busy machine. */
-const LEASE = ['--lease', '6s'];
+/** For tests in which the lease expires. Long enough to outlast a stall. */
+const LEASE = ['--lease', '10s'];
 /** For all other tests: a long lease, with a short heartbeat for a quick shutdown. */
 const LONG_LEASE = ['--lease', '30s', '--heartbeat', '2s', '--grace', '8s'];
 
@@ -180,7 +180,7 @@ describe.concurrent('tenure run', () => {
     const ada = startCandidate(cli, scene.name, 'ada', shell(WORKER), [...LONG_LEASE, '--timeout', '1h']);
     await runAfter(file, 0);
     const others = [['--try'], ['--wait', '10ms'], ['--timeout', '10ms']].map((limit) =>
-      cli.run(['run', scene.name, ...LONG_LEASE, ...limit, '--', ...shell(WORKER)]),
+      cli.run(['run', scene.name, '--lease', '60s', ...limit, '--', ...shell(WORKER)]),
     );
     for (const { code, err } of await Promise.all(others)) {
       expect(code).toBe(75);

@@ -4,9 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { LONG_TIMINGS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from './cli.js';
+
+ignoreStalls();
 
 const ADDRESS = /http:\/\/127\.0\.0\.1:\d+\/?(\?token=\S+)?/;
 
@@ -74,7 +77,7 @@ describe.concurrent('server commands', () => {
   test('serve: --file keeps the state across a restart', async ({ cli }) => {
     const folder = mkdtempSync(join(tmpdir(), 'tenure-serve-'));
     const start = async () => {
-      const serving = cli.start(['serve', '--file', join(folder, 'state.db'), '--zookeeper', '0']);
+      const serving = cli.start(['serve', '--file', join(folder, 'state.db'), '--zookeeper', '0', '--lease', '20s']);
       await serving.waitForOutput('the data is in', 'out');
       return { serving, port: Number(/:(\d+);/.exec(serving.out)![1]) };
     };

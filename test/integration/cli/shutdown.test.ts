@@ -7,9 +7,12 @@ import { Agent, request } from 'node:http';
 import { describe, expect } from 'vitest';
 import { createTable } from '../../../lib/index.js';
 import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/engine.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { LONG_TIMINGS, type Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { type Cli, type Tenure, test } from './cli.js';
+
+ignoreStalls();
 
 /** Longer than any pause of a busy machine. */
 const LEASE = { leaseMs: 30_000, renewMs: 2_000 };

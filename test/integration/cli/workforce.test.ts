@@ -13,10 +13,13 @@ import { Cluster } from '../../../lib/cluster/index.js';
 import { engineClient, engineEnv } from '../../../lib/local/engine/engine.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { taskKey } from '../../../lib/workforce/tasks/dynamodb.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import type { Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { isAlive, linesOf, PROGRAM, test } from './cli.js';
 import { type CliResult, tenure as tenureHere } from './in-process.js';
+
+ignoreStalls();
 
 const tasksTable = `tasks-${process.pid}`;
 
@@ -39,7 +42,7 @@ async function tenure(scene: Scene, args: readonly string[], input = ''): Promis
 /** An existing pool, with its command-line name. */
 async function poolOf(scene: Scene) {
   const { client, tableName } = scene.table;
-  const cluster = new Cluster({ name: scene.name, tableName, client, leaseMs: 4_000 });
+  const cluster = new Cluster({ name: scene.name, tableName, client, leaseMs: 8_000 });
   const pool = new Workforce({ cluster, name: 'sums', tableName: tasksTable, lanes: 2 });
   scene.afterwards(async () => {
     await pool.close();
@@ -206,7 +209,7 @@ test('work runs the command for each task, leaves nothing running after SIGKILL,
   const { cluster, pool, title } = await poolOf(scene);
   const folder = cli.file('.');
   const start = (id: string) => {
-    const args = ['work', title, '--lease', '4s', '--concurrency', '2', '--id', id, '--', 'sh', '-c', SCRIPT];
+    const args = ['work', title, '--lease', '8s', '--concurrency', '2', '--id', id, '--', 'sh', '-c', SCRIPT];
     return cli.start(args, { env: { FOLDER: folder } });
   };
   const first = start('first');

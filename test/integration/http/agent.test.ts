@@ -8,11 +8,14 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { describe, expect } from 'vitest';
 import { type AgentOptions, startAgent } from '../../../lib/http/agent/agent.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { LONG_TIMINGS, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost } from './hosts.js';
 
-/** A client timeout well below the lease, and long enough that a busy machine does not trigger it early. */
+ignoreStalls();
+
+/** A client timeout well below the lease. */
 const TIMING_OUT = { contactMs: 5_000, leaseMs: 12_000, renewMs: 2_400 };
 
 /** A client of the agent. */
@@ -25,7 +28,7 @@ class Program {
   ) {}
 
   campaign(options: object = {}) {
-    return this.post('campaign', { leaseMs: 3_000, renewMs: 600, ...options });
+    return this.post('campaign', { leaseMs: 6_000, renewMs: 2_000, ...options });
   }
 
   leadership(waitMs = 0) {
@@ -55,11 +58,11 @@ describe.concurrent('managed candidates', () => {
     expect((await program.campaign({ id: 'p', value: 'one' })).body).toMatchObject({
       id: 'p',
       held: false,
-      contactMs: 3_000,
+      contactMs: 6_000,
     });
     const led = await program.lead();
     expect(led).toMatchObject({ state: 'leading', term: 1 });
-    expect(led.remainingMs).toBeLessThanOrEqual(2_700); // the lease minus drift and the step-down margin
+    expect(led.remainingMs).toBeLessThanOrEqual(5_400); // the lease minus drift and the step-down margin
     expect((await program.campaign({ id: 'p', value: 'one' })).body).toMatchObject({ held: true, term: 1 });
     expect((await program.campaign({ id: 'q' })).body).toMatchObject({ code: 'Busy' });
     await program.lead();

@@ -1,7 +1,10 @@
 /** The status, code and detail of the response to each invalid request. */
 import { describe, expect } from 'vitest';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { test } from '../../support/scene.js';
 import { agentHost } from './hosts.js';
+
+ignoreStalls();
 
 const OK = {
   acquire: { id: 'a', attempt: 'aaaaaaaaaaaaaaaa' },

@@ -9,8 +9,8 @@ import type { Scene } from '../../support/scene.js';
 
 /** The path of a client. */
 export const file = (name: string) => fileURLToPath(new URL(`../../../examples/http/${name}`, import.meta.url));
-/** Each heartbeat of the shell client spawns processes, which is slow on a busy machine. */
-const LEASE_MS = '8000';
+/** The clients run in real time, and their leases must outlast a stall. */
+const LEASE_MS = '10000';
 
 /** A running client. `ended` resolves with its exit code, once its output is complete. */
 type Process = Subprocess & { readonly ended: Promise<number | null> };

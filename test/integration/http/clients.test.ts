@@ -2,10 +2,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { LONG_TIMINGS, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { file, folder, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
+
+ignoreStalls();
 
 describe.concurrent('worker.py', () => {
   const worker = (scene: Scene, url: string, id: string, ledger: string, env = {}) =>
@@ -34,6 +37,7 @@ describe.concurrent('worker.py', () => {
     // The step is long enough for the pause to hit the work, not the write.
     const a = worker(scene, url, 'a', ledger, { STEP_S: '1' });
     await a.waitFor('charged in term 1');
+    await until('its next step', () => /\) S /.test(readFileSync(`/proc/${a.child.pid}/stat`, 'utf8')));
     a.child.kill('SIGSTOP');
     const b = worker(scene, url, 'b', ledger);
     await b.waitFor('charged in term 2');

@@ -4,10 +4,13 @@ import { beforeAll, describe, expect, inject } from 'vitest';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { file, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
+
+ignoreStalls();
 
 const tasksTable = `tasks-${randomBytes(4).toString('hex')}`;
 

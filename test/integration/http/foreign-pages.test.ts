@@ -4,10 +4,13 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect } from 'vitest';
 import { startEngine } from '../../../lib/local/engine/engine.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { findChromium, openBrowser } from '../console/browser.js';
 import { agentHost } from './hosts.js';
+
+ignoreStalls();
 
 const chromium = findChromium();
 

@@ -1,11 +1,13 @@
 /** The lease routes on the agent and the function: their guarantees, retries and takeovers. */
 import { performance } from 'node:perf_hooks';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import { OPERATOR_RANK } from '../../../lib/election/campaign/challenge-rules.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { HOLD_MS, type Scene, test as staged, TIMINGS, WAIT_MS } from '../../support/scene.js';
-import { until } from '../../support/until.js';
+import { sleep, until } from '../../support/until.js';
 import { agentHost, Client, type Host, lambdaHost } from './hosts.js';
+
+ignoreStalls();
 
 const HOSTS = {
   agent: (scene: Scene) => agentHost(scene),

@@ -4,9 +4,12 @@ import { Hono } from 'hono';
 import { describe, expect } from 'vitest';
 import { limitRequests } from '../../../lib/http/server/limits.js';
 import { listen } from '../../../lib/http/server/listen.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost } from './hosts.js';
+
+ignoreStalls();
 
 const STREAMS = 200;
 

@@ -5,9 +5,12 @@ import { type Clock, realClock } from '../../../lib/base/clock.js';
 import { Latch } from '../../../lib/base/latch.js';
 import { Observers } from '../../../lib/http/api/observers.js';
 import { ApiTable } from '../../../lib/http/api/table.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { agentHost, Client, lambdaHost } from './hosts.js';
+
+ignoreStalls();
 
 describe.concurrent('long polls', () => {
   test.for(['agent', 'lambda'] as const)(

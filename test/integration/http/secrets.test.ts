@@ -2,9 +2,12 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, vi } from 'vitest';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test } from '../../support/scene.js';
 import { file, folder, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
+
+ignoreStalls();
 
 afterEach(() => vi.unstubAllEnvs());
 

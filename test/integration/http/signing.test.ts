@@ -4,11 +4,14 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { file, folder, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
 import { CREDENTIALS, CREDENTIALS_ENV, expectedAuthorization, REGION, signatureProxy } from './signatures.js';
+
+ignoreStalls();
 
 /** A Python with botocore: the system's, or the one that the e2e run installed. */
 const PYTHON = ['python3', join(packageRoot(), '.engines', 'ministack', 'bin', 'python')].find((python) => {
@@ -128,16 +131,14 @@ describe.concurrent('behind a proxy that verifies signatures', () => {
     ];
     writeFileSync(config, `${options.join('\n')}\n`, { mode: 0o600 });
     const env = { CURL_OPTIONS: `--config ${config}` };
-    const one = run(
-      scene,
-      file('lease.sh'),
-      [url, scene.name, 'a', 'sh', '-c', 'echo "in $TENURE_TERM"; sleep 7'],
-      env,
-    );
+    const done = join(folder(scene), 'done');
+    const script = `echo "in $TENURE_TERM"; until [ -e ${done} ]; do sleep 0.1; done`;
+    const one = run(scene, file('lease.sh'), [url, scene.name, 'a', 'sh', '-c', script], env);
     await until(
       'a heartbeat of the running command',
       () => passed.filter((each) => each.startsWith('heartbeat')).length > 1,
     );
+    writeFileSync(done, '');
     expect(await one.ended).toBe(0);
     expect(one.output).toContain('in 1');
     expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
