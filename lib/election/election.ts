@@ -2,7 +2,7 @@
 import { TenureError } from '../base/errors.js';
 import { anySet, firstOf, Latch, type ReadonlyLatch } from '../base/latch.js';
 import { badOption, checkFlag, definedOverrides } from '../base/option-checks.js';
-import type { LeaseRecord, Version } from '../lease/record.js';
+import type { LeaseRecord } from '../lease/record.js';
 import { announceCampaign } from './campaign/campaign-listeners.js';
 import { Candidate } from './campaign/candidate.js';
 import { OPERATOR_RANK } from './campaign/challenge-rules.js';
@@ -20,6 +20,7 @@ import { listRoster, Roster } from './roster/roster.js';
 import type { RosterMember } from './roster/succession.js';
 import type { Leadership } from './term/leadership.js';
 import type { Work } from './term/work.js';
+import type { Announcement } from './wake/hint.js';
 import { Waker } from './wake/waker.js';
 
 /**
@@ -355,7 +356,7 @@ export class Election implements AsyncDisposable {
   }
 
   /** @param named the version from a wake-up datagram, if there was one */
-  #wake(named?: Version): void {
+  #wake(named?: Announcement): void {
     this.#candidate.wake(named);
     this.#observer.wake();
   }

@@ -56,6 +56,17 @@ export interface AcquireWrite extends Timestamped {
    * be reserved for another candidate.
    */
   readonly freeAfter?: readonly string[] | undefined;
+  /**
+   * The holder has proved that its work ended at this heartbeat, and `seen` is the release that it has announced.
+   * - `resigned`: the write is valid both before and after that release.
+   * - `yielded`: the write takes the place of the hand-over, and requires the candidate's challenge in the record.
+   */
+  readonly ended?: { readonly beat: number; readonly reason: 'resigned' | 'yielded' } | undefined;
+  /**
+   * The new term can be ended by such a proof, without a release. It must then not keep the `vacatedAt` of an earlier
+   * term, which older readers of the stream would take for its own end.
+   */
+  readonly hasSecret?: boolean | undefined;
   readonly office: TermOwnership;
   /** As in {@link CreateWrite}. */
   readonly mark?: string | undefined;

@@ -12,6 +12,7 @@ import {
   all,
   atMost,
   below,
+  type Comparison,
   either,
   INCREMENT,
   is,
@@ -64,21 +65,39 @@ const freeTo = (id: string, after: readonly string[]) => [
   either(absent('successor'), is('successor', id)),
 ];
 
-export const acquire = ({ seen, freeAfter, office, mark, declare, at }: AcquireWrite): Update => ({
-  when: [...atVersion(seen), ...(freeAfter ? freeTo(office.holder, freeAfter) : []), ...WELL_FORMED],
-  set: {
-    ...newTerm(office, mark, declare, at),
-    transition: 'elected',
-    ...(seen.holder !== undefined && { reason: 'expired', previous: seen.holder }),
-  },
-  remove: [
-    'challenger',
-    'successor',
-    'dead',
-    ...(seen.holder === undefined ? [] : ['vacatedAt']),
-    ...(declare.value === undefined ? ['value'] : []),
-  ],
-});
+/** No challenge asks for another successor, which the holder's release would respect. */
+const notAskedForOther = (id: string) => [
+  oneOf('challenger.to', [undefined, id]),
+  either(absent('challenger'), either(is('challenger.stands', false), is('challenger.id', id))),
+];
+
+function acquirable({ seen, freeAfter, ended, office }: AcquireWrite): Comparison[] {
+  const asSeen = [...atVersion(seen), ...(freeAfter ? freeTo(office.holder, freeAfter) : [])];
+  if (ended === undefined) return asSeen;
+  const unreleased = [...atVersion({ ...seen, beat: ended.beat }), present('holder')];
+  if (ended.reason === 'yielded') return [...unreleased, is('challenger.attempt', office.attempt)];
+  return [either(all(...asSeen), all(...unreleased, ...notAskedForOther(office.holder)))];
+}
+
+export const acquire = (write: AcquireWrite): Update => {
+  const { seen, ended, hasSecret, office, mark, declare, at } = write;
+  return {
+    when: [...acquirable(write), ...WELL_FORMED],
+    set: {
+      ...newTerm(office, mark, declare, at),
+      transition: 'elected',
+      ...(seen.holder !== undefined && { reason: 'expired', previous: seen.holder }),
+      ...(ended !== undefined && { reason: ended.reason, previous: seen.previous }),
+    },
+    remove: [
+      'challenger',
+      'successor',
+      'dead',
+      ...(seen.holder !== undefined || hasSecret ? ['vacatedAt'] : []),
+      ...(declare.value === undefined ? ['value'] : []),
+    ],
+  };
+};
 
 export const renew = ({ office, marks, beat, unread, at, declare, proclaim }: RenewWrite): Update => {
   const value = proclaim === undefined ? declare && { value: declare.value } : { value: proclaim.value };

@@ -174,16 +174,17 @@ function vacated(election: string, transition: Transition, now: LeaseRecord): Om
 
 function elected(election: string, was: LeaseRecord | undefined, now: LeaseRecord): Omit<LeadershipChange, 'election'> {
   const { term, beat, holder = 'unknown', previous, reason, acquiredAt } = now;
-  // A standby that takes over an expired lease does not write the expiry separately, but it is still published.
-  const takenOver = was?.holder !== undefined && reason === 'expired' ? was : undefined;
-  const expired =
-    takenOver &&
-    vacated(election, 'expired', { ...takenOver, beat: takenOver.beat + 1, vacatedAt: acquiredAt, previous });
+  // A standby can acquire before the expiry or the resignation has been written, which is still published.
+  const isTakenOver = was?.holder !== undefined && (reason === 'expired' || reason === 'resigned');
+  const ended = isTakenOver
+    ? vacated(election, reason, { ...was, beat: was.beat + 1, vacatedAt: acquiredAt, previous })
+    : undefined;
   const relay = reason === 'yielded' && previous === holder;
   const since = (at: number | undefined) => (at === undefined ? undefined : Math.max(0, acquiredAt - at));
   const lost = was !== undefined && endingOf(now).isLoss;
   const failoverMs = lost ? since(was.renewedAt) : undefined;
-  const withoutLeaderMs = was && (reason === 'yielded' ? 0 : since(ledUntil(was, reason)));
+  const withoutLeaderMs =
+    was && (reason === 'yielded' || (isTakenOver && reason === 'resigned') ? 0 : since(ledUntil(was, reason)));
   const detail = {
     format: 1 as const,
     election,
@@ -204,8 +205,8 @@ function elected(election: string, was: LeaseRecord | undefined, now: LeaseRecor
     ...(failoverMs === undefined ? [] : ([['FailoverTime', failoverMs]] as const)),
   ];
   return {
-    events: [...(expired?.events ?? []), { type: 'Leader Elected', detail }],
-    metrics: [...(expired?.metrics ?? []), ...metrics],
+    events: [...(ended?.events ?? []), { type: 'Leader Elected', detail }],
+    metrics: [...(ended?.metrics ?? []), ...metrics],
   };
 }
 

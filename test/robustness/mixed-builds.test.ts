@@ -22,10 +22,10 @@ class Candidate {
   readonly reports: Report[] = [];
   readonly process: Subprocess<Report, CandidateCommand>;
 
-  constructor(build: Build, id: string, { tableName, endpoint }: TestTable) {
+  constructor(build: Build, id: string, { tableName, endpoint }: TestTable, more: object) {
     const options = { name: ELECTION, tableName, id, leaseMs: LEASE_MS, succession: 'seniority', value: { id } };
     const env = { ...process.env, ...engineEnv(endpoint) };
-    this.process = new Subprocess(process.execPath, programArgs('candidate.ts', build, options), {
+    this.process = new Subprocess(process.execPath, programArgs('candidate.ts', build, { ...options, ...more }), {
       env,
       output: 'show errors',
       onMessage: (report) => this.reports.push(report),
@@ -75,15 +75,16 @@ describe.each(releases())('release %s and the current build in one election', (r
   ] as const)('the %s build and then the %s build: hand-over, close, kill, pause, revoke', async (first, second) => {
     const table = await freshTable();
     const all: Candidate[] = [];
-    const start = (build: keyof typeof builds) => {
-      all.push(new Candidate(builds[build], `${build}-${all.length}`, table));
+    const start = (build: keyof typeof builds, more = {}) => {
+      all.push(new Candidate(builds[build], `${build}-${all.length}`, table, more));
       return all.at(-1)!;
     };
 
-    const ada = start(first);
+    // The first two exchange datagrams, unless the release is too old to know the option.
+    const ada = start(first, { wake: {} });
     await ada.expectToLead(1);
 
-    const ben = await start(second).untilStandby();
+    const ben = await start(second, { wake: {} }).untilStandby();
     ben.send('challenge');
     await ben.expectToLead(2);
     await ada.expectWrites('refused');

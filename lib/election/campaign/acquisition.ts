@@ -8,15 +8,16 @@ import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import { refusedUnchangedError, showsOwnAcquisition, wasNotApplied } from '../../lease/outcome.js';
 import { type LeaseRecord, sameVersion, type Version } from '../../lease/record.js';
-import type { Reply } from '../../lease/store.js';
+import type { AcquireWrite, Reply } from '../../lease/store.js';
 import { FREE_REASONS } from '../../names/reasons.js';
 import type { Context } from '../context.js';
 import { type Observation, RecordWatcher } from '../record-watcher.js';
 import { asTenureError, sendRequest } from '../request.js';
 import type { Roster } from '../roster/roster.js';
 import { MAX_NONCES_IN_CONDITION } from '../term/term-writes.js';
+import type { Announcement } from '../wake/hint.js';
 import { Challenges } from './challenges.js';
-import { type Bid, Claims, type LeaseClaim, mayStillLand, newOwnerToken, type WonTerm } from './claims.js';
+import { type Bid, Claims, isSecretOf, type LeaseClaim, mayStillLand, newOwnerToken, type WonTerm } from './claims.js';
 import type { HoldOff } from './hold-off.js';
 import { decideTry, isTaken, type Preflight, type TryCaller } from './try-run.js';
 
@@ -31,6 +32,9 @@ export interface CampaignConditions {
   /** For `tryRun`: give up if another candidate has taken the lease since this version. */
   readonly since?: { readonly key: string; readonly reservedMs: number | undefined };
 }
+
+/** The extra conditions of an acquisition whose version was named by a datagram and not read. */
+type Unread = Pick<AcquireWrite, 'freeAfter' | 'ended'>;
 
 export class Acquisition {
   readonly #watcher: RecordWatcher;
@@ -70,7 +74,7 @@ export class Acquisition {
   }
 
   /** Polls now instead of at the next heartbeat. `named` is the version from a wake-up datagram, if there was one. */
-  wake(named?: Version): void {
+  wake(named?: Announcement): void {
     this.#pause.end(named);
   }
 
@@ -153,11 +157,8 @@ export class Acquisition {
     return taken;
   }
 
-  /**
-   * The electing write: one conditional update on the version in `seen`, or the creation of the first record.
-   * @param freeAfter given if the version was named by a datagram and not read; see {@link AcquireWrite}
-   */
-  async #acquire(seen: Observation, stop: ReadonlyLatch, freeAfter?: readonly string[]): Promise<WonTerm | undefined> {
+  /** The electing write: one conditional update on the version in `seen`, or the creation of the first record. */
+  async #acquire(seen: Observation, stop: ReadonlyLatch, unread?: Unread): Promise<WonTerm | undefined> {
     const { context } = this;
     const { record } = seen;
     let bid: Bid | undefined;
@@ -174,9 +175,9 @@ export class Acquisition {
       const reply = await sendRequest(context, record === undefined ? 'create' : 'acquire', (options, sent) =>
         record === undefined
           ? store.create(prepare(sent), options)
-          : store.acquire({ ...prepare(sent), seen: record, freeAfter }, options),
+          : store.acquire({ ...prepare(sent), seen: record, ...unread }, options),
       );
-      if (freeAfter === undefined && reply.record !== undefined && sameVersion(reply.record, record)) {
+      if (unread === undefined && reply.record !== undefined && sameVersion(reply.record, record)) {
         throw refusedUnchangedError(`Acquiring election "${context.election}"`, reply.record);
       }
       const won = this.#handleReply(reply, id, claim);
@@ -192,25 +193,52 @@ export class Acquisition {
   }
 
   /** Takes the version that a datagram named without reading it: a released lease, or a hand-over that we asked for. */
-  async #acquireUnread(named: Version, stop: ReadonlyLatch): Promise<WonTerm | undefined> {
+  async #acquireUnread(named: Announcement, stop: ReadonlyLatch): Promise<WonTerm | undefined> {
     const { context } = this;
+    const held = this.#watcher.observation?.record;
+    const { proof } = named;
+    // A valid proof shows that the holder's work has ended, so our write need not wait for the holder's.
+    const beat = proof && held && isSecretOf(held.attempt, proof.secret) ? proof.beat : undefined;
     const challenge = this.#claims.grantedBy(named);
     if (challenge === undefined) {
-      const released = this.#watcher.announcedRelease(named, this.holdOff.untilFor(this.#watcher.observation?.record));
-      return released && this.#acquire(released, stop, FREE_REASONS);
+      const released = this.#watcher.announcedRelease(named, this.holdOff.untilFor(held));
+      const unread: Unread =
+        beat === undefined
+          ? { freeAfter: FREE_REASONS }
+          : { freeAfter: ['resigned'], ended: { beat, reason: 'resigned' } };
+      return released && this.#acquire(released, stop, unread);
     }
-    const { id, store } = context;
-    const prepare = this.#preparer(challenge, { term: challenge.term + 1, beat: 1 });
+    const { id } = context;
     try {
-      const reply = await sendRequest(context, 'renew', (options, sent) => {
-        const { mark, ...write } = prepare(sent);
-        return store.renew({ ...write, beat: 1, marks: { known: [], next: mark }, unread: true }, options);
-      });
+      const reply = await (beat !== undefined && held?.term === challenge.term
+        ? this.#takeHandOver(challenge, held, beat)
+        : this.#renewHandOver(challenge));
       return this.#handleReply(reply, id, challenge);
     } catch (cause) {
       await this.#backOff(asTenureError(cause, `Accepting the hand-over of election "${context.election}"`), stop);
       return undefined;
     }
+  }
+
+  /** Writes the hand-over in place of the leader, whose work ended at `beat`. */
+  #takeHandOver(challenge: LeaseClaim, { holder, ...held }: LeaseRecord, beat: number): Promise<Reply> {
+    const prepare = this.#preparer(challenge, { term: challenge.term + 1, beat: 0 });
+    const seen = { ...held, beat: beat + 1, previous: holder };
+    return sendRequest(this.context, 'acquire', (options, sent) =>
+      this.context.store.acquire(
+        { ...prepare(sent), seen, freeAfter: ['resigned'], ended: { beat, reason: 'yielded' } },
+        options,
+      ),
+    );
+  }
+
+  /** Renews a term that the leader says it has handed over. */
+  #renewHandOver(challenge: LeaseClaim): Promise<Reply> {
+    const prepare = this.#preparer(challenge, { term: challenge.term + 1, beat: 1 });
+    return sendRequest(this.context, 'renew', (options, sent) => {
+      const { mark, ...write } = prepare(sent);
+      return this.context.store.renew({ ...write, beat: 1, marks: { known: [], next: mark }, unread: true }, options);
+    });
   }
 
   /**
@@ -228,17 +256,21 @@ export class Acquisition {
       const at = Math.round(sent.wall);
       claim.nonces.push(mark);
       guardian?.keep({ office: ownership, marks: { known: claim.nonces.slice(-MAX_NONCES_IN_CONDITION) }, at });
-      return { office: ownership, mark, declare, at };
+      return { office: ownership, mark, declare, at, hasSecret: claim.secret !== undefined };
     };
   }
 
   /** Interprets the reply to a claim. A refusal returns the current record, so it also counts as a read. */
-  #handleReply({ applied, record }: Reply, id: string, { attempt, sentAt }: LeaseClaim): WonTerm | undefined {
+  #handleReply(
+    { applied, record }: Reply,
+    id: string,
+    { attempt, sentAt, nonces, secret }: LeaseClaim,
+  ): WonTerm | undefined {
     const { context } = this;
     if (context.id !== id) return undefined; // this process was found to be a clone while the write was in flight
     if (record !== undefined && (applied || showsOwnAcquisition(record, id, attempt))) {
       context.view.see(record);
-      return applied ? this.#onWin({ record, sentAt, handedOver: false }) : this.#findWin(record);
+      return applied ? this.#onWin({ record, sentAt, handedOver: false, nonces, secret }) : this.#findWin(record);
     }
     this.#resetFailures();
     context.guardian?.forget();
@@ -256,7 +288,7 @@ export class Acquisition {
   #findWin(record: LeaseRecord | undefined): WonTerm | undefined {
     const claim = this.#claims.wonBy(record, this.context.id);
     if (claim !== undefined) {
-      const { nonces } = claim;
+      const { nonces, secret } = claim;
       const wasRenewedByClone = record!.beat > 0 && !nonces.includes(record!.mark!);
       if (!wasRenewedByClone)
         return this.#onWin({
@@ -264,6 +296,7 @@ export class Acquisition {
           sentAt: undefined,
           handedOver: claim.kind === 'challenge',
           nonces,
+          secret,
         });
       this.onCloned(); // the claim is ours, but a clone has renewed it
       return undefined;
@@ -352,7 +385,7 @@ export class Acquisition {
 class Pause {
   #wake = new Latch();
   #isWoken = false;
-  #named: Version | undefined;
+  #named: Announcement | undefined;
   #isNamed = new Latch();
 
   constructor(private readonly clock: Clock) {}
@@ -366,14 +399,14 @@ class Pause {
    * Ends the current pause, or the next one if there is none.
    * @param named the version from a wake-up datagram, if there was one
    */
-  end(named?: Version): void {
+  end(named?: Announcement): void {
     this.#named = named ?? this.#named;
     if (named !== undefined) this.#isNamed.set();
     this.#wake.set();
   }
 
   /** Returns and clears the version that a datagram has named. */
-  named(): Version | undefined {
+  named(): Announcement | undefined {
     const named = this.#named;
     this.#named = undefined;
     this.#isNamed = new Latch();

@@ -7,7 +7,7 @@ import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
-import type { LeaseRecord, Version } from '../../lease/record.js';
+import type { LeaseRecord } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
 import { MAX_LEASE_MS } from '../../lease/timing.js';
 import { cloneId } from '../candidate-id.js';
@@ -21,6 +21,7 @@ import { Leadership } from '../term/leadership.js';
 import { startsHoldOff } from '../term/release.js';
 import { Term } from '../term/term.js';
 import { runWork, type Work } from '../term/work.js';
+import type { Announcement } from '../wake/hint.js';
 import { Acquisition, type CampaignConditions } from './acquisition.js';
 import { RELAY_RANK } from './challenge-rules.js';
 import type { WonTerm } from './claims.js';
@@ -68,7 +69,7 @@ export class Candidate {
     return this.#acquisition.failure ?? this.#fenceFailure;
   }
 
-  wake(named?: Version): void {
+  wake(named?: Announcement): void {
     this.#acquisition.wake(named);
   }
 

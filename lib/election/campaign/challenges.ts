@@ -45,12 +45,12 @@ export class Challenges {
 
   async #ask(seen: LeaseRecord, rank: number, { why, stands, to }: ChallengeDetails): Promise<Reply> {
     const { context } = this;
-    const attempt = newOwnerToken(context);
+    const { attempt, secret } = newOwnerToken(context);
     const challenger: Challenger = { id: context.id, attempt, rank, why, stands, ...(to !== undefined && { to }) };
     checkFits(context.place, { ...seen, challenger });
     const { term, beat } = seen;
     const holder = seen.holder!;
-    const claim = stands ? this.claims.challenge({ term, holder, attempt, rank, beat }) : undefined;
+    const claim = stands ? this.claims.challenge({ term, holder, attempt, secret, rank, beat }) : undefined;
     if (stands) this.#challenged = { term, againAt: Number.POSITIVE_INFINITY };
     const overEqual = rank >= OPERATOR_RANK;
     let tries = 0;

@@ -3,18 +3,24 @@
  * has won when the record shows its owner token and this candidate's id. If the reply was lost, the claim is kept until
  * a record proves that it can no longer win, or until the candidate leaves. A new claim never replaces an earlier one.
  */
+import { hash } from 'node:crypto';
 import type { Instant } from '../../base/clock.js';
-import type { Random } from '../../base/random.js';
 import { showsOwnAcquisition } from '../../lease/outcome.js';
 import { type LeaseRecord, type Version, versionKey } from '../../lease/record.js';
+import type { Context } from '../context.js';
 import { REFUSED_AFTER_BEATS } from './challenge-rules.js';
 
 /** One or two bids are normal. The limit guards against forged datagrams that keep naming versions that never come. */
 const MAX_BIDS = 50;
 
-/** A claim to the term after `term`. */
-export interface LeaseClaim {
+export interface OwnerToken {
   readonly attempt: string;
+  /** With `wake`, the token is a hash of this value, which the holder reveals when its work has ended. */
+  readonly secret?: string | undefined;
+}
+
+/** A claim to the term after `term`. */
+export interface LeaseClaim extends OwnerToken {
   /** The term in the record when the claim was made. */
   readonly term: number;
   /** When the write that may win was first sent: the acquisition, or the first renewal after a hand-over. */
@@ -55,6 +61,8 @@ export interface WonTerm {
   readonly handedOver: boolean;
   /** The nonces of writes for this term that may still land. */
   readonly nonces?: readonly string[];
+  /** See {@link OwnerToken}. */
+  readonly secret?: string | undefined;
 }
 
 export class Claims {
@@ -74,19 +82,19 @@ export class Claims {
   }
 
   /** Returns the bid for this version, creating it if there is none. */
-  bid(seen: LeaseRecord | undefined, attempt: () => string): Bid {
+  bid(seen: LeaseRecord | undefined, token: () => OwnerToken): Bid {
     const key = versionKey(seen);
     const known = this.#claims.find((claim) => claim.kind === 'bid' && claim.key === key) as Bid | undefined;
     if (known !== undefined) return known;
     const { term, beat } = seen ?? { term: 0, beat: 0 };
-    const bid: Bid = { kind: 'bid', key, term, beat, attempt: attempt(), sentAt: undefined, nonces: [] };
+    const bid: Bid = { kind: 'bid', key, term, beat, ...token(), sentAt: undefined, nonces: [] };
     this.#claims.push(bid);
     const bids = this.#claims.filter(({ kind }) => kind === 'bid') as Bid[];
     if (bids.length > MAX_BIDS) this.drop(bids[0]!);
     return bid;
   }
 
-  challenge(fields: Pick<Challenge, 'term' | 'holder' | 'attempt' | 'rank' | 'beat'>): Challenge {
+  challenge(fields: Pick<Challenge, 'term' | 'holder' | 'attempt' | 'secret' | 'rank' | 'beat'>): Challenge {
     const challenge: Challenge = {
       kind: 'challenge',
       ...fields,
@@ -163,8 +171,18 @@ export function withBuild(attempt: string, build: string | undefined): string {
 }
 
 /** A new owner token for this candidate. */
-export const newOwnerToken = ({ chance, build }: { chance: Random; build: string | undefined }): string =>
-  withBuild(chance.attempt(), build);
+export function newOwnerToken({ chance, build, wake }: Pick<Context, 'chance' | 'build' | 'wake'>): OwnerToken {
+  const random = chance.attempt();
+  if (wake === undefined) return { attempt: withBuild(random, build) };
+  return { attempt: withBuild(tokenOf(random), build), secret: random };
+}
+
+/** 96 bits of a SHA-256 hash, which is as long as a random token. */
+const tokenOf = (secret: string): string => hash('sha256', secret, 'base64url').slice(0, 16);
+
+/** Whether an owner token was derived from this secret. */
+export const isSecretOf = (attempt: string, secret: string): boolean =>
+  attempt === withBuild(tokenOf(secret), buildOf(attempt));
 
 /** The build suffix of an owner token, if it has one. */
 export function buildOf(attempt: string): string | undefined {

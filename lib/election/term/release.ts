@@ -5,9 +5,15 @@ import type { ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import { attemptTimeoutMs } from '../../dynamo/client.js';
 import type { HolderOutcome } from '../../lease/outcome.js';
-import type { Challenger, Version } from '../../lease/record.js';
+import type { Challenger } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import type { TermWrites } from './term-writes.js';
+
+/**
+ * How long a leader leaves a hand-over to the challenger that has its proof. If the leader's write comes first, the
+ * challenger's is refused and costs an extra request.
+ */
+const HEAD_START_MS = 25;
 
 /** Why and how a term is released. */
 export interface ReleaseRequest {
@@ -28,10 +34,22 @@ export interface Released {
   readonly released: boolean;
 }
 
-/** Sends the new version to the next candidate while the release is still in flight, which saves a round trip. */
-function wakeNext({ datagrams, standbys, election }: Context, version: Version, to: string | undefined): void {
-  const next = standbys.listening.find(({ id }) => to === undefined || id === to);
-  if (next !== undefined) datagrams.send({ election, ...version }, [next.wakeAt]);
+/**
+ * Tells the next candidate about the release before it is written, which saves a round trip.
+ * @returns whether a proof was sent, with which that candidate can acquire before the release has landed
+ */
+function wakeNext(
+  { datagrams, standbys, election }: Context,
+  writes: TermWrites,
+  { to, challenger, expired }: ReleaseRequest,
+): boolean {
+  const recipient = challenger?.stands ? challenger : undefined;
+  const successor = recipient?.id ?? to ?? challenger?.to;
+  const next = standbys.listening.find(({ id }) => successor === undefined || id === successor);
+  if (next === undefined) return false;
+  const proof = expired ? undefined : writes.proof; // only the leader's own write records an expiry
+  datagrams.send({ election, ...writes.nextRelease(recipient), proof }, [next.wakeAt]);
+  return proof !== undefined;
 }
 
 /**
@@ -49,6 +67,10 @@ export async function releaseLease(
 ): Promise<HolderOutcome> {
   const { clock, timings, view, chance } = context;
   let { challenger } = quit();
+  if (wakeNext(context, writes, quit()) && challenger?.stands) {
+    await sleep(clock, Math.min(HEAD_START_MS, (until - clock.now().mono) / 2), ended);
+    if (ended.isSet) return { is: 'unclear' };
+  }
   for (let tries = 1; ; tries += 1) {
     const limitMs = Math.min(attemptTimeoutMs(timings.requestTimeoutMs), until - clock.now().mono);
     const yields = quit().reason === 'yielded';
@@ -57,9 +79,8 @@ export async function releaseLease(
     const vacated = recipient === undefined ? requested : undefined;
     const successor = quit().to ?? vacated?.to;
     const expired = quit().expired === true;
-    const released = writes.release(limitMs, recipient, { successor, expired, answers: vacated?.attempt });
-    if (tries === 1) wakeNext(context, writes.released(recipient), recipient?.id ?? successor);
-    const { outcome, record } = await released;
+    const answers = vacated?.attempt;
+    const { outcome, record } = await writes.release(limitMs, recipient, { successor, expired, answers });
     if (record !== undefined) {
       view.see(record);
       challenger = record.challenger; // a stronger or corrected challenge takes precedence

@@ -17,6 +17,7 @@ import type { Challenger, LeaseRecord, Version } from '../../lease/record.js';
 import type { Reply, TermOwnership, TermSettings, WriteNonces } from '../../lease/store.js';
 import type { Context } from '../context.js';
 import { asTenureError, readNow, sendRequest } from '../request.js';
+import type { ReleaseProof } from '../wake/hint.js';
 
 /** The limit on nonces in one condition. If an older write has landed, the refusal reveals it. */
 export const MAX_NONCES_IN_CONDITION = 20;
@@ -52,6 +53,8 @@ export class TermWrites {
   #declare: TermSettings | undefined;
   /** The nonce last seen in the record. */
   #seen: string | undefined;
+  /** The heartbeat counter last seen in the record. */
+  #seenBeat: number;
   /** The nonces of this term's writes, oldest first. Writes sent after the one last seen may still land. */
   #sent: string[];
 
@@ -59,6 +62,7 @@ export class TermWrites {
    * @param record the first record that showed this term
    * @param declare the timings, priority and value to write with the first renewal after a hand-over
    * @param sent the nonces of writes that this process has already sent for this term
+   * @param secret the secret of the owner token, if it has one
    */
   constructor(
     private readonly context: Context,
@@ -66,10 +70,12 @@ export class TermWrites {
     record: LeaseRecord,
     declare: TermSettings | undefined,
     sent: readonly string[] = [],
+    private readonly secret?: string,
   ) {
     this.#sent = [...sent];
     this.#beat = record.beat;
     this.#seen = record.mark;
+    this.#seenBeat = record.beat;
     this.#declare = declare;
   }
 
@@ -127,10 +133,15 @@ export class TermWrites {
     });
   }
 
-  /** The version that the latest release writes. */
-  released(challenger: Challenger | undefined): Version {
+  /** The version that the next release will write. */
+  nextRelease(challenger: Challenger | undefined): Version {
     const { term } = this.ownership;
-    return challenger === undefined ? { term, beat: this.#beat } : { term: term + 1, beat: 0 };
+    return challenger === undefined ? { term, beat: this.#beat + 1 } : { term: term + 1, beat: 0 };
+  }
+
+  /** Whoever has this can end the term, so it must stay private until the work has ended. */
+  get proof(): ReleaseProof | undefined {
+    return this.secret === undefined ? undefined : { secret: this.secret, beat: this.#seenBeat };
   }
 
   /** Reads the record, and returns whether it still shows this term as held. */
@@ -152,7 +163,9 @@ export class TermWrites {
     mark === undefined || mark === this.#seen || this.#sent.includes(mark);
 
   #learn(record: LeaseRecord): void {
-    if (endReasonOf(this.ownership, record) === undefined) this.#seen = record.mark;
+    if (endReasonOf(this.ownership, record) !== undefined) return;
+    this.#seen = record.mark;
+    this.#seenBeat = record.beat;
   }
 
   async #send({ operation, action, limitMs, mark, send, interpret, answers }: WriteSpec): Promise<WriteResult> {

@@ -57,13 +57,13 @@ export class Term implements RenewalTarget {
 
   constructor(
     private readonly context: Context,
-    { record, sentAt, handedOver, nonces }: WonTerm,
+    { record, sentAt, handedOver, nonces, secret }: WonTerm,
   ) {
     const { id, priority, value } = context;
     const { leaseMs, renewMs } = context.timings;
     this.ownership = { term: record.term, attempt: record.attempt, holder: id };
     const declare = handedOver ? { leaseMs, renewMs, priority, value } : undefined;
-    this.#writes = new TermWrites(context, this.ownership, record, declare, nonces);
+    this.#writes = new TermWrites(context, this.ownership, record, declare, nonces, secret);
     this.#latest = record;
     this.#renewedAt = sentAt;
     const firstAt = sentAt ? sentAt.mono + renewMs : this.#now().mono;

@@ -1,25 +1,38 @@
 /**
- * The wake-up datagram, which announces a release or a hand-over. Anyone can send one, and it can only cause a request
- * that the table checks (hints are harmless).
+ * The wake-up datagram, which announces a release or a hand-over. Anyone can send one, and without the holder's secret
+ * it can only cause a request that the table checks (hints are harmless).
  */
+import type { Version } from '../../lease/record.js';
 
-/** The version that the release or hand-over writes, and the receiver's position. */
-export interface Hint {
-  readonly election: string;
-  readonly term: number;
+/** Shows that the holder's work has ended. Only the holder can give it. */
+export interface ReleaseProof {
+  /** The random value whose hash is the term's owner token. */
+  readonly secret: string;
+  /** The holder's last confirmed heartbeat. A later one may be that of a clone, which is still working. */
   readonly beat: number;
+}
+
+/** The version that a release or a hand-over writes. */
+export interface Announcement extends Version {
+  readonly proof?: ReleaseProof | undefined;
+}
+
+export interface Hint extends Announcement {
+  readonly election: string;
   /** The receiver's position among those woken. The first acts at once, and the others a little later. */
   readonly turn: number;
 }
 
-const FORM = /^tenure-wake ([A-Za-z0-9._-]{1,64}) (\d{1,15}) (\d{1,15}) (\d{1,4})$/;
+/** Release eca13c7 ignores a datagram with a proof, and acts on the one that follows the write. */
+const FORM = /^tenure-wake ([A-Za-z0-9._-]{1,64}) (\d{1,15}) (\d{1,15}) (\d{1,4})(?: ([\w-]{1,64}) (\d{1,15}))?$/;
 
-export const hintText = ({ election, term, beat, turn }: Hint): string =>
-  `tenure-wake ${election} ${term} ${beat} ${turn}`;
+export const hintText = ({ election, term, beat, turn, proof }: Hint): string =>
+  `tenure-wake ${election} ${term} ${beat} ${turn}${proof === undefined ? '' : ` ${proof.secret} ${proof.beat}`}`;
 
 /** Returns undefined if the text is not a hint. */
 export function parseHint(text: string): Hint | undefined {
-  const [, election, ...numbers] = FORM.exec(text) ?? [];
-  const [term, beat, turn] = numbers.map(Number) as [number, number, number];
-  return election === undefined ? undefined : { election, term, beat, turn };
+  const [, election, term, beat, turn, secret, lastBeat] = FORM.exec(text) ?? [];
+  if (election === undefined) return undefined;
+  const hint = { election, term: Number(term), beat: Number(beat), turn: Number(turn) };
+  return secret === undefined ? hint : { ...hint, proof: { secret, beat: Number(lastBeat) } };
 }

@@ -4,11 +4,11 @@
  */
 import { TenureError } from '../../base/errors.js';
 import { bindAdvice } from '../../base/udp.js';
-import { compareVersions, type Version, versionKey } from '../../lease/record.js';
+import { compareVersions, versionKey } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import type { Roster } from '../roster/roster.js';
 import type { WakeTarget } from './datagrams.js';
-import type { Hint } from './hint.js';
+import type { Announcement, Hint } from './hint.js';
 
 /** The leader sends the next candidate two datagrams: one when the release starts, and one when it is done. */
 const IMMEDIATE_POLLS = 2;
@@ -31,7 +31,7 @@ export class Waker {
   constructor(
     private readonly context: Context,
     private readonly roster: Roster,
-    private readonly wake: (named?: Version) => void,
+    private readonly wake: (named?: Announcement) => void,
   ) {
     const { emitter, datagrams, view, standbys, election } = context;
     emitter.on('released', ({ released }) => {
@@ -79,7 +79,7 @@ export class Waker {
     else this.#poll(hint);
   }
 
-  #poll(named?: Version): void {
+  #poll(named?: Announcement): void {
     const { view, clock } = this.context;
     this.#cancelPoll = undefined;
     this.#polledAt = clock.now().mono;

@@ -111,6 +111,7 @@ function assemble(simulation: Simulation, parts: NodeParts): CandidateNode {
     link,
     store,
     guardian,
+    datagrams,
     succession,
     election,
     stop: new AbortController(),

@@ -126,7 +126,9 @@ export class Checker {
   #checkRelease(was: LeaseRecord | undefined, is: LeaseRecord): void {
     // Only the holder changes the write nonce. An expiry by another process says nothing about the holder's work.
     const byHolder = is.transition === 'expired' && is.holder === undefined && is.mark !== was?.mark;
-    const isReleased = is.transition === 'resigned' || byHolder || (is.reason === 'yielded' && was?.term !== is.term);
+    // A hand-over and an acquisition by proof release the lease and start the next term in one write.
+    const isPassedOn = was?.term !== is.term && (is.reason === 'yielded' || is.reason === 'resigned');
+    const isReleased = is.transition === 'resigned' || byHolder || isPassedOn;
     if (!isReleased || was === undefined) return;
     for (const entry of this.#led) {
       const { id, attempt, working } = entry;

@@ -43,7 +43,10 @@ export class SimulatedDatagrams implements Datagrams {
       // Anyone who can reach the port can send anything, at any rate.
       if (this.#happens('datagram forged')) {
         for (let n = 1; n <= 100; n += 1) {
-          come({ ...hint, term: hint.term + n }, world.random.between(0, settings.leaseMs));
+          // The secret of one term must not end the next.
+          const proof = { secret: hint.proof?.secret ?? 'guessed', beat: n % 4 };
+          const next = { ...hint, term: hint.term + 1, beat: proof.beat + 1, turn: 0, proof };
+          come(n % 2 ? next : { ...hint, term: hint.term + n }, world.random.between(0, settings.leaseMs));
           come({ ...hint, turn: 0, beat: hint.beat + (n % 10) }, world.random.between(0, settings.leaseMs));
         }
       }

@@ -2,6 +2,7 @@ import type { Election } from '../../election/election.js';
 import type { SimulatedHost } from '../kernel/machine.js';
 import type { Link } from '../kernel/network.js';
 import type { CandidateHistory } from './checker.js';
+import type { SimulatedDatagrams } from './datagrams.js';
 import type { SimulatedGuardian } from './guardian.js';
 import type { Lockstep } from './lockstep.js';
 import type { SimulatedStore } from './store.js';
@@ -16,6 +17,7 @@ export interface CandidateNode extends CandidateHistory {
   readonly link: Link;
   readonly store: SimulatedStore;
   readonly guardian: SimulatedGuardian;
+  readonly datagrams: SimulatedDatagrams;
   readonly succession: SuccessionChecker;
   readonly election: Election;
   readonly stop: AbortController;

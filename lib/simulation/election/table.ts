@@ -110,14 +110,14 @@ export class Table {
     );
   }
 
-  acquire({ seen, freeAfter, office, mark = office.attempt, declare, at }: AcquireWrite): Reply {
+  acquire(write: AcquireWrite): Reply {
+    const { seen, ended, hasSecret, office, mark = office.attempt, declare, at } = write;
     return this.update((r) => {
-      if (r === undefined || !sameVersion(r, seen)) return undefined;
-      const isFree = r.holder === undefined && (r.successor ?? office.holder) === office.holder;
-      if (freeAfter !== undefined && !(isFree && freeAfter.includes(r.reason ?? ''))) return undefined;
+      if (r === undefined || !(isAsSeen(r, write) || isGivenUp(r, write))) return undefined;
       const { challenger, successor, dead, value, ...kept } = r;
       const begun = { ...office, mark, beat: 0, ...declare, acquiredAt: at, renewedAt: at };
-      const next = { ...kept, ...begun, transition: 'elected' };
+      const next = { ...kept, ...begun, transition: 'elected', ...(hasSecret && { vacatedAt: undefined }) };
+      if (ended !== undefined) return { ...next, reason: ended.reason, previous: seen.previous };
       return r.holder === undefined ? next : { ...next, reason: 'expired', previous: r.holder, vacatedAt: undefined };
     });
   }
@@ -239,6 +239,23 @@ const mine = (
   office: TermOwnership,
   marks: Pick<WriteNonces, 'known'>,
 ): record is LeaseRecord => ofTerm(record, office) && marks.known.includes(record.mark);
+
+function isAsSeen(r: LeaseRecord, { seen, freeAfter, ended, office }: AcquireWrite): boolean {
+  if (!sameVersion(r, seen) || ended?.reason === 'yielded') return false;
+  const isFree = r.holder === undefined && (r.successor ?? office.holder) === office.holder;
+  return freeAfter === undefined || (isFree && freeAfter.includes(r.reason ?? ''));
+}
+
+/** Whether the record is still as its holder left it when its work ended, and this candidate may succeed it. */
+function isGivenUp(r: LeaseRecord, { seen, ended, office }: AcquireWrite): boolean {
+  if (ended === undefined || r.holder === undefined) return false;
+  if (r.term !== seen.term || r.attempt !== seen.attempt || r.beat !== ended.beat) return false;
+  const { challenger } = r;
+  if (ended.reason === 'yielded') return challenger?.attempt === office.attempt;
+  return [challenger?.to, challenger?.stands ? challenger.id : undefined].every(
+    (id) => (id ?? office.holder) === office.holder,
+  );
+}
 
 function released(record: LeaseRecord, reason: string, at: number): LeaseRecord {
   const { holder, challenger, value, successor, ...kept } = record;

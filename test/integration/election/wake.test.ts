@@ -104,6 +104,8 @@ describe('a hint', () => {
   plain('round-trips', () => {
     const hint = { election: 'billing', term: 41, beat: 7, turn: 2 };
     expect(parseHint(hintText(hint))).toEqual(hint);
+    const proved = { ...hint, proof: { secret: 'q-Zr_81mT0aLx3Kd', beat: 6 } };
+    expect(parseHint(hintText(proved))).toEqual(proved);
   });
 
   plain.each([
@@ -111,6 +113,7 @@ describe('a hint', () => {
     'tenure-wake',
     'tenure-wake billing 1 2',
     'tenure-wake billing -1 2 0',
+    'tenure-wake billing 1 2 0 secret',
     'tenure-wake a/b 1 2 0',
     'tenure-wake billing 1 2 0\n3',
   ])('rejects %j', (text) => expect(parseHint(text)).toBeUndefined());

@@ -3,6 +3,7 @@ import { Ajv2020 as Ajv } from 'ajv/dist/2020.js';
 import { beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod/mini';
 import type { Item } from '../../../lib/dynamo/item.js';
+import { predictRelease } from '../../../lib/election/takeover-plan.js';
 import type { Reply } from '../../../lib/lease/store.js';
 import {
   LEADERLESS_EVENTS,
@@ -103,6 +104,24 @@ describe('the events of each write', () => {
     });
     expect(metric(next, 'TimeWithoutLeader')).toEqual([250]);
     expect(metric(next, 'FailoverTime')).toEqual([]);
+  });
+
+  test.each([
+    ['before', ['Leader Resigned 1.1', 'Leader Elected 2.0'], 0],
+    ['after', ['Leader Elected 2.0'], 3],
+  ])('an acquisition by proof %s the release publishes one resignation', async (order, events, withoutLeaderMs) => {
+    const s = new Streamed(table);
+    await s.written(s.store.create({ office: ownershipOf('a'), declare, at: AT }));
+    const seen = predictRelease(await s.record(), { term: 1, beat: 1 })!;
+    if (order === 'after') await s.written(s.store.resign({ ...by(ownershipOf('a')), beat: 1, at: AT + 100 }));
+    const proved = { freeAfter: ['resigned'], ended: { beat: 0, reason: 'resigned' }, hasSecret: true } as const;
+    const next = await s.written(
+      s.store.acquire({ seen, ...proved, office: ownershipOf('b', 2), declare, at: AT + 103 }),
+    );
+    expect(types(next)).toEqual(events);
+    expect(next.events.at(-1)!.detail).toMatchObject({ previous: 'a', reason: 'resigned', withoutLeaderMs });
+    expect(metric(next, 'Expirations')).toEqual([]);
+    expect((await s.record()).vacatedAt).toBeUndefined();
   });
 
   test('an expiry by the watchdog, and the next leader', async () => {

@@ -188,7 +188,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     breaks: 'S12',
     patches: [
       acquisition(
-        'if (freeAfter === undefined && reply.record !== undefined && sameVersion(reply.record, record)) {',
+        'if (unread === undefined && reply.record !== undefined && sameVersion(reply.record, record)) {',
         'if (record === null) {',
       ),
     ],

@@ -103,14 +103,14 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 272,
     name: 'an announced version is acquired although its last holder may still lead',
     breaks: 'S2',
-    patches: [table("!(isFree && freeAfter.includes(r.reason ?? ''))", '!isFree')],
+    patches: [table("(isFree && freeAfter.includes(r.reason ?? ''))", 'isFree')],
     by: { scenario: 'a datagram names a revoked lease as free' },
   },
   {
     number: 273,
     name: 'the DynamoDB condition of an unread acquisition compares only the version',
     breaks: 'simulated',
-    patches: [writes('...(freeAfter ? freeTo(office.holder, freeAfter) : []), ', '')],
+    patches: [writes(', ...(freeAfter ? freeTo(office.holder, freeAfter) : [])', '')],
     by: { engine: true },
   },
   {
@@ -131,7 +131,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 276,
     name: 'a leader announces its release only after the reply',
     breaks: 'b leads before a has its answer',
-    patches: [at('lib/election/term/release.ts')('if (tries === 1) wakeNext', 'if (tries < 1) wakeNext')],
+    patches: [at('lib/election/term/release.ts')('if (wakeNext(', 'if (until < 0 && wakeNext(')],
     by: { scenario: 'the next candidate takes a released lease without reading' },
   },
   {
@@ -175,8 +175,8 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     breaks: 'S11',
     patches: [
       acquisition(
-        "const reply = await sendRequest(context, 'renew',",
-        "const record = { ...context.view.latest!, ...named, holder: id, attempt: challenge.attempt };\n      if (named) return this.#onWin({ record, sentAt: undefined, handedOver: true });\n      const reply = await sendRequest(context, 'renew',",
+        'const reply = await (beat',
+        'const record = { ...context.view.latest!, ...named, holder: id, attempt: challenge.attempt };\n      if (named) return this.#onWin({ record, sentAt: undefined, handedOver: true });\n      const reply = await (beat',
       ),
     ],
     by: { scenario: 'a datagram announces a hand-over while the leader is still working' },

@@ -11,6 +11,7 @@ import { GUARDIAN_MUTANTS } from './guardian.js';
 import { HOLDER_MUTANTS } from './holder.js';
 import type { Mutant } from './mutant.js';
 import { PEERS_MUTANTS } from './peers.js';
+import { PROOF_MUTANTS } from './proof.js';
 import { RECIPE_MUTANTS } from './recipes.js';
 import { SESSION_MUTANTS } from './sessions.js';
 import { TABLE_MUTANTS } from './table.js';
@@ -23,6 +24,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...HOLDER_MUTANTS,
   ...CANDIDATE_MUTANTS,
   ...GUARDIAN_MUTANTS,
+  ...PROOF_MUTANTS,
   ...CLUSTER_MUTANTS,
   ...PEERS_MUTANTS,
   ...WORKFORCE_MUTANTS,

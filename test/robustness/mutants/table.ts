@@ -50,7 +50,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     number: 4,
     name: 'takeover compares the term only',
     breaks: 'S2',
-    patches: [table('if (r === undefined || !sameVersion(r, seen)) return', 'if (r?.term !== seen.term) return')],
+    patches: [table('if (!sameVersion(r, seen) ||', 'if (r.term !== seen.term ||')],
     by: { scenario: 'a takeover arrives after a heartbeat' },
   },
   {
@@ -292,12 +292,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     number: 92,
     name: "takeover compares the version's numbers but not the owner token",
     breaks: 'that it had not watched for a lease',
-    patches: [
-      table(
-        'if (r === undefined || !sameVersion(r, seen)) return',
-        'if (r?.term !== seen.term || r.beat !== seen.beat) return',
-      ),
-    ],
+    patches: [table('if (!sameVersion(r, seen) ||', 'if (r.term !== seen.term || r.beat !== seen.beat ||')],
     by: { scenario: 'an acquisition arrives after the record was deleted and recreated' },
   },
   {

@@ -248,7 +248,9 @@ describe('the next poll', () => {
 
 test('announced releases that never happen use bounded memory', () => {
   const claims = new Claims();
-  const bids = Array.from({ length: 1_000 }, (_, n) => claims.bid(vacant({ beat: n }), () => `bid ${n}`));
+  const bids = Array.from({ length: 1_000 }, (_, n) =>
+    claims.bid(vacant({ beat: n }), () => ({ attempt: `bid ${n}` })),
+  );
   const remembered = bids.filter(({ attempt }) => claims.wonBy({ ...held, holder: 'me', attempt }, 'me'));
   expect(remembered.length).toBeLessThan(100);
   expect(remembered).toContain(bids.at(-1));

@@ -132,7 +132,8 @@ function operation(
     why: random.pick(['', 'test']),
     stands: random.withProbability(0.5),
   };
-  const fresh = { ...challenger, attempt: `c${n}`, rank: random.pick([1, 5, 100]) };
+  const to = random.pick([undefined, ...HOLDERS]);
+  const fresh = { ...challenger, attempt: `c${n}`, rank: random.pick([1, 5, 100]), ...(to !== undefined && { to }) };
   const choices: [string, Send][] = [
     ['read', (s) => s.read()],
     ['create', (s) => s.create({ office: { ...next, term: 1 }, declare, at })],
@@ -153,7 +154,19 @@ function operation(
     ['read the fence', (s) => s.readFence()],
   ];
   if (seen !== undefined) {
+    // The proof names this version, or the one before a release.
+    const last = seen.beat - random.pick([0, 0, 1]);
+    const announced = {
+      seen: { ...seen, beat: last + 1, holder: undefined, previous: holder },
+      freeAfter: ['resigned'],
+    };
+    const byProof = (reason: 'resigned' | 'yielded', office: typeof next): [string, Send] => [
+      `acquire by proof, ${reason}`,
+      (s) => s.acquire({ ...announced, ended: { beat: last, reason }, hasSecret: true, office, declare, at }),
+    ];
     choices.push(
+      byProof('resigned', next),
+      byProof('yielded', { ...next, holder: challenger.id, attempt: challenger.attempt }),
       ['acquire', (s) => s.acquire({ seen, office: next, declare, at })],
       ['acquire', (s) => s.acquire({ seen, office: next, declare, at })],
       ['acquire unread', (s) => s.acquire({ seen, freeAfter: ['resigned', 'crashed'], office: next, declare, at })],

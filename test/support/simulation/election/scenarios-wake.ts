@@ -1,4 +1,6 @@
 /** Directed scenarios of wake-up datagrams: the round trips that they save, and forged ones. */
+import { OPERATOR_RANK } from '../../../../lib/election/campaign/challenge-rules.js';
+import type { Announcement, ReleaseProof } from '../../../../lib/election/wake/hint.js';
 import type { Version } from '../../../../lib/lease/record.js';
 import type { AcquireWrite, RenewWrite } from '../../../../lib/lease/store.js';
 import { SimulatedDatagrams } from '../../../../lib/simulation/election/datagrams.js';
@@ -18,7 +20,7 @@ async function pair(on: DirectedWorld) {
 /** Sends a datagram to all that listen. */
 function forgerOf(on: DirectedWorld) {
   const forger = new SimulatedDatagrams(on.simulation, new SimulatedHost(on.world, 1, 0), { sends: true, hears: true });
-  return (version: Version) => {
+  return (version: Announcement) => {
     const addresses = [...on.table.roster.values()].flatMap(({ wakeAt }) => wakeAt ?? []);
     for (const address of addresses) forger.send({ election: 'sim', ...version }, [address]);
   };
@@ -60,6 +62,35 @@ function requestsOf({ election }: CandidateNode): string[] {
     if (!operation.toLowerCase().includes('roster')) requests.push(`${operation} ${outcome}`);
   });
   return requests;
+}
+
+/** The requests that the successor sends from the end of the leader's term until it leads, other than polls. */
+async function afterLoss(on: DirectedWorld, leader: CandidateNode, successor: CandidateNode, end: () => void) {
+  let requests: string[] = [];
+  leader.election.on('lost', () => {
+    requests = requestsOf(successor);
+  });
+  end();
+  await on.until(`${successor.id} leads`, on.leads(successor));
+  return requests.filter((request) => request !== 'read applied').join(', ');
+}
+
+/** Term 2 is b's, and the record says how a's term ended. */
+function mustHaveEnded(on: DirectedWorld, how: string): void {
+  const { term, holder, previous, reason } = on.table.record!;
+  const found = `term ${term} of ${holder}, after ${previous} ${reason}`;
+  if (found !== `term 2 of b, after a ${how}`) on.checker.violated(`the record shows ${found}`);
+}
+
+/** Collects the proofs that a candidate sends from now on. */
+function proofsOf({ datagrams }: CandidateNode): ReleaseProof[] {
+  const proofs: ReleaseProof[] = [];
+  const { send } = datagrams;
+  datagrams.send = (hint, to) => {
+    if (hint.proof !== undefined) proofs.push(hint.proof);
+    send.call(datagrams, hint, to);
+  };
+  return proofs;
 }
 
 const hasTried = (requests: readonly string[]) => requests.some((request) => request.startsWith('acquire'));
@@ -145,6 +176,111 @@ export const WAKING = [
     if (found !== 'acquire applied, raise applied') on.checker.violated(`to acquire the lease, b sent ${found}`);
   }),
 
+  scenario('the next candidate acquires before the release has landed', async (on) => {
+    const { a, b } = await pair(on);
+    a.store.script = (kind) => (kind === 'resign' ? { landsAfterMs: 200, answers: true } : undefined);
+    let released: boolean | undefined;
+    a.election.on('released', (event) => {
+      released = event.released;
+    });
+    const requests = await afterLoss(on, a, b, () => a.stop.abort());
+    if (requests !== 'acquire applied, raise applied') on.checker.violated(`to acquire the lease, b sent ${requests}`);
+    await on.pass(LEASE_MS);
+    mustHaveEnded(on, 'resigned');
+    if (released !== true) on.checker.violated('a did not report its release');
+  }),
+
+  scenario('a challenger writes the hand-over itself', async (on) => {
+    const { a, b } = await pair(on);
+    a.store.script = (kind) => (kind === 'hand over' ? { landsAfterMs: 0.1, answers: true } : undefined);
+    const requests = await afterLoss(on, a, b, () => void b.election.challenge());
+    if (requests !== 'acquire applied, raise applied') on.checker.violated(`to take over, b sent ${requests}`);
+    await on.pass(LEASE_MS);
+    mustHaveEnded(on, 'yielded');
+  }),
+
+  scenario("a challenger's write arrives after the leader's", async (on) => {
+    const { b } = await pair(on);
+    b.store.script = (kind) => (kind === 'acquire' ? { landsAfterMs: 200, answers: true } : undefined);
+    void b.election.challenge();
+    await on.until('a hands over', () => on.table.record?.holder === 'b');
+    await on.until('b leads', on.leads(b), 300);
+    await on.pass(LEASE_MS);
+    mustHaveEnded(on, 'yielded');
+  }),
+
+  scenario("a challenger's write arrives after it has withdrawn", async (on) => {
+    const { a, b } = await pair(on);
+    a.store.script = (kind) => (kind === 'hand over' ? { landsAfterMs: 900, answers: true } : undefined);
+    b.store.script = (kind) => {
+      if (kind !== 'acquire') return undefined;
+      on.table.withdraw(on.table.record!.challenger!);
+      b.machine.alive = false;
+      return { landsAfterMs: 1, answers: false };
+    };
+    void b.election.challenge();
+    await on.until('b has written and left', () => !b.machine.alive);
+    await on.pass(100);
+    if (on.table.record?.holder === 'b') on.checker.violated('b holds the lease through a challenge that it withdrew');
+  }),
+
+  scenario('an operator names another successor while the proof is on its way', async (on) => {
+    const { a, b } = await pair(on);
+    a.store.script = (kind) => (kind === 'resign' ? { landsAfterMs: 200, answers: true } : undefined);
+    const ask = (to: string) => {
+      const challenger = { id: 'operator', attempt: `for ${to}`, rank: OPERATOR_RANK, why: '', stands: false, to };
+      on.table.challenge({ term: 1, holder: 'a', challenger, overEqual: true });
+    };
+    const requests = requestsOf(b);
+    a.election.on('lost', () => ask('c'));
+    ask('b');
+    await on.until('b has tried', () => hasTried(requests));
+    await on.pass(LEASE_MS / 10);
+    if (on.table.record?.successor !== 'c') on.checker.violated('b took a lease that was meant for c');
+  }),
+
+  scenario('a datagram with the secret of an earlier term', async (on) => {
+    const { a, b, forge } = await pair(on);
+    const revealed = proofsOf(a);
+    a.stop.abort();
+    await on.until('b leads', on.leads(b));
+    const c = on.listener('c');
+    await on.pass(5 * LEASE_MS);
+    const requests = requestsOf(c);
+    const { term, beat } = await heartbeat(on);
+    forge({ term, beat: beat + 1, proof: { secret: revealed[0]!.secret, beat } });
+    await on.pass(LEASE_MS);
+    if (!hasTried(requests)) on.checker.violated('the scenario has tried nothing');
+    if (!on.leads(b)() || on.table.record?.term !== term) on.checker.violated('S11: a datagram cost b its lease');
+  }),
+
+  scenario('a leader reveals its secret after its clone has renewed', async (on) => {
+    const { a, b } = await pair(on);
+    const { term } = on.table.record!;
+    const requests = requestsOf(b);
+    a.election.on('lost', () => {
+      on.table.update((r) => ({ ...r!, beat: r!.beat + 1, mark: 'of the clone' }));
+    });
+    a.stop.abort();
+    await on.until('b has tried', () => hasTried(requests));
+    await on.pass(LEASE_MS / 10);
+    if (on.table.record?.term !== term) on.checker.violated('b took the lease of a clone that is still working');
+    if (on.table.fence?.term !== term) on.checker.violated('b fenced off a clone that still holds the lease');
+  }),
+
+  scenario('the first candidate to be woken loses the lease to the second', async (on) => {
+    const { a, b } = await pair(on);
+    const c = on.listener('c');
+    await on.pass(5 * LEASE_MS);
+    b.store.script = (kind) => (kind === 'acquire' ? { landsAfterMs: 500, answers: true } : undefined);
+    const requests = requestsOf(b);
+    a.stop.abort();
+    await on.until('c leads', on.leads(c), 400);
+    await on.pass(LEASE_MS);
+    if (!hasTried(requests)) on.checker.violated('the scenario has tried nothing');
+    if (on.table.record?.term !== 2) on.checker.violated(`c leads term ${on.table.record?.term}, and not term 2`);
+  }),
+
   scenario('a datagram that names a heartbeat', async (on) => {
     const { a, b, forge } = await pair(on);
     a.stop.abort();
@@ -206,9 +342,15 @@ export const WAKING = [
   }),
 
   scenario('a challenger accepts a hand-over without reading', async (on) => {
-    const { a, b } = await pair(on);
-    a.store.script = (kind) =>
-      kind === 'hand over' ? { landsAfterMs: 1, answers: true, answersAfterMs: LEASE_MS / 10 } : undefined;
+    const a = on.candidate('a'); // like an older build, it announces the hand-over without a proof
+    await on.until('a leads', on.leads(a));
+    const b = on.listener('b');
+    await on.pass(5 * LEASE_MS);
+    a.store.script = (kind) => {
+      if (kind !== 'hand over') return undefined;
+      forgerOf(on)({ term: 2, beat: 0 });
+      return { landsAfterMs: 1, answers: true, answersAfterMs: LEASE_MS / 10 };
+    };
     b.store.script = (kind) => (kind === 'renew' ? { landsAfterMs: 20, answers: true } : undefined);
     void b.election.challenge();
     await on.until('a hands over', () => on.table.record?.holder === 'b');
