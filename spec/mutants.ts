@@ -17,6 +17,8 @@ const NOTIFIED: Bounds = { ...PLAIN, NOTICES: 1 };
 const REVOKED: Bounds = { ...PLAIN, REVOKES: 1 };
 const CHALLENGED: Bounds = { ...PLAIN, CHALLENGES: 1 };
 const CLONED: Bounds = { ...PLAIN, CLONES: 1 };
+const PROVED: Bounds = { ...PLAIN, PROOFS: 1 };
+const PROVED_CLONE: Bounds = { ...PROVED, FAULTS: 0, CLONES: 1 };
 const LANES: Bounds = { LEASE: 2, REVISIONS: 4 };
 /** The bounds of the lane model. */
 const lanes = (number: number, name: string, more: Bounds = {}): ModelMutant => {
@@ -107,6 +109,25 @@ export const MUTANTS: readonly ModelMutant[] = [
     spin: NOTIFIED,
     quint: 'missed',
   },
+  { number: 410, name: 'a secret is not compared with the owner token', spin: PROVED, quint: 'not modelled' },
+  {
+    number: 411,
+    name: 'an acquisition by proof does not compare the heartbeat counter',
+    spin: PROVED_CLONE,
+    quint: 'not modelled',
+  },
+  {
+    number: 412,
+    name: 'the fence is raised together with an acquisition by proof',
+    spin: PROVED_CLONE,
+    quint: 'not modelled',
+  },
+  {
+    number: 413,
+    name: 'a challenger takes over by proof although its challenge is gone',
+    spin: { ...PROVED, REQUESTS: 3, CHALLENGES: 1 },
+    quint: 'not modelled',
+  },
   lanes(170, 'one plan revokes a lane and reassigns it'),
   lanes(171, 'a worker acknowledges a revoke before it has stopped'),
   lanes(175, 'the token of a lane is the term of the leader'),
@@ -136,6 +157,9 @@ export interface Configuration {
 export const FOR_CI: readonly Configuration[] = [
   { name: 'a challenge, unequal leases', bounds: { ...CHALLENGED, ...UNEQUAL }, slots: 24 },
   { name: 'expiry timers', bounds: NOTIFIED, slots: 25 },
+  { name: 'a proof and a revoke', bounds: { ...PROVED, REQUESTS: 3, REVOKES: 1 }, slots: 24 },
+  { name: 'a proof and a clone', bounds: PROVED_CLONE, slots: 24 },
+  { name: 'a proof and a challenge', bounds: { ...PROVED, REQUESTS: 3, CHALLENGES: 1 }, slots: 24 },
   { name: 'a clone', bounds: CLONED, slots: 24 },
   { name: 'a revoke', bounds: REVOKED, slots: 24 },
   { name: 'fenced writes', bounds: { ...PLAIN, WORKS: 1 }, slots: 24 },
@@ -152,6 +176,8 @@ export const FOR_CI: readonly Configuration[] = [
 export const FOR_NIGHT: readonly Configuration[] = [
   { name: 'a revoke and two faults', bounds: { ...REVOKED, FAULTS: 2 }, slots: 27 },
   { name: 'a clone and two faults', bounds: { ...CLONED, FAULTS: 2 }, slots: 26 },
+  { name: 'a proof, a challenge and unequal leases', bounds: { ...PROVED, ...UNEQUAL, CHALLENGES: 1 }, slots: 27 },
+  { name: 'a proof, a clone and a fault', bounds: { ...PROVED, CLONES: 1 }, slots: 26 },
   { name: 'five requests and two faults', bounds: { ...PLAIN, REQUESTS: 5, FAULTS: 2 }, slots: 27 },
   { name: 'a challenge, five requests', bounds: { ...PLAIN, REQUESTS: 5, CHALLENGES: 1 }, slots: 26 },
 ];

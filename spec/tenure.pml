@@ -22,6 +22,9 @@
 #ifndef NOTICES
 #define NOTICES 0
 #endif
+#ifndef PROOFS
+#define PROOFS 0        /* datagrams in which a holder reveals its secret */
+#endif
 #ifndef CLONES
 #define CLONES 0        /* 1: candidate 1 starts as a clone of candidate 0, with its memory, clock and requests in flight */
 #endif
@@ -92,6 +95,8 @@ typedef Candidate {
   byte request, requestAge, fate, shown;       /* the request in flight; once it is applied, its reply */
   bit old;                                     /* that request was sent before it was cloned */
   bit unproved;                                /* its term was cloned, and no renewal has been answered since */
+  byte confirmed;                              /* with PROOFS: the last beat that it saw in the record as its own */
+  byte proof;                                  /* how a proof lets it acquire the version it watches: RESIGNED or YIELDED */
   bit skew
 };
 Candidate me[2];
@@ -115,10 +120,16 @@ Late late[2];
 #define OVER 2
 #define UNCLEAR 3
 
+#define RESIGNED 1
+#define YIELDED 2
+
+/* A datagram with a holder's secret. It can arrive at any time and repeatedly. `proofHeir`: the challenge that it grants. */
+byte proofTerm, proofBeat, proofHeir;
+
 /* An expiry timer in the queue, and its age by the queue's clock. Once due, it can be delivered repeatedly. */
 byte noticeTerm, noticeBeat, noticeAttempt, noticeAge;
 
-byte requests, faults, revokes, challenges, notices, works, clones;   /* how many are spent */
+byte requests, faults, revokes, challenges, notices, works, clones, proofs;   /* how many are spent */
 byte fresh;                                    /* owner tokens are never reused */
 byte buried[2];                                /* this candidate's owner tokens up to here belong to dead processes */
 
@@ -174,6 +185,8 @@ hidden byte applied, mailing, drawn;
 #define S2(n) (!LEADS(n) || me[n].unproved || IS_MINE(me[n].term, me[n].attempt, NAME(n)) || \
   (term == me[n].term && attempt == me[n].attempt && holder == 0 && revoked && !dead))
 #define S5 (begunTerm <= fence)
+/* A leader that holds the lease is never fenced off. */
+#define UNFENCED(n) (!(LEADS(n) && IS_MINE(me[n].term, me[n].attempt, NAME(n))) || fence == me[n].term)
 #define S10(n) (!(LEADS(n) && me[n].term == settled[n]))
 /* A candidate that has left never leads through a challenge that it withdrew. */
 #define LEFT (holder == 0 || !((gone >> attempt) & 1))
@@ -201,10 +214,25 @@ inline tidy() {
   if :: IS_VOID_NOTICE -> noNotice() :: else fi
 }
 
-inline check() { tidy(); assert(S1); assert(S2(0)); assert(S2(1)); assert(S5); assert(S10(0)); assert(S10(1)); assert(LEFT) }
+inline check() {
+  tidy(); assert(S1); assert(S2(0)); assert(S2(1)); assert(S5); assert(S10(0)); assert(S10(1)); assert(LEFT);
+  assert(UNFENCED(0) && UNFENCED(1))
+}
 
 /* ---- Applying one write: its condition, its effect, and the check that the version increases ---- */
 inline vacate(isRevoked) { holder = 0; challenger = 0; revoked = isRevoked; dead = 0 }
+
+/* An acquisition by proof is also valid after the resignation. One that replaces a hand-over needs the challenge. */
+#ifdef VARIANT_411
+#define FITS_BEAT(b, how) (beat == b || how > 0)
+#else
+#define FITS_BEAT(b, how) (beat == b || (how == RESIGNED && beat > b && holder == 0 && !revoked))
+#endif
+#ifdef VARIANT_413
+#define FITS_CHALLENGE(a, how) true
+#else
+#define FITS_CHALLENGE(a, how) (how != YIELDED || challenger == a)
+#endif
 
 inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
   wasTerm = term; wasBeat = beat; wasHolder = holder; wasAttempt = attempt; applied = 0;
@@ -212,7 +240,7 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
 #ifdef VARIANT_4
   :: aKind == ACQUIRE && term == ofTerm ->
 #else
-  :: aKind == ACQUIRE && term == ofTerm && beat == ofBeat ->
+  :: aKind == ACQUIRE && term == ofTerm && FITS_BEAT(ofBeat, ofHeir) && FITS_CHALLENGE(ofAttempt, ofHeir) ->
 #endif
     applied = 1;
 #ifdef VARIANT_7
@@ -335,7 +363,7 @@ inline judge(n) {
 inline landOwn(n) {
   drawn = MARK(n);
   if
-  :: me[n].request == ACQUIRE -> land(ACQUIRE, n, me[n].watchTerm, me[n].watchBeat, me[n].bid, 0, drawn)
+  :: me[n].request == ACQUIRE -> land(ACQUIRE, n, me[n].watchTerm, me[n].watchBeat, me[n].bid, me[n].proof, drawn)
   :: me[n].request == RENEW -> land(RENEW, n, me[n].term, me[n].beat, me[n].attempt, DECLARES(n), drawn)
   :: me[n].request == RESIGN -> land(RESIGN, n, me[n].term, me[n].beat, me[n].attempt, 0, drawn)
   :: else -> land(HAND_OVER, n, me[n].term, 0, me[n].attempt, me[n].heir, drawn)
@@ -355,7 +383,7 @@ inline keepLate(i, aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
 inline abandon(i, n) {
   drawn = MARK(n);
   if
-  :: me[n].request == ACQUIRE -> keepLate(i, ACQUIRE, n, me[n].watchTerm, me[n].watchBeat, me[n].bid, 0, drawn)
+  :: me[n].request == ACQUIRE -> keepLate(i, ACQUIRE, n, me[n].watchTerm, me[n].watchBeat, me[n].bid, me[n].proof, drawn)
   :: me[n].request == RENEW -> keepLate(i, RENEW, n, me[n].term, me[n].beat, me[n].attempt, DECLARES(n), drawn)
   :: me[n].request == RESIGN -> keepLate(i, RESIGN, n, me[n].term, me[n].beat, me[n].attempt, 0, drawn)
   :: else -> keepLate(i, HAND_OVER, n, me[n].term, 0, me[n].attempt, me[n].heir, drawn)
@@ -368,12 +396,13 @@ inline unwatch(n) {
   me[n].watching = 0; me[n].watchFree = 0; me[n].watchTerm = 0; me[n].watchBeat = 0; me[n].watchHolder = 0;
   me[n].watchLender = 0; me[n].watchAge = 0
 }
-inline noBid(n) { me[n].bid = 0; me[n].bidAge = NEVER(n) }
+inline noBid(n) { me[n].bid = 0; me[n].bidAge = NEVER(n); me[n].proof = 0 }
+inline confirm(n) { me[n].confirmed = (PROOFS > 0 -> me[n].beat : 0) }
 
 /* A holder forgets a term that has ended. */
 inline forget(n) {
   me[n].term = 0; me[n].attempt = 0; me[n].beat = 0; me[n].age = NEVER(n); me[n].begun = 0; me[n].releasing = 0;
-  me[n].handed = 0; me[n].heir = 0;
+  me[n].handed = 0; me[n].heir = 0; me[n].confirmed = 0;
   me[n].unproved = 0; quiet(n); unwatch(n); noBid(n); me[n].asked = 0
 }
 inline settle(n, isSeen) {
@@ -385,7 +414,7 @@ inline settle(n, isSeen) {
 /* It holds the term. A hand-over starts no lease, so its age is beyond every lease. */
 inline take(n, ofTerm, ofAttempt, ofBeat, ofAge, isHanded) {
   forget(n); me[n].term = ofTerm; me[n].attempt = ofAttempt; me[n].beat = ofBeat; me[n].age = ofAge; me[n].handed = isHanded;
-  me[n].unproved = (ofAttempt <= common)
+  me[n].unproved = (ofAttempt <= common); confirm(n)
 }
 inline mail(ofTerm, ofBeat, ofAttempt) {
   if
@@ -406,13 +435,15 @@ inline mail(ofTerm, ofBeat, ofAttempt) {
 #else
 #define HANDED_AGE(n) NEVER(n)
 #endif
+/* A challenger cannot tell whether its own write or the leader's made it the holder. */
+#define HANDED_BY_PROOF(n) (me[n].proof == YIELDED && HANDED)
 /* A strongly consistent read; the time is taken after it returned. */
 inline look(n) {
   if
   :: holder == NAME(n) && me[n].bid > 0 && attempt == me[n].bid ->
     if
     :: FOREIGN(n) -> forget(n)                 /* a clone has begun to renew it */
-    :: else -> take(n, term, attempt, beat, SEEN_AGE(n), 0)
+    :: else -> wasHolder = HANDED_BY_PROOF(n); take(n, term, attempt, beat, SEEN_AGE(n), wasHolder)
     fi
 #if CHALLENGES > 0
   :: holder == NAME(n) && ASKED(n, attempt) && attempt != me[n].bid ->
@@ -470,6 +501,9 @@ inline contend(n) {
   :: else
   fi;
   ask(n, ACQUIRE);
+#ifdef VARIANT_412
+  if :: me[n].proof > 0 && fence <= me[n].watchTerm -> fence = me[n].watchTerm + 1; fenceMark = MARK(n) :: else fi;
+#endif
   mail(me[n].watchTerm + 1, 0, me[n].bid)
 }
 
@@ -487,7 +521,8 @@ inline receive(n) {
     wasTerm = me[n].watchTerm + 1;
 #endif
     wasAttempt = me[n].bid;
-    take(n, wasTerm, wasAttempt, 0, wasBeat, 0)
+    wasHolder = HANDED_BY_PROOF(n);
+    take(n, wasTerm, wasAttempt, 0, wasBeat, wasHolder)
   :: me[n].request == ACQUIRE && me[n].fate != LANDED -> quiet(n); noBid(n); unwatch(n)
   :: me[n].request == RENEW ->
     if :: !me[n].old -> me[n].unproved = 0 :: else fi;
@@ -499,7 +534,7 @@ inline receive(n) {
 #else
       me[n].age = me[n].requestAge;
 #endif
-      me[n].handed = 0; me[n].heir = me[n].shown; quiet(n)
+      me[n].handed = 0; me[n].heir = me[n].shown; confirm(n); quiet(n)
     :: else -> quiet(n)
     fi
   :: me[n].request == RESIGN || me[n].request == HAND_OVER ->
@@ -625,6 +660,37 @@ inline leave(n) {
 #define CHALLENGING(n)
 #endif
 
+/*
+ * A holder whose work has ended reveals its secret, and may or may not write its release afterwards. A standby that has
+ * read the term's owner token can check the secret, and then acquires at once.
+ */
+#if PROOFS > 0
+inline reveal(n, ofHeir) {
+  proofs++; me[n].releasing = 1; proofTerm = me[n].term; proofBeat = me[n].confirmed; proofHeir = ofHeir
+}
+inline hear(n) {
+  noBid(n); me[n].watchBeat = proofBeat; me[n].watchFree = 1; me[n].watchAge = 0;
+  if
+  :: proofHeir > 0 -> me[n].proof = YIELDED; me[n].bid = proofHeir; me[n].bidAge = 0
+  :: else -> me[n].proof = RESIGNED
+  fi
+}
+#define MAY_REVEAL(n) (proofs < PROOFS && !STANDBY(n) && IDLE(n) && !me[n].releasing)
+#ifdef VARIANT_410
+#define GUESSING :: atomic { proofs < PROOFS && holder > 0 -> d_step { proofs++; proofTerm = term; proofBeat = beat } }
+#else
+#define GUESSING
+#endif
+#define PROVING(n) \
+  GUESSING \
+  :: atomic { MAY_REVEAL(n) -> d_step { reveal(n, 0); check() } } \
+  :: atomic { MAY_REVEAL(n) && me[n].heir > 0 -> d_step { reveal(n, me[n].heir); check() } } \
+  :: atomic { STANDBY(n) && MAY_ASK(n) && proofTerm > 0 && me[n].watchTerm == proofTerm && me[n].watchHolder > 0 && \
+              (proofHeir == 0 || ASKED(n, proofHeir)) -> d_step { hear(n); contend(n); check() } }
+#else
+#define PROVING(n)
+#endif
+
 /* Candidate 1 becomes a clone of candidate 0, with its request in flight. Both know an earlier raise. */
 #if CLONES > 0
 #define AWAKE(n) (n == 0 || clones > 0)
@@ -632,12 +698,14 @@ inline leave(n) {
 inline copyOffice() {
   me[1].term = me[0].term; me[1].attempt = me[0].attempt; me[1].beat = me[0].beat; me[1].age = me[0].age;
   me[1].begun = me[0].begun; me[1].releasing = me[0].releasing; me[1].handed = me[0].handed; me[1].heir = me[0].heir;
+  me[1].confirmed = me[0].confirmed;
   settled[1] = settled[0]; settledSeen[1] = settledSeen[0]; me[1].skew = me[0].skew
 }
 inline copyWatch() {
   me[1].watching = me[0].watching; me[1].watchFree = me[0].watchFree; me[1].watchTerm = me[0].watchTerm;
   me[1].watchBeat = me[0].watchBeat; me[1].watchHolder = me[0].watchHolder; me[1].watchLender = me[0].watchLender;
-  me[1].watchAge = me[0].watchAge; me[1].bid = me[0].bid; me[1].bidAge = me[0].bidAge; me[1].asked = me[0].asked
+  me[1].watchAge = me[0].watchAge; me[1].bid = me[0].bid; me[1].bidAge = me[0].bidAge; me[1].asked = me[0].asked;
+  me[1].proof = me[0].proof
 }
 inline copyRequest() {
   me[0].old = (me[0].request != NONE); me[1].old = me[0].old;
@@ -663,6 +731,7 @@ inline makeClone() {
   :: atomic { STANDBY(n) && MAY_ASK(n) && me[n].watching && me[n].watchHolder > 0 && WATCHED_OUT(n) -> \
        d_step { requests++; land(EXPIRE, n, me[n].watchTerm, me[n].watchBeat, 0, 0, 0); check() } } \
   CHALLENGING(n) \
+  PROVING(n) \
   :: atomic { !STANDBY(n) && MAY_ASK(n) && !me[n].releasing && (!me[n].begun || HAS_LEASE(n)) -> \
        MAIL_OR_NOT; d_step { me[n].beat++; ask(n, RENEW); mail(me[n].term, me[n].beat, me[n].attempt); DONE } } \
   :: atomic { !STANDBY(n) && IDLE(n) && !me[n].begun && !me[n].releasing && HAS_LEASE(n) -> d_step { begin(n); check() } } \
