@@ -186,7 +186,7 @@ hidden byte applied, mailing, drawn;
   (term == me[n].term && attempt == me[n].attempt && holder == 0 && revoked && !dead))
 #define S5 (begunTerm <= fence)
 /* A leader that holds the lease is never fenced off. */
-#define UNFENCED(n) (!(LEADS(n) && IS_MINE(me[n].term, me[n].attempt, NAME(n))) || fence == me[n].term)
+#define K4(n) (!(LEADS(n) && IS_MINE(me[n].term, me[n].attempt, NAME(n))) || fence == me[n].term)
 #define S10(n) (!(LEADS(n) && me[n].term == settled[n]))
 /* A candidate that has left never leads through a challenge that it withdrew. */
 #define LEFT (holder == 0 || !((gone >> attempt) & 1))
@@ -216,7 +216,7 @@ inline tidy() {
 
 inline check() {
   tidy(); assert(S1); assert(S2(0)); assert(S2(1)); assert(S5); assert(S10(0)); assert(S10(1)); assert(LEFT);
-  assert(UNFENCED(0) && UNFENCED(1))
+  assert(K4(0)); assert(K4(1))
 }
 
 /* ---- Applying one write: its condition, its effect, and the check that the version increases ---- */

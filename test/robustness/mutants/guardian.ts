@@ -123,7 +123,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
   {
     number: 275,
     name: 'an announced release is read before it is acquired',
-    breaks: 'b leads before a has its answer',
+    breaks: 'to acquire the lease, b sent',
     patches: [acquisition('const named = this.#pause.named();', 'const named = this.#pause.named() && undefined;')],
     by: { scenario: 'the next candidate takes a released lease without reading' },
   },

@@ -168,9 +168,12 @@ export const WAKING = [
     a.store.script = (kind) =>
       kind === 'resign' ? { landsAfterMs: 1, answers: true, answersAfterMs: LEASE_MS / 10 } : undefined;
     b.store.script = (kind) => (kind === 'acquire' ? { landsAfterMs: 20, answers: true } : undefined);
+    let requests: string[] = [];
+    a.election.on('lost', () => {
+      requests = requestsOf(b);
+    });
     a.stop.abort();
     await on.until('a releases the lease', () => on.table.record?.holder !== a.id);
-    const requests = requestsOf(b);
     await on.until('b leads before a has its answer', on.leads(b), 50);
     const found = requests.join(', ');
     if (found !== 'acquire applied, raise applied') on.checker.violated(`to acquire the lease, b sent ${found}`);
