@@ -2,7 +2,7 @@
 import { type App, Duration, RemovalPolicy, Stack, type StackProps, Validations } from 'aws-cdk-lib';
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { IVpc } from 'aws-cdk-lib/aws-ec2';
-import { ContainerImage, FargateTaskDefinition, LogDrivers } from 'aws-cdk-lib/aws-ecs';
+import { ContainerImage, FargateTaskDefinition, LinuxParameters, LogDrivers } from 'aws-cdk-lib/aws-ecs';
 import { type IEventBus, Rule } from 'aws-cdk-lib/aws-events';
 import { LambdaFunction } from 'aws-cdk-lib/aws-events-targets';
 import { Grant, type IManagedPolicy } from 'aws-cdk-lib/aws-iam';
@@ -33,6 +33,7 @@ export class BillingStack extends Stack {
     task.addContainer('billing', {
       image: ContainerImage.fromRegistry('public.ecr.aws/example/billing'),
       environment: { WORK_TABLE: work.tableName },
+      linuxParameters: new LinuxParameters(this, 'Init', { initProcessEnabled: true }),
       logging: LogDrivers.awsLogs({ streamPrefix: 'billing' }),
     });
     billing.connect(task);

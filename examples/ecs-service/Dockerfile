@@ -16,5 +16,5 @@ USER node
 EXPOSE 8080
 HEALTHCHECK --interval=10s --timeout=3s --start-period=10s --retries=3 \
     CMD ["node", "-e", "fetch('http://127.0.0.1:8080/health').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
-# The list form: node is the container's first process and gets SIGTERM itself, which a shell would not pass on.
+# The list form, because a shell would not pass SIGTERM on. stack.ts adds an init process, as `docker run --init` does.
 CMD ["node", "server.mjs"]

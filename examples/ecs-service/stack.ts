@@ -3,7 +3,14 @@ import { fileURLToPath } from 'node:url';
 import { Duration, Stack, type StackProps } from 'aws-cdk-lib';
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { Vpc } from 'aws-cdk-lib/aws-ec2';
-import { Cluster, ContainerImage, FargateService, FargateTaskDefinition, LogDrivers } from 'aws-cdk-lib/aws-ecs';
+import {
+  Cluster,
+  ContainerImage,
+  FargateService,
+  FargateTaskDefinition,
+  LinuxParameters,
+  LogDrivers,
+} from 'aws-cdk-lib/aws-ecs';
 import type { Construct } from 'constructs';
 import { ServerlessElection } from 'tenure/cloud';
 
@@ -18,6 +25,7 @@ export class OrdersStack extends Stack {
     task.addContainer('orders', {
       image: ContainerImage.fromAsset(fileURLToPath(new URL('.', import.meta.url))), // the folder of the Dockerfile
       environment: { WORK_TABLE: work.tableName },
+      linuxParameters: new LinuxParameters(this, 'Init', { initProcessEnabled: true }), // allows a guardian
       logging: LogDrivers.awsLogs({ streamPrefix: 'orders' }),
       portMappings: [{ containerPort: 8080 }],
       stopTimeout: Duration.seconds(30), // longer than a heartbeat (3 s) plus one order

@@ -368,7 +368,7 @@ export class Election implements AsyncDisposable {
     await this.#candidate.close(); // a leadership may have started while the campaign was stopping
     this.#candidate.idle('closed');
     await this.#roster?.left();
-    this.#context.guardian?.close();
+    await this.#context.guardian?.close();
     this.#context.clientHandle?.release();
   }
 

@@ -7,9 +7,15 @@ import { GUARDIAN_PROGRAM } from '../../lib/election/guardian/guardian-program.j
 export function guardiansOf(pids: ReadonlySet<number>): number[] {
   const running = entriesOf('/proc').filter((name) => /^\d+$/.test(name));
   return running.map(Number).filter((pid) => {
-    const [, flag, program, parent] = argumentsOf(pid);
+    const [flag, program, parent] = argumentsOf(pid).slice(-5);
     return flag === '-e' && program === GUARDIAN_PROGRAM && pids.has(Number(parent));
   });
+}
+
+/** The pids of a process's children, including zombies. */
+export function childrenOf(parent: number): number[] {
+  const isChild = (pid: string) => /^\d+$/.test(pid) && textOf(`/proc/${pid}/status`).includes(`\nPPid:\t${parent}\n`);
+  return entriesOf('/proc').filter(isChild).map(Number);
 }
 
 /** Waits up to `limitMs` for those guardians to exit, and returns the ones that remain. */
@@ -30,11 +36,14 @@ function entriesOf(folder: string): string[] {
   }
 }
 
+/** Ends with an empty string. */
+export const argumentsOf = (pid: number): string[] => textOf(`/proc/${pid}/cmdline`).split('\0');
+
 /** Empty for a process that has just exited. */
-function argumentsOf(pid: number): string[] {
+function textOf(file: string): string {
   try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+    return readFileSync(file, 'utf8');
   } catch {
-    return [];
+    return '';
   }
 }

@@ -1,10 +1,14 @@
 /** Starts the deadline enforcer, sends it deadlines, and restarts it if it is killed. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { helperEnvironment, reap, unrefChild } from '../../base/helper-process.js';
 import { programBeside } from '../../base/thread.js';
 import { hostMs } from '../../local/process/host-clock.js';
 
 const PROGRAM = programBeside(import.meta.url, 'deadline-enforcer');
+
+/** TypeScript source, and a package in one of Yarn's archives, can be read only through this process's loaders. */
+const NEEDS_LOADERS = PROGRAM.endsWith('.ts') || process.versions.pnp !== undefined;
 
 /** The delay before a restart, which prevents a tight crash loop. */
 const RESTART_DELAY_MS = 200;
@@ -41,10 +45,12 @@ export class DeadlineEnforcerClient {
 
   /** Starts the enforcer ahead of its first use. */
   start(): void {
-    // Detached, so that Ctrl-C in the terminal does not reach it.
-    const enforcer = spawn(process.execPath, [...process.execArgv, PROGRAM], {
-      detached: true,
+    const env = helperEnvironment();
+    const enforcer = spawn(process.execPath, [...(NEEDS_LOADERS ? process.execArgv : []), PROGRAM], {
+      detached: true, // so that Ctrl-C in the terminal does not reach it
       stdio: ['pipe', 'pipe', 'inherit'],
+      // Bun would load the `.env` file and the preloads of the current folder.
+      ...(NEEDS_LOADERS ? { env: { ...env, NODE_OPTIONS: process.env.NODE_OPTIONS } } : { env, cwd: '/' }),
     });
     this.#process = enforcer;
     const restart = () => {
@@ -56,8 +62,7 @@ export class DeadlineEnforcerClient {
     enforcer.on('error', restart);
     enforcer.stdin.on('error', () => {}); // its exit is handled above
     createInterface({ input: enforcer.stdout }).on('line', (line) => this.#acknowledge(Number(line)));
-    enforcer.unref();
-    for (const stream of [enforcer.stdin, enforcer.stdout]) (stream as unknown as { unref(): void }).unref();
+    unrefChild(enforcer);
     for (const message of [...this.#messages.values()].sort((a, b) => a.n - b.n)) this.#send(message);
   }
 
@@ -78,9 +83,12 @@ export class DeadlineEnforcerClient {
     this.#send({ n: this.#sent, group });
   }
 
+  /** Ends the enforcer. It first kills any group that still has a deadline. */
   close(): void {
     this.#closed = true;
     this.#process?.stdin?.end();
+    if (this.#messages.size === 0) void reap(this.#process);
+    else this.#process?.ref();
   }
 
   #send(message: DeadlineMessage): void {

@@ -4,6 +4,7 @@ import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT } from '../failure.js';
+import { zombieCheck } from './zombies.js';
 
 /**
  * The shell waits for a line on descriptor 3 before it execs the command. The line is sent once the group's deadline is
@@ -86,7 +87,12 @@ export class ProcessGroup {
   }
 
   async #goneWithin(ms: number): Promise<boolean> {
+    const hasOnlyZombies = zombieCheck(this.pid);
     for (const until = performance.now() + ms; this.isAlive(); await sleep(POLL_EVERY_MS)) {
+      if (hasOnlyZombies()) {
+        this.signal('SIGKILL'); // in case a process was started during the check
+        return true;
+      }
       if (performance.now() >= until) return false;
     }
     return true;

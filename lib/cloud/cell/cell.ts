@@ -6,6 +6,7 @@ import {
   type ContainerDefinition,
   ContainerImage,
   type ICluster,
+  LinuxParameters,
   LogDrivers,
   type TaskDefinition,
 } from 'aws-cdk-lib/aws-ecs';
@@ -166,6 +167,7 @@ export class Cell extends Construct implements IConnectable {
       command: ['serve', '--emf', ...Object.entries(options).flatMap(([name, value]) => [`--${name}`, value])],
       essential: true,
       readonlyRootFilesystem: true,
+      linuxParameters: new LinuxParameters(task, 'GatewayInit', { initProcessEnabled: true }),
       portMappings: [...ports.map(({ port }) => port), ADMIN_PORT].map((containerPort) => ({ containerPort })),
       healthCheck: {
         command: ['CMD', 'node', '-e', isHealthy],

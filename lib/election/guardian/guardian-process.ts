@@ -5,6 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
+import { networkHelperSettings, reap, unrefChild } from '../../base/helper-process.js';
 import type { SignedRequest } from '../../dynamo/signed-request.js';
 import { EXIT_PARENT_INVISIBLE, GUARDIAN_PROGRAM } from './guardian-program.js';
 
@@ -26,8 +27,8 @@ function whyUnsupported(): string | undefined {
   if (process.platform === 'win32') return 'Windows does not report when a parent process has ended';
   if (process.pid === 1) return 'this process is PID 1 of its container, so all others end with it';
   if (process.env.AWS_LAMBDA_FUNCTION_NAME) return 'a Lambda function is frozen with all of its processes';
-  if (/^node/.test(basename(process.execPath))) return undefined;
-  return `this program is run by ${process.execPath}, which is not Node`; // spawning it might start this program again
+  if (/^(node|bun(\.exe)?$)/.test(basename(process.execPath))) return undefined;
+  return `this program is run by ${process.execPath}, which is not Node or Bun`; // spawning it might start this program again
 }
 
 class GuardianProcess {
@@ -55,13 +56,11 @@ class GuardianProcess {
     return this.#lastKey;
   }
 
-  /** Unregisters an election. The guardian exits after the last one. */
-  unregister(key: number): void {
+  /** Unregisters an election. After the last one, resolves when the guardian has ended. */
+  async unregister(key: number): Promise<void> {
     this.setOrders(key, undefined);
     this.#onFailure.delete(key);
-    if (this.#onFailure.size > 0) return;
-    this.#child?.stdin?.end();
-    this.#child = undefined;
+    if (this.#onFailure.size === 0) await this.#stop();
   }
 
   /** Sets the request to send for this election if this process dies. Undefined clears it. */
@@ -87,12 +86,12 @@ class GuardianProcess {
       return;
     }
     try {
-      const child = spawn(process.execPath, ['-e', GUARDIAN_PROGRAM, `${process.pid}`, pidNamespace()], {
+      const { options, env } = networkHelperSettings();
+      const child = spawn(process.execPath, [...options, '-e', GUARDIAN_PROGRAM, `${process.pid}`, pidNamespace()], {
         detached: true, // its own session, so that signals to our process group do not reach it
         cwd: '/',
         stdio: ['pipe', 'ignore', 'ignore'],
-        // The guardian must not inherit the application's preloads or coverage settings.
-        env: { ...process.env, NODE_OPTIONS: '', NODE_V8_COVERAGE: '' },
+        env,
       });
       this.#child = child;
       // The next heartbeat starts a new guardian, unless that would fail in the same way.
@@ -106,13 +105,25 @@ class GuardianProcess {
       child.on('error', ({ message }) => failed(message));
       child.on('exit', (code) => failed(whyEnded(code)));
       child.stdin.on('error', onGone).on('close', onGone);
-      child.unref();
-      (child.stdin as unknown as { unref(): void }).unref();
+      unrefChild(child);
+      process.off('beforeExit', this.#stopIfIdle).on('beforeExit', this.#stopIfIdle);
       for (const line of [this.#group, ...this.#orders.values()]) child.stdin.write(line);
     } catch (error) {
       this.#fail((error as Error).message); // for example, Node's permission model forbids child processes
     }
   }
+
+  #stop(): Promise<void> {
+    const child = this.#child;
+    this.#child = undefined;
+    process.off('beforeExit', this.#stopIfIdle);
+    return reap(child);
+  }
+
+  /** For a program that ends without closing its elections. */
+  readonly #stopIfIdle = (): void => {
+    if (this.#orders.size === 0) void this.#stop();
+  };
 
   #fail(why: string): void {
     this.#failure = why;

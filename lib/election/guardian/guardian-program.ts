@@ -54,6 +54,7 @@ process.stdin.on('data', (chunk) => {
     if (key === undefined) group = first;
     else if (request) requests.set(key, { ...request, wake, usefulUntil: performance.now() + leaseMs });
     else requests.delete(key);
+    if (request) warmUp(request);
   }
 });
 process.stdin.on('error', () => {});
@@ -81,8 +82,8 @@ checkParent(CHECK_EVERY_MS);
 
 async function releaseAll() {
   setTimeout(() => process.exit(), GIVE_UP_MS); // if anything hangs, let the lease expire
-  while (group && killGroup(group)) await pause(5);
-  await Promise.all([...requests.values()].map(deliver));
+  for (let tries = 0; group && killGroup(group) && !(tries > 1 && hasOnlyZombies(group)); tries += 1) await pause(5);
+  await Promise.allSettled([...requests.values()].map(deliver));
   process.exit();
 }
 
@@ -99,6 +100,39 @@ function killGroup(group) {
   }
 }
 
+/** Without an init process nobody reaps the group, so it never disappears. As in lib/cli/process/zombies.ts. */
+function hasOnlyZombies(group) {
+  const { existsSync, readdirSync, readFileSync } = require('node:fs');
+  if (!existsSync('/proc/self/stat')) return false;
+  const members = readdirSync('/proc').flatMap((pid) => {
+    try {
+      const stat = /^\d+$/.test(pid) ? readFileSync('/proc/' + pid + '/stat', 'latin1') : '';
+      const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+      return Number(fields[2]) === group ? [fields[0] === 'Z' && fields[17] === '1'] : [];
+    } catch {
+      return [];
+    }
+  });
+  return members.length > 0 && members.every(Boolean);
+}
+
+let isWarm = false;
+/** Loads and runs the code of a release once, against a stream in memory. Otherwise that would be most of a failover. */
+function warmUp({ protocol, headers, body, tls }) {
+  if (isWarm) return;
+  isWarm = true;
+  const ignore = () => {};
+  try {
+    const { Duplex } = require('node:stream');
+    const connection = new Duplex({ read: ignore, write: (chunk, encoding, written) => written() });
+    connection.push('HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 2\r\n\r\n{}');
+    exchange(require('node:http'), { method: 'POST', headers, createConnection: () => connection }, body).catch(ignore);
+    require('node:dgram').createSocket('udp4').close();
+    require('node:dns');
+    if (protocol === 'https:') require('node:https'), require('node:tls').createSecureContext(tls); // parses the root certificates
+  } catch {}
+}
+
 async function deliver(request) {
   for (let pauseMs = 25; ; pauseMs *= 2) {
     // Use our own timer: after a connection reset, Node may report neither an error nor a timeout.
@@ -112,12 +146,16 @@ async function deliver(request) {
 /** Resolves with the response, or with undefined after a transient failure. */
 async function send({ protocol, hostname, port, path, headers, body, tls, proxy }) {
   const secure = protocol === 'https:';
-  const { request } = require(secure ? 'node:https' : 'node:http');
   const socket = proxy && (await tunnel(new URL(proxy), hostname + ':' + (port || (secure ? 443 : 80))));
   const connected = socket && (secure ? require('node:tls').connect({ servername: hostname, ...tls, socket }) : socket);
+  const options = { method: 'POST', protocol, hostname, port, path, headers, ...tls };
+  const route = connected && { agent: false, createConnection: () => connected };
+  return exchange(require(secure ? 'node:https' : 'node:http'), { ...options, ...route }, body);
+}
+
+function exchange({ request }, options, body) {
   return new Promise((resolve, reject) => {
-    const options = { method: 'POST', protocol, hostname, port, path, headers, ...tls };
-    const sent = request({ ...options, ...(connected && { agent: false, createConnection: () => connected }) }, (response) => {
+    const sent = request(options, (response) => {
       let responseBody = '';
       response.setEncoding('utf8').on('data', (chunk) => (responseBody += chunk)).on('error', reject);
       response.on('end', () => {
@@ -137,7 +175,7 @@ async function wakeOthers({ election, to }, { term, beat }) {
       const text = ['tenure-wake', election, term.N, beat.N, turn].join(' ');
       socket.on('error', sent).send(text, port, host, sent);
     });
-  await Promise.all(to.map(wakeOne));
+  await Promise.allSettled(to.map(wakeOne));
 }
 
 /** A connection through the client's proxy. */

@@ -31,7 +31,7 @@ export interface Guardian {
   /** Clears the write, because the term is over. */
   forget(): void;
   /** Called when the election closes. */
-  close(): void;
+  close(): void | Promise<void>;
 }
 
 /** The election to guard, and how to reach its table. */
@@ -79,11 +79,12 @@ export class ProcessGuardian implements Guardian {
     if (this.#key !== undefined && !this.#failed) guardianProcess?.setOrders(this.#key, undefined);
   }
 
-  close(): void {
+  async close(): Promise<void> {
+    const key = this.#key;
     this.#settled = this.#requested;
     this.#request = undefined;
-    if (this.#key !== undefined) guardianProcess?.unregister(this.#key);
     this.#key = undefined;
+    if (key !== undefined) await guardianProcess?.unregister(key);
   }
 
   async #sign(write: CrashReleaseWrite, number: number): Promise<void> {

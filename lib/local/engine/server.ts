@@ -112,6 +112,7 @@ async function startOn(host: string, port: number, options: ServerOptions): Prom
   let failure: string | undefined;
   const server = new Subprocess(file, args, {
     detached,
+    env: Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('AWS_'))), // it needs no credentials
     maxOutputChars: MAX_OUTPUT_CHARS,
     onError: (error) => {
       failure = error.message;

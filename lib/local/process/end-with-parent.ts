@@ -5,7 +5,7 @@
  * whose write end only this process holds, and treats end-of-file as the death of this process.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import type { Socket } from 'node:net';
+import { reap, unrefChild } from '../../base/helper-process.js';
 
 // The reaper ignores signals because it must outlive its parent. It still exits when the pipe closes. It sends SIGKILL,
 // the only signal that also ends a stopped process.
@@ -23,7 +23,7 @@ for pid in $pids; do kill -s KILL -- "$pid"; done
 `;
 
 const tied = new Set<number>();
-let pipe: Socket | undefined;
+let reaper: ChildProcess | undefined;
 
 /**
  * Kills `child`, or its whole process group, when this process exits. Call it right after `spawn`. It does not keep the
@@ -32,26 +32,28 @@ let pipe: Socket | undefined;
 export function endWithParent(child: ChildProcess, { group = false } = {}): void {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
   const pid = group ? -child.pid : child.pid;
-  pipe ??= startReaper();
+  reaper ??= startReaper();
   tied.add(pid);
-  pipe.write(`+${pid}\n`);
+  reaper.stdin?.write(`+${pid}\n`);
   // Deregister promptly, because the system may reuse the pid. A group can outlive its leader, and then holds its pipes.
   child.once(group ? 'close' : 'exit', () => {
     tied.delete(pid);
-    pipe?.write(`-${pid}\n`);
+    if (tied.size > 0) return void reaper?.stdin?.write(`-${pid}\n`);
+    void reap(reaper);
+    reaper = undefined;
   });
 }
 
-function startReaper(): Socket {
+function startReaper(): ChildProcess {
   // In its own session, the reaper receives neither Ctrl-C nor the hang-up of a closing terminal.
-  const reaper = spawn('sh', ['-c', SCRIPT], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
-  const stdin = reaper.stdin as Socket;
+  const env = { PATH: process.env.PATH };
+  const started = spawn('sh', ['-c', SCRIPT], { detached: true, stdio: ['pipe', 'ignore', 'ignore'], env });
   const forget = () => {
-    if (pipe === stdin) pipe = undefined;
+    if (reaper === started) reaper = undefined;
   };
-  reaper.on('error', forget).on('exit', forget).unref();
-  stdin.on('error', forget).unref();
+  started.on('error', forget).on('exit', forget).stdin.on('error', forget);
+  unrefChild(started);
   // If an earlier reaper was killed, the new one takes over its pids.
-  for (const pid of tied) stdin.write(`+${pid}\n`);
-  return stdin;
+  for (const pid of tied) started.stdin.write(`+${pid}\n`);
+  return started;
 }

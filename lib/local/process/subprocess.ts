@@ -1,9 +1,9 @@
 /** The process harness of the engines, the demo, the benchmarks and the tests. */
 import { type ChildProcess, type IOType, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import type { Socket } from 'node:net';
 import { isatty } from 'node:tty';
 import { stripVTControlCharacters } from 'node:util';
+import { unrefChild } from '../../base/helper-process.js';
 import { endWithParent } from './end-with-parent.js';
 
 const WAIT_TIMEOUT_MS = 120_000;
@@ -198,8 +198,7 @@ export class Subprocess<Message = never, Command = never> {
 
   /** Stops the process and its pipes from keeping our event loop alive. */
   unref(): void {
-    this.child.unref();
-    for (const pipe of [this.child.stdout, this.child.stderr]) (pipe as Socket | null)?.unref();
+    unrefChild(this.child);
   }
 
   #collect(stream: 'out' | 'err', maxChars: number | undefined): void {

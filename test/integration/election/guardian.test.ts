@@ -7,6 +7,7 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect } from 'vitest';
+import { openUdp } from '../../../lib/base/udp.js';
 import { GUARDIAN_PROGRAM } from '../../../lib/election/guardian/guardian-program.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
@@ -162,6 +163,14 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     await sendsAndEnds(`${silentOnce}\n${GUARDIAN_PROGRAM}`);
   });
 
+  test('an address that cannot be sent to does not keep a guardian from waking the others', async ({ scene }) => {
+    const hints: string[] = [];
+    const standby = await openUdp({}, (bytes) => hints.push(bytes.toString()));
+    scene.afterwards(() => standby.close());
+    await sendsAndEnds(GUARDIAN_PROGRAM, [0, standby.port]);
+    expect(await until('a hint', () => hints[0])).toBe('tenure-wake billing 3 7 1');
+  });
+
   test('the end of a leading worker thread is not a crash, so the lease must expire', async ({ scene }) => {
     const one = await leader(scene, { inThread: true });
     one.suffer('end the thread');
@@ -200,9 +209,10 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
   });
 });
 
-/** Runs a guardian whose parent is dead. It must send its request and exit. */
-async function sendsAndEnds(program: string): Promise<void> {
-  const server = createServer((_, response) => response.writeHead(400).end());
+/** Runs a guardian whose parent is dead. It must send its request and exit. @param ports those of the standbys to wake */
+async function sendsAndEnds(program: string, ports: readonly number[] = []): Promise<void> {
+  const released = JSON.stringify({ Attributes: { term: { N: '3' }, beat: { N: '7' } } });
+  const server = createServer((_, response) => response.end(released));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const dead = '4194305'; // above all pids
   const child = spawn(process.execPath, ['-e', program, dead, readlinkSync('/proc/self/ns/pid')], {
@@ -213,7 +223,8 @@ async function sendsAndEnds(program: string): Promise<void> {
   const ended = new Promise((resolve) => child.once('exit', () => resolve('ended')));
   const { port } = server.address() as AddressInfo;
   const request = { protocol: 'http:', hostname: '127.0.0.1', port, path: '/', headers: {}, body: '' };
-  child.stdin.write(`${JSON.stringify({ key: 1, request, leaseMs: 60_000 })}\n`);
+  const wake = { election: 'billing', to: ports.map((port) => ({ host: '127.0.0.1', port })) };
+  child.stdin.write(`${JSON.stringify({ key: 1, request, leaseMs: 60_000, wake })}\n`);
   expect(await Promise.race([asked, ended])).toBe('asked');
   await ended;
   server.close();
