@@ -6,6 +6,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { toItem } from '../lib/dynamo/item.js';
+import { sendCommand } from '../lib/dynamo/send.js';
 import type { Leadership } from '../lib/index.js';
 import type { Handler } from '../lib/workforce/index.js';
 
@@ -13,12 +14,11 @@ import type { Handler } from '../lib/workforce/index.js';
 export const work: Handler = ({ payload }) => payload;
 
 const EVERY_MS = 5_000;
-let client: DynamoDBClient | undefined;
+const client = new DynamoDBClient({});
 
 export async function lead(leadership: Leadership): Promise<void> {
   const isScheduled = ['scheduled', 'duty'].includes(process.env.TENURE_MODE ?? 'always');
   if (!process.env.WORK_TABLE) return isScheduled ? undefined : aborted(leadership);
-  client ??= new DynamoDBClient({}); // created lazily, because a standby never needs it
   while (!leadership.signal.aborted) {
     const { Key, ExpressionAttributeValues, ...step } = leadership.fence.stamp({
       TableName: process.env.WORK_TABLE,
@@ -30,7 +30,7 @@ export async function lead(leadership: Leadership): Promise<void> {
     // The document client would take `new UpdateCommand(stamped)`, but loading it would slow every cold start.
     const raw = { ...step, Key: toItem(Key), ExpressionAttributeValues: toItem(ExpressionAttributeValues) };
     try {
-      await client.send(new UpdateItemCommand(raw), { abortSignal: leadership.signal });
+      await sendCommand(client, new UpdateItemCommand(raw), { signal: leadership.signal });
       if (isScheduled) return;
       await wait(EVERY_MS, undefined, { signal: leadership.signal });
     } catch (error) {

@@ -1,7 +1,11 @@
 /** Publishes events to EventBridge. */
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge';
+import { sendOrResend } from '../../lib/dynamo/resend.js';
 import { EVENT_SOURCE } from '../../lib/names/leadership-events.js';
 import type { Logger } from './telemetry.js';
+
+/** The deadline of one request. Events are published in order, so a stalled request holds up all later ones. */
+const TIMEOUT_MS = 3_000;
 
 interface BusEvent {
   readonly type: string;
@@ -15,7 +19,8 @@ export function busOf(EventBusName: string, logger: Logger): (event: BusEvent) =
   const bus = new EventBridgeClient({});
   return async ({ type, detail }) => {
     const entry = { Source: EVENT_SOURCE, DetailType: type, Detail: JSON.stringify(detail), Time: new Date(detail.at) };
-    const { Entries = [] } = await bus.send(new PutEventsCommand({ Entries: [{ EventBusName, ...entry }] }));
+    const command = new PutEventsCommand({ Entries: [{ EventBusName, ...entry }] });
+    const { Entries = [] } = await sendOrResend(bus, command, TIMEOUT_MS);
     const { ErrorCode, ErrorMessage } = Entries[0] ?? {};
     if (ErrorCode !== undefined) throw Object.assign(new Error(`${ErrorCode}: ${ErrorMessage}`), { name: ErrorCode });
     // The dashboard's leader history queries these lines.

@@ -1,15 +1,17 @@
 /** The dead-letter queue of a function. */
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
+import { sendOrResend } from '../../lib/dynamo/resend.js';
 import { ENVIRONMENT } from '../../lib/names/environment.js';
 import { sendMalformed } from '../../lib/serverless/dead-letters.js';
 import { required } from './environment.js';
 import { type Logger, ownSink } from './telemetry.js';
 
-/** Created on first use, because malformed input is rare. */
-let sqs: SQSClient | undefined;
+/** The deadline of one request. Two fit in the shortest timeout of the functions, the watchdog's 10 s. */
+const TIMEOUT_MS = 3_000;
 
 /** Returns a function that logs and counts malformed input, and sends it to the dead-letter queue with the reason. */
 export function deadLettersOf(source: string, logger: Logger): (input: unknown, reason: string) => Promise<void> {
+  const sqs = new SQSClient({});
   return async (input, reason) => {
     logger.warn('Sending malformed input to the dead-letter queue', { reason: reason.slice(0, 1_000) });
     await sendMalformed(
@@ -18,14 +20,12 @@ export function deadLettersOf(source: string, logger: Logger): (input: unknown, 
           name,
           { DataType: 'String', StringValue: value },
         ]);
-        sqs ??= new SQSClient({});
-        await sqs.send(
-          new SendMessageCommand({
-            QueueUrl: required(ENVIRONMENT.deadLetterQueue),
-            MessageBody: body,
-            MessageAttributes: Object.fromEntries(texts),
-          }),
-        );
+        const command = new SendMessageCommand({
+          QueueUrl: required(ENVIRONMENT.deadLetterQueue),
+          MessageBody: body,
+          MessageAttributes: Object.fromEntries(texts),
+        });
+        await sendOrResend(sqs, command, TIMEOUT_MS);
       },
       input,
       source,

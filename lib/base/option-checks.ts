@@ -53,6 +53,14 @@ export function badOption(what: string, expected: string, found: unknown): Tenur
 export const isElectionName = (name: unknown): name is string =>
   typeof name === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(name);
 
+/** Shorter than an election's, because the registrar's election is `cluster.NAME`. */
+export const isClusterName = (name: unknown): name is string =>
+  typeof name === 'string' && /^[A-Za-z0-9._-]{1,56}$/.test(name);
+
+/** Limited so that the assigner's election, `work.CLUSTER.POOL`, has a valid name. */
+export const isPoolName = (cluster: string, name: unknown): name is string =>
+  typeof name === 'string' && /^[A-Za-z0-9_-]+$/.test(name) && cluster.length + name.length <= 58;
+
 /** Checks an election's name. */
 export function checkName(name: unknown): string {
   if (isElectionName(name)) return name;

@@ -138,7 +138,7 @@ export interface ElectionOptions {
   /**
    * The URL of the SQS queue for expiry timers. Each heartbeat sends a delayed message, so that a dead leader is
    * detected even if no standby is running. It must be a standard queue, because FIFO queues cannot delay single
-   * messages. Requires `@aws-sdk/client-sqs`. Leases of 890 000 ms or more get no timers. Default: no timers.
+   * messages. Leases of 890 000 ms or more get no timers. Default: no timers.
    */
   readonly noticeQueueUrl?: string | undefined;
   /**

@@ -12,7 +12,7 @@ import type { LostReason } from '../lease/outcome.js';
 import { ENVIRONMENT } from '../names/environment.js';
 import { EVENT_SOURCE, LEADERLESS_EVENTS, LEADERSHIP_EVENTS } from '../names/leadership-events.js';
 import { RELAY_WINDOW_MS, SCHEDULED_RESERVED_MS } from '../names/limits.js';
-import { failIfLeaderless, type LambdaContext, shutdownSignal } from './lambda.js';
+import { createClientsNow, failIfLeaderless, type LambdaContext, shutdownSignal } from './lambda.js';
 import { checkSink, type MetricSink, meter } from './meter.js';
 
 /**
@@ -96,6 +96,7 @@ export function heartbeater(
   refuseManagedInstances();
   let { election } = options;
   const mode = checkMode(options.mode ?? process.env[ENVIRONMENT.mode] ?? 'always');
+  if (election === undefined) createClientsNow(async () => Election.fromEnvironment());
   return async (event, context) => {
     election ??= Election.fromEnvironment();
     const wake = parseWake(event, election.name);

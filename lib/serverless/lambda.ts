@@ -1,4 +1,4 @@
-/** Helpers for the deadline and the failure of a Lambda invocation. */
+/** Helpers for a Lambda function's init phase, and for the deadline and the failure of an invocation. */
 
 import { realClock } from '../base/clock.js';
 import type { TryResult } from '../election/campaign/try-run.js';
@@ -8,6 +8,15 @@ import { END_MARGIN_MS } from '../names/limits.js';
 export interface LambdaContext {
   /** The remaining time of the invocation, in ms. */
   getRemainingTimeInMillis(): number;
+}
+
+/**
+ * Creates SDK clients in the init phase, where a function has the most CPU. `open` makes what an invocation will make,
+ * and that is never closed. Clients are shared while anything holds them, so every invocation then finds them ready.
+ */
+export function createClientsNow(open: () => Promise<unknown>): void {
+  if (process.env.AWS_LAMBDA_FUNCTION_NAME === undefined) return; // a handler's tests may change the environment
+  open().catch(() => {}); // an invocation reports an invalid environment
 }
 
 /**

@@ -3,10 +3,11 @@
 import { realClock, sleep } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
 import { badOption, checkKeys } from '../base/option-checks.js';
+import type { Cluster } from '../cluster/cluster.js';
 import { variablesOf } from '../election/environment.js';
 import type { Handler } from '../workforce/tasks/claim.js';
 import type { Workforce } from '../workforce/workforce.js';
-import type { LambdaContext } from './lambda.js';
+import { createClientsNow, type LambdaContext } from './lambda.js';
 
 /** The interval between checks for due tasks. */
 const POLL_MS = 5_000;
@@ -46,21 +47,15 @@ export function taskWorker(
   checkKeys('taskWorker()', options, ['concurrency', 'onError']);
   const { onError = ({ message }) => console.error(message) } = options;
   if (typeof onError !== 'function') throw badOption('`onError`', 'a function', onError);
+  createClientsNow(openPool);
   return async (_event, context) => {
-    const { number, required } = variablesOf(process.env);
-    const { concurrency = number('concurrency') } = options;
-    const place = { name: required('pool'), tableName: required('workTable') };
+    const { concurrency = variablesOf(process.env).number('concurrency') } = options;
     const leftMs = context.getRemainingTimeInMillis();
-    // Loaded lazily, because the other exports of this entry do not need them.
-    const [{ Cluster }, { Workforce }] = await Promise.all([
-      import('../cluster/cluster.js'),
-      import('../workforce/workforce.js'),
-    ]);
+    const { cluster, pool } = await openPool();
+    pool.dropIdleConnections(); // they may have died while the function was frozen
+    cluster.on('error', onError);
     const draining = new AbortController();
     const cancel = realClock.after(leftMs * (1 - DRAIN_FRACTION), () => draining.abort());
-    const cluster = Cluster.fromEnvironment();
-    cluster.on('error', onError);
-    const pool = new Workforce({ cluster, ...place });
     let begun = 0;
     const counted: Handler = (task) => {
       begun += 1;
@@ -72,7 +67,9 @@ export function taskWorker(
       do await sleep(realClock, POLL_MS, draining.signal);
       while (!draining.signal.aborted && (await isDue(pool).catch(() => true)));
       const graceMs = context.getRemainingTimeInMillis() - Math.min(END_MS, leftMs / 8);
-      await worker.close({ graceMs: Math.max(0, Math.floor(graceMs)) });
+      // A timer instead of `graceMs`, whose maximum a long invocation may exceed.
+      const cancelAbort = realClock.after(graceMs, () => void worker.close({ graceMs: 0 }));
+      await worker.close().finally(cancelAbort);
       return { begun };
     } finally {
       cancel();
@@ -80,6 +77,18 @@ export function taskWorker(
       await cluster.close();
     }
   };
+}
+
+async function openPool(): Promise<{ cluster: Cluster; pool: Workforce }> {
+  const { required } = variablesOf(process.env);
+  const place = { name: required('pool'), tableName: required('workTable') };
+  // Loaded lazily, because the other exports of this entry do not need them.
+  const [{ Cluster }, { Workforce }] = await Promise.all([
+    import('../cluster/cluster.js'),
+    import('../workforce/workforce.js'),
+  ]);
+  const cluster = Cluster.fromEnvironment();
+  return { cluster, pool: new Workforce({ cluster, ...place }) };
 }
 
 async function isDue(pool: Workforce): Promise<boolean> {

@@ -3,7 +3,7 @@
 import { show, TenureError } from '../base/errors.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../base/latch.js';
 import { Limiter } from '../base/limiter.js';
-import { badOption, checkInteger, checkKeys, checkMs } from '../base/option-checks.js';
+import { badOption, checkInteger, checkKeys, checkMs, isPoolName } from '../base/option-checks.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Membership } from '../cluster/membership.js';
 import { acquireClient, type ClientHandle } from '../dynamo/client.js';
@@ -109,7 +109,7 @@ export class Workforce implements AsyncDisposable {
     const { name, tableName, lanes, drainMs } = options;
     const cluster = options.cluster?.context;
     if (cluster === undefined) throw badOption('`cluster`', 'a Cluster', options.cluster);
-    if (typeof name !== 'string' || !/^[A-Za-z0-9_-]+$/.test(name) || cluster.name.length + name.length > 58) {
+    if (!isPoolName(cluster.name, name)) {
       throw badOption('`name`', 'letters, digits, `_` or `-`, at most 58 together with the name of the cluster', name);
     }
     if (typeof tableName !== 'string' || !isTableName(tableName) || tableName === cluster.tableName) {
@@ -140,6 +140,11 @@ export class Workforce implements AsyncDisposable {
       groups: new Groups(sender, { tableName, ...place }, tasks),
       appending: new Map(),
     };
+  }
+
+  /** @internal Makes the next requests of the pool and its cluster open new connections. */
+  dropIdleConnections(): void {
+    for (const handle of [this.#lent, this.#context.cluster.lent]) handle?.dropIdle();
   }
 
   /** @internal For operators' tools. */

@@ -40,6 +40,10 @@ interface FunctionProps extends FunctionSettings {
   readonly losesEvents?: string;
 }
 
+/** An ES module has no `require`, with which the work's CommonJS packages, such as proxy agents, load Node's modules. */
+const DEFINE_REQUIRE =
+  "import { createRequire as tenureCreateRequire } from 'node:module'; const require = tenureCreateRequire(import.meta.url);";
+
 /** The maximum age of an event that the next tick supersedes. */
 export const MAX_EVENT_AGE = Duration.seconds(60);
 /** For events that the next tick supersedes. They need neither retries nor a failure destination. */
@@ -99,16 +103,16 @@ export function makeFunction(parent: Construct, id: string, props: FunctionProps
     logGroup,
     bundling: {
       format: OutputFormat.ESM,
-      // `module` first, because the SDK's CommonJS files call `require`, which an ESM bundle lacks.
+      // `module` first, because only the SDK's ES modules can be tree-shaken, and need no `require`.
       mainFields: ['module', 'main'],
-      // Ships the tested SDK version instead of the runtime's. Tree-shaken, it also starts faster.
+      // The SDK version of the app's lock file, instead of the runtime's, which may be older and changes without notice.
       bundleAwsSDK: true,
       minify: true,
       // Keeps function names in stack traces. A source map would be larger than the code and be read at every cold
       // start.
       keepNames: true,
       define: { TENURE_IN_FUNCTION: 'true' },
-      ...(props.work && { esbuildArgs: { '--alias:tenure-work': props.work } }),
+      ...(props.work && { esbuildArgs: { '--alias:tenure-work': props.work }, banner: DEFINE_REQUIRE }),
     },
   });
   if (props.file === 'heartbeater') refuseManagedInstances(made);

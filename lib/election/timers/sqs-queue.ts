@@ -1,44 +1,32 @@
-/** Sends expiry timers through SQS. The client is loaded on first use, because most users do not need it. */
+/** Sends expiry timers through SQS. The client is loaded only by elections that have a queue, which most do not. */
 import type { SQSClient } from '@aws-sdk/client-sqs';
-import { TenureError } from '../../base/errors.js';
+import { sendOrResend } from '../../dynamo/resend.js';
 import type { ExpiryTimer, ExpiryTimerSender } from './expiry-timer.js';
 
-/** The timeout of one try. A slower timer would be too late to help. */
-const ATTEMPT_MS = 1_000;
+/** The deadline of one request. A slower timer would be too late to help. */
+const TIMEOUT_MS = 2_000;
 
 type Sqs = typeof import('@aws-sdk/client-sqs');
 
 let shared: Promise<{ sqs: Sqs; client: SQSClient }> | undefined;
 
-/** Returns a sender for this queue. All elections in a process share one client. */
+/**
+ * Returns a sender for this queue. All elections in a process share one client. It is created now, so that loading it
+ * delays no takeover, and falls in a Lambda function's init phase.
+ */
 export function sqsTimerSender(queueUrl: string): ExpiryTimerSender {
+  shared ??= load();
+  const loading = shared;
+  loading.catch(() => {}); // each timer reports the failure
   return async (timer: ExpiryTimer, delayS: number) => {
-    shared ??= load();
-    const { sqs, client } = await shared;
-    await client.send(
-      new sqs.SendMessageCommand({ QueueUrl: queueUrl, MessageBody: JSON.stringify(timer), DelaySeconds: delayS }),
-    );
+    const { sqs, client } = await loading;
+    const message = { QueueUrl: queueUrl, MessageBody: JSON.stringify(timer), DelaySeconds: delayS };
+    await sendOrResend(client, new sqs.SendMessageCommand(message), TIMEOUT_MS);
   };
 }
 
 async function load(): Promise<{ sqs: Sqs; client: SQSClient }> {
-  // Let the electing write go out first. Loading the client is slow in a small Lambda function.
-  await new Promise(setImmediate);
-  let sqs: Sqs;
-  try {
-    sqs = await import('@aws-sdk/client-sqs');
-  } catch (cause) {
-    throw new TenureError(
-      'NoticeFailed',
-      'The option `noticeQueueUrl` needs the package @aws-sdk/client-sqs, which could not be loaded: install it next to ' +
-        'tenure, or remove the option.',
-      { cause },
-    );
-  }
-  const client = new sqs.SQSClient({
-    maxAttempts: 2,
-    retryMode: 'standard', // overrides the environment: adaptive mode could delay timers for minutes
-    requestHandler: { connectionTimeout: 500, requestTimeout: ATTEMPT_MS, throwOnRequestTimeout: true },
-  });
-  return { sqs, client };
+  const sqs = await import('@aws-sdk/client-sqs');
+  // The retry mode overrides the environment: adaptive mode could delay timers for minutes.
+  return { sqs, client: new sqs.SQSClient({ maxAttempts: 2, retryMode: 'standard' }) };
 }

@@ -1,5 +1,6 @@
 /** The real function bundles: their contents, and that they load and run. They are built once. */
 import { execFile, execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -143,17 +144,25 @@ test('the registrar counts unresponsive members, and publishes the brake event',
 async function cloudServer(): Promise<{ url: string; sent: Record<string, unknown>[]; close: () => void }> {
   const sent: Record<string, unknown>[] = [];
   const server = createServer(async (request, response) => {
-    sent.push(JSON.parse(await text(request)));
-    response.end('{}');
+    const input = JSON.parse(await text(request));
+    sent.push(input);
+    // The SQS client verifies the checksum.
+    const MD5OfMessageBody = createHash('md5')
+      .update(input.MessageBody ?? '')
+      .digest('hex');
+    response.end(JSON.stringify({ MD5OfMessageBody }));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   return { url: `http://127.0.0.1:${port}`, sent, close: () => void server.close() };
 }
 
+const invoked = (name: Name, event: object, environment: Record<string, string>): Promise<unknown> =>
+  invokedAt(join(asset(template, folder, PATHS[name]), 'index.mjs'), event, environment);
+
 /** Invokes a bundle's handler in a separate process and returns the result. */
-async function invoked(name: Name, event: object, environment: Record<string, string>): Promise<unknown> {
-  const bundle = pathToFileURL(join(asset(template, folder, PATHS[name]), 'index.mjs'));
+async function invokedAt(path: string, event: object, environment: Record<string, string>): Promise<unknown> {
+  const bundle = pathToFileURL(path);
   const code =
     `const { handler } = await import(${JSON.stringify(bundle)});` +
     `const said = await handler(${JSON.stringify(event)}, { getRemainingTimeInMillis: () => 60_000 });` +
@@ -170,23 +179,38 @@ test('heartbeaters with the same work share one bundle', () => {
   expect(new Set(keys).size).toBe(1);
 });
 
-test('the user’s work replaces the demo, and gets the real SDK', () => {
+test('the user’s work replaces the demo, and can use Tenure with its own client, profile and CommonJS packages', async () => {
+  const table = await freshTable();
+  const { endpoint, tableName } = table;
   const own = mkdtempSync(join(ROOT, 'node_modules/.work-')); // so that it can resolve the SDK
-  const entry = join(own, 'work.ts');
-  writeFileSync(
-    entry,
-    "import { DynamoDBClient } from '@aws-sdk/client-dynamodb';\n" +
-      "export async function lead(): Promise<void> { console.log('the work of a user', new DynamoDBClient({})); }\n",
-  );
+  const files = {
+    credentials: '[other]\naws_access_key_id = other\naws_secret_access_key = other\n',
+    'agent.cjs': "exports.httpAgent = new (require('node:http').Agent)();",
+    'work.ts': `
+      import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+      import { Election } from ${JSON.stringify(join(ROOT, 'lib/index.ts'))};
+      import { httpAgent } from './agent.cjs';
+      const client = new DynamoDBClient({ endpoint: '${endpoint}', profile: 'other', requestHandler: { httpAgent } });
+      export async function lead(): Promise<void> {
+        const { accessKeyId: id } = await client.config.credentials();
+        await using election = new Election({ name: 'inner', tableName: '${tableName}', id, leaseMs: 60_000, client });
+        await election.tryRun(async () => {});
+      }`,
+  };
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(own, name), content);
   const app = makeApp({ bundling: true });
   const stack = new Stack(app, 'Stack');
-  new ServerlessElection(stack, 'Election', { election: 'own', candidates: 1, work: { entry } });
+  new ServerlessElection(stack, 'Election', { election: 'own', candidates: 1, work: { entry: join(own, 'work.ts') } });
   const { directory } = app.synth();
   try {
-    const code = readFileSync(join(asset(new Synthesised(stack), directory, PATHS.heartbeater), 'index.mjs'), 'utf8');
-    expect(code).toContain('the work of a user');
-    expect(code).not.toContain('env.WORK_TABLE');
-    expect(code).toContain('com.amazonaws.dynamodb');
+    const bundle = join(asset(new Synthesised(stack), directory, PATHS.heartbeater), 'index.mjs');
+    expect(readFileSync(bundle, 'utf8')).not.toContain('env.WORK_TABLE');
+    const environment = {
+      ...{ ...engineEnv(endpoint), AWS_SHARED_CREDENTIALS_FILE: join(own, 'credentials') },
+      ...{ TENURE_ELECTION: 'own', TENURE_TABLE: tableName, TENURE_MODE: 'scheduled', TENURE_LEASE_MS: '30000' },
+    };
+    expect(await invokedAt(bundle, {}, environment)).toMatchObject({ led: true, reason: 'resigned' });
+    expect(await table.item('inner')).toMatchObject({ term: { N: '1' }, previous: { S: 'other' } });
   } finally {
     for (const made of [own, directory]) rmSync(made, { recursive: true, force: true });
   }

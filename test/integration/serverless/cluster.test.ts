@@ -170,7 +170,7 @@ describe.concurrent('a Lambda worker', () => {
     expect(await handler({}, invocation(60_000))).toEqual({ begun: 0 });
     const keys = await pool.scatter([[1, 2], [3, 4], []].map((payload) => ({ payload })));
     const two = taskWorker(work, { concurrency: 2, onError: () => {} });
-    expect(await two({}, invocation(120_000))).toEqual({ begun: 3 });
+    expect(await two({}, invocation(1_800_000))).toEqual({ begun: 3 });
     const values: unknown[] = [];
     for await (const { value } of pool.gather(keys)) values.push(value);
     expect(values).toEqual([3, 7, 0]);

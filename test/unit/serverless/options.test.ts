@@ -1,8 +1,10 @@
 /** Input validation in `tenure/lambda`, a sink that throws, and out-of-range times. */
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Cluster } from '../../../lib/cluster/index.js';
 import { createTable, Election } from '../../../lib/index.js';
-import { heartbeater, leaderOnly, type MetricSink, meter } from '../../../lib/serverless/index.js';
+import { heartbeater, leaderOnly, type MetricSink, meter, taskWorker } from '../../../lib/serverless/index.js';
 import { changeOf } from '../../../lib/serverless/leadership-event.js';
+import { until } from '../../support/until.js';
 
 const election = new Election({ name: 'billing', tableName: 'tenure' });
 const sink: MetricSink = { add: () => {}, flush: () => {} };
@@ -94,4 +96,19 @@ test('a heartbeater is refused where several invocations share an environment', 
   } finally {
     vi.unstubAllEnvs();
   }
+});
+
+test.each([
+  ['a heartbeater', Election, heartbeater],
+  ['a worker', Cluster, taskWorker],
+] as const)('in Lambda, %s creates its clients at init, and leaves errors to the invocation', async (_, of, make) => {
+  onTestFinished(() => void vi.unstubAllEnvs().restoreAllMocks());
+  const environment = { AWS_LAMBDA_FUNCTION_NAME: 'function', TENURE_POOL: 'sums', TENURE_WORK_TABLE: 'work' };
+  for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
+  const open = vi.spyOn(of, 'fromEnvironment').mockImplementation(() => {
+    throw new Error('an invalid environment');
+  });
+  const handler = make(nothing);
+  await until('the clients to be created', () => open.mock.calls.length === 1);
+  await expect(handler({}, { getRemainingTimeInMillis: () => 60_000 })).rejects.toThrow('an invalid environment');
 });

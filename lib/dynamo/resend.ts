@@ -1,0 +1,20 @@
+/** Sends to SQS and EventBridge, under the same kind of deadline as DynamoDB's requests. */
+import { type Command, type Sender, sendCommand } from './send.js';
+
+/**
+ * Sends a command that may be delivered twice. The client retries errors itself, within `timeoutMs`. If there is no
+ * complete response by then, the command is sent once more, because a connection may die while a function is frozen.
+ */
+export async function sendOrResend<Output>(
+  client: { send(...args: never[]): unknown },
+  command: Command<Output>,
+  timeoutMs: number,
+): Promise<Output> {
+  const send = () => sendCommand(client as Sender, command, { timeoutMs });
+  try {
+    return await send();
+  } catch (error) {
+    if (error instanceof Error && error.name === 'TimeoutError') return send();
+    throw error;
+  }
+}
