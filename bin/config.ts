@@ -22,7 +22,7 @@ const Shape = z.strictObject({
   requestTimeoutMs: ms,
   drift: z.number().positive().optional(),
   /** The timeout of one heartbeater invocation. */
-  timeoutSeconds: z.int().positive().max(900).default(900),
+  timeoutSeconds: z.int().positive().default(900),
   /** The memory of each heartbeater, in MB. */
   memorySize: z.int().min(128).max(10_240).optional(),
   notices: z.enum(['on', 'off']).optional(),

@@ -8,6 +8,7 @@ import { ENVIRONMENT } from '../../names/environment.js';
 import { checkInteger } from '../shared/errors.js';
 import { lambdaEntry, makeFunction, NO_RETRIES, workEntry } from '../shared/function.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
+import { timeoutSeconds } from '../shared/timings.js';
 
 /** Optional settings of a Lambda worker. */
 export interface LambdaWorkerOptions extends FunctionSettings {
@@ -16,7 +17,7 @@ export interface LambdaWorkerOptions extends FunctionSettings {
   /** The number of tasks that one invocation runs concurrently, from 1 to 1 000. Default 10. */
   readonly concurrency?: number;
   /**
-   * The function's timeout, from 60 to 900 s. A task should take less than a third of it, because tasks still running
+   * The function's timeout, at least 60 s. A task should take less than a third of it, because tasks still running
    * at the end are released and restarted. Default 5 minutes.
    */
   readonly timeout?: Duration;
@@ -47,7 +48,7 @@ export class LambdaWorker extends Construct implements IGrantable {
   ) {
     super(scope, id);
     const { cluster, pool, work, concurrency, timeout = Duration.minutes(5), memorySize = 256 } = props;
-    checkInteger(this, 'timeout', timeout.isUnresolved() ? timeout : timeout.toSeconds({ integral: false }), 60, 900);
+    timeoutSeconds(this, '`timeout`', timeout, 60);
     if (concurrency !== undefined) checkInteger(this, 'concurrency', concurrency, 1, 1000);
     this.function = makeFunction(this, 'Worker', {
       ...settingsOf(props),

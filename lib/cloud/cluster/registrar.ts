@@ -16,20 +16,21 @@ import { type FunctionSettings, settingsOf } from '../shared/function-settings.j
 import { grantKeyToEventBridge } from '../shared/grants.js';
 import type { MinuteTick } from '../shared/minute-tick.js';
 import { permit } from '../shared/permit.js';
-import type { Timings } from '../shared/timings.js';
+import { type Timings, timeoutSeconds } from '../shared/timings.js';
 
 interface RegistrarProps extends FunctionSettings {
   readonly cluster: string;
   /** The variables common to all members. */
   readonly variables: Record<string, string>;
   readonly timings: Required<Timings>;
+  readonly timeout?: Duration;
   readonly tick: MinuteTick;
   readonly bus?: IEventBus;
   readonly deadLetterQueue: IQueue;
 }
 
-/** Lambda's maximum. */
-const MAX_TIMEOUT_S = 900;
+/** The longest default, which Lambda accepts for every function. */
+const MAX_DEFAULT_TIMEOUT_S = 900;
 
 /** Emits a cluster's metrics and acts as its registrar when no member does. Created by `TenureCluster`. */
 export class Registrar extends Construct {
@@ -45,11 +46,13 @@ export class Registrar extends Construct {
     const { cluster, variables, timings, tick, bus } = props;
     // As the registrar it must observe one lease expire, and three more if the brake is on.
     const neededS = 20 + (4 * waitMs(timings.leaseMs, timings.drift)) / 1000;
-    if (neededS > MAX_TIMEOUT_S) {
+    const { timeout = Duration.seconds(Math.min(MAX_DEFAULT_TIMEOUT_S, Math.ceil(neededS))) } = props;
+    const timeoutS = timeoutSeconds(this, '`registrarTimeout`', timeout, 1);
+    if (neededS > timeoutS) {
       Annotations.of(this).addWarningV2(
         'tenure:lease-too-long-for-registrar',
         `With a lease of ${timings.leaseMs} ms the registrar's function may never expire a member: it needs up to ${Math.ceil(neededS)} s, ` +
-          `and Lambda stops it after ${MAX_TIMEOUT_S} s. Let some members campaign for registrar, as they do by default.`,
+          `and Lambda stops it after ${timeoutS} s. Let some members campaign for registrar, as they do by default, or raise \`registrarTimeout\`.`,
       );
     }
     this.function = makeFunction(this, 'Registrar', {
@@ -58,7 +61,7 @@ export class Registrar extends Construct {
       part: `${cluster}-registrar`,
       description: `Tenure, cluster ${cluster}: counts members and tasks once a minute, and is the registrar if no member is`,
       environment: { ...variables, ...(bus && { [ENVIRONMENT.bus]: bus.eventBusName }) },
-      timeout: Duration.seconds(Math.min(MAX_TIMEOUT_S, Math.ceil(neededS))),
+      timeout,
       memorySize: 128,
       async: NO_RETRIES,
       losesEvents: 'It counts again a minute later, and a dead member is expired when its lease runs out.',

@@ -40,7 +40,7 @@ export interface HeartbeaterOptions {
   readonly function?: IFunction;
   /** The candidate's priority, from 0 to 1 000 000. Higher wins. Default 0. */
   readonly priority?: number;
-  /** The function's timeout. Mode `always` needs at least 150 s. Default 900 s, Lambda's maximum. */
+  /** The function's timeout. Mode `always` needs at least 150 s. Default 900 s. */
   readonly timeout?: Duration;
   /**
    * The function's memory in MB. Default 128, because it is mostly idle and Lambda bills by memory. Your work may need

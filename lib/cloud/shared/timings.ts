@@ -28,8 +28,6 @@ export interface Timings {
 
 /** With a shorter timeout, the relay window would not contain two minute ticks. */
 const MIN_RELAY_TIMEOUT_S = 150;
-/** Lambda's maximum. */
-const MAX_TIMEOUT_S = 900;
 
 const NAMES = ['leaseMs', 'renewMs', 'stepDownMs', 'requestTimeoutMs', 'drift'] as const satisfies (keyof Timings)[];
 /** Timings so small that only the drift can be invalid. */
@@ -74,6 +72,13 @@ export function resolveNotices(scope: IConstruct, notices: 'on' | 'off' | undefi
   return possible && notices !== 'off';
 }
 
+/** A function's timeout in seconds. As in the CDK, the maximum is left to Lambda, where it depends on the function. */
+export function timeoutSeconds(scope: IConstruct, what: string, timeout: Duration, min: number): number {
+  const seconds = timeout.isUnresolved() ? Number.NaN : timeout.toSeconds({ integral: false });
+  if (Number.isInteger(seconds) && seconds >= min) return seconds;
+  throw synthesisError(scope, `${what} must be a literal of whole seconds, at least ${min}, but is ${timeout}.`);
+}
+
 /**
  * Rejects a heartbeater that could never take over from a dead leader. One invocation must last long enough to observe
  * a whole lease expire before its shutdown margin begins.
@@ -84,13 +89,7 @@ export function checkTimeout(
   mode: 'always' | 'scheduled' | 'duty',
   { leaseMs, drift }: { readonly leaseMs: number; readonly drift: number },
 ): number {
-  const seconds = timeout.isUnresolved() ? Number.NaN : timeout.toSeconds({ integral: false });
-  if (Token.isUnresolved(seconds) || !(seconds >= 1 && seconds <= MAX_TIMEOUT_S)) {
-    throw synthesisError(
-      scope,
-      `the timeout of a heartbeater must be a literal of 1 to ${MAX_TIMEOUT_S} s, but is ${timeout}.`,
-    );
-  }
+  const seconds = timeoutSeconds(scope, 'the timeout of a heartbeater', timeout, 1);
   const timeoutMs = seconds * 1000;
   const endMs = Math.min(END_MARGIN_MS, timeoutMs / 4);
   const neededMs = waitMs(leaseMs, drift) + endMs;

@@ -54,6 +54,7 @@ const lease = (leaseMs: number, drift = 0.01) => ({ leaseMs, drift });
 test.each([
   ['always', 900, lease(10_000)],
   ['always', 150, lease(10_000)],
+  ['always', 1_800, lease(900_000)],
   ['always', 900, lease(881_188)],
   ['scheduled', 20, lease(14_851)],
   ['scheduled', 2, lease(1_485)],
@@ -70,8 +71,7 @@ test.each([
   ],
   ['always', 900, lease(881_189), '881189 * (1 + 0.01) + 10000 = 900001 ms is more than 900000 ms'],
   ['scheduled', 20, lease(14_852), '14852 * (1 + 0.01) + 5000 = 20001 ms is more than 20000 ms'],
-  ['scheduled', 901, lease(10_000), 'must be a literal of 1 to 900 s'],
-  ['scheduled', 0, lease(10_000), 'must be a literal of 1 to 900 s'],
+  ['scheduled', 0, lease(10_000), 'must be a literal of whole seconds, at least 1'],
 ] as const)('mode %s with a timeout of %i s and a lease of %j is refused', (mode, seconds, timings, message) => {
   expect(() => checkTimeout(stack, Duration.seconds(seconds), mode, timings)).toThrow(message);
 });

@@ -72,7 +72,7 @@ export const ALARMS = {
           ...belowOrMissing(1),
           ...minutes(5),
           describe: (_, when) =>
-            `No minute tick invoked a heartbeater ${when}. The leader can continue until its invocation ends (at most 15 minutes), ` +
+            `No minute tick invoked a heartbeater ${when}. The leader can continue until its invocation ends, ` +
             'but there are no relays, no scheduled runs, and no recovery from a lost expiry timer or event. ' +
             'FIRST check the schedule: aws scheduler list-schedules --query ' +
             `"Schedules[?Target.Arn=='${monitored.functions.heartbeaters[0]?.functionArn}']" (expect State: ENABLED). ` +
