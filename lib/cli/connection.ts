@@ -4,9 +4,10 @@ import { show } from '../base/errors.js';
 import type { Cluster, ClusterOptions } from '../cluster/index.js';
 import { Election } from '../election/election.js';
 import { type ElectionOptions, OBSERVER_TIMINGS } from '../election/options.js';
+import type { TableKind } from '../names/tables.js';
 import { usage } from './failure.js';
 import type { TableLocation } from './output/explain-error.js';
-import { type Environment, type TableFlags, type TableKind, tableKindOf, tableNameOf } from './tables.js';
+import { type Environment, type TableFlags, tableKindOf, tableNameOf } from './tables.js';
 
 /** The options of every command. */
 export interface SharedOptions {

@@ -130,6 +130,11 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
       reason: 'with --tasks or --cells: those tables have no stream',
     },
   ],
+  'table print': [
+    { ignored: ['--region', '--endpoint'], reason: 'on this command, which sends no request' },
+    needs('--tasks', '--elections-table'),
+    { ignored: ['--json'], when: ({ options }) => options.format === 'terraform', reason: 'with --format terraform' },
+  ],
   simulate: [NO_TABLE],
   completion: [NO_TABLE, NO_JSON],
   version: [NO_TABLE, NO_JSON],

@@ -2,12 +2,10 @@
 import { show } from '../base/errors.js';
 import { isTableName } from '../dynamo/table-name.js';
 import { ENVIRONMENT } from '../names/environment.js';
+import type { TableKind } from '../names/tables.js';
 import { usage } from './failure.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
-
-/** Each kind of data has a table of its own. */
-export type TableKind = 'elections' | 'cells' | 'tasks';
 
 /** The flags that decide which table a command uses. */
 export interface TableFlags {
@@ -27,7 +25,7 @@ export function tableKindOf({ cell, cells, tasks }: TableFlags): TableKind {
 
 /** The table that a command uses: `--table` names it exactly, whatever its kind. */
 export function tableNameOf(flags: TableFlags, env: Environment = process.env): string {
-  return flags.table === undefined ? defaultTable(tableKindOf(flags), env) : checked('--table', flags.table);
+  return flags.table === undefined ? defaultTable(tableKindOf(flags), env) : checkTableName('--table', flags.table);
 }
 
 /** The table of a kind without `--table`. */
@@ -39,7 +37,7 @@ export function defaultTable(kind: TableKind, env: Environment = process.env): s
 
 /** The requested tasks table for a pool. There is no default, so that a mistyped pool name does not create a pool. */
 export function requestedTasksTable(flag: string | undefined, env: Environment = process.env): string | undefined {
-  return flag === undefined ? fromVariable(ENVIRONMENT.workTable, env) : checked('--tasks-table', flag);
+  return flag === undefined ? fromVariable(ENVIRONMENT.workTable, env) : checkTableName('--tasks-table', flag);
 }
 
 /** The command line that creates a table. */
@@ -50,10 +48,11 @@ function fromVariable(variable: string, env: Environment): string | undefined {
   const name = env[variable];
   // An empty TENURE_TABLE is an error: falling back to the default could start a second election of the same name.
   if (name === undefined || (name === '' && variable !== ENVIRONMENT.table)) return undefined;
-  return checked(variable, name);
+  return checkTableName(variable, name);
 }
 
-function checked(source: string, name: string): string {
+/** @param source the flag or variable that gave the name */
+export function checkTableName(source: string, name: string): string {
   if (isTableName(name)) return name;
   const expected = 'the name of a table (3 to 255 letters, digits, ".", "_" or "-") or its ARN';
   throw usage(`${source} must be ${expected}, but is ${show(name)}.`);

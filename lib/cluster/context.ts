@@ -2,7 +2,7 @@
 
 import { type Clock, realClock } from '../base/clock.js';
 import { show } from '../base/errors.js';
-import { badOption, checkKeys, checkMs } from '../base/option-checks.js';
+import { badOption, checkKeys, checkMs, isClusterName } from '../base/option-checks.js';
 import { type Random, systemRandom } from '../base/random.js';
 import type { OpenSocket } from '../base/udp.js';
 import { type AnyDynamoDBClient, acquireClient, type ClientHandle } from '../dynamo/client.js';
@@ -93,7 +93,7 @@ export const registrarOf = (cluster: string): string => `cluster.${cluster}`;
 export function clusterContext(options: ClusterOptions, effects?: ClusterEffects): ClusterContext {
   checkKeys('A Cluster', options, ['name', 'tableName', 'client', 'leaseMs', 'renewMs', 'drift', 'pollMs']);
   const { name, tableName, client, leaseMs = 30_000, renewMs, drift } = options;
-  if (typeof name !== 'string' || !/^[A-Za-z0-9._-]{1,56}$/.test(name)) {
+  if (!isClusterName(name)) {
     throw badOption('`name`', '1 to 56 letters, digits, `.`, `_` or `-`', name);
   }
   if (typeof tableName !== 'string' || tableName === '') {

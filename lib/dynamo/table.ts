@@ -11,6 +11,7 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../base/errors.js';
 import { warnOnce } from '../base/warnings.js';
+import { TABLES, tableSchema } from '../names/tables.js';
 import type { AnyDynamoDBClient } from './client.js';
 import { type Command, type Sender, sendCommand } from './send.js';
 import { isTableName } from './table-name.js';
@@ -42,15 +43,7 @@ export async function createTable(options: {
       client,
       new CreateTableCommand({
         TableName: tableName,
-        KeySchema: [
-          { AttributeName: 'pk', KeyType: 'HASH' },
-          { AttributeName: 'sk', KeyType: 'RANGE' },
-        ],
-        AttributeDefinitions: [
-          { AttributeName: 'pk', AttributeType: 'S' },
-          { AttributeName: 'sk', AttributeType: 'S' },
-        ],
-        BillingMode: 'PAY_PER_REQUEST',
+        ...tableSchema(TABLES.elections),
         ...(stream && { StreamSpecification: { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' } }),
       }),
     );

@@ -2,9 +2,10 @@
 
 import { isTenureError } from '../../base/errors.js';
 import { NO_REGION } from '../../dynamo/failure.js';
+import type { TableKind } from '../../names/tables.js';
 import { EXIT, Failure } from '../failure.js';
 import { profileNames } from '../profiles.js';
-import { createCommandOf, type TableKind } from '../tables.js';
+import { createCommandOf } from '../tables.js';
 
 export interface Explanation {
   readonly message: string;

@@ -5,8 +5,10 @@ import { BaseService, TaskDefinition } from 'aws-cdk-lib/aws-ecs';
 import type { IEventBus } from 'aws-cdk-lib/aws-events';
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
-import { type RemovalPolicy, Stack, Token } from 'aws-cdk-lib/core';
+import { type Duration, type RemovalPolicy, Stack } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
+import { isClusterName } from '../../base/option-checks.js';
+import { CLUSTER_ROLES } from '../../names/access.js';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { SharedParts } from '../election/shared-parts.js';
 import { applyEnvironment, type Connectable } from '../shared/connect.js';
@@ -14,7 +16,7 @@ import { tableEnvironment } from '../shared/environment.js';
 import { show, synthesisError } from '../shared/errors.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 import { LeaseTable } from '../shared/lease-table.js';
-import type { ILeaseTable } from '../shared/lease-table-grants.js';
+import { grantOnLeases, type ILeaseTable } from '../shared/lease-table-grants.js';
 import { MinuteTick } from '../shared/minute-tick.js';
 import { deadLetters } from '../shared/queues.js';
 import { resolveTimings, type Timings } from '../shared/timings.js';
@@ -38,6 +40,8 @@ export interface TenureClusterProps extends Pick<Timings, 'leaseMs' | 'renewMs' 
   readonly leaseMs?: number;
   /** The interval between a member's heartbeats, in ms. Default `leaseMs * 0.3`. */
   readonly renewMs?: number;
+  /** The timeout of the registrar's function. Default: four leases and 20 s, but at most 900 s. */
+  readonly registrarTimeout?: Duration;
   /** The event bus for membership events. Everything in a table shares one. Default: a new bus for the table. */
   readonly bus?: IEventBus;
   /** The queue for undeliverable events and ticks. Default: the table's queue, if it is in the same stack. */
@@ -87,7 +91,7 @@ export class TenureCluster extends Construct {
   constructor(scope: Construct, id: string, props: TenureClusterProps) {
     super(scope, id);
     const { cluster, removalPolicy } = props;
-    if (typeof cluster !== 'string' || Token.isUnresolved(cluster) || !/^[A-Za-z0-9._-]{1,56}$/.test(cluster)) {
+    if (!isClusterName(cluster)) {
       const expected = 'a literal of 1 to 56 letters, digits, `.`, `_` or `-`';
       throw synthesisError(this, `the name of a cluster must be ${expected}, but is ${show(cluster)}.`);
     }
@@ -109,7 +113,7 @@ export class TenureCluster extends Construct {
     // The registrar is the leader of this election.
     this.#tick = new MinuteTick(this, 'Tick', { ...settings, election: `cluster.${cluster}`, deadLetterQueue });
     const common = { cluster, variables, timings: this.#timings, tick: this.#tick, bus, deadLetterQueue };
-    this.registrar = new Registrar(this, 'Registrar', { ...settings, ...common });
+    this.registrar = new Registrar(this, 'Registrar', { ...settings, ...common, timeout: props.registrarTimeout });
     this.grantMember(this.registrar.function);
     if (props.monitoring !== false) {
       const monitored = { cluster, leaseMs, table: this.table, registrar: this.registrar.function };
@@ -166,17 +170,12 @@ export class TenureCluster extends Construct {
 
   /** Lets `grantee` join the cluster, watch and discover members, and act as the registrar. */
   grantMember(grantee: IGrantable): Grant {
-    const { table, cluster } = this;
-    const ofMembers = ['dynamodb:GetItem', 'dynamodb:Query', 'dynamodb:UpdateItem', 'dynamodb:DeleteItem'];
-    const ofRegistrar = ['dynamodb:GetItem', 'dynamodb:UpdateItem'];
-    return table
-      .grantItems(grantee, ofMembers, [`cluster#${cluster}`])
-      .combine(table.grantItems(grantee, ofRegistrar, [`election#cluster.${cluster}`]));
+    return grantOnLeases(this.table, grantee, CLUSTER_ROLES.member(this.cluster));
   }
 
   /** Lets `grantee` watch and discover members without joining. */
   grantObserve(grantee: IGrantable): Grant {
-    return this.table.grantItems(grantee, ['dynamodb:GetItem', 'dynamodb:Query'], [`cluster#${this.cluster}`]);
+    return grantOnLeases(this.table, grantee, CLUSTER_ROLES['cluster-observer'](this.cluster));
   }
 
   /** The variables common to all members. */

@@ -3,14 +3,17 @@ import type { ITable, ITableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { Construct } from 'constructs';
+import { isPoolName } from '../../base/option-checks.js';
+import { type Access, POOL_ROLES, workAccess } from '../../names/access.js';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { applyEnvironment, type Connectable } from '../shared/connect.js';
 import { show, synthesisError } from '../shared/errors.js';
 import type { FunctionSettings } from '../shared/function-settings.js';
+import { combine } from '../shared/grants.js';
+import { grantOnTable } from '../shared/keyed-table.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import type { MinuteTick } from '../shared/minute-tick.js';
 import { LambdaWorker, type LambdaWorkerOptions } from './lambda-worker.js';
-import { TaskGrants } from './work-table.js';
 
 /** The parts of the cluster that a pool uses. */
 export interface PoolParts {
@@ -41,12 +44,11 @@ export class WorkPool extends Construct {
   /** The name of the pool. */
   readonly pool: string;
   readonly #context: PoolParts;
-  readonly #tasks: TaskGrants;
   readonly #workers: LambdaWorker[] = [];
 
   /** @internal Created by `TenureCluster.addPool()`. */
   constructor(scope: Construct, pool: string, context: PoolParts) {
-    if (typeof pool !== 'string' || !/^[A-Za-z0-9_-]+$/.test(pool) || context.cluster.length + pool.length > 58) {
+    if (!isPoolName(context.cluster, pool)) {
       const expected =
         'a literal of letters, digits, `_` or `-`, at most 58 characters together with the name of the cluster';
       throw synthesisError(scope, `the name of a pool must be ${expected}, but is ${show(pool)}.`);
@@ -54,7 +56,6 @@ export class WorkPool extends Construct {
     super(scope, `Pool-${pool}`);
     this.pool = pool;
     this.#context = context;
-    this.#tasks = new TaskGrants(this, context.workTable, context.cluster, pool);
   }
 
   /** The Lambda workers. */
@@ -97,36 +98,28 @@ export class WorkPool extends Construct {
 
   /** Lets `grantee` submit tasks, cancel them, and read their results. */
   grantSubmit(grantee: IGrantable): Grant {
-    const { table, cluster } = this.#context;
-    return table
-      .grantItems(grantee, ['dynamodb:GetItem', 'dynamodb:UpdateItem'], [`cluster#${cluster}`])
-      .combine(
-        this.#tasks.grant(grantee, [
-          'dynamodb:GetItem',
-          'dynamodb:BatchGetItem',
-          'dynamodb:UpdateItem',
-          'dynamodb:PartiQLInsert',
-        ]),
-      );
+    return this.#grant(grantee, POOL_ROLES.submitter);
   }
 
   /** Lets `grantee` join the cluster, run tasks (`Workforce.work`) and own lanes (`Workforce.own`). */
   grantWork(grantee: IGrantable): Grant {
-    const actions = ['dynamodb:GetItem', 'dynamodb:UpdateItem', 'dynamodb:ConditionCheckItem'];
-    const { table, cluster, grantMember } = this.#context;
-    const elections = [`election#work.${cluster}.${this.pool}`, `election#lane.${cluster}.${this.pool}.*`];
-    return [
-      table.grantItems(grantee, actions, elections),
-      this.#tasks.grant(grantee, actions),
-      this.#tasks.grantOpen(grantee),
-    ].reduce((all, one) => all.combine(one), grantMember(grantee));
+    return this.#grant(grantee, workAccess).combine(this.#context.grantMember(grantee));
   }
 
   /** Lets `grantee` read lane owners and open tasks (`Workforce.lanes`). */
   grantObserve(grantee: IGrantable): Grant {
-    const { table, cluster } = this.#context;
-    const actions = ['dynamodb:GetItem', 'dynamodb:Query'];
-    return table.grantItems(grantee, actions, [`cluster#${cluster}`]).combine(this.#tasks.grantOpen(grantee));
+    return this.#grant(grantee, POOL_ROLES['pool-observer']);
+  }
+
+  #grant(grantee: IGrantable, role: (cluster: string, pool: string) => Access[]): Grant {
+    const { cluster, table, workTable } = this.#context;
+    return combine(
+      role(cluster, this.pool).map((access) =>
+        access.table === 'tasks'
+          ? grantOnTable(this, workTable, grantee, access)
+          : table.grantItems(grantee, access.actions, access.keys),
+      ),
+    );
   }
 
   #connectWorker(target: Connectable): Record<string, string> {

@@ -10,7 +10,7 @@ import { isInRange } from '../../base/option-checks.js';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { applyEnvironment, type Connectable, type ConnectOptions } from '../shared/connect.js';
 import { checkCandidateId, show, synthesisError } from '../shared/errors.js';
-import { grantSend } from '../shared/grants.js';
+import { combine, grantSend } from '../shared/grants.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 
 /** An election that candidates can join, whether this app or another one created it. */
@@ -96,7 +96,7 @@ export abstract class ElectionBase extends Construct implements IElection {
     const grants = [this.table.grantCandidate(grantee, this.election)];
     if (this.hasRoster) grants.push(this.table.grantRoster(grantee, this.election));
     if (this.noticeQueue) grants.push(grantSend(this.noticeQueue, grantee));
-    return grants.reduce((all, one) => all.combine(one));
+    return combine(grants);
   }
 
   grantObserve(grantee: IGrantable): Grant {

@@ -11,6 +11,8 @@ import { permit } from './permit.js';
 const KEY_READ = ['kms:Decrypt', 'kms:DescribeKey'];
 const KEY_WRITE = [...KEY_READ, 'kms:Encrypt', 'kms:GenerateDataKey', 'kms:ReEncryptFrom', 'kms:ReEncryptTo'];
 
+export const combine = (grants: readonly Grant[]): Grant => grants.reduce((all, one) => all.combine(one));
+
 /** Whether this app defines the resource, and so can change its policy. */
 export const isDefinedInApp = (construct: IConstruct): boolean =>
   CfnResource.isCfnResource(construct.node.defaultChild);

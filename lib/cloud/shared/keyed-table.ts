@@ -1,9 +1,23 @@
-/** The key schema, billing and protection that the tables of tasks and cells share. */
+/** Turns a table's definition into CDK properties, and grants access to the tables of tasks and cells. */
 
-import { AttributeType, Billing, TableEncryptionV2, type TablePropsV2 } from 'aws-cdk-lib/aws-dynamodb';
+import {
+  AttributeType,
+  Billing,
+  type ITable,
+  type ITableV2,
+  ProjectionType,
+  StreamViewType,
+  TableEncryptionV2,
+  type TablePropsV2,
+} from 'aws-cdk-lib/aws-dynamodb';
+import type { Grant, IGrantable, IResourceWithPolicyV2 } from 'aws-cdk-lib/aws-iam';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { RemovalPolicy } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
+import { type Access, onItemsOf } from '../../names/access.js';
+import { type KeyNames, TABLE_KEY, type TableDefinition } from '../../names/tables.js';
+import { grantTableKey } from './grants.js';
+import { permit } from './permit.js';
 import { checkRegionKnown } from './regions.js';
 
 export interface KeyedTableProps {
@@ -13,15 +27,33 @@ export interface KeyedTableProps {
   readonly removalPolicy?: RemovalPolicy;
 }
 
+const keyProps = ({ partitionKey, sortKey }: KeyNames) => ({
+  partitionKey: { name: partitionKey, type: AttributeType.STRING },
+  sortKey: { name: sortKey, type: AttributeType.STRING },
+});
+
+/** The keys, billing, index, stream and TTL of a table. */
+export function schemaProps({ index, stream, ttlAttribute }: TableDefinition): TablePropsV2 {
+  return {
+    ...keyProps(TABLE_KEY),
+    billing: Billing.onDemand(),
+    globalSecondaryIndexes: index && [
+      { indexName: index.name, ...keyProps(index), projectionType: ProjectionType[index.projection] },
+    ],
+    dynamoStream: stream && StreamViewType[stream],
+    timeToLiveAttribute: ttlAttribute,
+  };
+}
+
+/** A table of tasks or cells, with production defaults. */
 export function keyedTable(
   scope: Construct,
+  definition: TableDefinition,
   { encryptionKey, removalPolicy = RemovalPolicy.RETAIN }: KeyedTableProps,
 ): TablePropsV2 {
   if (encryptionKey) checkRegionKnown(scope, 'a table with a customer managed key');
   return {
-    partitionKey: { name: 'pk', type: AttributeType.STRING },
-    sortKey: { name: 'sk', type: AttributeType.STRING },
-    billing: Billing.onDemand(),
+    ...schemaProps(definition),
     encryption: encryptionKey
       ? TableEncryptionV2.customerManagedKey(encryptionKey)
       : TableEncryptionV2.dynamoOwnedKey(),
@@ -29,4 +61,22 @@ export function keyedTable(
     deletionProtection: removalPolicy !== RemovalPolicy.DESTROY,
     removalPolicy,
   };
+}
+
+export function grantOnTable(
+  scope: Construct,
+  table: (ITable | ITableV2) & Partial<IResourceWithPolicyV2>,
+  grantee: IGrantable,
+  { actions, keys, index }: Access,
+): Grant {
+  grantTableKey(table.encryptionKey, grantee, actions.includes('dynamodb:UpdateItem') ? 'write' : 'read');
+  return permit({
+    ...{ scope, grantee, actions, conditions: onItemsOf(keys) },
+    resourceArns: [index === undefined ? table.tableArn : `${table.tableArn}/index/${index}`],
+    resource: {
+      env: table.env,
+      addToResourcePolicy: (statement) => table.addToResourcePolicy?.(statement) ?? { statementAdded: false },
+    },
+    selfArns: ['*'], // the table's ARN in its own policy would be a dependency cycle
+  });
 }

@@ -11,9 +11,10 @@ import type {
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Construct, type IConstruct } from 'constructs';
+import { type Access, ELECTION_ROLES, onItemsOf } from '../../names/access.js';
 import { checkName } from './errors.js';
 import type { FunctionSettings } from './function-settings.js';
-import { grantTableKey } from './grants.js';
+import { combine, grantTableKey } from './grants.js';
 import { permit } from './permit.js';
 
 const READS = ['dynamodb:GetItem', 'dynamodb:Query'];
@@ -102,25 +103,23 @@ export abstract class LeaseTableBase extends Construct implements ILeaseTable {
   }
 
   grantCandidate(grantee: IGrantable, electionName?: string): Grant {
-    const actions = ['dynamodb:GetItem', 'dynamodb:UpdateItem', 'dynamodb:ConditionCheckItem'];
-    return this.#grant(grantee, actions, electionName);
+    return this.#grant(grantee, 'candidate', electionName);
   }
 
   grantRoster(grantee: IGrantable, electionName?: string): Grant {
-    const actions = ['dynamodb:Query', 'dynamodb:UpdateItem', 'dynamodb:DeleteItem'];
-    return this.#grant(grantee, actions, electionName, 'roster');
+    return this.#grant(grantee, 'roster', electionName);
   }
 
   grantReadRoster(grantee: IGrantable, electionName?: string): Grant {
-    return this.#grant(grantee, ['dynamodb:Query'], electionName, 'roster');
+    return this.#grant(grantee, 'roster-reader', electionName);
   }
 
   grantObserve(grantee: IGrantable, electionName?: string): Grant {
-    return this.#grant(grantee, ['dynamodb:GetItem'], electionName);
+    return this.#grant(grantee, 'observer', electionName);
   }
 
   grantRevoke(grantee: IGrantable, electionName?: string): Grant {
-    return this.#grant(grantee, ['dynamodb:GetItem', 'dynamodb:UpdateItem'], electionName);
+    return this.#grant(grantee, 'operator', electionName);
   }
 
   grantItems(grantee: IGrantable, actions: string[], keys: string[]): Grant {
@@ -143,22 +142,12 @@ export abstract class LeaseTableBase extends Construct implements ILeaseTable {
     return table.addToResourcePolicy?.(statement) ?? { statementAdded: false };
   }
 
-  #grant(
-    grantee: IGrantable,
-    actions: string[],
-    electionName?: string,
-    items: 'election' | 'roster' = 'election',
-  ): Grant {
+  #grant(grantee: IGrantable, role: keyof typeof ELECTION_ROLES, electionName?: string): Grant {
     const name = electionName === undefined ? '*' : checkName(this, 'an election', electionName);
-    return this.grantItems(grantee, actions, [`${items}#${name}`]);
+    return grantOnLeases(this, grantee, ELECTION_ROLES[role](name));
   }
 }
 
-/**
- * An IAM condition that restricts requests to these partition keys. Every request of the granted actions carries
- * `LeadingKeys`, so IAM itself isolates elections from each other and from other items.
- */
-export function onItemsOf(keys: readonly string[]): Record<string, Record<string, readonly string[]>> {
-  const operator = keys.some((key) => key.endsWith('*')) ? 'StringLike' : 'StringEquals';
-  return { [`ForAllValues:${operator}`]: { 'dynamodb:LeadingKeys': keys } };
-}
+/** Grants a role's access, all of which is to the lease table. */
+export const grantOnLeases = (table: ILeaseTable, grantee: IGrantable, access: readonly Access[]): Grant =>
+  combine(access.map(({ actions, keys }) => table.grantItems(grantee, actions, keys)));

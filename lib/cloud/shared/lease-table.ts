@@ -4,12 +4,9 @@
  */
 
 import {
-  AttributeType,
-  Billing,
   type ITable,
   type ITableV2,
   MultiRegionConsistency,
-  StreamViewType,
   TableEncryptionV2,
   TableV2,
 } from 'aws-cdk-lib/aws-dynamodb';
@@ -17,9 +14,11 @@ import type { AddToResourcePolicyResult, PolicyDocument, PolicyStatement } from 
 import { Annotations, type CfnResource, RemovalPolicy } from 'aws-cdk-lib/core';
 import { DYNAMODB_TABLEV2_RESOURCE_POLICY_PER_REPLICA } from 'aws-cdk-lib/cx-api';
 import type { Construct } from 'constructs';
+import { TABLES } from '../../names/tables.js';
 import { REPLICAS_EXIST } from '../rules/metadata.js';
 import { synthesisError } from './errors.js';
 import { ExistingLeaseTable, type ExistingTableOptions } from './existing-table.js';
+import { schemaProps } from './keyed-table.js';
 import { type ILeaseTable, LeaseTableBase, type SharedSettings } from './lease-table-grants.js';
 import { checkRegionKnown, checkRegions, type MultiRegion } from './regions.js';
 import { problemsOf, protectRecords } from './table-rules.js';
@@ -112,10 +111,7 @@ export class LeaseTable extends LeaseTableBase {
     this.#otherPolicies = others.flatMap(({ resourcePolicy }) => resourcePolicy ?? []);
     this.table = new TableV2(this, 'Table', {
       tableName: props.tableName,
-      partitionKey: { name: 'pk', type: AttributeType.STRING },
-      sortKey: { name: 'sk', type: AttributeType.STRING },
-      billing: Billing.onDemand(),
-      dynamoStream: StreamViewType.NEW_AND_OLD_IMAGES,
+      ...schemaProps(TABLES.elections),
       encryption: props.encryption ?? TableEncryptionV2.dynamoOwnedKey(),
       pointInTimeRecoverySpecification: { pointInTimeRecoveryEnabled: props.pointInTimeRecovery ?? true },
       deletionProtection: props.deletionProtection ?? removalPolicy !== RemovalPolicy.DESTROY,

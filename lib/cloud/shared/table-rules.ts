@@ -1,49 +1,13 @@
 /** The rules for lease tables: the policy that protects their records, and the configurations that are rejected. */
 
 import { CfnGlobalTable, CfnTable, type ITable, type ITableV2 } from 'aws-cdk-lib/aws-dynamodb';
-import { AnyPrincipal, Effect, PolicyDocument, PolicyStatement } from 'aws-cdk-lib/aws-iam';
+import { PolicyDocument } from 'aws-cdk-lib/aws-iam';
 import { Stack } from 'aws-cdk-lib/core';
+import { TABLES } from '../../names/tables.js';
 
-/** Every write action except `UpdateItem`, the only one that the protocol uses. */
-const OTHER_WRITES = [
-  'dynamodb:DeleteItem',
-  'dynamodb:PutItem',
-  'dynamodb:BatchWriteItem',
-  'dynamodb:PartiQLDelete',
-  'dynamodb:PartiQLInsert',
-  'dynamodb:PartiQLUpdate',
-];
-
-/** The service-linked role that replicates writes. Denying it anything would make replicas fall behind and be lost. */
-const REPLICATION =
-  'arn:*:iam::*:role/aws-service-role/replication.dynamodb.amazonaws.com/AWSServiceRoleForDynamoDBReplication';
-
-/**
- * Denies everyone, including administrators, deleting or replacing an election's record or enabling a TTL (the record
- * persists). Any of these would reset the term and so the fencing token.
- *
- * The resource is `*`, which in a table's policy means only that table; its ARN would be a dependency cycle.
- * `ForAnyValue` denies a batch if any of its keys belongs to an election.
- */
-export function protectRecords(): PolicyDocument {
-  const deny = (sid: string, actions: string[], conditions: object = {}) =>
-    new PolicyStatement({
-      sid,
-      effect: Effect.DENY,
-      principals: [new AnyPrincipal()],
-      actions,
-      resources: ['*'],
-      conditions: { ...conditions, ArnNotLike: { 'aws:PrincipalArn': REPLICATION } },
-    });
-  return new PolicyDocument({
-    statements: [
-      deny('RecordsOfElectionsAreNeverDeletedOrReplaced', OTHER_WRITES, {
-        'ForAnyValue:StringLike': { 'dynamodb:LeadingKeys': ['election#*'] },
-      }),
-      deny('RecordsHaveNoTimeToLive', ['dynamodb:UpdateTimeToLive']),
-    ],
-  });
-}
+/** The policy that denies everyone, including administrators, deleting or replacing an election's record. */
+export const protectRecords = (): PolicyDocument =>
+  PolicyDocument.fromJson({ Statement: structuredClone(TABLES.elections.resourcePolicy) });
 
 /**
  * Validates the template of a lease table defined in this app. An imported table cannot be checked.

@@ -26,6 +26,7 @@ import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../../dynamo/item.js';
 import { type Attributes, integer, malformed, optional, parse, required, text, time } from '../../dynamo/schema.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
+import { TABLES } from '../../names/tables.js';
 import { settleAll } from './batches.js';
 import {
   type Backlog,
@@ -50,7 +51,7 @@ const MAX_JSON_BYTES = 8192;
 export const MAX_ERROR_BYTES = 400;
 export const MAX_KEY_BYTES = 256;
 /** The index of open tasks, by lane and then by `due`. */
-export const OPEN_INDEX = 'open';
+export const OPEN_INDEX = TABLES.tasks.index.name;
 const SK = 'task';
 /** The sort key of an ordered group; see `groups.ts`. */
 export const GROUP_SK = 'group';

@@ -5,6 +5,7 @@ import { badOption, checkKeys } from '../../base/option-checks.js';
 import type { AnyDynamoDBClient } from '../../dynamo/client.js';
 import { activeTable, sendTableCommand } from '../../dynamo/table.js';
 import { isTableName } from '../../dynamo/table-name.js';
+import { TABLES, tableSchema } from '../../names/tables.js';
 import { OPEN_INDEX } from './dynamodb.js';
 
 /**
@@ -34,7 +35,7 @@ export async function createWorkTable(options: { client: AnyDynamoDBClient; tabl
     );
   }
   if (!isNew) return;
-  const TimeToLiveSpecification = { Enabled: true, AttributeName: 'expiresAt' };
+  const TimeToLiveSpecification = { Enabled: true, AttributeName: TABLES.tasks.ttlAttribute };
   await sendTableCommand(client, new UpdateTimeToLiveCommand({ TableName: tableName, TimeToLiveSpecification }));
 }
 
@@ -42,22 +43,7 @@ export async function createWorkTable(options: { client: AnyDynamoDBClient; tabl
 async function create(client: DynamoDBClient, tableName: string): Promise<boolean> {
   const command = new CreateTableCommand({
     TableName: tableName,
-    KeySchema: [
-      { AttributeName: 'pk', KeyType: 'HASH' },
-      { AttributeName: 'sk', KeyType: 'RANGE' },
-    ],
-    AttributeDefinitions: ['pk', 'sk', 'lane', 'due'].map((AttributeName) => ({ AttributeName, AttributeType: 'S' })),
-    GlobalSecondaryIndexes: [
-      {
-        IndexName: OPEN_INDEX,
-        KeySchema: [
-          { AttributeName: 'lane', KeyType: 'HASH' },
-          { AttributeName: 'due', KeyType: 'RANGE' },
-        ],
-        Projection: { ProjectionType: 'KEYS_ONLY' },
-      },
-    ],
-    BillingMode: 'PAY_PER_REQUEST',
+    ...tableSchema(TABLES.tasks),
   });
   try {
     await sendTableCommand(client, command);

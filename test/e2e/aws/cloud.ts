@@ -96,6 +96,13 @@ export class Cloud {
     return Cloud.#emulated(this.emulator, this.folder, await makeUser(this.emulator, 'stranger'));
   }
 
+  /** The same account, for a user with only this managed policy. */
+  async userWith(UserName: string, PolicyArn: string): Promise<Cloud> {
+    const credentials = await makeUser(this.emulator, UserName);
+    await query(this.account, 'iam', '2010-05-08', { Action: 'AttachUserPolicy', UserName, PolicyArn });
+    return Cloud.#emulated(this.emulator, this.folder, credentials);
+  }
+
   /** The temporary credentials of a role. */
   async assume(roleArn: string): Promise<Credentials> {
     const input = { Action: 'AssumeRole', RoleArn: roleArn, RoleSessionName: 'e2e' };

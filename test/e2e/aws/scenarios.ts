@@ -15,6 +15,7 @@ import { firstByCall, firstByTick, strangersAreRefused } from './scenarios/first
 import { handOver } from './scenarios/hand-over.js';
 import { type DeployedApi, deployLeaseApi, leaseApi } from './scenarios/lease-api.js';
 import { poison } from './scenarios/poison.js';
+import { printed } from './scenarios/printed.js';
 import { relay } from './scenarios/relay.js';
 import { scheduledMode } from './scenarios/scheduled.js';
 import { deploySharedTable, sharedTable } from './scenarios/shared-table.js';
@@ -34,6 +35,7 @@ export const SCENARIOS = [
   'elections that share a table',
   'a cluster',
   'a cell',
+  'printed tables, without the CDK',
 ] as const;
 
 type Run = (title: string, number: number, run: () => Promise<void>) => Promise<void>;
@@ -65,6 +67,7 @@ export async function runScenarios(world: Environment, only: ReadonlySet<number>
     if (api) await byHttp(world, api, run);
     if (members) await run('a cluster: members, events, tasks', 11, () => cluster(world, members));
     if (zookeeper) await run('a cell: a stock ZooKeeper client', 12, () => cell(world, zookeeper));
+    await run('printed tables, without the CDK', 13, () => printed(world));
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),

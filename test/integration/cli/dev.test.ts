@@ -1,5 +1,5 @@
 /** `tenure dev`, run as the built program. */
-import { execFile, spawn } from 'node:child_process';
+import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -49,7 +49,7 @@ async function ready(process: Tenure) {
 const ARGS = ['dev', '--table', 'tenure', '--port', '0', '--json'];
 const start = (cli: Cli, ...args: string[]) => ready(cli.start([...ARGS, ...args]));
 
-/** A copy of the built package in a project's node_modules, without the optional dependency. */
+/** A copy of the built package in a project's node_modules, without the optional dependencies and the CDK. */
 function installWithoutDynoxide(cli: Cli): string {
   const [built, modules] = [join(dirname(PROGRAM), '../..'), cli.file('node_modules')];
   for (const path of ['package.json', 'dist/bin', 'dist/lib', 'lib/local/engine/assets']) {
@@ -60,6 +60,13 @@ function installWithoutDynoxide(cli: Cli): string {
   }
   return join(modules, 'tenure/dist/bin/tenure.js');
 }
+
+test('tenure table print needs neither the CDK nor credentials', ({ cli }) => {
+  const env = { AWS_EC2_METADATA_DISABLED: 'true' };
+  const args = [installWithoutDynoxide(cli), 'table', 'print', '--json'];
+  const { Resources } = JSON.parse(execFileSync(process.execPath, args, { env, encoding: 'utf8' }));
+  expect(Object.keys(Resources)).toEqual(['ElectionsTable', 'CandidatePolicy']);
+});
 
 describe('tenure dev', () => {
   test.for(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('creates all tables, and stops on %s', async (signal, { cli }) => {

@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { DescribeTableCommand, DescribeTimeToLiveCommand, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
+import { Duration } from 'aws-cdk-lib';
 import { Annotations, Match } from 'aws-cdk-lib/assertions';
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { Vpc } from 'aws-cdk-lib/aws-ec2';
@@ -262,4 +263,17 @@ test.each([
   new TenureCluster(stack, 'Shop', { cluster: 'shop', leaseMs, monitoring: false });
   const found = Annotations.fromStack(stack).findWarning('*', Match.stringLikeRegexp('may never expire a member'));
   expect(found).toHaveLength(warnings);
+});
+
+test('as in the CDK, a timeout may exceed 15 minutes', () => {
+  const stack = makeStack();
+  const timeout = Duration.minutes(30);
+  new TenureCluster(stack, 'Shop', { cluster: 'shop', leaseMs: 300_000, registrarTimeout: timeout, monitoring: false })
+    .addPool('sums')
+    .addLambdaWorker({ timeout });
+  const { resources } = new Synthesised(stack);
+  for (const path of ['Shop/Registrar/Registrar/Function', 'Shop/Pool-sums/Worker1/Worker/Function']) {
+    expect(resources[path]!.Properties.Timeout).toBe(1_800);
+  }
+  Annotations.fromStack(stack).hasNoWarning('*', Match.stringLikeRegexp('may never expire a member'));
 });

@@ -6,11 +6,12 @@ import { createTable } from '../../../dynamo/table.js';
 import type { StartableName } from '../../../local/engine/engine.js';
 import { watchNpmParent } from '../../../local/process/npm-parent.js';
 import { ENVIRONMENT } from '../../../names/environment.js';
+import type { TableKind } from '../../../names/tables.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { parsePort } from '../../option-values.js';
 import { terminationSignal } from '../../process/termination.js';
-import { defaultTable, type TableKind } from '../../tables.js';
+import { defaultTable } from '../../tables.js';
 
 const DEFAULT_PORT = 8000;
 /** The SDK would prefer a profile to the dummy keys, and would send a stale session token with them. */

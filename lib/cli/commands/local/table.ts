@@ -5,6 +5,7 @@ import { createTable, describeTable, sendTableCommand } from '../../../dynamo/ta
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT, usage } from '../../failure.js';
+import { registerPrint } from './print/print.js';
 
 interface CreateOptions {
   readonly stream?: boolean;
@@ -15,15 +16,15 @@ interface CreateOptions {
 export function registerTable(program: Command, toAction: ToAction): void {
   const table = program
     .command('table')
-    .summary("create Tenure's tables")
+    .summary("create Tenure's tables, or print them as CloudFormation or Terraform")
     .description('Manages the tables for elections, tasks and cells.');
   const creation = table
     .command('create')
     .summary('create a table unless it exists')
     .description(
       'Creates the elections table (keys pk and sk, on-demand billing, with a stream) and waits until it is ' +
-        'active. An existing table is only checked. For production, the CDK app creates a table with backups and ' +
-        'deletion protection (see docs/operating/deploy.md).',
+        'active. An existing table is only checked. For production, use `tenure table print` or the CDK ' +
+        'constructs, which add backups and deletion protection (see docs/operating/deploy.md).',
     )
     .option('--stream', 'enable the stream of an existing table, for `tenure history`')
     .option('--tasks', 'create the tasks table instead, without a stream')
@@ -40,6 +41,7 @@ export function registerTable(program: Command, toAction: ToAction): void {
       return tasks ? createForTasks(call) : create(call);
     }),
   );
+  registerPrint(table, toAction);
 }
 
 /** Tasks and elections never share a table. */

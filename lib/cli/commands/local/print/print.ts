@@ -1,0 +1,79 @@
+/** `tenure table print`: a production table and its policies, for deployments without the CDK. It sends no request. */
+import { type Command, Option } from 'commander';
+import { plainTableName } from '../../../../dynamo/table-name.js';
+import type { ToAction } from '../../../command.js';
+import { EXIT, usage } from '../../../failure.js';
+import { checkTableName, defaultTable } from '../../../tables.js';
+import { cloudFormationOf, yamlLines } from './cloudformation.js';
+import { DEFAULT_GRANTS, policyOf, ROLES_TEXT, type Template } from './template.js';
+import { terraformLines } from './terraform.js';
+
+interface PrintOptions {
+  readonly format: 'cloudformation' | 'terraform';
+  readonly grant?: readonly string[];
+  readonly tasks?: boolean;
+  readonly cells?: boolean;
+  readonly electionsTable?: string;
+}
+
+export function registerPrint(table: Command, toAction: ToAction): void {
+  table
+    .command('print')
+    .summary('print a table and its IAM policies as CloudFormation or Terraform')
+    .description(
+      'Prints the table that the CDK constructs create, with backups and deletion protection, and a least-privilege ' +
+        'managed policy for each --grant. CloudFormation is YAML, or JSON with --json, and also works in SAM. Needs ' +
+        `no credentials. The roles: ${ROLES_TEXT}.`,
+    )
+    .addOption(
+      new Option('--format <format>', 'the format').choices(['cloudformation', 'terraform']).default('cloudformation'),
+    )
+    .option(
+      '--grant <role[=name]>',
+      'add a policy for this role, in one election, cluster, pool or cell, or in all; repeatable (default: candidate; ' +
+        'worker and submitter with --tasks; gateway with --cells)',
+      (grant: string, earlier: readonly string[] = []) => [...earlier, grant],
+    )
+    .option('--tasks', 'print the tasks table instead')
+    .option('--cells', 'print the cells table instead')
+    .option(
+      '--elections-table <name>',
+      "with --tasks: the table of the pools' cluster (default: TENURE_TABLE or tenure)",
+    )
+    .addHelpText(
+      'after',
+      `
+Examples:
+  $ tenure table print --grant candidate=billing > tenure.yaml
+  $ tenure table print --format terraform --grant candidate=billing --grant observer > tenure.tf
+  $ tenure table print --tasks --grant worker=shop/sums --grant submitter=shop/sums`,
+    )
+    .action(
+      toAction<PrintOptions>(async ({ options, connection: { tableKind: kind, tableName }, print, json }) => {
+        const { format, tasks, cells, grant = DEFAULT_GRANTS[kind] } = options;
+        if (tasks && cells) throw usage('--tasks and --cells cannot be combined: each prints its own table.');
+        const template: Template = {
+          kind,
+          tableName: plainTableName(tableName),
+          electionsTable: tasks ? electionsTableOf(options, tableName) : tableName,
+          policies: [...new Set(grant)].map((one) => policyOf(one, kind)),
+        };
+        if (format === 'cloudformation' && options.json) json(cloudFormationOf(template));
+        else {
+          const lines = format === 'terraform' ? terraformLines(template) : yamlLines(cloudFormationOf(template));
+          for (const line of lines) print(line);
+        }
+        return EXIT.done;
+      }),
+    );
+}
+
+function electionsTableOf({ electionsTable }: PrintOptions, tasksTable: string): string {
+  const name =
+    electionsTable === undefined ? defaultTable('elections') : checkTableName('--elections-table', electionsTable);
+  if (plainTableName(name) !== plainTableName(tasksTable)) return name;
+  throw usage(
+    `Tasks and elections cannot share the table ${name}: a flood of tasks would delay heartbeats. With --tasks, ` +
+      '--table names the tasks table, and --elections-table the other.',
+  );
+}

@@ -1,0 +1,97 @@
+/**
+ * A table and its policies as Terraform, laid out as `terraform fmt` would. It declares no provider, and its names
+ * depend on the kind of table, so the files of all three kinds fit in one existing module.
+ */
+import { TABLE_KEY, TABLES, type TableDefinition, type TableKind, tableSchema } from '../../../../names/tables.js';
+import { policyDocument, statementsOf, type Template } from './template.js';
+
+/** An expression, written as it is. */
+class Expression {
+  constructor(readonly text: string) {}
+}
+
+export function terraformLines({ kind, tableName, electionsTable, policies }: Template): string[] {
+  const name = `tenure_${kind}`;
+  const arn = `aws_dynamodb_table.${name}.arn`;
+  const arnOf = (table: TableKind, suffix: string) => {
+    if (table === kind) return new Expression(suffix === '' ? arn : `"\${${arn}}${suffix}"`);
+    if (electionsTable.startsWith('arn:')) return electionsTable;
+    // The same account and Region. A data source would need the table to exist when the plan is made.
+    return new Expression(`"\${split("/", ${arn})[0]}/${electionsTable}"`);
+  };
+  const definition: TableDefinition = TABLES[kind];
+  const resources = [tableResource(name, tableName, definition)];
+  if (definition.resourcePolicy) {
+    const policy = jsonencode(policyDocument(definition.resourcePolicy));
+    resources.push(
+      block(`resource "aws_dynamodb_resource_policy" "${name}"`, { resource_arn: new Expression(arn), policy }),
+    );
+  }
+  for (const policy of policies) {
+    resources.push(
+      block(`resource "aws_iam_policy" "tenure_${policy.id.join('_')}"`, {
+        name_prefix: `tenure-${policy.role}-`,
+        description: policy.description,
+        policy: jsonencode(policyDocument(statementsOf(policy, arnOf))),
+      }),
+    );
+  }
+  return resources.flatMap((lines) => ['', ...lines]).slice(1);
+}
+
+function tableResource(name: string, tableName: string, definition: TableDefinition): string[] {
+  const { index, stream, ttlAttribute } = definition;
+  const { BillingMode, AttributeDefinitions } = tableSchema(definition);
+  const settings = {
+    name: tableName,
+    billing_mode: BillingMode,
+    hash_key: TABLE_KEY.partitionKey,
+    range_key: TABLE_KEY.sortKey,
+    ...(stream && { stream_enabled: true, stream_view_type: stream }),
+    deletion_protection_enabled: true,
+  };
+  const blocks = AttributeDefinitions.map((one) =>
+    block('attribute', { name: one.AttributeName, type: one.AttributeType }),
+  );
+  if (index) {
+    const { partitionKey: hash_key, sortKey: range_key, projection: projection_type } = index;
+    blocks.push(block('global_secondary_index', { name: index.name, hash_key, range_key, projection_type }));
+  }
+  if (ttlAttribute) blocks.push(block('ttl', { attribute_name: ttlAttribute, enabled: true }));
+  blocks.push(block('point_in_time_recovery', { enabled: true }), block('lifecycle', { prevent_destroy: true }));
+  return block(`resource "aws_dynamodb_table" "${name}"`, settings, blocks);
+}
+
+const indent = (lines: readonly string[]): string[] => lines.map((line) => line && `  ${line}`);
+
+function block(header: string, settings: object, blocks: readonly string[][] = []): string[] {
+  return [`${header} {`, ...indent([...assignments(settings), ...blocks.flatMap((lines) => ['', ...lines])]), '}'];
+}
+
+const jsonencode = (value: object): Expression => new Expression(`jsonencode(${expression(value)})`);
+
+/** Lines of `key = value`. The signs of consecutive one-line values are aligned. */
+function assignments(settings: object): string[] {
+  const runs: { key: string; text: string }[][] = [[]];
+  for (const [key, value] of Object.entries(settings)) {
+    const one = { key: /^[a-z]\w*$/i.test(key) ? key : expression(key), text: expression(value) };
+    if (one.text.includes('\n')) runs.push([one], []);
+    else runs.at(-1)!.push(one);
+  }
+  return runs.flatMap((run) => {
+    const width = Math.max(...run.map(({ key }) => key.length));
+    return run.flatMap(({ key, text }) => `${key.padEnd(width)} = ${text}`.split('\n'));
+  });
+}
+
+function expression(value: unknown): string {
+  if (value instanceof Expression) return value.text;
+  if (Array.isArray(value)) {
+    const items = value.map(expression);
+    if (value.every((item) => typeof item === 'string')) return `[${items.join(', ')}]`;
+    return ['[', ...indent(items.flatMap((item) => `${item},`.split('\n'))), ']'].join('\n');
+  }
+  if (typeof value === 'object' && value !== null) return ['{', ...indent(assignments(value)), '}'].join('\n');
+  // In a string, `${` and `%{` would start a template.
+  return JSON.stringify(value).replace(/([$%])\{/g, '$1$1{');
+}

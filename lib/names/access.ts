@@ -1,0 +1,81 @@
+/**
+ * The DynamoDB permissions of each role, from which the constructs' grants and `tenure table print` derive. A name may
+ * be `*`, for all.
+ */
+import { TABLES, type TableKind } from './tables.js';
+
+/** Actions on some partitions of a table or of its index. */
+export interface Access {
+  readonly table: TableKind;
+  readonly index?: string;
+  readonly actions: string[];
+  /** Partition keys, in which `*` matches any text. */
+  readonly keys: string[];
+}
+
+const allow = (table: TableKind, actions: readonly string[], ...keys: string[]): Access => ({
+  table,
+  actions: actions.map((action) => `dynamodb:${action}`),
+  keys,
+});
+
+const READ = ['GetItem', 'Query'];
+const UPDATE = ['GetItem', 'UpdateItem'];
+/** `ConditionCheckItem` is for transactions with `fence.check()`. */
+const FENCED_UPDATE = [...UPDATE, 'ConditionCheckItem'];
+
+export const ELECTION_ROLES = {
+  candidate: (name: string): Access[] => [allow('elections', FENCED_UPDATE, `election#${name}`)],
+  observer: (name: string): Access[] => [allow('elections', ['GetItem'], `election#${name}`)],
+  operator: (name: string): Access[] => [allow('elections', UPDATE, `election#${name}`)],
+  roster: (name: string): Access[] => [allow('elections', ['Query', 'UpdateItem', 'DeleteItem'], `roster#${name}`)],
+  'roster-reader': (name: string): Access[] => [allow('elections', ['Query'], `roster#${name}`)],
+};
+
+export const CLUSTER_ROLES = {
+  member: (cluster: string): Access[] => [
+    allow('elections', [...READ, 'UpdateItem', 'DeleteItem'], `cluster#${cluster}`),
+    allow('elections', UPDATE, `election#cluster.${cluster}`), // the registrar's election
+  ],
+  'cluster-observer': (cluster: string): Access[] => [allow('elections', READ, `cluster#${cluster}`)],
+};
+
+const openTasks = (cluster: string, pool: string): Access => ({
+  ...allow('tasks', ['Query'], `lane#${cluster}#${pool}#*`),
+  index: TABLES.tasks.index.name,
+});
+
+/** What a worker needs besides a member's permissions. */
+export const workAccess = (cluster: string, pool: string): Access[] => [
+  allow('elections', FENCED_UPDATE, `election#work.${cluster}.${pool}`, `election#lane.${cluster}.${pool}.*`),
+  allow('tasks', FENCED_UPDATE, `task#${cluster}#${pool}#*`),
+  openTasks(cluster, pool),
+];
+
+export const POOL_ROLES = {
+  worker: (cluster: string, pool: string): Access[] => [...workAccess(cluster, pool), ...CLUSTER_ROLES.member(cluster)],
+  submitter: (cluster: string, pool: string): Access[] => [
+    allow('elections', UPDATE, `cluster#${cluster}`),
+    allow('tasks', ['GetItem', 'BatchGetItem', 'UpdateItem', 'PartiQLInsert'], `task#${cluster}#${pool}#*`),
+  ],
+  'pool-observer': (cluster: string, pool: string): Access[] => [
+    allow('elections', READ, `cluster#${cluster}`),
+    openTasks(cluster, pool),
+  ],
+};
+
+export const CELL_ROLES = {
+  /** It deletes only old snapshots. */
+  gateway: (cell: string): Access[] => [
+    allow('cells', [...READ, 'PutItem', 'UpdateItem', 'DeleteItem'], `cell#${cell}`, `log#${cell}#*`, `snap#${cell}#*`),
+  ],
+};
+
+/**
+ * An IAM condition that restricts requests to these partition keys. Every request of the granted actions carries
+ * `LeadingKeys`, so IAM itself isolates elections from each other and from other items.
+ */
+export function onItemsOf(keys: readonly string[]): Record<string, Record<string, readonly string[]>> {
+  const operator = keys.some((key) => key.endsWith('*')) ? 'StringLike' : 'StringEquals';
+  return { [`ForAllValues:${operator}`]: { 'dynamodb:LeadingKeys': keys } };
+}

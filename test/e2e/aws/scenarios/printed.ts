@@ -1,0 +1,81 @@
+/** Scenario 13: the output of `tenure table print`, deployed by CloudFormation alone, and used with its own policies. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import {
+  CreateStackCommand,
+  DeleteStackCommand,
+  waitUntilStackCreateComplete,
+  waitUntilStackDeleteComplete,
+} from '@aws-sdk/client-cloudformation';
+import { DeleteTableCommand, ListTablesCommand, UpdateTableCommand } from '@aws-sdk/client-dynamodb';
+import { packageRoot } from '../../../../lib/base/package-root.js';
+import { Cluster } from '../../../../lib/cluster/index.js';
+import { Election } from '../../../../lib/index.js';
+import { Workforce } from '../../../../lib/workforce/index.js';
+import { withoutAws } from '../../../support/python.js';
+import type { Cloud } from '../cloud.js';
+import type { Environment } from '../environment.js';
+
+const PROGRAM = join(packageRoot(), 'bin', 'tenure.ts');
+const LEASE_MS = 30_000;
+const WAITING = { maxWaitTime: 120, minDelay: 1, maxDelay: 1 };
+const [ELECTIONS, TASKS] = ['printed', 'printed-work'];
+
+export async function printed(world: Environment): Promise<void> {
+  const { cloud, report } = world;
+  const outputs = {
+    ...(await deploy(cloud, ELECTIONS, '--grant', 'candidate=billing', '--grant', 'observer=billing')),
+    ...(await deploy(cloud, TASKS, '--tasks', '--elections-table', ELECTIONS)),
+  };
+  report.equal('the outputs name the tables', [outputs.ElectionsTableName, outputs.TasksTableName], [ELECTIONS, TASKS]);
+  const clientOf = async (policy: string) => (await cloud.userWith(policy, outputs[`${policy}Arn`]!)).dynamodb;
+
+  const settings = { name: 'billing', tableName: ELECTIONS, leaseMs: LEASE_MS };
+  const client = await clientOf('CandidatePolicyForBilling');
+  await using observer = new Election({ ...settings, client: await clientOf('ObserverPolicyForBilling') });
+  for (const [at, id] of ['ada', 'ben'].entries()) {
+    await using candidate = new Election({ ...settings, id, client });
+    let seen: unknown;
+    await candidate.tryRun(async () => {
+      const { holder, term } = await observer.leader();
+      const refusal = await observer.revoke({ term }).catch((error) => error.code);
+      seen = [holder, term, refusal];
+    });
+    report.equal(`${id} leads; an observer sees it, but may not revoke it`, seen, [id, at + 1, 'AccessDenied']);
+  }
+
+  {
+    const open = async (policy: string) =>
+      new Cluster({ name: 'shop', tableName: ELECTIONS, client: await clientOf(policy) });
+    await using workers = await open('WorkerPolicy');
+    await using submitters = await open('SubmitterPolicy');
+    await using working = new Workforce({ cluster: workers, name: 'sums', tableName: TASKS, lanes: 1 });
+    await using submitting = new Workforce({ cluster: submitters, name: 'sums', tableName: TASKS, lanes: 1 });
+    working.work(await workers.join(), ({ payload }) => Number(payload) + 1);
+    const keys = await submitting.scatter([{ payload: 41 }]);
+    const values: unknown[] = [];
+    for await (const { value } of submitting.gather(keys, { signal: AbortSignal.timeout(120_000) })) values.push(value);
+    report.equal("a worker runs a submitter's task", values, [42]);
+  }
+
+  for (const name of [TASKS, ELECTIONS]) await remove(world, name);
+}
+
+/** Prints a table without credentials, and deploys it as a stack of the same name. Returns the stack's outputs. */
+async function deploy(cloud: Cloud, StackName: string, ...flags: string[]): Promise<Record<string, string>> {
+  const args = ['--import', 'tsx', PROGRAM, 'table', 'print', '--table', StackName, ...flags];
+  const env = { ...withoutAws(), AWS_EC2_METADATA_DISABLED: 'true' };
+  const TemplateBody = execFileSync(process.execPath, args, { cwd: packageRoot(), env, encoding: 'utf8' });
+  await cloud.formation.send(new CreateStackCommand({ StackName, TemplateBody, Capabilities: ['CAPABILITY_IAM'] }));
+  await waitUntilStackCreateComplete({ client: cloud.formation, ...WAITING }, { StackName });
+  return cloud.outputsOf(StackName);
+}
+
+async function remove({ cloud, report }: Environment, name: string): Promise<void> {
+  await cloud.formation.send(new DeleteStackCommand({ StackName: name }));
+  await waitUntilStackDeleteComplete({ client: cloud.formation, ...WAITING }, { StackName: name });
+  const { TableNames = [] } = await cloud.dynamodb.send(new ListTablesCommand({}));
+  if (!report.check(`the table ${name} outlives its stack`, TableNames.includes(name), TableNames)) return;
+  await cloud.dynamodb.send(new UpdateTableCommand({ TableName: name, DeletionProtectionEnabled: false }));
+  await cloud.dynamodb.send(new DeleteTableCommand({ TableName: name }));
+}
