@@ -3,6 +3,7 @@
 import { sleep } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { anySet, Latch } from '../base/latch.js';
+import { Limiter } from '../base/limiter.js';
 import { badOption, checkFlag, checkKeys } from '../base/option-checks.js';
 import { retry } from '../base/retry.js';
 import { itemBytes, toItem } from '../dynamo/item.js';
@@ -103,6 +104,7 @@ export class Membership implements AsyncDisposable {
   readonly signal: AbortSignal;
   readonly #over = new AbortController();
   readonly #stop = new Latch();
+  readonly #updates = new Limiter(1);
   #isTaken = false;
   #registered: Registered;
   readonly #rejoining: Promise<void>;
@@ -161,18 +163,22 @@ export class Membership implements AsyncDisposable {
    */
   async set(details: MemberDetailsInput): Promise<void> {
     checkKeys('set()', details, ['status', 'address', 'zone', 'metadata']);
+    const given = Object.fromEntries(Object.entries(details).filter(([, value]) => value !== undefined));
+    // One at a time, so that an update never includes the fields of an earlier one that then fails.
+    return this.#updates.run(() => this.#publish(given));
+  }
+
+  async #publish(given: MemberDetailsInput): Promise<void> {
     const { registration, context } = this;
     const before = registration.details;
-    const given = Object.fromEntries(Object.entries(details).filter(([, value]) => value !== undefined));
-    const next = checkDetails({ ...before, ...given });
-    registration.details = next; // a rejoin publishes these details
+    registration.details = checkDetails({ ...before, ...given }); // a rejoin publishes these details
     while (!this.#stop.isSet) {
       const { leadership, incarnation } = this.#registered;
       try {
-        return await leadership.proclaim(registration.details); // includes the updates of later calls
+        return await leadership.proclaim(registration.details);
       } catch (error) {
         if (!isTenureError(error, 'LeadershipLost')) {
-          if (registration.details === next) registration.details = before;
+          registration.details = before;
           throw error;
         }
       }

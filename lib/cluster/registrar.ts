@@ -20,11 +20,11 @@ import type { Member } from './member.js';
 /** The upper bound of the registrar's lease. Watchers see no changes while there is no registrar. */
 const REGISTRAR_LEASE_MS = 10_000;
 
-/** The election for the registrar, with this id as the candidate. */
+/** The election for the registrar, with this id as the candidate. Its writes are conditional, so it need not drain. */
 export function registrarElection(context: ClusterContext, id: string): Election {
   const { name, tableName, client, timings, emitter, ofElection } = context;
   const leaseMs = Math.min(REGISTRAR_LEASE_MS, timings.leaseMs);
-  const options = { name: registrarOf(name), tableName, client, id, leaseMs, drift: timings.drift };
+  const options = { name: registrarOf(name), tableName, client, id, leaseMs, drift: timings.drift, drainMs: 0 };
   const election = new Election(options, ofElection);
   election.on('error', (error) => emitter.emit('error', error));
   return election;

@@ -102,7 +102,8 @@ export class Election implements AsyncDisposable {
    * resigned lets others acquire first for one lease; repeated resignations double that, up to ten leases.
    *
    * On shutdown, the leader stops its work and releases the lease when its next heartbeat is due. Standbys poll at that
-   * moment, so the gap is about one round trip.
+   * moment, so the gap is about one round trip. Work that needs longer keeps the lease until it returns, for up to
+   * `drainMs`.
    *
    * Every failure is retried. A permanent failure (missing table, access denied) is emitted as `error`. If there is no
    * listener, it causes one process warning.
@@ -136,6 +137,8 @@ export class Election implements AsyncDisposable {
    * at most two leases and two heartbeats, after a wait of up to one lease if the last leader resigned. The lease is
    * released when `work` returns or throws, as in {@link run}.
    *
+   * A `signal` that aborts in less than a lease never lets it replace a dead leader. The result then has `takeoverMs`.
+   *
    * @param work receives the {@link Leadership}, and must stop when `leadership.signal` aborts
    * @param options see {@link TryOptions}
    * @returns `{ led: true, term, reason }` when the term is over; otherwise `{ led: false, why, office }`, with `cause`
@@ -155,8 +158,8 @@ export class Election implements AsyncDisposable {
     const tried = await this.#candidate.tryRun(work, stop, resolved).finally(finish);
     await this.#context.expiryTimers.settled(); // Lambda freezes the process once the handler returns
     if ('why' in tried) {
-      const { why, cause } = tried;
-      return { led: false, why, office: this.#status(this.#context.view.latest), ...(cause && { cause }) };
+      const { cause, ...explanation } = tried;
+      return { led: false, ...explanation, office: this.#status(this.#context.view.latest), ...(cause && { cause }) };
     }
     return { led: true, term: tried.term.term, reason: tried.term.over ?? 'expired' };
   }
@@ -318,7 +321,7 @@ export class Election implements AsyncDisposable {
   /**
    * Stops campaigning. A leader shuts down as described for {@link run}, and the promise resolves when the lease is
    * released or has expired. A leadership from {@link campaign} is released only when its owner resigns, because only
-   * the owner knows that the work has stopped. Idempotent; never throws.
+   * the owner knows that the work has stopped; until then it is renewed for up to `drainMs`. Idempotent; never throws.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close();

@@ -12,7 +12,7 @@ import {
 } from '../base/option-checks.js';
 import { warnOnce } from '../base/warnings.js';
 import type { AnyDynamoDBClient } from '../dynamo/client.js';
-import { resolveTimings, type Timings } from '../lease/timing.js';
+import { MAX_LEASE_MS, resolveTimings, type Timings } from '../lease/timing.js';
 import { copyValue } from '../lease/value.js';
 import { ORDERS, type Order } from '../names/succession.js';
 import { checkId, defaultId } from './candidate-id.js';
@@ -83,8 +83,15 @@ export interface ElectionOptions {
   /** How long before the end of the lease the work is told to stop, in ms. Default `leaseMs * 0.1` (1 000). */
   readonly stepDownMs?: number | undefined;
   /**
-   * The timeout of one request, in ms: 5 to `renewMs`. Each try gets half of it, or the rest of the lease if that is
-   * less. A read is tried twice, and a heartbeat until the work must stop. Default `renewMs / 2` (1 500).
+   * After a voluntary stop (a close, a hand-over or a failed health check), how long the leader keeps renewing while
+   * its work finishes, in ms: 0 to 900 000. Then the lease runs out. A revoked or lost lease is never extended. Default
+   * 25 000, which fits the 30 s that ECS and Kubernetes allow for a shutdown.
+   */
+  readonly drainMs?: number | undefined;
+  /**
+   * How long a request may take on a healthy table, in ms: 5 to `renewMs`. A request that has no reply after half of
+   * this time is sent again, and the first reply to any try counts. It fails after three times this time. Default
+   * `renewMs / 2` (1 500).
    */
   readonly requestTimeoutMs?: number | undefined;
   /**
@@ -163,7 +170,10 @@ export interface ElectionOptions {
 }
 
 /** Timings for a process that never leads. It has no lease to lose, so it can use a long request timeout. */
-export const OBSERVER_TIMINGS = { leaseMs: 30_000, renewMs: 8_000, stepDownMs: 200, requestTimeoutMs: 8_000 };
+export const OBSERVER_TIMINGS = { leaseMs: 30_000, renewMs: 8_000, stepDownMs: 200, requestTimeoutMs: 3_000 };
+
+/** The default of `drainMs`. */
+export const DEFAULT_DRAIN_MS = 25_000;
 
 /** A health check with its defaults applied. */
 interface ResolvedHealthCheck {
@@ -180,6 +190,7 @@ export interface ResolvedOptions {
   readonly sharedConnections: boolean;
   readonly id: string;
   readonly timings: Timings;
+  readonly drainMs: number;
   readonly value: unknown;
   readonly priority: number;
   readonly staggerMs: number;
@@ -203,6 +214,7 @@ const KNOWN: Record<keyof ElectionOptions, true> = {
   leaseMs: true,
   renewMs: true,
   stepDownMs: true,
+  drainMs: true,
   requestTimeoutMs: true,
   drift: true,
   value: true,
@@ -238,7 +250,7 @@ export function resolveOptions(options: ElectionOptions): ResolvedOptions {
   if (options.sharedConnections === true && client === undefined) {
     throw badOption('`client`', 'given when `sharedConnections` is set', client);
   }
-  const { yieldTo = 'operator', priority = 0, staggerMs = 250 } = options;
+  const { yieldTo = 'operator', priority = 0, staggerMs = 250, drainMs = DEFAULT_DRAIN_MS } = options;
   if (yieldTo !== 'operator' && yieldTo !== 'priority')
     throw badOption('`yieldTo`', "'operator' or 'priority'", yieldTo);
   const { noticeQueueUrl, build, succession } = options;
@@ -271,6 +283,7 @@ export function resolveOptions(options: ElectionOptions): ResolvedOptions {
     sharedConnections: checkFlag('sharedConnections', options.sharedConnections),
     id: options.id === undefined ? defaultId() : checkId('id', options.id),
     timings,
+    drainMs: checkMs('drainMs', drainMs, 0, MAX_LEASE_MS),
     value: copyValue(options.value),
     priority: checkInteger('priority', priority, 0, 1_000_000),
     staggerMs: checkMs('staggerMs', staggerMs, 0, 60_000),

@@ -3,8 +3,11 @@
  * both use it. The decisions are in `poll-schedule.ts` and `takeover-plan.ts`.
  */
 
+import type { CallOptions } from '../base/call-options.js';
 import type { Instant } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
+import { wasAbandoned } from '../base/hedge.js';
+import type { ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
 import { type LeaseRecord, sameVersion, type Version, versionKey } from '../lease/record.js';
 import type { Context } from './context.js';
@@ -46,16 +49,26 @@ export class RecordWatcher {
     return this.#failure;
   }
 
-  /** Polls now. On failure, emits `error`, backs off `nextAt` and returns undefined. */
-  async poll({ eventual = false } = {}): Promise<Observation | undefined> {
+  /**
+   * Polls now. On failure, emits `error`, backs off `nextAt` and returns undefined.
+   * @param options.until abandons the read
+   */
+  async poll({
+    eventual = false,
+    until,
+  }: {
+    eventual?: boolean;
+    until?: ReadonlyLatch;
+  } = {}): Promise<Observation | undefined> {
     const { clock, chance, timings, view, emitter } = this.context;
     try {
-      const { record, sent } = await this.#read(eventual && view.latest !== undefined);
+      const { record, sent } = await this.#read(eventual && view.latest !== undefined, until);
       this.#failures = 0;
       this.#failure = undefined;
       // For safety, expiry counts from after the read returned. The poll schedule uses the time it was sent.
       return this.#observe(record, sent, clock.now());
     } catch (cause) {
+      if (wasAbandoned(cause)) return undefined;
       this.#failures += 1;
       this.#next = { at: clock.now().mono + backoffMs(this.#failures, timings.renewMs, chance.unit()), reread: false };
       this.#failure = asTenureError(cause, `Reading the record of election "${this.context.election}"`);
@@ -110,26 +123,24 @@ export class RecordWatcher {
     return record === undefined || since.mono < holdOffUntil ? undefined : { key: versionKey(record), record, since };
   }
 
-  async #read(eventual: boolean): Promise<{ record: LeaseRecord | undefined; sent: Instant }> {
-    const { store, clock, view } = this.context;
-    let sent = clock.now();
-    const send = (eventual: boolean) =>
-      sendRequest(this.context, 'read', (options, at) => {
-        sent = at; // of the try that gets the reply
-        return store.read(eventual ? Object.assign(options, { eventual }) : options);
-      });
+  async #read(eventual: boolean, until?: ReadonlyLatch): Promise<{ record: LeaseRecord | undefined; sent: Instant }> {
+    const { store, view } = this.context;
+    const read = (eventual: boolean) => async (options: CallOptions, sent: Instant) => ({
+      record: await store.read(eventual ? Object.assign(options, { eventual }) : options),
+      sent,
+    });
     if (eventual) {
-      const record = await send(true);
-      if (!view.isOlder(record)) {
-        view.see(record);
-        return { record, sent };
+      const found = await sendRequest(this.context, 'read', read(true), { until });
+      if (!view.isOlder(found.record)) {
+        view.see(found.record);
+        return found;
       }
       // Only a strongly consistent read can tell a stale replica from a restored table (monotonic observers).
     }
     const token = view.readToken();
-    const record = await send(false);
-    view.see(record, token);
-    return { record, sent };
+    const found = await sendRequest(this.context, 'read', read(false), { until });
+    view.see(found.record, token);
+    return found;
   }
 
   #observe(record: LeaseRecord | undefined, sent: Instant, at: Instant): Observation {

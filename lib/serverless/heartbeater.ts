@@ -12,7 +12,14 @@ import type { LostReason } from '../lease/outcome.js';
 import { ENVIRONMENT } from '../names/environment.js';
 import { EVENT_SOURCE, LEADERLESS_EVENTS, LEADERSHIP_EVENTS } from '../names/leadership-events.js';
 import { RELAY_WINDOW_MS, SCHEDULED_RESERVED_MS } from '../names/limits.js';
-import { createClientsNow, failIfLeaderless, type LambdaContext, shutdownSignal } from './lambda.js';
+import {
+  createClientsNow,
+  failIfLeaderless,
+  type LambdaContext,
+  sawLeader,
+  shutdownSignal,
+  untilShutdown,
+} from './lambda.js';
 import { checkSink, type MetricSink, meter } from './meter.js';
 
 /**
@@ -141,8 +148,8 @@ async function runInvocation(
       mode === 'scheduled'
         ? { successor: election.id, reservedMs: SCHEDULED_RESERVED_MS }
         : { relayAfterMs: relayAfterMs(context.getRemainingTimeInMillis()) };
-    const result = await election.tryRun(work, { signal: end.signal, ...how });
-    sink.add('LeaderSeen', result.led || result.office.holder !== undefined ? 1 : 0);
+    const result = await election.tryRun(work, { ...untilShutdown(end.signal), ...how });
+    sink.add('LeaderSeen', sawLeader(result) ? 1 : 0);
     failIfLeaderless(result);
     return result.led ? result : { led: false, why: result.why };
   } finally {

@@ -1,7 +1,7 @@
 /** Helpers for a Lambda function's init phase, and for the deadline and the failure of an invocation. */
 
 import { realClock } from '../base/clock.js';
-import type { TryResult } from '../election/campaign/try-run.js';
+import type { TryOptions, TryResult } from '../election/campaign/try-run.js';
 import { END_MARGIN_MS } from '../names/limits.js';
 
 /** The part of the Lambda context that Tenure uses. */
@@ -31,7 +31,17 @@ export function shutdownSignal(context: LambdaContext): { readonly signal: Abort
   return { signal: controller.signal, cancel };
 }
 
+/**
+ * The options of a `tryRun` that `signal` ends. Work that ignores the signal is not given more time: the handler returns
+ * when the lease ends, which freezes the work before another candidate can lead.
+ */
+export const untilShutdown = (signal: AbortSignal): TryOptions => ({ signal, drainMs: 0 });
+
+/** Whether the attempt led, or saw a leader that does not look dead. */
+export const sawLeader = (result: TryResult): boolean =>
+  result.led || (result.office.holder !== undefined && result.takeoverMs === undefined);
+
 /** Fails the invocation if the attempt ended with an error and no leader was seen. */
 export function failIfLeaderless(result: TryResult): void {
-  if (!result.led && result.cause !== undefined && result.office.holder === undefined) throw result.cause;
+  if (!result.led && result.cause !== undefined && !sawLeader(result)) throw result.cause;
 }

@@ -7,7 +7,7 @@ import type { LeaderStatus } from '../election/leader-status.js';
 import type { Leadership } from '../election/term/leadership.js';
 import { EVENT_SOURCE, LEADERSHIP_EVENTS } from '../names/leadership-events.js';
 import { SCHEDULED_RESERVED_MS } from '../names/limits.js';
-import { failIfLeaderless, type LambdaContext, shutdownSignal } from './lambda.js';
+import { failIfLeaderless, type LambdaContext, shutdownSignal, untilShutdown } from './lambda.js';
 
 /** The handler that {@link leaderOnly} calls in the leader. */
 export type LeaderHandler<E, R> = (event: E, leadership: Leadership, context: LambdaContext) => R | Promise<R>;
@@ -63,7 +63,7 @@ export function leaderOnly<E, R, O = undefined>(
             outcome = { failure };
           }
         },
-        { signal: end.signal, successor: election.id, reservedMs: SCHEDULED_RESERVED_MS },
+        { ...untilShutdown(end.signal), successor: election.id, reservedMs: SCHEDULED_RESERVED_MS },
       );
       failIfLeaderless(attempt);
       if (!attempt.led) return otherwise?.(attempt.office, event) as O;

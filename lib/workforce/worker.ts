@@ -77,8 +77,9 @@ function campaignForAssigner(context: PoolContext, { id }: Membership): Election
   const name = assignerElectionOf(cluster.name, pool);
   const leaseMs = Math.min(ASSIGNER_LEASE_MS, timings.leaseMs);
   const healthCheck = () => assigner.isHealthy();
+  // No drain: an assigner that is stuck must be replaced soon, and its writes are conditional.
   const election = new Election(
-    { name, tableName, client, id, leaseMs, drift: timings.drift, healthCheck },
+    { name, tableName, client, id, leaseMs, drift: timings.drift, healthCheck, drainMs: 0 },
     lent === undefined ? { clock, chance, store: leaseAt(electionKeys(name)) } : {}, // simulated if the cluster is
   );
   election.on('error', (error) => emitter.emit('error', error));

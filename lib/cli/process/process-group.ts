@@ -74,26 +74,29 @@ export class ProcessGroup {
   /**
    * Stops the group with SIGTERM, then SIGKILL after the grace period, or immediately if that is 0. Resolves when the
    * group is gone.
+   * @param graceMs the grace period, or a function that returns it if it can change meanwhile
    * @returns whether SIGKILL was needed
    */
-  async end(graceMs: number): Promise<boolean> {
-    if (graceMs > 0) {
+  async end(graceMs: number | ((elapsedMs: number) => number)): Promise<boolean> {
+    const grace = typeof graceMs === 'number' ? () => graceMs : graceMs;
+    if (grace(0) > 0) {
       this.signal('SIGTERM');
-      if (await this.#goneWithin(graceMs)) return false;
+      if (await this.#goneWithin(grace)) return false;
     }
     this.signal('SIGKILL');
-    await this.#goneWithin(KILL_WAIT_MS);
+    await this.#goneWithin(() => KILL_WAIT_MS);
     return true;
   }
 
-  async #goneWithin(ms: number): Promise<boolean> {
+  async #goneWithin(limitMs: (elapsedMs: number) => number): Promise<boolean> {
     const hasOnlyZombies = zombieCheck(this.pid);
-    for (const until = performance.now() + ms; this.isAlive(); await sleep(POLL_EVERY_MS)) {
+    for (const startedAt = performance.now(); this.isAlive(); await sleep(POLL_EVERY_MS)) {
       if (hasOnlyZombies()) {
         this.signal('SIGKILL'); // in case a process was started during the check
         return true;
       }
-      if (performance.now() >= until) return false;
+      const elapsedMs = performance.now() - startedAt;
+      if (elapsedMs >= limitMs(elapsedMs)) return false;
     }
     return true;
   }

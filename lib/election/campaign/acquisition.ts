@@ -4,6 +4,7 @@
  */
 import { type Clock, type Instant, sleep } from '../../base/clock.js';
 import { isTenureError, type TenureError } from '../../base/errors.js';
+import { wasAbandoned } from '../../base/hedge.js';
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import { refusedUnchangedError, showsOwnAcquisition, wasNotApplied } from '../../lease/outcome.js';
@@ -14,7 +15,7 @@ import type { Context } from '../context.js';
 import { type Observation, RecordWatcher } from '../record-watcher.js';
 import { asTenureError, sendRequest } from '../request.js';
 import type { Roster } from '../roster/roster.js';
-import { MAX_NONCES_IN_CONDITION } from '../term/term-writes.js';
+import { likelyNonces } from '../term/nonces.js';
 import type { Announcement } from '../wake/hint.js';
 import { Challenges } from './challenges.js';
 import { type Bid, Claims, isSecretOf, type LeaseClaim, mayStillLand, newOwnerToken, type WonTerm } from './claims.js';
@@ -120,7 +121,7 @@ export class Acquisition {
       //    write at once.
       await this.#waitStaggerDelay(stop);
       if (stop.isSet) break;
-      const seen = await this.#pause.unlessNamed(this.#watcher.poll());
+      const seen = await this.#pause.unlessNamed(this.#watcher.poll({ until: stop }));
       if (seen === undefined) {
         fatal = this.#fatal(keepTrying);
         if (fatal === undefined) await this.#pause.until(this.#watcher.nextAt, stop);
@@ -162,20 +163,22 @@ export class Acquisition {
     const { context } = this;
     const { record } = seen;
     let bid: Bid | undefined;
-    let sentBefore = false;
     try {
       const above = record === undefined ? await this.#survivingFence() : this.#fenceTerm;
       if (stop.isSet) return undefined;
       const { id, store } = context;
       const claim = this.#claims.bid(record, () => newOwnerToken(context));
       bid = claim;
-      sentBefore = claim.sentAt !== undefined;
       const term = Math.max(record?.term ?? 0, above) + 1;
       const prepare = this.#preparer(claim, { term, beat: 0 });
-      const reply = await sendRequest(context, record === undefined ? 'create' : 'acquire', (options, sent) =>
-        record === undefined
-          ? store.create(prepare(sent), options)
-          : store.acquire({ ...prepare(sent), seen: record, ...unread }, options),
+      const reply = await sendRequest(
+        context,
+        record === undefined ? 'create' : 'acquire',
+        (options, sent) =>
+          record === undefined
+            ? store.create(prepare(sent), options)
+            : store.acquire({ ...prepare(sent), seen: record, ...unread }, options),
+        { isWanted: () => !stop.isSet },
       );
       if (unread === undefined && reply.record !== undefined && sameVersion(reply.record, record)) {
         throw refusedUnchangedError(`Acquiring election "${context.election}"`, reply.record);
@@ -184,7 +187,8 @@ export class Acquisition {
       if (won !== undefined) return won;
       if (!mayStillLand(claim, reply.record)) this.#claims.drop(claim);
     } catch (cause) {
-      if (bid !== undefined && !sentBefore && wasNotApplied(cause)) this.#claims.drop(bid); // it cannot land later
+      // Keep the claim if any try of it may still land.
+      if (bid?.nonces.length === (wasNotApplied(cause) ? 1 : 0)) this.#claims.drop(bid);
       // If the table rejects the value, lead without one.
       if (isTenureError(cause, 'RequestInvalid')) this.#value = undefined;
       await this.#backOff(asTenureError(cause, `Acquiring election "${context.election}"`), stop);
@@ -201,6 +205,7 @@ export class Acquisition {
     const beat = proof && held && isSecretOf(held.attempt, proof.secret) ? proof.beat : undefined;
     const challenge = this.#claims.grantedBy(named);
     if (challenge === undefined) {
+      if (this.#claims.hasTooManyBids) return undefined;
       const released = this.#watcher.announcedRelease(named, this.holdOff.untilFor(held));
       const unread: Unread =
         beat === undefined
@@ -255,7 +260,7 @@ export class Acquisition {
       const mark = expiryTimers.send({ ...version, attempt: claim.attempt });
       const at = Math.round(sent.wall);
       claim.nonces.push(mark);
-      guardian?.keep({ office: ownership, marks: { known: claim.nonces.slice(-MAX_NONCES_IN_CONDITION) }, at });
+      guardian?.keep({ office: ownership, marks: { known: likelyNonces([...claim.nonces]) }, at });
       return { office: ownership, mark, declare, at, hasSecret: claim.secret !== undefined };
     };
   }
@@ -302,6 +307,7 @@ export class Acquisition {
       return undefined;
     }
     this.#claims.prune(record);
+    if (this.#claims.hasTooManyBids) this.#claims.dropDeadBids(record);
     this.#claims.updatePending(record);
     return undefined;
   }
@@ -358,6 +364,7 @@ export class Acquisition {
   /** Reports a failed write, and resolves when it is time for the next try. */
   async #backOff(failure: TenureError, stop: ReadonlyLatch): Promise<void> {
     const { clock, chance, emitter, timings } = this.context;
+    if (wasAbandoned(failure)) return;
     emitter.emit('error', failure);
     this.#lastFailure = failure;
     this.#failures += 1;

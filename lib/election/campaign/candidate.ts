@@ -7,7 +7,7 @@ import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
-import type { LeaseRecord } from '../../lease/record.js';
+import { type LeaseRecord, versionKey } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
 import { MAX_LEASE_MS } from '../../lease/timing.js';
 import { cloneId } from '../candidate-id.js';
@@ -26,10 +26,12 @@ import { Acquisition, type CampaignConditions } from './acquisition.js';
 import { RELAY_RANK } from './challenge-rules.js';
 import type { WonTerm } from './claims.js';
 import { HoldOff } from './hold-off.js';
-import { type Preflight, type ResolvedTryOptions, type TryCaller, tryTimeoutMs } from './try-run.js';
+import { deadHolder, type Preflight, type ResolvedTryOptions, type TryCaller, tryTimeoutMs } from './try-run.js';
 
 /** The outcome of `tryRun`: the term that was led, or why none was, with the last failed request as `cause`. */
-export type TryOutcome = { readonly term: Term } | { readonly why: string; readonly cause?: TenureError | undefined };
+export type TryOutcome =
+  | { readonly term: Term }
+  | { readonly why: string; readonly takeoverMs?: number; readonly cause?: TenureError | undefined };
 
 const MAX_FIRST_READS = 3;
 
@@ -96,18 +98,18 @@ export class Candidate {
   async tryRun(
     work: Work,
     stop: ReadonlyLatch,
-    { successor, keepTrying, ...limits }: ResolvedTryOptions,
+    { successor, keepTrying, drainMs, ...limits }: ResolvedTryOptions,
   ): Promise<TryOutcome> {
     const found = await this.#preflight(limits, stop, keepTrying);
     if (found === undefined) throw this.#readFailure();
     const { verdict } = found;
     if (verdict.do === 'leave') return { why: verdict.why };
-    if (stop.isSet) return { why: this.#whyNotElected() };
+    if (stop.isSet) return this.#whyNotElected(found);
     if (verdict.do === 'relay') await this.#askToHandOver(found.observation.record!, verdict.why);
     else await sleep(this.context.clock, verdict.pauseMs, stop);
     const led = await this.#electUnlessTaken(stop, found, limits.reservedMs, keepTrying);
-    if (led === undefined) return { why: this.#whyNotElected(), cause: this.failure };
-    await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', to: successor });
+    if (led === undefined) return { ...this.#whyNotElected(found), cause: this.failure };
+    await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', to: successor, drainMs });
     this.idle();
     return { term: led.term };
   }
@@ -292,12 +294,16 @@ export class Candidate {
     return new TenureError('RequestFailed', message, { cause: failure });
   }
 
-  #whyNotElected(): string {
-    const record = this.context.view.latest;
-    if (record?.holder !== undefined) return `${record.holder} leads term ${record.term}`;
-    if (record?.successor !== undefined && record.successor !== this.context.id)
-      return `the lease is reserved for ${record.successor}`;
-    return 'the lease was not acquired in time';
+  #whyNotElected(first: Preflight): { why: string; takeoverMs?: number } {
+    const { view, clock, timings, id } = this.context;
+    const record = view.latest;
+    if (record?.holder !== undefined) {
+      // A holder that has renewed meanwhile is alive, whatever its clock says.
+      const dead = versionKey(record) === first.key ? deadHolder(record, clock.now().wall, timings.drift) : undefined;
+      return dead ?? { why: `${record.holder} leads term ${record.term}` };
+    }
+    const isReserved = record?.successor !== undefined && record.successor !== id;
+    return { why: isReserved ? `the lease is reserved for ${record.successor}` : 'the lease was not acquired in time' };
   }
 
   #setState(state: CandidateState): void {

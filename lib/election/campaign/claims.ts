@@ -10,7 +10,10 @@ import { type LeaseRecord, type Version, versionKey } from '../../lease/record.j
 import type { Context } from '../context.js';
 import { REFUSED_AFTER_BEATS } from './challenge-rules.js';
 
-/** One or two bids are normal. The limit guards against forged datagrams that keep naming versions that never come. */
+/**
+ * One or two bids are normal. Forged datagrams can keep naming versions that never come, so at this limit they are
+ * ignored. A bid that may still land is never dropped to make room.
+ */
 const MAX_BIDS = 50;
 
 export interface OwnerToken {
@@ -72,6 +75,10 @@ export class Claims {
     return this.#claims.length === 0;
   }
 
+  get hasTooManyBids(): boolean {
+    return this.#claims.length - this.challenges.length >= MAX_BIDS;
+  }
+
   get challenges(): readonly Challenge[] {
     return this.#claims.filter((claim) => claim.kind === 'challenge');
   }
@@ -89,8 +96,6 @@ export class Claims {
     const { term, beat } = seen ?? { term: 0, beat: 0 };
     const bid: Bid = { kind: 'bid', key, term, beat, ...token(), sentAt: undefined, nonces: [] };
     this.#claims.push(bid);
-    const bids = this.#claims.filter(({ kind }) => kind === 'bid') as Bid[];
-    if (bids.length > MAX_BIDS) this.drop(bids[0]!);
     return bid;
   }
 

@@ -4,6 +4,7 @@
  * clock, like any standby.
  */
 
+import { formatDuration, formatSeconds } from '../../base/durations.js';
 import type { TenureError } from '../../base/errors.js';
 import { checkFlag, checkMs, warnOfUnknownKeys } from '../../base/option-checks.js';
 import type { LostReason } from '../../lease/outcome.js';
@@ -21,6 +22,8 @@ const MAX_HINT_MS = 86_400_000;
 export interface TryOptions {
   /** Ends the campaign or the term. The work must stop at once, and the lease is released when it has. */
   readonly signal?: AbortSignal | undefined;
+  /** Lowers the election's `drainMs` for the stop that `signal` causes, for a caller that is running out of time. */
+  readonly drainMs?: number | undefined;
   /** The candidate to reserve the lease for on release. Pass the candidate's own id to keep the lease between calls. */
   readonly successor?: string | undefined;
   /**
@@ -43,7 +46,8 @@ export interface TryOptions {
 
 /**
  * The result of `Election.tryRun`. If the candidate led: the term and how it ended. Otherwise: an explanation for logs
- * (`why`), the last known leader status (`office`), and the last failed request, if any (`cause`).
+ * (`why`), the last known leader status (`office`), and the last failed request, if any (`cause`). `takeoverMs` is set
+ * if the holder looks dead but the try ended too early to take over: a try must wait at least that long.
  */
 export type TryResult =
   | { readonly led: true; readonly term: number; readonly reason: LostReason }
@@ -52,6 +56,7 @@ export type TryResult =
       readonly why: string;
       readonly office: LeaderStatus;
       readonly cause?: TenureError | undefined;
+      readonly takeoverMs?: number | undefined;
     };
 
 /** The options of `Election.tryRun`. */
@@ -59,14 +64,23 @@ export interface ResolvedTryOptions extends Pick<TryCaller, 'relayAfterMs' | 're
   /** The candidate to reserve the lease for on release. */
   readonly successor: string | undefined;
   readonly keepTrying: boolean;
+  readonly drainMs: number | undefined;
 }
 
 /** Validates the options of `tryRun`. */
 export function resolveTryOptions(options: TryOptions): ResolvedTryOptions {
-  warnOfUnknownKeys('tryRun()', options, ['signal', 'successor', 'reservedMs', 'relayAfterMs', 'keepTrying']);
-  const { successor, reservedMs, relayAfterMs, keepTrying } = options;
+  warnOfUnknownKeys('tryRun()', options, [
+    'signal',
+    'successor',
+    'reservedMs',
+    'relayAfterMs',
+    'keepTrying',
+    'drainMs',
+  ]);
+  const { successor, reservedMs, relayAfterMs, keepTrying, drainMs } = options;
   return {
     keepTrying: checkFlag('keepTrying', keepTrying),
+    drainMs: drainMs === undefined ? undefined : checkMs('drainMs', drainMs, 0, MAX_LEASE_MS),
     successor: successor === undefined ? undefined : checkId('successor', successor),
     reservedMs: reservedMs === undefined ? undefined : checkMs('reservedMs', reservedMs, 0, MAX_HINT_MS),
     relayAfterMs: relayAfterMs === undefined ? undefined : checkMs('relayAfterMs', relayAfterMs, 0, MAX_HINT_MS),
@@ -147,7 +161,29 @@ function isReserved(record: LeaseRecord, wall: number, me: Pick<TryCaller, 'id' 
   return me.reservedMs !== undefined && Math.abs(wall - vacatedAt) <= me.reservedMs;
 }
 
+/** The fields of a record that show whether its holder is alive. */
+type Heartbeat = Pick<LeaseRecord, 'renewedAt' | 'leaseMs'>;
+
 /** Whether `renewedAt` is more than a lease in the past or, implausibly, in the future. */
-function isStale(record: LeaseRecord, wall: number): boolean {
+function isStale(record: Heartbeat, wall: number): boolean {
   return Math.abs(wall - record.renewedAt) > Math.min(record.leaseMs, MAX_LEASE_MS);
+}
+
+/**
+ * Explains why a campaign that was cut short did not replace a holder that looks dead. Returns undefined if there is no
+ * such holder.
+ */
+export function deadHolder(
+  { holder, term, renewedAt, leaseMs }: Partial<Pick<LeaderStatus, 'holder' | 'term' | keyof Heartbeat>>,
+  wall: number,
+  drift: number,
+): { readonly why: string; readonly takeoverMs: number } | undefined {
+  if (holder === undefined || renewedAt === undefined || leaseMs === undefined) return undefined;
+  if (!isStale({ renewedAt, leaseMs }, wall)) return undefined;
+  const takeoverMs = Math.ceil(waitMs(leaseMs, drift));
+  const when = `${formatDuration(Math.abs(wall - renewedAt))} ${wall < renewedAt ? 'in the future' : 'ago'}`;
+  const why =
+    `${holder} holds term ${term} but looks dead: its last heartbeat was ${when}. To take over, one try must wait ` +
+    `more than ${formatSeconds(takeoverMs)}, until it has seen the whole lease expire`;
+  return { why, takeoverMs };
 }

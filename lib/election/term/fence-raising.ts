@@ -1,6 +1,7 @@
 /** Raises the fence item to a new term before the term's work starts. */
 import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
+import { wasAbandoned } from '../../base/hedge.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import type { FenceRecord } from '../../lease/record.js';
 import type { Context } from '../context.js';
@@ -36,13 +37,17 @@ export async function raiseFence(
     const mark = chance.attempt();
     nonces.add(mark);
     try {
-      const { applied, record } = await sendRequest(context, 'raise', (options) =>
-        store.raise({ term, attempt, mark }, options),
+      const { applied, record } = await sendRequest(
+        context,
+        'raise',
+        (options) => store.raise({ term, attempt, mark }, options),
+        { until: ended, isWanted: () => !stop.isSet },
       );
       if (applied) return { is: 'raised' };
       const found = record && interpretRefusal(record, ownership, nonces);
       if (found !== undefined) return found;
     } catch (cause) {
+      if (wasAbandoned(cause)) break;
       failure = asTenureError(cause, `Raising the fence to term ${term}`);
       emitter.emit('error', failure);
       if (failure.permanent) break;

@@ -77,7 +77,7 @@ export class Leadership implements AsyncDisposable {
   /**
    * Releases the lease. Calling it declares that the work has stopped: the signal aborts, and the release is written as
    * soon as any heartbeat in flight has finished. This candidate then lets others acquire first for at least one lease.
-   * A second call joins the first.
+   * A second call joins the first. To stop work that is still running, close the election or abort its signal instead.
    *
    * @param options.to reserves the lease for this candidate, for two heartbeats
    * @returns `released: true` if the release or a later term was seen in the record; `false` if the table was

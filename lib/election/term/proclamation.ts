@@ -3,58 +3,48 @@
  * So an older value never overwrites a newer one, and an invalid value does not stop the heartbeats.
  */
 
-interface PendingCall {
-  readonly serial: number;
+/** A value that is not yet stored. */
+export interface PendingValue {
+  readonly value: unknown;
+}
+
+interface PendingCall extends PendingValue {
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** A value that is not yet stored. */
-export interface PendingValue {
-  readonly serial: number;
-  readonly value: unknown;
-}
-
 export class Proclamation {
-  #serial = 0;
-  #wanted: PendingValue | undefined;
-  #waiting: PendingCall[] = [];
+  /** Oldest first. */
+  readonly #pending: PendingCall[] = [];
 
   /** The value for the next heartbeat; undefined if the record already has the latest one. */
   get wanted(): PendingValue | undefined {
-    return this.#wanted;
+    return this.#pending.at(-1);
   }
 
   /** Sets the desired value. Resolves when it, or a later one, is stored. */
   set(value: unknown): Promise<void> {
-    this.#serial += 1;
-    const serial = this.#serial;
-    this.#wanted = { serial, value };
-    return new Promise((resolve, reject) => this.#waiting.push({ serial, resolve, reject }));
+    return new Promise((resolve, reject) => this.#pending.push({ value, resolve, reject }));
   }
 
-  landed({ serial }: PendingValue): void {
-    if (this.#wanted?.serial === serial) this.#wanted = undefined;
-    this.#settle(serial, ({ resolve }) => resolve());
+  landed(stored: PendingValue): void {
+    for (const { resolve } of this.#pending.splice(0, this.#indexOf(stored) + 1)) resolve();
   }
 
-  /** Drops a value that the table rejected as invalid. A later value stays pending. */
-  refused({ serial }: PendingValue, error: unknown): void {
-    if (this.#wanted?.serial === serial) this.#wanted = undefined;
-    this.#settle(serial, ({ reject }) => reject(error));
+  /** Drops a value that the table rejected as invalid. Earlier and later values stay pending. */
+  refused(invalid: PendingValue, error: unknown): void {
+    const index = this.#indexOf(invalid);
+    if (index >= 0) this.#pending.splice(index, 1)[0]!.reject(error);
   }
 
   /** Rejects all pending calls because the term is over. */
   end(error: () => unknown): void {
-    this.#wanted = undefined;
-    if (this.#waiting.length === 0) return;
+    if (this.#pending.length === 0) return;
     const why = error();
-    this.#settle(this.#serial, ({ reject }) => reject(why));
+    for (const { reject } of this.#pending.splice(0)) reject(why);
   }
 
-  #settle(upTo: number, how: (waiting: PendingCall) => void): void {
-    const settled = this.#waiting.filter(({ serial }) => serial <= upTo);
-    this.#waiting = this.#waiting.filter(({ serial }) => serial > upTo);
-    for (const waiting of settled) how(waiting);
+  #indexOf(value: PendingValue): number {
+    return this.#pending.indexOf(value as PendingCall);
   }
 }

@@ -3,7 +3,6 @@
 import { sleep } from '../../base/clock.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
-import { attemptTimeoutMs } from '../../dynamo/client.js';
 import type { HolderOutcome } from '../../lease/outcome.js';
 import type { Challenger } from '../../lease/record.js';
 import type { Context } from '../context.js';
@@ -24,6 +23,8 @@ export interface ReleaseRequest {
   readonly challenger?: Challenger | undefined;
   /** Stop and release when the next heartbeat is due, which is when standbys poll. */
   readonly timed?: boolean;
+  /** Lowers the election's `drainMs` for this stop. */
+  readonly drainMs?: number | undefined;
   /** No heartbeat succeeded in time, so record the reason `expired`. */
   readonly expired?: boolean;
 }
@@ -72,7 +73,7 @@ export async function releaseLease(
     if (ended.isSet) return { is: 'unclear' };
   }
   for (let tries = 1; ; tries += 1) {
-    const limitMs = Math.min(attemptTimeoutMs(timings.requestTimeoutMs), until - clock.now().mono);
+    const limits = { limitMs: until - clock.now().mono, until: ended };
     const yields = quit().reason === 'yielded';
     const requested = yields ? challenger : undefined;
     const recipient = requested?.stands ? requested : undefined;
@@ -80,7 +81,7 @@ export async function releaseLease(
     const successor = quit().to ?? vacated?.to;
     const expired = quit().expired === true;
     const answers = vacated?.attempt;
-    const { outcome, record } = await writes.release(limitMs, recipient, { successor, expired, answers });
+    const { outcome, record } = await writes.release(limits, recipient, { successor, expired, answers });
     if (record !== undefined) {
       view.see(record);
       challenger = record.challenger; // a stronger or corrected challenge takes precedence

@@ -1,18 +1,18 @@
 /**
- * The heartbeat loop of one term. Heartbeats are sent one at a time on a fixed schedule. One that gets no reply is
- * retried without waiting for the next, until a try succeeds or the lease is over.
+ * The heartbeat loop of one term. Heartbeats are sent on a fixed schedule. One that fails or is overdue is followed by
+ * another without waiting for the next, until a reply confirms one of them or the lease is over. A late reply counts
+ * too, from the time when its heartbeat was sent.
  */
 
 import type { Instant } from '../../base/clock.js';
 import { sleep } from '../../base/clock.js';
 import { isTenureError, isUnreadable } from '../../base/errors.js';
-import { Latch, type ReadonlyLatch } from '../../base/latch.js';
-import { attemptTimeoutMs } from '../../dynamo/client.js';
+import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { LostReason } from '../../lease/outcome.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { Context } from '../context.js';
-import type { Proclamation } from './proclamation.js';
-import type { TermWrites } from './term-writes.js';
+import type { PendingValue, Proclamation } from './proclamation.js';
+import type { TermWrites, WriteResult } from './term-writes.js';
 
 /** The first retry is immediate. The second waits this long, and later delays double. */
 const FIRST_PAUSE_MS = 50;
@@ -24,7 +24,7 @@ const TIMER_ERROR_MS = 1;
 /** The term, as the heartbeat loop sees it. */
 export interface RenewalTarget {
   /** Set when heartbeats should stop. */
-  readonly stopped: ReadonlyLatch;
+  readonly renewalsEnded: ReadonlyLatch;
   /** Checks the clock, and returns whether a heartbeat may still be sent. */
   mayRenew(): boolean;
   readonly started: boolean;
@@ -40,6 +40,12 @@ export class Renewals {
   #dueAt: number;
   #failures = 0;
   #retryAt = 0;
+  /** No scheduled heartbeat is sent before this time, in monotonic ms. */
+  #notBefore = 0;
+  /** How many replies have ended a series of retries. */
+  #replies = 0;
+  /** The heartbeats in flight, oldest first. Setting a latch abandons its heartbeat. */
+  readonly #inFlight: Latch[] = [];
   #requested = new Latch();
   #settled = new Latch();
   /** Resolves when the loop has stopped and no heartbeat is in flight. */
@@ -68,45 +74,85 @@ export class Renewals {
     return this.#settled;
   }
 
+  /** Delays the next scheduled heartbeat until `mono`. Retries and the schedule are unaffected. */
+  postpone(mono: number): void {
+    this.#notBefore = mono;
+  }
+
   async #run(): Promise<void> {
     const { clock } = this.context;
-    while (!this.term.stopped.isSet) {
+    while (!this.term.renewalsEnded.isSet) {
       const requested = this.#requested;
       const isRetry = this.#failures > 0;
-      const at = isRetry ? Math.min(this.#retryAt, this.#dueAt) : this.#dueAt;
-      await sleep(clock, at - clock.now().mono, this.term.stopped, ...(isRetry ? [] : [requested]));
+      const at = this.#nextAt();
+      await sleep(clock, at - clock.now().mono, this.term.renewalsEnded, ...(isRetry ? [] : [requested]));
       if (!this.term.mayRenew()) break;
       if (requested.isSet) this.#requested = new Latch();
+      else if (this.#nextAt() > at) continue; // a late reply made the retry unnecessary, or it was postponed
       await this.#beat();
     }
+    for (const abandon of this.#inFlight.splice(0)) abandon.set();
     this.#settled.set();
   }
 
+  #nextAt(): number {
+    return this.#failures > 0 ? Math.min(this.#retryAt, this.#dueAt) : Math.max(this.#dueAt, this.#notBefore);
+  }
+
+  /** Sends one heartbeat, and resolves when it has ended or is overdue. */
   async #beat(): Promise<void> {
-    const { clock, timings } = this.context;
     this.#advanceSchedule();
     const leftMs = this.term.leftMs();
-    const tryMs = attemptTimeoutMs(timings.requestTimeoutMs);
-    const limitMs = this.term.started ? Math.min(tryMs, leftMs) : tryMs;
     const { wanted } = this.proclamation;
-    const { outcome, sent, record, failure } = await this.writes.renew(limitMs, wanted);
+    const replies = this.#replies;
+    const [abandon, next] = [new Latch(), new Latch()];
+    let failure: unknown;
+    this.#inFlight.push(abandon);
+    const limits = {
+      limitMs: this.term.started ? leftMs : undefined,
+      until: abandon,
+      isWanted: () => this.term.mayRenew(),
+      onOverdue() {
+        next.set();
+        return false; // the hedge is a heartbeat of its own, with a higher counter
+      },
+    };
+    void this.writes.renew(limits, wanted).then((result) => {
+      if (!abandon.isSet) this.#onResult(result, abandon, leftMs, wanted);
+      failure = result.failure;
+      next.set();
+    });
+    await anySet(next);
+    if (this.#replies > replies) return;
+    this.#failures += 1;
+    // An unreadable record needs a manual fix, so fast retries would not help.
+    this.#retryAt = isUnreadable(failure) ? this.#dueAt : this.context.clock.now().mono + this.#pauseMs();
+    this.#settle();
+  }
+
+  #onResult({ outcome, sent, record, failure }: WriteResult, own: Latch, leftMs: number, wanted?: PendingValue): void {
+    const position = this.#inFlight.indexOf(own);
+    this.#inFlight.splice(position, 1);
+    const isInvalid = isTenureError(failure, 'RequestInvalid') || isTenureError(failure, 'WrongKey');
     if (outcome.is === 'landed') {
-      this.#failures = 0;
+      // Earlier heartbeats can no longer land, and their replies would extend nothing.
+      for (const abandon of this.#inFlight.splice(0, position)) abandon.set();
       if (this.term.landed(outcome.record, sent, leftMs) && wanted !== undefined) this.proclamation.landed(wanted);
+      if (this.proclamation.wanted !== undefined) this.renewNow();
     } else if (outcome.is === 'over') {
       this.term.refused(outcome.reason, record);
-    } else if (
-      wanted !== undefined &&
-      (isTenureError(failure, 'RequestInvalid') || isTenureError(failure, 'WrongKey'))
-    ) {
+    } else if (wanted !== undefined && isInvalid) {
       this.proclamation.refused(wanted, failure);
-      this.#failures = 1;
-      this.#retryAt = clock.now().mono;
+      this.renewNow();
     } else {
-      this.#failures += 1;
-      // An unreadable record needs a manual fix, so fast retries would not help.
-      this.#retryAt = isUnreadable(failure) ? this.#dueAt : clock.now().mono + this.#pauseMs();
+      return;
     }
+    this.#failures = 0;
+    this.#replies += 1;
+    this.#settle();
+  }
+
+  #settle(): void {
     const settled = this.#settled;
     this.#settled = new Latch();
     settled.set();

@@ -4,7 +4,8 @@ import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 /**
  * - `acquired`: the record names this candidate, and the fence is being raised.
  * - `leading`: the work runs.
- * - `stopping`: the work has been asked to stop. It may finish its last step while the lease lasts.
+ * - `stopping`: the work has been asked to stop. It may finish while the lease lasts, which after a voluntary stop is
+ *   still renewed.
  * - `releasing`: the lease is being released. It is no longer used, and no late reply restores it.
  * - `over`: final, whatever the record shows.
  */

@@ -5,6 +5,7 @@
 import type { CallOptions } from '../../base/call-options.js';
 import type { Instant } from '../../base/clock.js';
 import { isTenureError } from '../../base/errors.js';
+import { wasAbandoned } from '../../base/hedge.js';
 import {
   endReasonOf,
   type HolderOutcome,
@@ -16,13 +17,9 @@ import {
 import type { Challenger, LeaseRecord, Version } from '../../lease/record.js';
 import type { Reply, TermOwnership, TermSettings, WriteNonces } from '../../lease/store.js';
 import type { Context } from '../context.js';
-import { asTenureError, readNow, sendRequest } from '../request.js';
+import { asTenureError, type RequestLimits, readNow, sendRequest } from '../request.js';
 import type { ReleaseProof } from '../wake/hint.js';
-
-/** The limit on nonces in one condition. If an older write has landed, the refusal reveals it. */
-export const MAX_NONCES_IN_CONDITION = 20;
-/** The limit on remembered nonces. A table that is restored during the term can show an old one. */
-const MAX_NONCES_KEPT = 200;
+import { Nonces } from './nonces.js';
 
 /** The result of one write. Without a reply, the outcome is `unclear`. */
 export interface WriteResult {
@@ -39,7 +36,7 @@ export interface WriteResult {
 interface WriteSpec {
   readonly operation: 'renew' | 'proclaim' | 'resign' | 'handOver';
   readonly action: string;
-  readonly limitMs: number;
+  readonly limits: RequestLimits;
   /** Generates the write's nonce, and sends its expiry timer if it has one. */
   readonly mark: () => string;
   readonly send: (marks: WriteNonces, at: number, options: CallOptions) => Promise<Reply>;
@@ -51,12 +48,9 @@ interface WriteSpec {
 export class TermWrites {
   #beat: number;
   #declare: TermSettings | undefined;
-  /** The nonce last seen in the record. */
-  #seen: string | undefined;
+  readonly #nonces: Nonces;
   /** The heartbeat counter last seen in the record. */
   #seenBeat: number;
-  /** The nonces of this term's writes, oldest first. Writes sent after the one last seen may still land. */
-  #sent: string[];
 
   /**
    * @param record the first record that showed this term
@@ -72,15 +66,14 @@ export class TermWrites {
     sent: readonly string[] = [],
     private readonly secret?: string,
   ) {
-    this.#sent = [...sent];
+    this.#nonces = new Nonces(record.mark, sent);
     this.#beat = record.beat;
-    this.#seen = record.mark;
     this.#seenBeat = record.beat;
     this.#declare = declare;
   }
 
   /** Sends one heartbeat, with the proclaimed value if there is a new one. */
-  async renew(limitMs: number, proclaim: { value: unknown } | undefined): Promise<WriteResult> {
+  async renew(limits: RequestLimits, proclaim: { value: unknown } | undefined): Promise<WriteResult> {
     const { store, expiryTimers, guardian } = this.context;
     const { ownership } = this;
     const declare = this.#declare;
@@ -90,13 +83,13 @@ export class TermWrites {
     const written = await this.#send({
       operation: proclaim === undefined ? 'renew' : 'proclaim',
       action: `A heartbeat of term ${ownership.term}`,
-      limitMs,
+      limits,
       mark: () => expiryTimers.send({ ...ownership, beat }),
       send: (marks, at, options) => {
         guardian?.keep({ office: ownership, marks: { known: [...marks.known, marks.next] }, at });
         return store.renew({ office: ownership, marks, beat, at, declare, proclaim: value }, options);
       },
-      interpret: (marks, reply) => outcomeOfRenewal(ownership, marks, reply, this.#isMine),
+      interpret: (marks, reply) => outcomeOfRenewal(ownership, marks, reply, this.#nonces.isMine),
     });
     if (written.outcome.is === 'landed') this.#declare = undefined;
     return written;
@@ -108,7 +101,7 @@ export class TermWrites {
    * @param answers the owner token of the challenge that this release responds to
    */
   async release(
-    limitMs: number,
+    limits: RequestLimits,
     challenger: Challenger | undefined,
     { successor, expired, answers }: { successor: string | undefined; expired: boolean; answers: string | undefined },
   ): Promise<WriteResult> {
@@ -119,7 +112,7 @@ export class TermWrites {
     return this.#send({
       operation: challenger === undefined ? 'resign' : 'handOver',
       action: `Releasing term ${ownership.term}`,
-      limitMs,
+      limits,
       mark: () =>
         challenger === undefined
           ? chance.attempt()
@@ -128,7 +121,7 @@ export class TermWrites {
         challenger === undefined
           ? store.resign({ office: ownership, marks, beat, at, successor, expired, answers }, options)
           : store.handOver({ office: ownership, marks, challenger, at }, options),
-      interpret: (_marks, reply) => outcomeOfRelease(ownership, reply, this.#isMine),
+      interpret: (_marks, reply) => outcomeOfRelease(ownership, reply, this.#nonces.isMine),
       answers,
     });
   }
@@ -147,44 +140,31 @@ export class TermWrites {
   /** Reads the record, and returns whether it still shows this term as held. */
   async stillHeld(): Promise<boolean> {
     const record = await readNow(this.context);
-    return record !== undefined && endReasonOf(this.ownership, record, this.#isMine) === undefined;
+    return record !== undefined && endReasonOf(this.ownership, record, this.#nonces.isMine) === undefined;
   }
-
-  /** Records the nonce `next`, and returns it with the nonces that its write accepts in the record. */
-  #nextNonces(next: string): WriteNonces {
-    const inFlight = this.#sent.slice(this.#sent.indexOf(this.#seen ?? '') + 1);
-    this.#sent.push(next);
-    if (this.#sent.length > MAX_NONCES_KEPT) this.#sent.shift();
-    return { known: [this.#seen, ...inFlight.slice(-MAX_NONCES_IN_CONDITION)], next };
-  }
-
-  /** A missing nonce means that an older release or an operator wrote the record, not a clone. */
-  #isMine = (mark: string | undefined): boolean =>
-    mark === undefined || mark === this.#seen || this.#sent.includes(mark);
 
   #learn(record: LeaseRecord): void {
     if (endReasonOf(this.ownership, record) !== undefined) return;
-    this.#seen = record.mark;
+    this.#nonces.see(record.mark);
     this.#seenBeat = record.beat;
   }
 
-  async #send({ operation, action, limitMs, mark, send, interpret, answers }: WriteSpec): Promise<WriteResult> {
+  async #send({ operation, action, limits, mark, send, interpret, answers }: WriteSpec): Promise<WriteResult> {
     const { emitter, clock } = this.context;
-    let sent = clock.now();
-    let marks: WriteNonces = { known: [], next: '' };
+    const sendTry = async (options: CallOptions, sent: Instant) => {
+      const marks = this.#nonces.add(mark()); // generated at send time, so that a clone gets a different one
+      try {
+        const { applied, record } = await send(marks, Math.round(sent.wall), options);
+        return { applied, record, marks, sent };
+      } catch (failure) {
+        if (wasNotApplied(failure)) this.#nonces.remove(marks.next);
+        throw failure;
+      }
+    };
     try {
-      const reply = await sendRequest(
-        this.context,
-        operation,
-        (options, at) => {
-          sent = at;
-          marks = this.#nextNonces(mark()); // generated at send time, so that a clone gets a different one
-          return send(marks, Math.round(at.wall), options);
-        },
-        limitMs,
-      );
+      const reply = await sendRequest(this.context, operation, sendTry, limits);
+      const { record, marks, sent } = reply;
       const outcome = interpret(marks, reply);
-      const { record } = reply;
       // A refusal is expected if a later write overtook this one, or if the record's nonce was not in the condition.
       const isSurprise = outcome.is === 'unclear' && record !== undefined && marks.known.includes(record.mark);
       const isCorrected = answers !== undefined && (record?.challenger?.attempt ?? answers) !== answers;
@@ -193,13 +173,12 @@ export class TermWrites {
       if (record !== undefined && outcome.is !== 'over') this.#learn(record);
       return { outcome, sent, record };
     } catch (failure) {
-      if (wasNotApplied(failure)) this.#sent = this.#sent.filter((one) => one !== marks.next);
       // An invalid value must not keep a new leader from renewing after a hand-over.
       if (isTenureError(failure, 'RequestInvalid') && this.#declare !== undefined) {
         this.#declare = { ...this.#declare, value: undefined };
       }
-      emitter.emit('error', asTenureError(failure, action));
-      return { outcome: { is: 'unclear' }, sent, record: undefined, failure };
+      if (!wasAbandoned(failure)) emitter.emit('error', asTenureError(failure, action));
+      return { outcome: { is: 'unclear' }, sent: clock.now(), record: undefined, failure };
     }
   }
 }

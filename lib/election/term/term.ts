@@ -10,7 +10,7 @@ import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { LostReason } from '../../lease/outcome.js';
 import type { Challenger, LeaseRecord } from '../../lease/record.js';
 import type { TermOwnership } from '../../lease/store.js';
-import { remainingLeaseMs } from '../../lease/timing.js';
+import { elapsedForHolder, remainingLeaseMs } from '../../lease/timing.js';
 import { checkFits, copyValue } from '../../lease/value.js';
 import { LOST_REASONS, type ReasonText } from '../../names/reasons.js';
 import { shouldYield } from '../campaign/challenge-rules.js';
@@ -35,6 +35,10 @@ export class Term implements RenewalTarget {
   readonly #renewals: Renewals;
   readonly #proclamation = new Proclamation();
   readonly #workEnded = new Latch();
+  readonly #renewalsEnded = new Latch();
+  /** When a voluntary stop asked the work to finish. Heartbeats continue from then for at most {@link #drainMs}. */
+  #drainingSince: Instant | undefined;
+  #drainMs: number;
   readonly #releaseNow = new Latch();
   readonly #evaluated = new Set<string>();
   /** Created on first use: many work functions never read the signal. */
@@ -65,6 +69,7 @@ export class Term implements RenewalTarget {
     const declare = handedOver ? { leaseMs, renewMs, priority, value } : undefined;
     this.#writes = new TermWrites(context, this.ownership, record, declare, nonces, secret);
     this.#latest = record;
+    this.#drainMs = context.drainMs;
     this.#renewedAt = sentAt;
     const firstAt = sentAt ? sentAt.mono + renewMs : this.#now().mono;
     this.#renewals = new Renewals(context, this.#writes, this.#proclamation, this, firstAt);
@@ -100,9 +105,13 @@ export class Term implements RenewalTarget {
     return this.#abort.signal;
   }
 
-  /** Set when the work must stop and heartbeats have ceased. */
+  /** Set when the work must stop. */
   get stopped(): ReadonlyLatch {
     return this.#phase.reached('stopping');
+  }
+
+  get renewalsEnded(): ReadonlyLatch {
+    return this.#renewalsEnded;
   }
 
   /** Set when the term is over for this holder, whatever the reason. */
@@ -149,7 +158,8 @@ export class Term implements RenewalTarget {
   async proclaim(value: unknown): Promise<void> {
     const copy = copyValue(value);
     checkFits(this.context.place, { ...this.#latest, value: copy });
-    if (!this.mayRenew()) throw this.lostError('proclaim() failed');
+    this.#checkDeadline();
+    if (this.stopped.isSet) throw this.lostError('proclaim() failed');
     const landed = this.#proclamation.set(copy);
     this.#renewals.renewNow();
     await landed;
@@ -170,6 +180,7 @@ export class Term implements RenewalTarget {
   /** Stops the work, then releases the term. A second call joins the first, and may name a successor. */
   quit(why: ReleaseRequest): Promise<Released> {
     const first = this.#quit;
+    this.#drainMs = Math.min(this.#drainMs, why.drainMs ?? this.#drainMs);
     this.#quit = first === undefined ? why : { ...first, to: why.to ?? first.to };
     if (first === undefined) this.#released = this.#stopAndRelease(why);
     return this.#released ?? Promise.resolve().then(() => this.#released!); // a listener re-entered the first call
@@ -204,10 +215,12 @@ export class Term implements RenewalTarget {
     );
   }
 
-  /** Whether a heartbeat may be sent, which is until the work is asked to stop. */
+  /** Whether a heartbeat may be sent: while leading, and while the work finishes after a voluntary stop. */
   mayRenew(): boolean {
     this.#checkDeadline();
-    return this.#phase.is('acquired', 'leading');
+    const since = this.#drainingSince;
+    if (since !== undefined && elapsedForHolder(since, this.#now()) >= this.#drainMs) this.#renewalsEnded.set();
+    return !this.#renewalsEnded.isSet;
   }
 
   /** Whether the work has started. From then on, a reply that comes after the deadline is useless. */
@@ -260,6 +273,7 @@ export class Term implements RenewalTarget {
   #enter(next: 'stopping' | 'releasing' | 'over', reason: LostReason): void {
     const wasReported = !this.#started || this.#phase.is('releasing', 'over');
     this.#reason = next === 'over' || this.#reason === undefined ? reason : this.#reason;
+    if (next !== 'stopping' || this.#drainingSince === undefined) this.#renewalsEnded.set();
     this.#phase.enter(next);
     if (next === 'over') this.context.guardian?.forget();
     this.#armTimer();
@@ -304,8 +318,8 @@ export class Term implements RenewalTarget {
     if (dueAt !== undefined) await sleepUntil(dueAt - TIMED_CLOSE_MS, this.stopped);
     this.#checkDeadline();
     const expiring = this.#phase.is('stopping');
-    if (this.#phase.is('leading')) this.#enter('stopping', reason);
-    // 2. Wait until it has stopped. If it never does, the lease expires instead.
+    if (this.#phase.is('leading')) this.#drain(reason, dueAt);
+    // 2. Wait until it has stopped. If that takes longer than `drainMs`, the lease expires instead.
     if (this.#started) await anySet(this.#workEnded, this.ended);
     if (dueAt !== undefined) await sleepUntil(dueAt);
     this.#checkDeadline();
@@ -316,6 +330,18 @@ export class Term implements RenewalTarget {
     const released = this.#endSeen && this.#reason !== 'cloned';
     this.context.emitter.emit('released', { term: this.term, released });
     return { released };
+  }
+
+  /**
+   * Asks the work to stop, and keeps renewing until it has.
+   * @param dueAt when standbys expect the release of a timed close
+   */
+  #drain(reason: LostReason, dueAt: number | undefined): void {
+    this.#drainingSince = this.#now();
+    this.#workEnded.onceSet(() => this.#renewalsEnded.set());
+    // Standbys keep polling while a heartbeat is late, but sleep for a whole period once they have seen it.
+    if (dueAt !== undefined) this.#renewals.postpone(dueAt + this.context.timings.renewMs / 2);
+    this.#enter('stopping', reason);
   }
 
   async #release(reason: LostReason): Promise<void> {

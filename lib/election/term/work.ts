@@ -49,7 +49,8 @@ async function watchOverrun(context: Context, term: Term, stop: ReadonlyLatch, d
   if (!done.isSet) {
     const message =
       `The work of term ${term.term} of election "${election}" is still running after its lease ended: it did not stop ` +
-      'when `leadership.signal` aborted. Other candidates may lead meanwhile; this one campaigns again when the work ends.';
+      'when `leadership.signal` aborted, or took longer than `drainMs`. Other candidates may lead meanwhile; this one ' +
+      'campaigns again when the work ends.';
     emitter.emit('error', new TenureError('WorkOverran', message, { details: { term: term.term } }));
   }
   await anySet(stop, done);

@@ -75,8 +75,8 @@ export interface Agent {
   /** The file from which clients read the token. Undefined if the option `token` was set. */
   readonly tokenFile: string | undefined;
   /**
-   * Rejects new campaigns and streams, releases each lease once its client has stopped or its grant has expired, and
-   * stops listening. Idempotent.
+   * Rejects new campaigns and streams, releases each lease once its client has resigned or its last grant has expired,
+   * and stops listening. A client that keeps polling gets grants to finish its work, for up to its `drainMs`. Idempotent.
    */
   close(): Promise<void>;
 }

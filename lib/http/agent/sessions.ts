@@ -1,13 +1,15 @@
 /**
  * Candidates that the agent runs for its clients. Each response is a grant: the client may work for `remainingMs`,
  * counted from before it sent the request. The agent releases the lease only when the client has resigned or every
- * grant has expired, so a client that hangs or dies delays failover but never breaks exclusivity.
+ * grant has expired, so a client that hangs or dies delays failover but never breaks exclusivity. After a voluntary
+ * stop, a client that keeps polling gets grants to finish its work (`finishMs`), for at most `drainMs`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Instant, sleep } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
 import { anySet } from '../../base/latch.js';
 import { Election } from '../../election/election.js';
+import { DEFAULT_DRAIN_MS } from '../../election/options.js';
 import type { Leadership } from '../../election/term/leadership.js';
 import { invalid, Problem } from '../api/problem.js';
 import type { RequestOf, ResponseOf } from '../api/routes.js';
@@ -101,6 +103,9 @@ export class Sessions {
 class Session {
   readonly #election: Election;
   readonly #stepDownMs: number;
+  readonly #drainMs: number;
+  /** The end of the time to finish the current term's work, in monotonic ms; undefined until it must stop. */
+  #drainUntil: number | undefined;
   readonly #stop = new AbortController();
   /** Aborted when the client reports that it has stopped working. */
   readonly #stopped = new AbortController();
@@ -126,6 +131,7 @@ class Session {
     const { leaseMs = 10_000 } = request;
     this.#liveness = new ClientLiveness(table.clock, contactMs ?? leaseMs);
     this.#stepDownMs = stepDownMs ?? Math.floor(leaseMs * 0.1);
+    this.#drainMs = request.drainMs ?? DEFAULT_DRAIN_MS;
     const { tableName, client, drift } = table;
     this.#election = new Election({
       ...options,
@@ -171,20 +177,25 @@ class Session {
     };
   }
 
-  /** Records a request from the client, and the grant that the response makes. */
-  contact(): State {
+  /**
+   * Records a request from the client, and the grant that the response makes.
+   * @param mayBeWorking false for a client that waits for leadership, and so has no work to finish
+   */
+  contact(mayBeWorking = false): State {
     const now = this.table.clock.now();
     if (this.ended === undefined) this.#liveness.touch();
     const state = this.state();
-    if (state.held) this.#grant = { from: now, ms: Math.max(state.remainingMs, this.#grantedMs(now)) };
-    return state;
+    const finishMs = mayBeWorking ? Math.floor(this.#mayFinishMs(now)) : 0;
+    const ms = Math.max(state.remainingMs, finishMs);
+    if (ms > 0) this.#grant = { from: now, ms: Math.max(ms, this.#grantedMs(now)) };
+    return finishMs > 0 ? { ...state, finishMs } : state;
   }
 
   async wait(maxWaitMs: number, gone: AbortSignal): Promise<State> {
     const { clock } = this.table;
     const startedAt = clock.now().mono;
     for (;;) {
-      const state = this.contact();
+      const state = this.contact(maxWaitMs === 0);
       const leftMs = maxWaitMs - (clock.now().mono - startedAt);
       if (state.held || leftMs <= 0 || this.ended !== undefined || gone.aborted) return state;
       // A pending request counts as contact.
@@ -246,8 +257,10 @@ class Session {
     this.#leadership = leadership;
     this.#notify();
     await anySet(leadership.signal, stop);
+    this.#drainUntil = this.table.clock.now().mono + this.#drainMs;
     this.#notify();
     await this.#untilFree();
+    this.#drainUntil = undefined;
     const { released } = await leadership.resign({ to: this.#successor });
     this.#released = released;
     this.#leadership = undefined;
@@ -268,6 +281,17 @@ class Session {
   #mayWorkMs(): number {
     const leadership = this.#leadership;
     if (leadership === undefined || this.ended !== undefined || leadership.signal.aborted) return 0;
+    return this.#grantableMs(leadership);
+  }
+
+  /** A lease that was lost or is about to expire has no time left to grant, so only a voluntary stop gives any. */
+  #mayFinishMs(now: Instant): number {
+    // Only a client that is still within a grant can have work to finish.
+    if (this.#leadership === undefined || this.#drainUntil === undefined || this.#grantedMs(now) <= 0) return 0;
+    return Math.min(this.#drainUntil - now.mono, this.#grantableMs(this.#leadership));
+  }
+
+  #grantableMs(leadership: Leadership): number {
     return Math.max(0, Math.min(this.#liveness.ms, leadership.remainingMs() - this.#stepDownMs));
   }
 

@@ -92,6 +92,9 @@ export const Campaign = z.strictObject({
   stepDownMs: ms(0)
     .optional()
     .describe('The client must stop this long before the lease expires. Default: 0.1 of the lease'),
+  drainMs: ms(0)
+    .optional()
+    .describe('How long the client may take to finish its work after a hand-over or a shutdown begins. Default 25000'),
   priority: whole(0, 1_000_000).optional().describe("The candidate's priority; higher wins. Default 0"),
   value: value.optional(),
   contactMs: ms(100)
@@ -209,6 +212,12 @@ export const AgentLeadership = z
     remainingMs: milliseconds.describe(
       'How long the client may work, counted from **before this request was sent**; 0 if it may not',
     ),
+    finishMs: milliseconds
+      .optional()
+      .describe(
+        'While the lease is being given up voluntarily: how long the client may go on finishing its work, counted ' +
+          'like `remainingMs`. Each request without `waitMs` extends it, up to `drainMs`. Resign when the work has ended',
+      ),
     contactMs: z.int().describe('The client must send its next request within this time'),
     ended: z.string().optional().describe('Why the candidacy ended'),
   })

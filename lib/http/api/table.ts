@@ -3,9 +3,10 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../../base/call-options.js';
 import { type Clock, realClock } from '../../base/clock.js';
-import { isTenureError, show, TenureError } from '../../base/errors.js';
+import { show } from '../../base/errors.js';
+import { hedge, hedgePolicy } from '../../base/hedge.js';
 import { badOption, checkMs, checkName, warnOfUnknownKeys } from '../../base/option-checks.js';
-import { type AnyDynamoDBClient, acquireClient, attemptTimeoutMs } from '../../dynamo/client.js';
+import { type AnyDynamoDBClient, acquireClient } from '../../dynamo/client.js';
 import { DynamoLeaseStore } from '../../lease/dynamodb.js';
 import { electionKeys } from '../../lease/key.js';
 import type { LeaseRecord } from '../../lease/record.js';
@@ -28,7 +29,7 @@ export interface LeaseApiOptions {
    * Default 0.01.
    */
   readonly drift?: number | undefined;
-  /** The timeout of one table request including retries, from 5 to 900 000 ms. Default 1 500. */
+  /** As `ElectionOptions.requestTimeoutMs`, from 5 to 900 000 ms. Default 1 500. */
   readonly requestTimeoutMs?: number | undefined;
 }
 
@@ -80,29 +81,12 @@ export class ApiTable {
   }
 
   /**
-   * Sends a request to the table, and retries once after a timeout or transient error. Each try gets half of the
-   * timeout. Retrying a write that was applied returns the current record.
+   * Sends a request to the table. It is hedged if it is slow, and retried once after a transient error. Repeating a
+   * write that was applied returns the current record.
    */
-  send<T>(request: (options: CallOptions) => Promise<T>): Promise<T> {
-    return this.#try(request).catch((failure: unknown) => {
-      if (!isTenureError(failure, 'RequestFailed')) throw failure;
-      return this.#try(request);
-    });
-  }
-
-  async #try<T>(request: (options: CallOptions) => Promise<T>): Promise<T> {
-    const controller = new AbortController();
-    const limitMs = attemptTimeoutMs(this.requestTimeoutMs);
-    const cancel = this.clock.after(limitMs, () => controller.abort());
-    try {
-      return await request({ signal: controller.signal });
-    } catch (error) {
-      if (!controller.signal.aborted) throw error;
-      const message = `The table did not respond within ${limitMs} ms, so the outcome is unknown. Retry the request.`;
-      throw new TenureError('RequestFailed', message, { cause: error });
-    } finally {
-      cancel();
-    }
+  send<T>(send: (options: CallOptions) => Promise<T>): Promise<T> {
+    const { clock, requestTimeoutMs } = this;
+    return hedge({ ...hedgePolicy(requestTimeoutMs), clock, operation: 'request', retries: true, send });
   }
 
   /** This host's wall clock, used only for display and hints. */

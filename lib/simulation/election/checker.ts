@@ -11,7 +11,7 @@ import type { SimulatedHost } from '../kernel/machine.js';
 import type { Scheduler } from '../kernel/scheduler.js';
 import { Clones } from './clones.js';
 import { Failovers } from './failovers.js';
-import { REWINDS } from './faults.js';
+import { ORDERLY, REWINDS } from './faults.js';
 import type { ObservedLeadership } from './observed-leadership.js';
 import { Rewinds } from './rewinds.js';
 import { hasOnly, type Settings } from './settings.js';
@@ -155,13 +155,16 @@ export class Checker {
     if (reason === 'expired' && hasOnly(this.settings, ['short outage']) && !this.#wasGivingUp(term, id)) {
       this.violated(`L4: ${node.id} lost term ${term} (${reason}) to an outage that a term must survive`);
     }
+    if (reason === 'expired' && hasOnly(this.settings, ['slow table'])) {
+      this.violated(`L9: ${node.id} lost term ${term} to a table that answers every request`);
+    }
     if (reason === 'cloned' && this.rewinds.count + this.clones.count === 0)
       this.violated(`L4: ${id} reported a clone, but none exists`);
     if (node.lead !== 'elected') this.violated(`S9: ${node.id} lost without elected`);
     node.lead = 'lost';
   }
 
-  /** Whether its work was already stopping for another reason, after which it sends no heartbeats. */
+  /** Whether its work was already stopping for another reason, after which its heartbeats may be delayed. */
   #wasGivingUp(term: number, id: string): boolean {
     const entry = this.#led.find((one) => one.leadership.term === term && one.id === id);
     const why: unknown = entry?.leadership.signal.reason;
@@ -185,6 +188,12 @@ export class Checker {
       this.violated(`${entry.id} began the work of term ${term}, to which it never raised the fence`);
     }
     if (this.clones.beganBefore(entry)) this.violated(`${entry.id} began the work of term ${term} a second time`);
+    const isOrderly = this.settings.faults['slow shutdown'] > 0 && hasOnly(this.settings, ORDERLY);
+    const earlier =
+      isOrderly &&
+      this.settings.leaseMs <= 10_000 &&
+      this.#led.find(({ working, machine }) => working && machine.alive);
+    if (earlier) this.violated(`S24: ${entry.id} began term ${term} while the work of ${earlier.id} was finishing`);
     // If the fence was rewound after it was raised, it no longer rejects earlier terms.
     if ((table.fence?.term ?? 0) >= term) this.begunTerm = Math.max(this.begunTerm, term);
     this.#led.push(entry);

@@ -52,7 +52,23 @@ export const DATAGRAM_FAULTS = ['datagram lost', 'datagram doubled', 'datagram l
 /** Conditions that last for a whole run. */
 const CONDITIONS = ['clock drift', 'mixed leases', 'slow work', 'resigning work', 'failing health'] as const;
 
-export const FAULTS = [...NETWORK_FAULTS, ...INCIDENTS, ...QUEUE_FAULTS, ...DATAGRAM_FAULTS, ...CONDITIONS] as const;
+/**
+ * Conditions that must cost nothing: a table that answers every request after up to a fifth of a lease, and work that
+ * needs more than a lease to finish.
+ */
+export const SLOW_CONDITIONS = ['slow table', 'slow shutdown'] as const;
+
+export const FAULTS = [
+  ...NETWORK_FAULTS,
+  ...INCIDENTS,
+  ...QUEUE_FAULTS,
+  ...DATAGRAM_FAULTS,
+  ...CONDITIONS,
+  ...SLOW_CONDITIONS,
+] as const;
+
+/** The faults of an orderly deployment, in which the work of two terms never overlaps. */
+export const ORDERLY: readonly Fault[] = ['slow shutdown', 'slow table', 'close', 'challenge'];
 
 /** The faults that rewind the table. `rewinds.ts` says what still holds after one. */
 export const REWINDS: readonly Fault[] = ['table restored', 'record deleted'];

@@ -2,7 +2,7 @@
 import type { SeededRandom } from '../../base/seeded-random.js';
 import { resolveTimings, type Timings } from '../../lease/timing.js';
 import { ORDERS, type Order } from '../../names/succession.js';
-import { DATAGRAM_FAULTS, FAULTS, type Fault, QUEUE_FAULTS } from './faults.js';
+import { DATAGRAM_FAULTS, FAULTS, type Fault, ORDERLY, QUEUE_FAULTS, SLOW_CONDITIONS } from './faults.js';
 
 /**
  * Faults that are drawn from a forked random source, so that they do not change a seed's other settings, with the share
@@ -24,6 +24,10 @@ const GUARDED: readonly Fault[] = ['crash', 'guardian killed', 'pipe closed', ..
 
 /** The share of seeds whose only fault is a short outage, which must not cost a term. */
 const SHORT_OUTAGE_SHARE = 0.04;
+
+/** The share of seeds with only a slow table, or only the faults of an orderly deployment. */
+const SLOW_SHARE = 0.05;
+const SLOW: readonly Fault[] = SLOW_CONDITIONS;
 
 /** The share of seeds whose clocks drift by the maximum while leaders are partitioned. */
 const MARGIN_SHARE = 0.06;
@@ -107,9 +111,9 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
   const leaseMs = random.pick([1_000, 3_000, 10_000]);
   const drawnQuiet = random.withProbability(0.08);
   const quiet = only === undefined ? drawnQuiet : only.length === 0;
-  const drawn = FAULTS.filter((fault) => !FORKED_FAULTS.has(fault) && !GUARDED.includes(fault)).map(
-    (fault) => [fault, random.withProbability(0.6) ? random.between(...RATES) : 0] as const,
-  );
+  const drawn = FAULTS.filter(
+    (fault) => !FORKED_FAULTS.has(fault) && !GUARDED.includes(fault) && !SLOW.includes(fault),
+  ).map((fault) => [fault, random.withProbability(0.6) ? random.between(...RATES) : 0] as const);
   const bias = random.withProbability(0.35) ? random.pick(BIASES) : undefined;
   const aside = random.fork();
   const functions = random.withProbability(0.35) ? random.pick([1, 2, 3]) : 0;
@@ -145,6 +149,7 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
   if (outagesOnly) for (const fault of FAULTS) faults[fault] = fault === 'short outage' ? 1 : 0;
   const guarded = aside.withProbability(GUARDED_SHARE) && !outagesOnly;
   for (const fault of GUARDED) faults[fault] = rateOf(fault, guarded ? aside.between(0.1, 0.5) : 0);
+  for (const fault of SLOW) faults[fault] = only?.includes(fault) ? 1 : 0;
   const needsQueue = QUEUE_FAULTS.some((fault) => only?.includes(fault));
   const notices = needsQueue || (plan === undefined && settings.notices);
   const wakes =
@@ -154,7 +159,22 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
     // A network so slow that replies time out would be a second fault.
     return { ...settings, faults, bias: undefined, maxDelayMs: leaseMs / 50, ...(plan && planned(plan)) };
   }
-  return { ...settings, faults, notices, wakes, ...(plan && planned(plan)), ...(atMargin && margin(aside)) };
+  const drawnSettings = {
+    ...settings,
+    faults,
+    notices,
+    wakes,
+    ...(plan && planned(plan)),
+    ...(atMargin && margin(aside)),
+  };
+  const isSlow = aside.withProbability(SLOW_SHARE) && !quiet && only === undefined && plan === undefined;
+  return isSlow ? { ...drawnSettings, ...slow(aside) } : drawnSettings;
+}
+
+function slow(random: SeededRandom): Partial<Settings> {
+  const on = random.pick<readonly Fault[]>([['slow table'], ['slow shutdown', 'close', 'challenge'], ORDERLY]);
+  const faults = Object.fromEntries(FAULTS.map((fault) => [fault, on.includes(fault) ? 1 : 0])) as Settings['faults'];
+  return { faults, bias: undefined, maxDelayMs: 2, processes: 3, functions: 0 };
 }
 
 /** The range of an enabled fault's probability. */

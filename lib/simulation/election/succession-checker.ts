@@ -83,9 +83,9 @@ export class SuccessionChecker {
     this.context.wrong(`${challenger.id} sent a challenge although its health check fails`);
   }
 
-  /** The candidate sends a heartbeat. */
+  /** The candidate sends a heartbeat. An unhealthy one may do so only while its work finishes. */
   renews(): void {
-    if (!this.#isLongUnhealthy(this.#leadsSince)) return;
+    if (this.me().election.state === 'stepping down' || !this.#isLongUnhealthy(this.#leadsSince)) return;
     this.context.wrong(`${this.me().election.id} went on leading although its health check fails`);
   }
 

@@ -34,6 +34,8 @@ async function lead(simulation: Simulation, node: CandidateNode, entry: Observed
   }
   if (faults['slow work'] > 0 && random.withProbability(0.3))
     await sleep(node.machine.clock, random.between(0, leaseMs));
+  // With its last step, this stays within the default `drainMs` for leases of up to 10 s.
+  if (faults['slow shutdown'] > 0) await sleep(node.machine.clock, random.between(0, 1.2) * Math.min(leaseMs, 10_000));
   if (resigns && random.withProbability(0.3)) {
     entry.working = false;
     await leadership.resign(random.withProbability(0.5) ? { to: `p${random.pick([0, 1, 2])}` } : {});

@@ -116,7 +116,10 @@ export class SimulatedConnection {
   }
 
   #delay(maxMs: number): number {
-    return this.world.random.between(0.1, maxMs);
+    const { random } = this.world;
+    const { faults, leaseMs } = this.settings;
+    // A slow table stays slow when the other faults stop.
+    return random.between(0.1, maxMs) + (faults['slow table'] > 0 ? random.between(0.04, 0.1) * leaseMs : 0);
   }
 
   /** Breaks the connection, and reports that to the caller. */

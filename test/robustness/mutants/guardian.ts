@@ -159,7 +159,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 280,
     name: 'a new leader forgets the nonces that it sent before it knew that it leads',
     breaks: 'b leads',
-    patches: [at('lib/election/term/term-writes.ts')('this.#sent = [...sent];', 'this.#sent = [];')],
+    patches: [at('lib/election/term/nonces.ts')('this.#sent = [...sent];', 'this.#sent = [];')],
     by: { scenario: 'the same, when the challenger has just read that it holds the lease' },
   },
   {
@@ -185,7 +185,9 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 283,
     name: 'a challenger waits for its read to finish before it acts on a datagram',
     breaks: 'b leads at once',
-    patches: [acquisition('await this.#pause.unlessNamed(this.#watcher.poll())', 'await this.#watcher.poll()')],
+    patches: [
+      acquisition('await this.#pause.unlessNamed(this.#watcher.poll({ until: stop }))', 'await this.#watcher.poll()'),
+    ],
     by: { scenario: "a hand-over while the challenger's read is in flight" },
   },
   {

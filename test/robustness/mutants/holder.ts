@@ -114,8 +114,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     patches: [
       notice('  send(version: TimerVersion): string {', '  async send(version: TimerVersion) {'),
       notice('    this.#inFlight.add(sending);', '    this.#inFlight.add(sending);\n    await sending;'),
-      writes('        (options, at) => {', '        async (options, at) => {'),
-      writes('this.#nextNonces(mark())', 'this.#nextNonces(await mark())'),
+      writes('this.#nonces.add(mark())', 'this.#nonces.add(await mark())'),
     ],
     by: { scenario: 'a queue that never answers' },
   },
@@ -145,7 +144,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     number: 72,
     name: 'a heartbeat without a reply is not retried before the next is due',
     breaks: 'L4',
-    patches: [renewals('isRetry ? Math.min(this.#retryAt, this.#dueAt) : this.#dueAt', 'this.#dueAt')],
+    patches: [renewals('Math.min(this.#retryAt, this.#dueAt)', 'this.#dueAt')],
     by: { scenario: 'outages that a term survives, whatever their phase' },
   },
   {
@@ -154,8 +153,8 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     breaks: 'ms off the grid',
     patches: [
       renewals(
-        '      this.#failures = 0;\n      if (this.term.landed',
-        '      if (this.#failures > 0) this.#dueAt = sent.mono + timings.renewMs;\n      this.#failures = 0;\n      if (this.term.landed',
+        '      if (this.term.landed',
+        '      if (this.#failures > 0) this.#dueAt = sent.mono + this.context.timings.renewMs;\n      if (this.term.landed',
       ),
     ],
     by: { scenario: 'outages that a term survives, whatever their phase' },
@@ -178,12 +177,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     number: 75,
     name: 'an invalid value is retried with every heartbeat',
     breaks: 'a rejected value cost the leader its term',
-    patches: [
-      renewals(
-        "wanted !== undefined &&\n      (isTenureError(failure, 'RequestInvalid')",
-        "wanted === null &&\n      (isTenureError(failure, 'RequestInvalid')",
-      ),
-    ],
+    patches: [renewals('wanted !== undefined && isInvalid', 'wanted === null && isInvalid')],
     by: { scenario: 'a value that DynamoDB rejects' },
   },
   {
@@ -193,8 +187,8 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     breaks: 'proclaim() resolved before its value was stored',
     patches: [
       at('lib/election/term/proclamation.ts')(
-        '    if (this.#wanted?.serial === serial) this.#wanted = undefined;\n    this.#settle(serial, ({ resolve }) => resolve());',
-        '    this.#wanted = undefined;\n    this.#settle(Math.max(serial, this.#serial), ({ resolve }) => resolve());',
+        'this.#pending.splice(0, this.#indexOf(stored) + 1)',
+        'this.#pending.splice(0)',
       ),
     ],
     by: { scenario: 'a proclamation while the previous one is in flight' },

@@ -14,6 +14,7 @@ import { PEERS_MUTANTS } from './peers.js';
 import { PROOF_MUTANTS } from './proof.js';
 import { RECIPE_MUTANTS } from './recipes.js';
 import { SESSION_MUTANTS } from './sessions.js';
+import { SLOW_MUTANTS } from './slow.js';
 import { TABLE_MUTANTS } from './table.js';
 import { WORKFORCE_MUTANTS } from './workforce.js';
 
@@ -25,6 +26,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CANDIDATE_MUTANTS,
   ...GUARDIAN_MUTANTS,
   ...PROOF_MUTANTS,
+  ...SLOW_MUTANTS,
   ...CLUSTER_MUTANTS,
   ...PEERS_MUTANTS,
   ...WORKFORCE_MUTANTS,

@@ -157,7 +157,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
         '      if (strong === undefined || strong < this.#versionsSeen) return;\n      this.#rewound(was!, record);',
         '',
       ),
-      watcher('if (!view.isOlder(record)) {', 'if (view) {'),
+      watcher('if (!view.isOlder(found.record)) {', 'if (view) {'),
     ],
     by: seeds(200),
   },

@@ -23,6 +23,7 @@ test('missing or undefined options get their defaults', () => {
   expect(settings).toEqual({
     ...MINIMAL,
     client: undefined,
+    drainMs: 25_000,
     timings: { leaseMs: 10_000, renewMs: 3_000, stepDownMs: 1_000, requestTimeoutMs: 1_500, drift: 0.01 },
     value: undefined,
     priority: 0,

@@ -246,12 +246,11 @@ describe('the next poll', () => {
   });
 });
 
-test('announced releases that never happen use bounded memory', () => {
+test('keeps every bid that may still land, and reports when there are too many', () => {
   const claims = new Claims();
-  const bids = Array.from({ length: 1_000 }, (_, n) =>
-    claims.bid(vacant({ beat: n }), () => ({ attempt: `bid ${n}` })),
-  );
-  const remembered = bids.filter(({ attempt }) => claims.wonBy({ ...held, holder: 'me', attempt }, 'me'));
-  expect(remembered.length).toBeLessThan(100);
-  expect(remembered).toContain(bids.at(-1));
+  const bids = Array.from({ length: 60 }, (_, n) => claims.bid(vacant({ beat: n }), () => ({ attempt: `bid ${n}` })));
+  expect(bids.filter(({ attempt }) => claims.wonBy({ ...held, holder: 'me', attempt }, 'me'))).toEqual(bids);
+  expect(claims.hasTooManyBids).toBe(true);
+  claims.dropDeadBids(vacant({ beat: 58 }));
+  expect(claims.hasTooManyBids).toBe(false);
 });

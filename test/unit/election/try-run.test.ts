@@ -69,8 +69,19 @@ describe('tryRun()', () => {
     const trying = a.election.tryRun(nothing);
     await until('the first read', () => a.seen('state').some(({ state }) => state === 'standby'));
     proxy.partition(true);
-    expect(await trying).toMatchObject({ led: false, why: 'ghost leads term 1' });
+    expect(await trying).toMatchObject({ led: false, why: expect.stringContaining('ghost holds term 1') });
     expect(a.seen('elected')).toEqual([]);
+  });
+
+  test('says that the holder looks dead, and how long to wait, if it is cut short', async ({ scene }) => {
+    await scene.dead({ renewedAt: { N: `${Date.now() - 3_600_000}` } });
+    const limit = new AbortController();
+    afterMs(WAIT_MS / 2, () => limit.abort());
+    expect(await scene.candidate().election.tryRun(nothing, { signal: limit.signal })).toMatchObject({
+      led: false,
+      takeoverMs: WAIT_MS,
+      why: expect.stringMatching(/^ghost holds term 1 but looks dead: .* 1 h ago\. .* more than 4\.0 s/),
+    });
   });
 
   // A cold function's first request opens its connections and may time out. That must not lose the tick.

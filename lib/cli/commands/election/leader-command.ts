@@ -21,8 +21,10 @@ import { type ExitStatus, ProcessGroup } from '../../process/process-group.js';
 export interface LeaderCommandOptions {
   readonly command: readonly string[];
   readonly tableName: string;
-  /** The time from SIGTERM to SIGKILL. */
+  /** The time from SIGTERM to SIGKILL when the lease is lost. */
   readonly graceMs: number;
+  /** The time from SIGTERM to SIGKILL after a voluntary stop, during which the lease is renewed. */
+  readonly drainMs: number;
   /** How long before the lease expires SIGKILL is sent. The enforcer sends its own after half of this margin. */
   readonly killMs: number;
 }
@@ -30,10 +32,16 @@ export interface LeaderCommandOptions {
 /** How the command ended: it exited by itself, or leadership was lost. */
 export type CommandEnd = { readonly ended: ExitStatus } | { readonly lost: LostReason; readonly killed: boolean };
 
+/** The reasons for which a leader gives up a lease that it could keep. */
+const VOLUNTARY: readonly LostReason[] = ['closed', 'yielded', 'resigned'];
+
 export class LeaderCommand {
   #group: ProcessGroup | undefined;
   #deadline: Deadline | undefined;
   #wasDeclaredDead = false;
+  /** Why the current term ended, once it has. */
+  #lost: LostReason | undefined;
+  #mayDrain = true;
 
   constructor(
     private readonly election: Election,
@@ -43,6 +51,14 @@ export class LeaderCommand {
     election.on('office', ({ dead }) => {
       this.#wasDeclaredDead = dead;
     });
+    election.on('lost', ({ reason }) => {
+      this.#lost = reason;
+    });
+  }
+
+  /** Gives the command only the grace period when it is stopped, because it has run out of time. */
+  skipDrain(): void {
+    this.#mayDrain = false;
   }
 
   /** Sends a signal to the command, if it is running. */
@@ -62,6 +78,7 @@ export class LeaderCommand {
   async run(leadership: Leadership, note: (sentence: string) => void): Promise<CommandEnd> {
     const group = new ProcessGroup(this.options.command, this.#environment(leadership.term));
     this.#group = group;
+    this.#lost = undefined;
     guardianProcess.killFirst(group.pid);
     const stopListening = this.election.on('heartbeat', () => this.#extendDeadline(group, leadership));
     try {
@@ -97,23 +114,24 @@ export class LeaderCommand {
       return { ended: first };
     }
     const lost = reasonOf(leadership);
-    const graceMs = this.#graceMs(leadership, lost);
+    const drains = this.#mayDrain && VOLUNTARY.includes(lost);
+    const limitMs = drains ? this.options.drainMs : Math.min(this.options.graceMs, this.#safeMs(leadership));
     note(
       `leadership is ending (${lost}): ` +
-        `${graceMs > 0 ? `SIGTERM, and SIGKILL after ${Math.round(graceMs)} ms` : 'SIGKILL'}`,
+        `${limitMs > 0 ? `SIGTERM, and SIGKILL after ${Math.round(limitMs)} ms` : 'SIGKILL'}`,
     );
-    const killed = await group.end(graceMs);
-    return { lost, killed };
+    const killed = await group.end((elapsedMs) => Math.min(limitMs, elapsedMs + this.#safeMs(leadership)));
+    return { lost: this.#lost ?? lost, killed };
   }
 
-  /** The grace period, capped by the remaining lease, after which another candidate can lead. */
-  #graceMs(leadership: Leadership, lost: LostReason): number {
-    const { graceMs, killMs } = this.options;
+  /** How much longer the command may run before another candidate can lead. Each heartbeat extends it. */
+  #safeMs(leadership: Leadership): number {
+    const { killMs } = this.options;
     const left = leadership.remainingMs();
-    if (left > 0) return Math.max(0, Math.min(graceMs, left - killMs));
+    if (left > 0) return Math.max(0, left - killMs);
     // Standbys wait out the lease of a revoked term, unless its holder was declared dead.
-    if (lost !== 'revoked' || this.#wasDeclaredDead || this.#deadline === undefined) return 0;
-    return Math.max(0, Math.min(graceMs, leftUntil(this.#deadline) - killMs / 2));
+    if (this.#lost !== 'revoked' || this.#wasDeclaredDead || this.#deadline === undefined) return 0;
+    return Math.max(0, leftUntil(this.#deadline) - killMs / 2);
   }
 
   async #extendDeadline(group: ProcessGroup, leadership: Leadership): Promise<void> {

@@ -6,11 +6,11 @@ import { realClock } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
 import { leaseClientConfig } from '../../../dynamo/client.js';
-import { tryTimeoutMs } from '../../../election/campaign/try-run.js';
+import { deadHolder, tryTimeoutMs } from '../../../election/campaign/try-run.js';
 import { Election } from '../../../election/election.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
-import type { ElectionOptions } from '../../../election/options.js';
-import type { Timings } from '../../../lease/timing.js';
+import { DEFAULT_DRAIN_MS, type ElectionOptions } from '../../../election/options.js';
+import { MAX_LEASE_MS, type Timings } from '../../../lease/timing.js';
 import { lostSentence } from '../../../names/reasons.js';
 import { ORDERS, type Order } from '../../../names/succession.js';
 import type { CommandCall, ToAction } from '../../command.js';
@@ -35,13 +35,13 @@ export function registerRun(program: Command, toAction: ToAction): void {
     .command('run')
     .summary('run a command on the leader only')
     .description(
-      "Campaigns, and runs the command while this process leads. When leadership ends, the command's process " +
+      "Campaigns, and runs the command while this process leads. When the lease is lost, the command's process " +
         'group gets SIGTERM, then SIGKILL after --grace, both before the lease expires. Then it campaigns again. ' +
         'If the command exits by itself, the lease is released and left to others for one lease, doubling up to ' +
         'ten leases on repeated exits.\n\n' +
-        'SIGTERM, SIGINT, SIGHUP and SIGQUIT stop the command gracefully and release the lease when the next ' +
-        'heartbeat is due, so allow one heartbeat period plus --grace. A second signal kills the command. SIGUSR1, ' +
-        'SIGUSR2 and SIGWINCH are forwarded.\n\n' +
+        'SIGTERM, SIGINT, SIGHUP, SIGQUIT and a hand-over stop the command gracefully: it gets SIGTERM within one ' +
+        'heartbeat period, and the lease is renewed until it exits, for at most --drain. A second signal kills the ' +
+        'command. SIGUSR1, SIGUSR2 and SIGWINCH are forwarded.\n\n' +
         "The command's environment has TENURE_ELECTION, TENURE_TERM (the fencing token), TENURE_CANDIDATE and " +
         'TENURE_TABLE.',
     )
@@ -65,7 +65,14 @@ export function registerRun(program: Command, toAction: ToAction): void {
     .option('--id <text>', 'the candidate id (default: host name, pid and a random suffix)')
     .option('--lease <duration>', 'the lease duration', '10s')
     .option('--heartbeat <duration>', 'the heartbeat period (default: 3/10 of the lease)')
-    .option('--grace <duration>', 'the time from SIGTERM to SIGKILL (default: 1/10 of the lease)')
+    .option(
+      '--grace <duration>',
+      'the time from SIGTERM to SIGKILL when the lease is lost (default: 1/10 of the lease)',
+    )
+    .option(
+      '--drain <duration>',
+      'the time from SIGTERM to SIGKILL on a shutdown or hand-over (default: --grace if that is set, otherwise 25s)',
+    )
     .option('--priority <number>', "the candidate's priority; higher wins", '0')
     .addOption(
       new Option(
@@ -112,7 +119,13 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
   const stopping = new AbortController();
   const enforcer = new DeadlineEnforcerClient();
   enforcer.start();
-  const leaderCommand = new LeaderCommand(election, enforcer, { command, tableName, graceMs, killMs });
+  const leaderCommand = new LeaderCommand(election, enforcer, {
+    command,
+    tableName,
+    graceMs,
+    killMs,
+    drainMs: candidate.drainMs,
+  });
   let exitCode: number | undefined;
   const finish = (code: number) => {
     exitCode ??= code;
@@ -125,6 +138,7 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
   });
   const cancelLimits = enforceLimits(election, limits, candidate, found, (code, reason) => {
     report('limit', reason);
+    leaderCommand.skipDrain();
     leaderCommand.forward('SIGTERM');
     finish(code);
   });
@@ -153,6 +167,8 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
       },
       { signal: stopping.signal },
     );
+    const dead = exitCode === EXIT.notLeading ? await stillDead(election, found, candidate) : undefined;
+    if (dead !== undefined) report('not elected', dead.why, { takeoverMs: dead.takeoverMs });
     await election.close();
   } finally {
     cancelLimits();
@@ -182,6 +198,17 @@ async function preflight(
     report('error', `${message} Retrying.`);
     return undefined;
   }
+}
+
+/** Explains a campaign that ended before it could replace a holder that looked dead, and has not renewed since. */
+async function stillDead(
+  election: Election,
+  found: LeaderStatus | undefined,
+  { drift }: Timings,
+): Promise<ReturnType<typeof deadHolder>> {
+  if (found === undefined || stateOf(found) !== 'silent') return undefined;
+  const latest = await election.leader().catch(() => undefined);
+  return latest?.term === found.term && latest.beat === found.beat ? deadHolder(latest, Date.now(), drift) : undefined;
 }
 
 type ReportEvent = (event: string, sentence: string, facts?: object) => void;
@@ -238,6 +265,7 @@ interface RunFlags extends MetricsFlags {
   readonly lease: string;
   readonly heartbeat?: string;
   readonly grace?: string;
+  readonly drain?: string;
   readonly priority: string;
   readonly succession?: Order;
   readonly value?: string;
@@ -251,7 +279,7 @@ interface RunFlags extends MetricsFlags {
 }
 
 interface RunSettings {
-  readonly candidate: Partial<ElectionOptions> & Timings;
+  readonly candidate: Partial<ElectionOptions> & Timings & { readonly drainMs: number };
   /** The time from SIGTERM to SIGKILL, and the margin for SIGKILL to take effect. Both end before the lease does. */
   readonly graceMs: number;
   readonly killMs: number;
@@ -266,7 +294,7 @@ const FLAGS = { leaseMs: '--lease', renewMs: '--heartbeat', stepDownMs: '--grace
 /** @throws Failure naming the invalid flag */
 function settingsOf(flags: RunFlags): RunSettings {
   const { id, succession, value, priority } = flags;
-  const duration = (name: 'heartbeat' | 'grace' | 'wait' | 'apart' | 'timeout') => {
+  const duration = (name: 'heartbeat' | 'grace' | 'drain' | 'wait' | 'apart' | 'timeout') => {
     const text = flags[name];
     return text === undefined ? undefined : parseDurationMs(`--${name}`, text);
   };
@@ -280,10 +308,12 @@ function settingsOf(flags: RunFlags): RunSettings {
     (leaseMs) => ({ leaseMs, renewMs, stepDownMs: graceFor(leaseMs) + killFor(leaseMs) }),
     FLAGS,
   );
+  const drainMs = duration('drain') ?? grace ?? Math.max(DEFAULT_DRAIN_MS, graceFor(timings.leaseMs));
+  if (drainMs > MAX_LEASE_MS) throw usage(`--drain must be at most 15m, but is ${show(flags.drain)}.`);
   const tries = flags.try === true || flags.apart !== undefined;
   const single = tries || waitMs !== undefined;
   return {
-    candidate: { id, succession, value, priority: Number(priority), ...timings },
+    candidate: { id, succession, value, priority: Number(priority), drainMs, ...timings },
     graceMs: graceFor(timings.leaseMs),
     killMs: killFor(timings.leaseMs),
     once: single || flags.once === true,

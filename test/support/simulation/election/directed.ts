@@ -9,7 +9,7 @@ import { copyOf, makeNode, release, run } from '../../../../lib/simulation/elect
 import { Checker } from '../../../../lib/simulation/election/checker.js';
 import { Lockstep } from '../../../../lib/simulation/election/lockstep.js';
 import type { CandidateNode } from '../../../../lib/simulation/election/node.js';
-import { DRIFT, faultFree } from '../../../../lib/simulation/election/settings.js';
+import { DRIFT, faultFree, type Settings } from '../../../../lib/simulation/election/settings.js';
 import type { Simulation } from '../../../../lib/simulation/election/simulation.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
 import { Table } from '../../../../lib/simulation/election/table.js';
@@ -47,8 +47,8 @@ export class DirectedWorld {
     journal: { stamped: 0, refused: 0 },
   };
 
-  node(id: string, post = this.simulation.post): CandidateNode {
-    const node = makeNode({ ...this.simulation, post }, id, 0);
+  node(id: string, post = this.simulation.post, settings: Partial<Settings> = {}): CandidateNode {
+    const node = makeNode({ ...this.simulation, post, settings: { ...CALM, ...settings } }, id, 0);
     this.#nodes.push(node);
     return node;
   }

@@ -336,7 +336,7 @@ export const WAKING = [
     forge({ term, beat: beat + 1 });
     await on.pass(50);
     // It was rejected. b's next requests are lost, but the network delivers the first write again.
-    b.store.script = (kind) => (kind === 'acquire' ? { answers: false } : undefined);
+    b.store.script = (kind) => (kind === 'acquire' ? { answers: false, breaksAfterMs: 750 } : undefined);
     a.stop.abort();
     await on.until('a releases the lease', () => on.table.record?.holder === undefined);
     on.table.acquire(first!);

@@ -7,6 +7,7 @@ import { CAMPAIGNING } from './scenarios-campaigning.js';
 import { CHALLENGES } from './scenarios-challenges.js';
 import { GUARDIAN } from './scenarios-guardian.js';
 import { LEADING } from './scenarios-leading.js';
+import { SLOW } from './scenarios-slow.js';
 import { TIMERS } from './scenarios-timers.js';
 import { WAKING } from './scenarios-wake.js';
 
@@ -19,4 +20,5 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries(
   ...TIMERS,
   ...GUARDIAN,
   ...WAKING,
+  ...SLOW,
 ]);

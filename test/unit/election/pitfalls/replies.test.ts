@@ -59,7 +59,7 @@ describe('pitfall 1, lost acknowledgement', () => {
     await heartbeats(a, 2);
     leadership.assertHeld();
     expect(a.seen('lost')).toEqual([]);
-    expect(a.seen('error').map(({ code }) => code)).toContain('RequestFailed');
+    expect(a.requests.filter(({ outcome }) => outcome === 'unknown')).toHaveLength(2);
     const beats = a.seen('heartbeat').map(({ beat }) => beat);
     expect(beats).toEqual([...new Set(beats)].sort((x, y) => x - y));
   });
@@ -92,7 +92,8 @@ describe('pitfall 1, lost acknowledgement', () => {
     const leadership = await a.lead();
     await lost.happened;
     expect(leadership.term).toBe(1);
-    expect(a.requests.filter(({ operation }) => operation === 'create')).toHaveLength(1);
+    const creates = a.requests.filter(({ operation }) => operation === 'create');
+    expect(creates.map(({ outcome }) => outcome)).toEqual(['refused', 'unknown']); // the hedge returns the record
     expect(a.seen('heartbeat').length).toBeGreaterThan(0);
     expect(await a.office()).toMatchObject({ term: 1, holder: a.election.id });
     expect(a.seen('lost')).toEqual([]);

@@ -1,0 +1,55 @@
+/** The write nonces of one term, by which a holder tells its own writes from those of a clone. */
+import type { WriteNonces } from '../../lease/store.js';
+
+/** The limit on unconfirmed nonces in one condition. If another one has landed, the refusal reveals it. */
+const MAX_IN_CONDITION = 20;
+/** The limit on remembered nonces that were overwritten. A table that is restored during the term can show an old one. */
+const MAX_SUPERSEDED = 200;
+
+/**
+ * The unconfirmed nonces that a condition accepts. In a long outage, the likeliest to have landed are the first, whose
+ * reply was lost as the outage began, and the last.
+ */
+export function likelyNonces(unconfirmed: readonly string[]): readonly string[] {
+  if (unconfirmed.length <= MAX_IN_CONDITION) return unconfirmed;
+  return [...unconfirmed.slice(0, MAX_IN_CONDITION / 2), ...unconfirmed.slice(-MAX_IN_CONDITION / 2)];
+}
+
+export class Nonces {
+  /** The nonce last seen in the record. */
+  #seen: string | undefined;
+  /**
+   * The nonces of this term's writes, oldest first. Those after the one last seen may have landed, or may still, and
+   * are never dropped. Their number is bounded by the tries that fit into one lease.
+   */
+  #sent: string[];
+
+  /** @param sent the nonces of writes that this process has already sent for this term */
+  constructor(seen: string | undefined, sent: readonly string[]) {
+    this.#seen = seen;
+    this.#sent = [...sent];
+  }
+
+  /** Records the nonce `next`, and returns it with the nonces that its write accepts in the record. */
+  add(next: string): WriteNonces {
+    const confirmed = this.#sent.lastIndexOf(this.#seen ?? '') + 1;
+    const known = [this.#seen, ...likelyNonces(this.#sent.slice(confirmed))];
+    this.#sent.splice(0, confirmed - MAX_SUPERSEDED);
+    this.#sent.push(next);
+    return { known, next };
+  }
+
+  /** Forgets the nonce of a write that was certainly not applied. */
+  remove(nonce: string): void {
+    this.#sent = this.#sent.filter((one) => one !== nonce);
+  }
+
+  /** Records the nonce that the record shows. */
+  see(nonce: string | undefined): void {
+    this.#seen = nonce;
+  }
+
+  /** A missing nonce means that an older release or an operator wrote the record, not a clone. */
+  readonly isMine = (nonce: string | undefined): boolean =>
+    nonce === undefined || nonce === this.#seen || this.#sent.includes(nonce);
+}
