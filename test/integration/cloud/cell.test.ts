@@ -132,7 +132,7 @@ test('the example: a sidecar gateway is reachable only from its task', () => {
   };
   expect(containers).toMatchObject([
     { DependsOn: [{ Condition: 'HEALTHY', ContainerName: 'gateway' }] },
-    { Command: expect.arrayContaining(['--host', '127.0.0.1']) },
+    { Command: expect.arrayContaining(['--host', '127.0.0.1']), LinuxParameters: { InitProcessEnabled: true } },
   ]);
 });
 
