@@ -27,7 +27,7 @@ function whyUnsupported(): string | undefined {
   if (process.platform === 'win32') return 'Windows does not report when a parent process has ended';
   if (process.pid === 1) return 'this process is PID 1 of its container, so all others end with it';
   if (process.env.AWS_LAMBDA_FUNCTION_NAME) return 'a Lambda function is frozen with all of its processes';
-  if (/^(node|bun(\.exe)?$)/.test(basename(process.execPath))) return undefined;
+  if (/^(node|bunx?(\.exe)?$)/.test(basename(process.execPath))) return undefined;
   return `this program is run by ${process.execPath}, which is not Node or Bun`; // spawning it might start this program again
 }
 

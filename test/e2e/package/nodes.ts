@@ -1,8 +1,8 @@
-/** The Node versions on which the package is tested. Each binary is fetched once, as an npm package, and cached. */
+/** The versions of Node and Bun on which the package is tested. Each binary is fetched once, as an npm package, and cached. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { packageRoot } from '../../../lib/base/package-root.js';
 
@@ -12,6 +12,7 @@ const run = promisify(execFile);
 export const OLDEST = '20.12.0';
 /** One version of each maintained major release, oldest first. */
 const VERSIONS = ['20.20.2', '22.23.3', '24.21.0'];
+const BUN_VERSION = '1.5.0';
 
 export interface NodeRelease {
   readonly version: string;
@@ -26,14 +27,23 @@ export function nodeReleases(say: (line: string) => void, major?: string): Promi
 }
 
 export async function nodeRelease(version: string, say: (line: string) => void): Promise<NodeRelease> {
-  const name = `node-${process.platform}-${process.arch}`;
-  const folder = join(packageRoot(), 'node_modules', '.cache', 'tenure-nodes', `${name}-${version}`);
-  const file = join(folder, 'node_modules', name, 'bin', 'node');
+  return { version, file: await binary(`node-${process.platform}-${process.arch}`, version, 'node', say) };
+}
+
+/** The path of Bun's binary. */
+export function bunRelease(say: (line: string) => void): Promise<string> {
+  const name = `@oven/bun-${process.platform}-${process.arch === 'arm64' ? 'aarch64' : process.arch}`;
+  return binary(name, BUN_VERSION, 'bun', say);
+}
+
+async function binary(name: string, version: string, program: string, say: (line: string) => void): Promise<string> {
+  const folder = join(packageRoot(), 'node_modules', '.cache', 'tenure-nodes', `${basename(name)}-${version}`);
+  const file = join(folder, 'node_modules', name, 'bin', program);
   if (!existsSync(file)) {
-    say(`fetching Node ${version} from npm's registry (once; about 45 MB) ...`);
+    say(`fetching ${program} ${version} from npm's registry (once; about 45 MB) ...`);
     await fetchInto(folder, `${name}@${version}`);
   }
-  return { version, file };
+  return file;
 }
 
 /** Installs atomically, so that an interrupted download never looks complete. */
