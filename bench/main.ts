@@ -4,6 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { COMPARING, compare } from './compare.js';
 import { guardian } from './guardian.js';
+import { heartbeatCpu } from './heartbeat-cpu.js';
 import { imports } from './imports.js';
 import { readOptions, USAGE } from './options.js';
 import { picture } from './picture.js';
@@ -26,6 +27,7 @@ async function main(args: readonly string[]): Promise<void> {
     found = { ...found, ...(await compare(options, args, log)) };
   }
   if (options.only.includes('scale')) found.scale = await scale(options, args, log);
+  if (options.only.includes('cpu')) found.heartbeatCpu = await heartbeatCpu(options, args, log);
   if (options.only.includes('guardian')) found.guardian = await guardian(options, args, log);
   if (options.only.includes('import')) found.imports = await imports(options, args, log);
   if (options.only.includes('workforce')) found.workforce = await workforce(options, args, log);

@@ -8,6 +8,7 @@ export const PARTS = [
   'requests',
   'lost-replies',
   'scale',
+  'cpu',
   'guardian',
   'import',
   'workforce',

@@ -72,6 +72,18 @@ export function tables(results: Results): string {
   if (scale !== undefined) {
     parts.push(['Many elections led by one process', scaleTable(scale.runs)]);
   }
+  if (results.heartbeatCpu !== undefined) {
+    const { heartbeatMs, bareMs } = results.heartbeatCpu;
+    const median = (values: readonly number[]) => (spread(values)?.p50 ?? Number.NaN).toFixed(2);
+    const ratios = heartbeatMs.map((cpuMs, round) => cpuMs / bareMs[round]!);
+    parts.push([
+      'CPU time of a heartbeat, and of a bare SDK call with the same input',
+      table(
+        ['rounds', 'heartbeat p50', 'SDK call p50', 'ratio p50'],
+        [[`${ratios.length}`, `${median(heartbeatMs)} ms`, `${median(bareMs)} ms`, median(ratios)]],
+      ),
+    ]);
+  }
   if (guardian !== undefined) {
     const { bareMb, guardianMb, bareStartMs, guardianStartMs } = guardian.process;
     parts.push([

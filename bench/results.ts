@@ -122,11 +122,18 @@ export interface Results {
       readonly gatewayDiedMs: readonly number[];
     };
   };
+  heartbeatCpu?: { readonly setting: Setting } & HeartbeatCpu;
   /** The CPU time of a process that imports a module and exits, for each start. */
   imports?: {
     readonly setting: Setting;
     readonly found: readonly { readonly module: string; readonly cpuMs: readonly number[] }[];
   };
+}
+
+/** The CPU time of one request in each round: of a heartbeat, and of a bare SDK call with the same input. */
+export interface HeartbeatCpu {
+  readonly heartbeatMs: number[];
+  readonly bareMs: number[];
 }
 
 export function saveResults(file: string, results: Results): Promise<void> {
