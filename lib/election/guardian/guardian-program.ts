@@ -26,6 +26,13 @@ const CHECK_EVERY_MS = 250;
 /** After this long without reaching the table, give up and let the lease expire. */
 const GIVE_UP_MS = 5000;
 const TRY_MS = 1000;
+const TRANSIENT_ERRORS = [
+  'ProvisionedThroughputExceededException',
+  'ThrottlingException',
+  'RequestLimitExceeded',
+  'TransactionConflictException',
+  'ReplicatedWriteConflictException',
+];
 
 const parent = Number(process.argv[1]);
 const requests = new Map();
@@ -143,6 +150,13 @@ async function deliver(request) {
   }
 }
 
+/** The name in an error response, without its namespace. */
+function errorName(body) {
+  try {
+    return JSON.parse(body).__type.split('#').pop();
+  } catch {}
+}
+
 /** Resolves with the response, or with undefined after a transient failure. */
 async function send({ protocol, hostname, port, path, headers, body, tls, proxy }) {
   const secure = protocol === 'https:';
@@ -159,7 +173,7 @@ function exchange({ request }, options, body) {
       let responseBody = '';
       response.setEncoding('utf8').on('data', (chunk) => (responseBody += chunk)).on('error', reject);
       response.on('end', () => {
-        const isTransient = response.statusCode >= 500 || /Throttl|Exceeded|Conflict|InProgress/.test(responseBody.slice(0, 300));
+        const isTransient = response.statusCode >= 500 || TRANSIENT_ERRORS.includes(errorName(responseBody));
         resolve(isTransient ? undefined : { status: response.statusCode, text: responseBody });
       });
     });
