@@ -1,16 +1,16 @@
 /** Sends to SQS and EventBridge, under the same kind of deadline as DynamoDB's requests. */
-import { type Command, type Sender, sendCommand } from './send.js';
+import { type AnyClient, type Command, sendCommand } from './send.js';
 
 /**
  * Sends a command that may be delivered twice. The client retries errors itself, within `timeoutMs`. If there is no
  * complete response by then, the command is sent once more, because a connection may die while a function is frozen.
  */
 export async function sendOrResend<Output>(
-  client: { send(...args: never[]): unknown },
+  client: AnyClient,
   command: Command<Output>,
   timeoutMs: number,
 ): Promise<Output> {
-  const send = () => sendCommand(client as Sender, command, { timeoutMs });
+  const send = () => sendCommand(client, command, { timeoutMs });
   try {
     return await send();
   } catch (error) {

@@ -27,7 +27,7 @@ export function stallFreeEnv(engine: string): { NODE_OPTIONS: string } {
   // biome-ignore lint/complexity/useDateNow: only `new Date()` still reads the real clock
   const lagMs = new Date().getTime() - Date.now();
   url.search = `${new URLSearchParams({ engine, lagMs: `${lagMs}` })}`;
-  return { NODE_OPTIONS: `--import=${url}` };
+  return { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${url}` };
 }
 
 async function buildInto(folder: string): Promise<void> {
