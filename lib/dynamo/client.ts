@@ -12,6 +12,7 @@ import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { TenureError } from '../base/errors.js';
 import { Limiter } from '../base/limiter.js';
 import { checkMs } from '../base/option-checks.js';
+import { withCachedMiddleware } from './cached-middleware.js';
 import { Connections } from './connections.js';
 import { credentialRefresher } from './credentials.js';
 import { type Sender, withPolicy } from './send.js';
@@ -78,10 +79,11 @@ export interface ClientRequest {
 
 /** A reference-counted client. */
 interface SharedClient {
-  readonly client: Sender;
+  /** Creates the sender for one table. */
+  readonly newSender: () => Sender;
   readonly sdk: DynamoDBClient | undefined;
   readonly connections: Connections | undefined;
-  readonly limiters: Map<string, Limiter>;
+  readonly tables: Map<string, { readonly sender: Sender; readonly limiter: Limiter }>;
   readonly close: () => void;
   users: number;
 }
@@ -105,14 +107,17 @@ export function acquireClient(request: ClientRequest): ClientHandle {
   const entry = byKind.get(kind) ?? createShared(client, requestTimeoutMs, asGiven);
   byKind.set(kind, entry);
   entry.users += 1;
-  const limiter = entry.limiters.get(tableName) ?? new Limiter(IN_FLIGHT.max, IN_FLIGHT.others);
-  entry.limiters.set(tableName, limiter);
+  const table = entry.tables.get(tableName) ?? {
+    sender: entry.newSender(),
+    limiter: new Limiter(IN_FLIGHT.max, IN_FLIGHT.others),
+  };
+  entry.tables.set(tableName, table);
   let isHeld = true;
   return {
-    client: withPolicy(entry.client, { timeoutMs }),
+    client: withPolicy(table.sender, { timeoutMs }),
     sdk: entry.sdk,
-    gate: limiter,
-    unfit: entry.connections === undefined ? findConfigError(entry.client) : Promise.resolve(undefined),
+    gate: table.limiter,
+    unfit: entry.connections === undefined ? findConfigError(table.sender) : Promise.resolve(undefined),
     dropIdle: () => entry.connections?.dropIdle(),
     release() {
       if (!isHeld) return;
@@ -126,11 +131,10 @@ export function acquireClient(request: ClientRequest): ClientHandle {
 }
 
 function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: number, asGiven: boolean): SharedClient {
-  const limiters = new Map<string, Limiter>();
   if (client !== undefined && (asGiven || !canDerive(client))) {
     const given = client as DynamoDBClient;
     const sdk = canDerive(client) ? given : undefined;
-    return { client: given, sdk, connections: undefined, limiters, close: () => {}, users: 0 };
+    return { newSender: () => given, sdk, connections: undefined, tables: new Map(), close: () => {}, users: 0 };
   }
   const connections = new Connections();
   // The handler has no timeouts: each request has its own deadline.
@@ -140,7 +144,8 @@ function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: n
       : deriveClient(client as DynamoDBClient, connections);
   const close = () => (client === undefined ? sdk.destroy() : connections.close());
   const slowMs = attemptTimeoutMs(requestTimeoutMs) / 2;
-  return { client: keepReady(sdk, connections, slowMs), sdk, connections, limiters, close, users: 0 };
+  const newSender = () => keepReady(sdk, connections, slowMs);
+  return { newSender, sdk, connections, tables: new Map(), close, users: 0 };
 }
 
 /**
@@ -215,11 +220,12 @@ export const isCustomAgent = (agent: unknown, standard: unknown): boolean =>
  * pick one. Aborting a request closes only its own connection.
  */
 function keepReady(client: DynamoDBClient, connections: Connections, slowMs: number): Sender {
+  const sender = withCachedMiddleware(client);
   const refreshCredentials = credentialRefresher(client.config);
   const send = async (command: never, options: never) => {
     const sentAt = performance.now();
     const timer = setTimeout(() => connections.dropIdle(sentAt), slowMs).unref();
-    const output = await Promise.resolve(client.send(command, options)).finally(() => clearTimeout(timer));
+    const output = await Promise.resolve(sender.send(command, options)).finally(() => clearTimeout(timer));
     refreshCredentials();
     return output;
   };

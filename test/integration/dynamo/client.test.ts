@@ -345,6 +345,19 @@ describe('the hidden state of the SDK', () => {
     expect(await sent(lent)).toBe('answered');
   });
 
+  test('middleware: it is resolved once, unless the application has added its own', async () => {
+    const resolved = vi.spyOn(GetItemCommand.prototype, 'resolveMiddleware');
+    const custom = theirs();
+    custom.middlewareStack.add((next) => next, { step: 'build' });
+    const counts: number[] = [];
+    for (const lent of [borrowed(theirs()), borrowed(custom)]) {
+      expect([await sent(lent), await sent(lent), await sent(lent)]).toEqual(['answered', 'answered', 'answered']);
+      counts.push(resolved.mock.calls.length);
+      resolved.mockClear();
+    }
+    expect(counts).toEqual([1, 3]);
+  });
+
   test("the application's middleware applies: a header for its proxy is also sent with the lease's requests", async () => {
     const client = theirs();
     client.middlewareStack.add(
