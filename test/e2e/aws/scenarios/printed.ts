@@ -36,11 +36,14 @@ export async function printed(world: Environment): Promise<void> {
   for (const [at, id] of ['ada', 'ben'].entries()) {
     await using candidate = new Election({ ...settings, id, client });
     let seen: unknown;
-    await candidate.tryRun(async () => {
-      const { holder, term } = await observer.leader();
-      const refusal = await observer.revoke({ term }).catch((error) => error.code);
-      seen = [holder, term, refusal];
-    });
+    await candidate.tryRun(
+      async () => {
+        const { holder, term } = await observer.leader();
+        const refusal = await observer.revoke({ term, holder: id }).catch((error) => error.code);
+        seen = [holder, term, refusal];
+      },
+      { successor: 'ben' },
+    );
     report.equal(`${id} leads; an observer sees it, but may not revoke it`, seen, [id, at + 1, 'AccessDenied']);
   }
 
@@ -52,10 +55,10 @@ export async function printed(world: Environment): Promise<void> {
     await using working = new Workforce({ cluster: workers, name: 'sums', tableName: TASKS, lanes: 1 });
     await using submitting = new Workforce({ cluster: submitters, name: 'sums', tableName: TASKS, lanes: 1 });
     working.work(await workers.join(), ({ payload }) => Number(payload) + 1);
-    const keys = await submitting.scatter([{ payload: 41 }]);
-    const values: unknown[] = [];
-    for await (const { value } of submitting.gather(keys, { signal: AbortSignal.timeout(120_000) })) values.push(value);
-    report.equal("a worker runs a submitter's task", values, [42]);
+    // Not `scatter()`: the emulator does not know that `PartiQLInsert` authorises its batches.
+    const { key } = await submitting.submit(41);
+    const { value } = await submitting.result(key, { signal: AbortSignal.timeout(120_000) });
+    report.equal("a worker runs a submitter's task", value, 42);
   }
 
   for (const name of [TASKS, ELECTIONS]) await remove(world, name);
