@@ -5,7 +5,8 @@
 #
 # It waits for the lease, runs the command with TENURE_TERM (the fencing token) and TENURE_ATTEMPT in its environment, sends
 # the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command gets
-# TERM, and KILL at the end of the lease. If this script is killed (kill -9), its command keeps running, so a fence must stop its writes.
+# TERM, and KILL at the end of the lease. After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
+# If this script is killed (kill -9), its command keeps running, so a fence must stop its writes.
 #
 # LEASE_MS (default 10000). TENURE_TOKEN: the agent's token; of an agent on this machine it is read from the agent's own file, or
 # from TENURE_AGENT_TOKEN_FILE. CURL_OPTIONS: more options for curl, e.g. --config sign.curl for a function URL, with aws-sigv4 and
@@ -16,8 +17,9 @@ base=${1%/}/elections/$2 id=$3
 shift 3
 case $id in *[!A-Za-z0-9._-]*) echo "lease.sh: the id must be letters, digits, '.', '_', '-', but is '$id'" >&2; exit 64 ;; esac
 lease_ms=${LEASE_MS:-10000}
-renew_ms=$((lease_ms * 3 / 10)) step_down_ms=$((lease_ms / 10))
-timeout_s=$(awk "BEGIN { print $renew_ms / 2000 }")
+renew_ms=$((lease_ms * 3 / 10)) step_down_ms=$((lease_ms / 10)) drain_ms=25000
+# A slow reply still counts. Two requests end before the command must stop.
+timeout_s=$(awk "BEGIN { print $renew_ms * 0.0009 }")
 token=${TENURE_TOKEN:-}
 case $base in http://127.0.0.1[:/]* | http://localhost[:/]* | http://\[::1\][:/]*)
   [ -n "$token" ] || token=$(cat "${TENURE_AGENT_TOKEN_FILE:-${HOME:-}/.tenure/agent-token}" 2>/dev/null) ;;
@@ -62,7 +64,7 @@ heartbeat() {
     200)
       stamp_mono=$sent_mono stamp_wall=$sent_wall hold_ms=$(number holdMs)
       # An operator has challenged the leader, perhaps naming a successor.
-      case $answer in *'"yields":true'*) why=yielded heir=$(printf '%s' "$answer" | sed -n 's/.*"to":"\([A-Za-z0-9._-]*\)".*/\1/p') ;; esac
+      case $answer in *'"yields":true'*) why=${why:-yielded} heir=$(printf '%s' "$answer" | sed -n 's/.*"to":"\([A-Za-z0-9._-]*\)".*/\1/p') ;; esac
       ;;
     409) [ "$(code)" = LeadershipLost ] && why=superseded ;;
   esac
@@ -101,7 +103,7 @@ done
 echo "lease.sh: $id leads term $term" >&2
 TENURE_TERM=$term TENURE_ATTEMPT=$attempt "$@" &
 command=$!
-trap 'why=stopped' TERM INT
+trap 'why=${why:-stopped}' TERM INT
 next_mono=$((stamp_mono + renew_ms))
 asked=
 while kill -0 "$command" 2>/dev/null; do
@@ -109,10 +111,15 @@ while kill -0 "$command" 2>/dev/null; do
   if [ -z "$why" ] && [ "$age" -ge $((hold_ms - step_down_ms)) ]; then why=expired; fi
   if [ -n "$why" ] && [ -z "$asked" ]; then
     kill -TERM "$command" 2>/dev/null
-    asked=yes
+    asked=$mono
   fi
   if [ "$age" -ge "$hold_ms" ]; then kill -KILL "$command" 2>/dev/null; fi
-  if [ -z "$why" ] && [ "$mono" -ge "$next_mono" ]; then
+  case $why in
+    '') renews=yes ;;
+    stopped | yielded) [ $((mono - ${asked:-$mono})) -lt $drain_ms ] && renews=yes || renews= ;;
+    *) renews= ;;
+  esac
+  if [ -n "$renews" ] && [ "$mono" -ge "$next_mono" ]; then
     next_mono=$((mono + renew_ms))
     heartbeat
   fi

@@ -24,6 +24,7 @@ import urllib.parse
 import urllib.request
 
 WAIT_MS = 20_000  # how long one acquire request may wait
+DRAIN_MS = 25_000  # fits the 30 s that ECS and Kubernetes allow for a shutdown
 
 
 class Problem(Exception):
@@ -186,7 +187,9 @@ class Term:
         self._asked = Stamp()
         self._lock = threading.Lock()  # guards the fields above
         self._sending = threading.Lock()  # one write of this term at a time
-        self._over = threading.Event()
+        self._over = threading.Event()  # the work must stop
+        self._yielded = None  # when a hand-over began
+        self._final = threading.Event()  # no more heartbeats
         self._thread = threading.Thread(target=self._heartbeats, daemon=True)
 
     def held(self):
@@ -250,19 +253,26 @@ class Term:
     def _heartbeats(self):
         """Sends heartbeats at a fixed rate: the next one is due `renew_ms` after the last one was sent."""
         sent = Stamp()
-        while not self._over.wait(max(0.0, self.lease.renew_ms - sent.elapsed_ms()) / 1000):
+        while not self._final.wait(max(0.0, self.lease.renew_ms - sent.elapsed_ms()) / 1000):
             with self._lock:
                 silent = self._asked.elapsed_ms() > self.lease.lease_ms
-            if silent or self.remaining_ms() <= 0:
+            if not self._is_draining() and (silent or self.remaining_ms() <= 0):
                 return  # the lease is expiring or has expired
             sent = Stamp()
             if self._heartbeat() == "taken":
                 self._heartbeat()  # an earlier try was applied without a reply, so send the next one now
 
+    def _is_draining(self):
+        """After a hand-over has begun, the lease is renewed while the work finishes, for at most DRAIN_MS."""
+        with self._lock:
+            if self._yielded is None or self._yielded.elapsed_ms() >= DRAIN_MS:
+                return False
+            return self._held_from.elapsed_ms() < self._hold_ms
+
     def _heartbeat(self):
         """Sends one heartbeat. Only a 200 extends the lease; a missing reply neither extends nor ends it."""
         with self._sending:
-            if self._over.is_set():
+            if self._final.is_set():
                 return False
             stamp = Stamp()
             try:
@@ -274,21 +284,24 @@ class Term:
                 return "taken" if problem.code == "BeatTaken" else False
             except OSError:
                 return False
-        if self._held_from is not None and self.remaining_ms() <= 0:
+        if self._held_from is not None and self.remaining_ms() <= 0 and not self._is_draining():
             return False  # a reply after the deadline does not revive the term
         with self._lock:
             self._held_from, self._hold_ms = stamp, answer["holdMs"]
             if answer["yields"]:
                 self._successor = answer.get("challenger", {}).get("to")
+                self._yielded = self._yielded or Stamp()
                 self._end("yielded")  # an operator has challenged: stop the work, then resign
         return True
 
     def _send(self, what, **more):
         self._beat += 1
         body = {"id": self.lease.candidate, "term": self.number, "attempt": self.attempt, "beat": self._beat, **more}
-        return self.lease.post(what, body, timeout_s=max(0.1, self.lease.renew_ms / 2000))
+        return self.lease.post(what, body, timeout_s=max(0.1, self.lease.renew_ms * 0.0009))  # a slow reply still counts
 
     def _end(self, why):
         if not self._over.is_set():
             self.why = why
             self._over.set()
+        if why != "yielded":
+            self._final.set()

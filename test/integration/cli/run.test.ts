@@ -1,4 +1,5 @@
 /** `tenure run`, with real processes and signals. */
+import { writeFileSync } from 'node:fs';
 import { describe, expect } from 'vitest';
 import { until } from '../../support/until.js';
 import { type Cli, isAlive, linesOf, type Tenure, test } from './cli.js';
@@ -115,6 +116,38 @@ describe.concurrent('tenure run', () => {
     expect((await scene.item())?.reason?.S).toBe('resigned');
   });
 
+  test('keeps renewing while the command finishes after SIGTERM', async ({ cli, scene }) => {
+    const finish = `until [ -e "$FILE" ]; do sleep 0.05; done; exit 0`;
+    const script = `trap 'echo finishing; ${finish}' TERM; echo here; while :; do sleep 0.05; done`;
+    const ada = startCandidate(cli, scene.name, 'ada', shell(script), ['--lease', '10s', '--heartbeat', '1s']);
+    await ada.waitForOutput('here', 'out');
+    ada.kill('SIGTERM');
+    await ada.waitForOutput('finishing', 'out');
+    const beat = async () => Number((await scene.item())?.beat?.N);
+    const from = await beat();
+    await until('heartbeats beyond the grace period', async () => (await beat()) >= from + 3 || !ada.isAlive);
+    writeFileSync(cli.file('runs'), '');
+    const { code, err } = await ada.ended;
+    expect([code, err]).toEqual([0, expect.stringContaining('stopped gracefully')]);
+    expect((await scene.item())?.reason?.S).toBe('resigned');
+  });
+
+  test('kills a command that outlasts --drain, and still releases the lease', async ({ cli, scene }) => {
+    const ada = startCandidate(cli, scene.name, 'ada', shell(STUBBORN), [...LONG_LEASE, '--drain', '300ms']);
+    const { pids } = await runAfter(cli.file('runs'), 0);
+    ada.kill('SIGTERM');
+    expect((await ada.ended).err).toMatch(/SIGKILL after 300 ms.*the command was killed/s);
+    await gone(pids);
+    expect((await scene.item())?.reason?.S).toBe('resigned');
+  });
+
+  test('a wait that is too short for a dead holder says how long it must be', async ({ cli, scene }) => {
+    await scene.dead({ renewedAt: { N: `${Date.now() - 3_600_000}` }, leaseMs: { N: '60000' } });
+    const { code, err } = await cli.run(['run', scene.name, '--wait', '10ms', ...LONG_LEASE, '--', 'true']);
+    expect([code, err]).toEqual([75, expect.stringMatching(/ghost holds term 1 but looks dead.* more than 60\.6 s/)]);
+    expect(err).not.toContain('ghost leads');
+  });
+
   test('a second SIGTERM kills the command at once', async ({ cli, scene }) => {
     const file = cli.file('runs');
     const ada = startCandidate(cli, scene.name, 'ada', shell(STUBBORN), ['--lease', '60s']);
@@ -150,7 +183,7 @@ describe.concurrent('tenure run', () => {
 
   test('after a revoke, kills a group that ignores SIGTERM, and campaigns again', async ({ cli, scene }) => {
     const file = cli.file('runs');
-    const ada = startCandidate(cli, scene.name, 'ada', shell(STUBBORN), LEASE);
+    const ada = startCandidate(cli, scene.name, 'ada', shell(STUBBORN), [...LEASE, '--drain', '1s']);
     const first = await runAfter(file, 0);
     const revoked = await cli.run(['revoke', scene.name, '--term', '1', '--yes']);
     expect(revoked.code).toBe(0);
@@ -212,9 +245,9 @@ describe.concurrent('tenure run', () => {
   test('SIGSTOP beyond the lease: the command is dead before the next one runs', async ({ cli, scene }) => {
     const file = cli.file('runs');
     const ticker = [process.execPath, '-e', TICKER];
-    const ada = startCandidate(cli, scene.name, 'ada', ticker, LEASE);
+    const ada = startCandidate(cli, scene.name, 'ada', ticker, [...LEASE, '--drain', '1s']);
     await until('ada works', () => linesOf(file).length > 0);
-    const ben = startCandidate(cli, scene.name, 'ben', ticker, LEASE);
+    const ben = startCandidate(cli, scene.name, 'ben', ticker, [...LEASE, '--drain', '1s']);
     await ben.waitForOutput('campaigning for');
     ada.kill('SIGSTOP');
     await until('ben works', () => linesOf(file).some((line) => line.startsWith('2 ')));

@@ -165,6 +165,38 @@ describe.concurrent('managed candidates', () => {
     await expect(program.leadership()).rejects.toThrow();
   });
 
+  test.for(['a shutdown', 'a hand-over'])(
+    'keeps the lease for a client that is finishing after %s',
+    async (stop, { scene }) => {
+      const host = await agentHost(scene);
+      const program = new Program(host, scene.name);
+      await program.campaign();
+      await program.lead();
+      if (stop === 'a shutdown') void host.close();
+      else await scene.candidate(LONG_TIMINGS).election.challenge();
+      await until('the stop', async () => !(await program.leadership()).body.held);
+      const stoppedAt = performance.now();
+      await until('more than a lease', async () => {
+        expect((await program.leadership()).body).toMatchObject({ held: false, finishMs: expect.any(Number) });
+        return performance.now() - stoppedAt > 7_000;
+      });
+      expect(await scene.item()).toMatchObject({ term: { N: '1' }, holder: expect.anything() });
+      expect((await program.post('leadership/resign')).body.released).toBe(true);
+    },
+  );
+
+  test('grants no time to finish beyond `drainMs`', async ({ scene }) => {
+    const host = await agentHost(scene);
+    const program = new Program(host, scene.name);
+    await program.campaign({ drainMs: 1_000 });
+    await program.lead();
+    await scene.candidate(LONG_TIMINGS).election.challenge();
+    await until('the release', async () => {
+      expect((await program.leadership()).body.finishMs ?? 0).toBeLessThanOrEqual(1_000);
+      return (await scene.item())?.holder === undefined;
+    });
+  });
+
   test('reports NoCandidate before a campaign', async ({ scene }) => {
     const program = new Program(await agentHost(scene), scene.name);
     expect(await program.leadership()).toMatchObject({ status: 404, body: { code: 'NoCandidate' } });

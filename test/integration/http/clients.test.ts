@@ -71,6 +71,31 @@ describe.concurrent('a transfer by an operator', () => {
     a.child.kill('SIGTERM');
     await a.ended;
   });
+
+  const FINISHING_PY = `
+import sys, time
+from tenure import Lease
+with Lease(*sys.argv[1:]).acquire() as term:
+    while term.held():
+        time.sleep(0.1)
+    print("finishing", flush=True)
+    sys.stdin.readline()`;
+  const FINISHING_SH = 'trap "echo finishing" TERM; while :; do sleep 0.1; done';
+
+  test.for<[string, (args: string[]) => [string, string[]]]>([
+    ['tenure.py', (args) => ['python3', ['-c', FINISHING_PY, ...args]]],
+    ['lease.sh', (args) => [file('lease.sh'), [...args, 'sh', '-c', FINISHING_SH]]],
+  ])('%s keeps renewing while its work finishes', async ([, command], { scene }) => {
+    const { url } = await agentHost(scene);
+    const a = run(scene, ...command([url, scene.name, 'a']), { PYTHONPATH: file('.') });
+    const beat = async () => Number((await scene.item())?.beat?.N);
+    await until('a heartbeat of a', async () => (await beat()) > 0);
+    await scene.candidate(LONG_TIMINGS).election.challenge();
+    await a.waitFor('finishing');
+    const from = await beat();
+    await until('another heartbeat', async () => (await beat()) > from);
+    expect((await scene.item())?.holder).toEqual({ S: 'a' });
+  });
 });
 
 describe.concurrent('lease.sh', () => {

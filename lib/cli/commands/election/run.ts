@@ -190,7 +190,9 @@ async function preflight(
   await using observer = connection.election(name);
   try {
     const status = await observer.leader();
-    if (status.holder !== undefined) report('office', changeLine(status), { term: status.term });
+    const { holder, term } = status;
+    const line = stateOf(status) === 'silent' ? `${holder} holds term ${term}, but looks dead` : changeLine(status);
+    if (holder !== undefined) report('office', line, { term });
     return status;
   } catch (error) {
     const { permanent, message } = explainError(error, connection);
