@@ -76,11 +76,12 @@ describe.concurrent('a transfer by an operator', () => {
 import sys, time
 from tenure import Lease
 with Lease(*sys.argv[1:]).acquire() as term:
+    print("working", flush=True)
     while term.held():
         time.sleep(0.1)
     print("finishing", flush=True)
     sys.stdin.readline()`;
-  const FINISHING_SH = 'trap "echo finishing" TERM; while :; do sleep 0.1; done';
+  const FINISHING_SH = 'trap "echo finishing" TERM; echo working; while :; do sleep 0.1; done';
 
   test.for<[string, (args: string[]) => [string, string[]]]>([
     ['tenure.py', (args) => ['python3', ['-c', FINISHING_PY, ...args]]],
@@ -89,7 +90,7 @@ with Lease(*sys.argv[1:]).acquire() as term:
     const { url } = await agentHost(scene);
     const a = run(scene, ...command([url, scene.name, 'a']), { PYTHONPATH: file('.') });
     const beat = async () => Number((await scene.item())?.beat?.N);
-    await until('a heartbeat of a', async () => (await beat()) > 0);
+    await a.waitFor('working');
     await scene.candidate(LONG_TIMINGS).election.challenge();
     await a.waitFor('finishing');
     const from = await beat();

@@ -220,7 +220,7 @@ staged('a lost reply from the table is an unknown outcome, and a retry finds the
   const host = await agentHost(scene, { client: scene.client(proxy, 2_000), requestTimeoutMs: 2_000 });
   const a = new Client(host, scene.name, 'a');
   // The first try is applied and the second is rejected. Both replies are lost.
-  const lost = proxy.next(({ op }) => op === 'UpdateItem', { kind: 'lose-reply', by: 'hang' }, { times: 2 });
+  const lost = proxy.next(({ op }) => op === 'UpdateItem', { kind: 'lose-reply', by: 'hang' }, { times: 3 });
   const first = await a.acquire();
   expect(first).toMatchObject({ status: 503, body: { code: 'RequestFailed' } });
   await lost.landed;
