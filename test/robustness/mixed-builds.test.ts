@@ -80,11 +80,12 @@ describe.each(releases())('release %s and the current build in one election', (r
       return all.at(-1)!;
     };
 
-    // The first two exchange datagrams, unless the release is too old to know the option.
-    const ada = start(first, { wake: {} });
+    // The first two exchange datagrams. The first release rejects the option.
+    const waking = (build: keyof typeof builds) => (build === 'released' && release === '8c5b21f' ? {} : { wake: {} });
+    const ada = start(first, waking(first));
     await ada.expectToLead(1);
 
-    const ben = await start(second, { wake: {} }).untilStandby();
+    const ben = await start(second, waking(second)).untilStandby();
     ben.send('challenge');
     await ben.expectToLead(2);
     await ada.expectWrites('refused');
