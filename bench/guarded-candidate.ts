@@ -12,27 +12,20 @@ export interface GuardedTask {
 }
 
 export type GuardedReport =
-  | { readonly is: 'elected' | 'lost'; readonly at: number; readonly term: number }
+  | { readonly is: 'elected'; readonly at: number; readonly term: number }
   /** The candidates on its roster. */
   | { readonly is: 'roster'; readonly line: readonly string[] };
 
-/** Makes the leader resign, or a standby challenge the leader. */
-export type GuardedOrder = 'resign' | 'challenge';
-
 const task = givenTask<GuardedTask>();
-const channel = new SupervisorChannel<GuardedReport, GuardedOrder>();
+const channel = new SupervisorChannel<GuardedReport, never>();
 const client = new DynamoDBClient(leaseClientConfig(task.leaseMs * 0.15));
 const election = new Election({ ...task, client, guardian: true, wake: {} });
 election.on('elected', ({ term }) => channel.report({ is: 'elected', at: hostMs(), term }));
-election.on('lost', ({ term }) => channel.report({ is: 'lost', at: hostMs(), term }));
 election.on('roster', ({ line }) => channel.report({ is: 'roster', line }));
-let stop = () => {};
-channel.onCommand((order) => (order === 'resign' ? stop() : void election.challenge()));
 channel.onTerminate(() => process.exit());
 await election.run(
   ({ signal }) =>
     new Promise<void>((resolve) => {
-      stop = resolve;
       signal.addEventListener('abort', () => resolve());
     }),
 );

@@ -1,5 +1,5 @@
 /**
- * Measures failover and hand-over with `guardian` and `wake`, at several leases to show that the lease does not matter.
+ * Measures the failover after a crash with `guardian` and `wake`, at several leases to show that the lease does not matter.
  * Each election has three processes, and each event happens at a random moment.
  */
 import { execFileSync, spawn } from 'node:child_process';
@@ -9,7 +9,7 @@ import { GUARDIAN_PROGRAM } from '../lib/election/guardian/guardian-program.js';
 import { engineClient, startEngine } from '../lib/local/engine/engine.js';
 import { hostMs } from '../lib/local/process/host-clock.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
-import type { GuardedOrder, GuardedReport, GuardedTask } from './guarded-candidate.js';
+import type { GuardedReport, GuardedTask } from './guarded-candidate.js';
 import type { Options } from './options.js';
 import type { Results } from './results.js';
 import { bundle, describeSetting, load, megabytesOf } from './setup.js';
@@ -23,7 +23,7 @@ type Guarded = NonNullable<Results['guardian']>;
 
 interface Member {
   readonly id: string;
-  readonly process: SupervisedProcess<GuardedReport, GuardedOrder>;
+  readonly process: SupervisedProcess<GuardedReport, never>;
   readonly reports: GuardedReport[];
 }
 
@@ -49,27 +49,6 @@ class Trio {
     const next = await this.#elected(term + 1);
     this.#start();
     return next.at - at;
-  }
-
-  /** The leader resigns. */
-  async resign(): Promise<number> {
-    const { leader, term } = await this.#settled();
-    leader.process.send('resign');
-    return this.#gapAfter(leader, term);
-  }
-
-  /** A standby challenges the leader, which hands over to it. */
-  async handOver(): Promise<number> {
-    const { leader, term } = await this.#settled();
-    this.#members.find((member) => member !== leader)!.process.send('challenge');
-    return this.#gapAfter(leader, term);
-  }
-
-  /** From the end of the old leader's term to the next leader. */
-  async #gapAfter(leader: Member, term: number): Promise<number> {
-    const next = await this.#elected(term + 1);
-    const losses = leader.reports.flatMap((report) => (report.is === 'lost' ? [report.at] : []));
-    return next.at - (losses.at(-1) ?? Number.NaN);
   }
 
   async end(): Promise<void> {
@@ -132,15 +111,10 @@ export async function guardian(
     for (const leaseMs of LEASES_MS) {
       const trio = new Trio(program, engine.endpoint, leaseMs);
       const crashes: number[] = [];
-      const resigns: number[] = [];
-      const handOvers: number[] = [];
-      while (resigns.length < amount.resigns) resigns.push(await trio.resign());
-      while (leaseMs === LEASES_MS[0] && handOvers.length < amount.handOvers) handOvers.push(await trio.handOver());
       while (crashes.length < amount.crashes) crashes.push(await trio.crash());
       await trio.end();
-      runs.push({ leaseMs, crashes, resigns, handOvers });
-      const counts = `${crashes.length} crashes, ${resigns.length} resignations, ${handOvers.length} hand-overs`;
-      log(`a lease of ${leaseMs / 1000} s: ${counts}`);
+      runs.push({ leaseMs, crashes });
+      log(`a lease of ${leaseMs / 1000} s: ${crashes.length} crashes`);
     }
     setting.load.after = load();
     return { setting, process, runs };

@@ -1,4 +1,4 @@
-/** `npm run bench`: runs the benchmarks and prints their tables. A full run also updates the docs. */
+/** `npm run bench`: runs the benchmarks and prints their tables. A full run, or `--save`, also updates the docs. */
 import '../test/support/no-aws.js';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,6 +8,7 @@ import { heartbeatCpu } from './heartbeat-cpu.js';
 import { imports } from './imports.js';
 import { readOptions, USAGE } from './options.js';
 import { picture } from './picture.js';
+import { planned } from './planned/planned.js';
 import { queues } from './queues.js';
 import { registry } from './registry.js';
 import { tables } from './report.js';
@@ -29,15 +30,18 @@ async function main(args: readonly string[]): Promise<void> {
   if (options.only.includes('scale')) found.scale = await scale(options, args, log);
   if (options.only.includes('cpu')) found.heartbeatCpu = await heartbeatCpu(options, args, log);
   if (options.only.includes('guardian')) found.guardian = await guardian(options, args, log);
+  if (options.only.includes('wake')) found.planned = await planned(options, args, log);
   if (options.only.includes('import')) found.imports = await imports(options, args, log);
   if (options.only.includes('workforce')) found.workforce = await workforce(options, args, log);
   if (options.only.includes('registry')) found.registry = await registry(options, args, log);
   if (options.only.includes('queues')) found.queues = await queues(options, args, log);
   if (options.only.includes('zookeeper')) found.zookeeper = await zookeeper(options, args, log);
   log(`\n${tables(found)}\n`);
-  // The published figures always come from one full run.
-  if (args.length > 0) return;
-  await saveResults(join(ROOT, 'bench', 'results.json'), found);
+  if (!options.save) return;
+  // Each table comes from one run. The parts that were not measured keep their results.
+  const file = join(ROOT, 'bench', 'results.json');
+  found = { ...(JSON.parse(await readFile(file, 'utf8')) as Results), ...found };
+  await saveResults(file, found);
   const drawn = picture(found);
   if (drawn !== undefined) await writeFile(join(ROOT, 'docs', 'img', 'bench.svg'), drawn);
   await putTables(join(ROOT, 'docs', 'reference', 'benchmarks.md'), tables(found));

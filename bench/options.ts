@@ -10,6 +10,7 @@ export const PARTS = [
   'scale',
   'cpu',
   'guardian',
+  'wake',
   'import',
   'workforce',
   'registry',
@@ -37,7 +38,7 @@ const FULL: SampleSizes = {
   crashes: 24,
   closes: 16,
   resigns: 12,
-  handOvers: 24,
+  handOvers: 30,
   quietMs: 45_000,
   lossyMs: 240_000,
   scaleMs: 20_000,
@@ -56,23 +57,39 @@ const QUICK: SampleSizes = {
 
 export interface Options {
   readonly quick: boolean;
+  /** Whether to publish the results: in `results.json`, the picture and the docs. */
+  readonly save: boolean;
   readonly only: readonly Part[];
   readonly amount: SampleSizes;
   /** Overrides the engine of the parts that use the fastest one by default. */
   readonly engine: EngineName | undefined;
 }
 
-export const USAGE = `npm run bench [-- --quick] [-- --engine dynamodb-local] [-- --only ${PARTS.join(',')}]`;
+export const USAGE = `npm run bench [-- --quick] [-- --save] [-- --engine dynamodb-local] [-- --only ${PARTS.join(',')}]`;
 
 /** @throws Error with the usage, for an unknown argument */
 export function readOptions(args: readonly string[]): Options {
   const { values } = parseArgs({
     args: [...args],
-    options: { quick: { type: 'boolean', default: false }, only: { type: 'string' }, engine: { type: 'string' } },
+    options: {
+      quick: { type: 'boolean', default: false },
+      save: { type: 'boolean', default: false },
+      only: { type: 'string' },
+      engine: { type: 'string' },
+    },
   });
   const only = values.only === undefined ? [...PARTS] : values.only.split(',').map(partNamed);
   const engine = values.engine as EngineName | undefined; // startEngine() rejects an unknown name
-  return { quick: values.quick, only, amount: values.quick ? QUICK : FULL, engine };
+  if (values.save && (values.quick || engine !== undefined)) {
+    throw new Error('--save publishes full samples on the default engines. Leave out --quick and --engine.');
+  }
+  return {
+    quick: values.quick,
+    save: values.save || args.length === 0,
+    only,
+    amount: values.quick ? QUICK : FULL,
+    engine,
+  };
 }
 
 function partNamed(name: string): Part {

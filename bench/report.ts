@@ -87,11 +87,15 @@ export function tables(results: Results): string {
   if (guardian !== undefined) {
     const { bareMb, guardianMb, bareStartMs, guardianStartMs } = guardian.process;
     parts.push([
-      'With `guardian` and `wake`: ms without a leader',
-      table(['after', 'lease', 'samples', 'p50', 'p99', 'max'], guardedRows(guardian.runs)),
+      'A crash with `guardian` and `wake`: ms without a leader',
+      table(
+        ['lease', 'crashes', 'p50', 'p90', 'p99', 'max'],
+        guardian.runs.map(({ leaseMs, crashes }) => [`${leaseMs / 1000} s`, ...quantiles(crashes, true)]),
+      ),
       `The guardian has ${guardianMb.toFixed(1)} MB of private memory (bare Node: ${bareMb.toFixed(1)}), and starts in ${ms(guardianStartMs)} ms (${ms(bareStartMs)}).`,
     ]);
   }
+  if (results.planned !== undefined) parts.push(plannedTable(results.planned));
   if (imports !== undefined) {
     const medians = imports.found.map(({ module, cpuMs }) => ({ module, p50: spread(cpuMs)?.p50 ?? Number.NaN }));
     parts.push([
@@ -113,24 +117,26 @@ export function tables(results: Results): string {
   return [describeRun(results), ...sections].join('\n\n');
 }
 
+/** Names each run that the results come from, oldest first. */
 function describeRun(results: Results): string {
-  const { command, date, machine, node }: Setting = Object.values(results).find((part) => part.setting).setting;
-  return `One run of \`${command}\` on ${date.slice(0, 10)}: ${machine}, Node ${node}.`;
+  const settings: Setting[] = Object.values(results).flatMap((part) => part.setting ?? []);
+  const runs = settings
+    .sort((a, b) => a.date.localeCompare(b.date))
+    .map(({ command, date, machine, node }) => `\`${command}\` on ${date.slice(0, 10)}: ${machine}, Node ${node}.`);
+  return [...new Set(runs)].map((run, n) => `${n === 0 ? 'One run of' : 'Some tables are from'} ${run}`).join('\n');
 }
 
-function guardedRows(runs: NonNullable<Results['guardian']>['runs']): string[][] {
-  const after = {
-    'a crash': 'crashes',
-    'a resignation': 'resigns',
-    'a hand-over to a challenger': 'handOvers',
-  } as const;
-  return Object.entries(after).flatMap(([what, kind]) =>
-    runs.flatMap(({ leaseMs, [kind]: times = [] }) => {
-      const found = spread(times);
-      if (found === undefined) return [];
-      return [[what, `${leaseMs / 1000} s`, `${found.count}`, ms(found.p50), ms(found.p99), ms(found.max)]];
-    }),
-  );
+function plannedTable({ rows, missing }: NonNullable<Results['planned']>): string[] {
+  const body = rows.map(({ title, how, gapMs, writeMs }) => {
+    const [gap, write] = [spread(gapMs)!, spread(writeMs)!];
+    const figures = [gap.p50, gap.p90, gap.max, write.p50, gap.p50 / write.p50].map((value) => value.toFixed(1));
+    return [title, how === 'resign' ? 'a resignation' : 'a challenge', `${gap.count}`, ...figures];
+  });
+  return [
+    'Planned hand-over with `wake`: ms without a leader',
+    table(['system', 'after', 'samples', 'p50', 'p90', 'max', 'one conditional write, p50', 'ratio'], body),
+    ...missing,
+  ];
 }
 
 function besideZooKeeper(found: NonNullable<Results['zookeeper']>): string[] {

@@ -63,13 +63,19 @@ export interface Results {
     readonly setting: Setting;
     /** Private memory in MB, and the time from start to exit in ms. */
     readonly process: Readonly<Record<'bareMb' | 'guardianMb' | 'bareStartMs' | 'guardianStartMs', number>>;
-    readonly runs: readonly {
-      readonly leaseMs: number;
-      readonly crashes: readonly number[];
-      readonly resigns: readonly number[];
-      /** Hand-overs to a challenger. Measured at one lease only, because the lease does not affect them. */
-      readonly handOvers?: readonly number[] | undefined;
+    readonly runs: readonly { readonly leaseMs: number; readonly crashes: readonly number[] }[];
+  };
+  /** Planned hand-overs: the time without a leader, and that of one conditional write before each. */
+  planned?: {
+    readonly setting: Setting;
+    readonly rows: readonly {
+      readonly title: string;
+      readonly how: 'resign' | 'challenge';
+      readonly gapMs: readonly number[];
+      readonly writeMs: readonly number[];
     }[];
+    /** Why a system is left out. */
+    readonly missing: readonly string[];
   };
   scale?: { readonly setting: Setting; readonly runs: readonly Scale[] };
   /** A pool's throughput, and the latency of its tasks in ms. */

@@ -15,9 +15,10 @@ export const set = (client: WireClient, path: string) =>
 const get = (client: WireClient, path: string) =>
   client.request(OPERATION.getData, (body) => body.text(path).boolean(false));
 
-async function answered(request: Promise<Packet>): Promise<void> {
-  const { error } = await request;
-  if (error !== 0) throw new Error(`A request of the bench was refused: ${error}.`);
+export async function answered(request: Promise<Packet>): Promise<Packet> {
+  const packet = await request;
+  if (packet.error !== 0) throw new Error(`A request of the bench was refused: ${packet.error}.`);
+  return packet;
 }
 
 export async function times(count: number, once: (n: number) => Promise<unknown>): Promise<number[]> {
