@@ -167,7 +167,7 @@ function lentFor({ tableName, client }: CellTable, { leaseMs }: CellTimings) {
   if (typeof tableName !== 'string' || !isTableName(tableName)) {
     throw bad('tableName', 'the name of a DynamoDB table', tableName);
   }
-  // Half a lease, so that the lease survives one request that times out.
+  // A slow request is hedged after a quarter of a lease, so that the lease survives one that is lost.
   return acquireClient({ tableName, requestTimeoutMs: Math.floor(leaseMs / 2), client });
 }
 

@@ -2,6 +2,7 @@
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import { show } from '../base/errors.js';
 import type { Cluster, ClusterOptions } from '../cluster/index.js';
+import type { SendPolicy } from '../dynamo/send.js';
 import { Election } from '../election/election.js';
 import { type ElectionOptions, OBSERVER_TIMINGS } from '../election/options.js';
 import type { TableKind } from '../names/tables.js';
@@ -19,6 +20,9 @@ export interface SharedOptions {
   readonly json?: boolean;
   readonly color: boolean;
 }
+
+/** The deadline includes the SDK's own retries. */
+export const COMMAND_POLICY: SendPolicy = { timeoutMs: 12_000, hedgeAfterMs: 4_000 };
 
 export class Connection implements TableLocation {
   readonly tableName: string;
@@ -62,8 +66,8 @@ export class Connection implements TableLocation {
 
   /** A client for one-shot requests; closed with the connection. */
   get client(): DynamoDBClient {
-    this.#client ??= this.clientWith({
-      requestHandler: { connectionTimeout: 2_000, requestTimeout: 4_000, throwOnRequestTimeout: true },
+    this.#client ??= Object.assign(this.clientWith({ requestHandler: { connectionTimeout: 2_000 } }), {
+      sendPolicy: COMMAND_POLICY,
     });
     return this.#client;
   }

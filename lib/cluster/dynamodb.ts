@@ -3,9 +3,9 @@
 import type { QueryCommandInput, QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { isTenureError, show, type TenureError } from '../base/errors.js';
-import { isConditionFailure, sendUpdate } from '../dynamo/conditional-update.js';
+import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, below, either, is, renderUpdate, shapeOf } from '../dynamo/expression.js';
-import { withClassifiedErrors } from '../dynamo/failure.js';
+import { isConditionFailure, withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../dynamo/item.js';
 import { pages } from '../dynamo/paging.js';
 import { type Attributes, malformed, optional, parse, required, text, time } from '../dynamo/schema.js';

@@ -15,7 +15,7 @@ import { checkMs } from '../base/option-checks.js';
 import { withCachedMiddleware } from './cached-middleware.js';
 import { Connections } from './connections.js';
 import { credentialRefresher } from './credentials.js';
-import { type Sender, withPolicy } from './send.js';
+import { DEFAULT_TIMEOUT_MS, type Sender, withPolicy } from './send.js';
 
 /** As long as the longest lease. */
 const MAX_REQUEST_TIMEOUT_MS = 900_000;
@@ -32,7 +32,7 @@ export type AnyDynamoDBClient = DynamoDBClient | DynamoDBDocumentClient;
 const IN_FLIGHT = { max: 128, others: 32 };
 
 /** The timeout of one attempt: half of the call's timeout, which leaves time for a retry. */
-export const attemptTimeoutMs = (requestTimeoutMs: number): number => Math.max(1, Math.floor(requestTimeoutMs / 2));
+const attemptTimeoutMs = (requestTimeoutMs: number): number => Math.max(1, Math.floor(requestTimeoutMs / 2));
 
 /**
  * Client settings suited to a lease: one attempt, because the election does its own retries, and timeouts that abort
@@ -68,9 +68,8 @@ export interface ClientHandle {
 
 export interface ClientRequest {
   readonly tableName: string;
+  /** A read that takes half of this is hedged. The default deadline is this or 5 s, whichever is longer. */
   readonly requestTimeoutMs: number;
-  /** The deadline of a request whose caller sets none. Default: half of `requestTimeoutMs`. */
-  readonly timeoutMs?: number | undefined;
   /** The application's client. Default: a new client with the SDK's default configuration. */
   readonly client?: AnyDynamoDBClient | undefined;
   /** Use the application's client unchanged, including its connections and retries. */
@@ -93,14 +92,7 @@ const DEFAULT_CLIENT = {};
 const shared = new WeakMap<object, Map<string, SharedClient>>();
 
 /** Returns a client for leases. Callers with the same settings share one, which is closed when the last releases it. */
-export function acquireClient(request: ClientRequest): ClientHandle {
-  const {
-    tableName,
-    requestTimeoutMs,
-    client,
-    asGiven = false,
-    timeoutMs = attemptTimeoutMs(requestTimeoutMs),
-  } = request;
+export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = false }: ClientRequest): ClientHandle {
   const byKind = shared.get(client ?? DEFAULT_CLIENT) ?? new Map<string, SharedClient>();
   shared.set(client ?? DEFAULT_CLIENT, byKind);
   const kind = `${asGiven} ${requestTimeoutMs}`;
@@ -114,7 +106,10 @@ export function acquireClient(request: ClientRequest): ClientHandle {
   entry.tables.set(tableName, table);
   let isHeld = true;
   return {
-    client: withPolicy(table.sender, { timeoutMs }),
+    client: withPolicy(table.sender, {
+      hedgeAfterMs: attemptTimeoutMs(requestTimeoutMs),
+      timeoutMs: Math.max(DEFAULT_TIMEOUT_MS, requestTimeoutMs),
+    }),
     sdk: entry.sdk,
     gate: table.limiter,
     unfit: entry.connections === undefined ? findConfigError(table.sender) : Promise.resolve(undefined),

@@ -4,10 +4,10 @@
  */
 
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-import type { CallOptions } from '../base/call-options.js';
 import { renderUpdate, type Update } from './expression.js';
+import { isConditionFailure } from './failure.js';
 import { type Item, toItem } from './item.js';
-import { type Sender, sendCommand } from './send.js';
+import { type Sender, type SendOptions, sendCommand } from './send.js';
 
 /** The item after the write, or the item that failed the condition (undefined if there was none). */
 export interface UpdateResult {
@@ -24,7 +24,7 @@ export async function sendUpdate(
   tableName: string,
   key: Item,
   update: Update,
-  options: CallOptions & { readonly returns?: 'ALL_NEW' | 'NONE' } = {},
+  options: SendOptions & { readonly returns?: 'ALL_NEW' | 'NONE' } = {},
 ): Promise<UpdateResult> {
   const command = new UpdateItemCommand({
     ...updateInput(tableName, key, update),
@@ -50,8 +50,4 @@ export function updateInput(tableName: string, key: Item, update: Update) {
     ExpressionAttributeNames: names,
     ExpressionAttributeValues: toItem(values),
   };
-}
-
-export function isConditionFailure(error: unknown): error is Error & { Item?: Item } {
-  return error instanceof Error && error.name === 'ConditionalCheckFailedException';
 }

@@ -1,5 +1,6 @@
 /** Classification of SDK errors as permanent or transient `TenureError`s, each with a remedy. */
 import { internalError, isBug, isTenureError, show, TenureError, type TenureErrorCode } from '../base/errors.js';
+import type { Item } from './item.js';
 
 /** The SDK's messages for a missing Region and for missing credentials. */
 export const NO_REGION = 'Region is missing';
@@ -108,4 +109,8 @@ export function classifyError(what: string, cause: unknown): TenureError {
     `${what} failed with ${name}: ${message}${/[.!]$/.test(message) ? '' : '.'} ${kind?.remedy ?? TRANSIENT_REMEDY}`,
     { cause, details: { name } },
   );
+}
+
+export function isConditionFailure(error: unknown): error is Error & { Item?: Item } {
+  return error instanceof Error && error.name === 'ConditionalCheckFailedException';
 }

@@ -2,11 +2,20 @@
  * The only place that sends a command to DynamoDB. A request has one deadline, which covers credentials, the name
  * lookup, the connection and the whole response. The SDK's own timeouts end at the response headers.
  */
-import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import {
+  BatchGetItemCommand,
+  type DynamoDBClient,
+  GetItemCommand,
+  QueryCommand,
+  ScanCommand,
+} from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../base/call-options.js';
 import { type Clock, realClock } from '../base/clock.js';
-import { onceSet } from '../base/latch.js';
+import { isTenureError, TenureError } from '../base/errors.js';
+import { hedge } from '../base/hedge.js';
+import { firstOf, onceSet } from '../base/latch.js';
 import type { Limiter } from '../base/limiter.js';
+import { isConditionFailure } from './failure.js';
 
 /** The deadline of a request, unless its caller or its client sets another. */
 export const DEFAULT_TIMEOUT_MS = 5_000;
@@ -24,6 +33,8 @@ export interface AnyClient {
 export interface SendPolicy {
   /** The deadline of a request whose caller sets none. */
   readonly timeoutMs?: number | undefined;
+  /** When a slow read or idempotent write is sent again, unless its caller sets the deadline. Default: never. */
+  readonly hedgeAfterMs?: number | undefined;
   readonly clock?: Clock | undefined;
   /** Requests wait here before their deadline starts. */
   readonly limiter?: Limiter | undefined;
@@ -40,20 +51,51 @@ export interface Command<Output> {
   resolveMiddleware(...args: never[]): (args: never) => Promise<{ output: Output }>;
 }
 
+export interface SendOptions extends CallOptions {
+  /** Whether this write may be applied twice, or late, so that it can be hedged like a read. */
+  readonly isIdempotent?: boolean | undefined;
+}
+
 /**
- * Sends a command once. Rejects with the client's error, with a `TimeoutError` at the deadline, or with an `AbortError`
+ * Sends a command. Rejects with the client's error, with a `TimeoutError` at the deadline, or with an `AbortError`
  * when the caller aborts, even if the client ignores its abort signal.
  */
 export function sendCommand<Output>(
   client: AnyClient,
   command: Command<Output>,
-  options?: CallOptions,
+  options: SendOptions = {},
 ): Promise<Output> {
-  const limiter = client.sendPolicy?.limiter;
-  return limiter ? limiter.run(() => sendNow(client, command, options)) : sendNow(client, command, options);
+  const { limiter, hedgeAfterMs } = client.sendPolicy ?? {};
+  const isHedged =
+    hedgeAfterMs !== undefined &&
+    (options.cutOff ?? options.timeoutMs) === undefined &&
+    (options.isIdempotent || READS.some((kind) => command instanceof kind));
+  const send = () => sendOnce(isHedged ? hedging(client, hedgeAfterMs) : client, command, options);
+  return limiter ? limiter.run(send) : send();
 }
 
-function sendNow<Output>(client: AnyClient, command: Command<Output>, options: CallOptions = {}): Promise<Output> {
+const READS = [GetItemCommand, QueryCommand, BatchGetItemCommand, ScanCommand];
+
+/** A view of `client` that sends further tries beside a slow one. It fails when all its tries have. */
+function hedging(client: AnyClient, hedgeAfterMs: number): AnyClient {
+  const { sendPolicy = {} } = client;
+  const send = (command: Command<unknown>, { abortSignal }: { abortSignal: AbortSignal }) =>
+    hedge({
+      clock: sendPolicy.clock ?? realClock,
+      operation: 'the request',
+      hedgeAfterMs,
+      deadlineMs: Number.POSITIVE_INFINITY, // `abortSignal` has it
+      until: firstOf(abortSignal),
+      retries: false,
+      send: (options) => sendOnce(client, command, options),
+      // A failed condition is an answer. After any other error, an earlier try may still succeed.
+      toError: (cause) =>
+        isConditionFailure(cause) ? cause : new TenureError('RequestFailed', 'A try failed.', { cause }),
+    }).catch((error) => Promise.reject(isTenureError(error) ? error.cause : error));
+  return { send, sendPolicy };
+}
+
+function sendOnce<Output>(client: AnyClient, command: Command<Output>, options: CallOptions): Promise<Output> {
   const { clock = realClock, timeoutMs: defaultMs = DEFAULT_TIMEOUT_MS } = client.sendPolicy ?? {};
   const stop = options.cutOff ?? options.signal;
   const timeoutMs = options.timeoutMs ?? (options.cutOff === undefined ? defaultMs : undefined);

@@ -72,7 +72,7 @@ export class DynamoLogStore implements LogStore {
         this.tableName,
         this.#key(slot),
         { when, set, remove: [] },
-        { ...options, returns: 'NONE' },
+        { ...options, returns: 'NONE', isIdempotent: true },
       ),
     );
     // Return the body as readers will parse it.

@@ -59,7 +59,7 @@ export interface RecipeContext extends RecipeEffects {
   readonly onError: (error: TenureError) => void;
 }
 
-/** The timeout, including its retry, of a request that no lease depends on. */
+/** For requests that no lease depends on: a read is hedged after half of this. */
 const REQUEST_TIMEOUT_MS = 3_000;
 
 /**

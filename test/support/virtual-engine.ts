@@ -90,7 +90,7 @@ export class VirtualEngine {
 
   #reply(op: string, input: Body): Reply {
     if (op === 'CreateTable') this.#tables.set(input.TableName, { items: new MemoryTable(), description: input });
-    const table = this.#tables.get(input.TableName);
+    const table = this.#tables.get(tableOf(input));
     if (table === undefined) return errorReply(400, 'ResourceNotFoundException', 'Requested resource not found');
     if (op.endsWith('Table')) return json(200, { Table: { ...table.description, TableStatus: 'ACTIVE' } });
     try {
@@ -101,6 +101,12 @@ export class VirtualEngine {
       return json(400, { __type: `com.amazonaws.dynamodb.v20120810#${name}`, message, Item });
     }
   }
+}
+
+/** The table of a request. A batch must name only one. */
+function tableOf({ TableName, RequestItems = {}, Statements = [] }: Body): unknown {
+  const [insert] = Statements as { Statement: string }[];
+  return TableName ?? Object.keys(RequestItems as Body)[0] ?? insert?.Statement.split('"')[1];
 }
 
 /** Binary attributes travel as base64. */

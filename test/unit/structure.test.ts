@@ -108,3 +108,22 @@ test('the CDK constructs load no AWS SDK code', () => {
   expect(loadedBy('dynamo').filter(isSdk)).not.toEqual([]);
   expect(loadedBy('cloud').filter(isSdk)).toEqual([]);
 });
+
+test('only lib/dynamo sends commands to AWS, so that every request has a deadline', () => {
+  const sendsDirectly = (file: string) => {
+    const code = readFileSync(join(LIB, file), 'utf8').replace(/^\s*\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
+    return (code.includes("'@aws-sdk/") ? /\.send\(|\b(waitUntil|paginate)[A-Z]/ : /client!?\.send\(/i).test(code);
+  };
+  const functions = readdirSync(join(LIB, '../lambda'), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => `../lambda/${file}`);
+  // The tours play the part of an application, which sends its own writes.
+  const files = [...imports.keys(), ...functions].filter((file) => entryOf(file) !== 'demo');
+  expect(files.filter(sendsDirectly).sort()).toEqual([
+    'dynamo/cached-middleware.ts', // below send.ts
+    'dynamo/client.ts', // below send.ts
+    'dynamo/send.ts',
+    'dynamo/signed-request.ts', // only signs
+    'dynamo/table.ts', // gives the SDK's waiter a client that uses send.ts
+  ]);
+});

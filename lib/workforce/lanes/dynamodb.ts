@@ -130,8 +130,11 @@ export class DynamoPlanStore implements PlanStore {
     return keyOf({ pk: clusterKey(this.place.cluster) }, this.#sk(what));
   }
 
+  /** Each update's condition fails once it has been applied. */
   #update(what: string, update: Update) {
-    return this.#send(() => sendUpdate(this.client, this.place.tableName, this.#key(what), update));
+    return this.#send(() =>
+      sendUpdate(this.client, this.place.tableName, this.#key(what), update, { isIdempotent: true }),
+    );
   }
 
   #send<T>(send: () => Promise<T>): Promise<T> {

@@ -247,7 +247,7 @@ describe('the hidden state of the SDK', () => {
         return () => {};
       };
       answer = (_, response) => response.writeHead(200).write('{', () => setTimeout(expire, 50));
-      const sender = withPolicy(senderOf({}), { clock: { ...realClock, after } });
+      const sender = withPolicy(senderOf({}), { clock: { ...realClock, after }, hedgeAfterMs: undefined });
       await expect(sendCommand(sender, get())).rejects.toMatchObject({ name: 'TimeoutError' });
       await until('its connection is closed', () => opened === 1 && sockets.size === 0);
     });

@@ -6,12 +6,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
-import type { _Record, DynamoDBStreamsClient } from '@aws-sdk/client-dynamodb-streams';
+import type { _Record } from '@aws-sdk/client-dynamodb-streams';
 import { keyOf } from '../../../dynamo/item.js';
-import { sendCommand } from '../../../dynamo/send.js';
+import { type AnyClient, sendCommand, withPolicy } from '../../../dynamo/send.js';
 import { describeTable } from '../../../dynamo/table.js';
 import { electionKeys } from '../../../lease/key.js';
-import type { Connection } from '../../connection.js';
+import { COMMAND_POLICY, type Connection } from '../../connection.js';
 import { Failure } from '../../failure.js';
 
 /** The allowed skew between the table's clock and this host's. */
@@ -41,7 +41,10 @@ export async function* recordsOf(
 ): AsyncGenerator<readonly _Record[]> {
   const arn = await streamArn(connection);
   const streams = await import('@aws-sdk/client-dynamodb-streams');
-  const client = connection.track(new streams.DynamoDBStreamsClient({ ...connection.streamsConfig }));
+  const client = withPolicy(
+    connection.track(new streams.DynamoDBStreamsClient({ ...connection.streamsConfig })),
+    COMMAND_POLICY,
+  );
   const place = electionKeys(election);
   const key = keyOf(place, place.sk);
   const command = new GetItemCommand({ TableName: connection.tableName, Key: key, ConsistentRead: true });
@@ -85,7 +88,7 @@ async function streamArn({ client, tableName, place }: Connection): Promise<stri
   );
 }
 
-async function shardsOf(streams: Streams, client: DynamoDBStreamsClient, arn: string): Promise<string[]> {
+async function shardsOf(streams: Streams, client: AnyClient, arn: string): Promise<string[]> {
   const shards: string[] = [];
   let last: string | undefined;
   do {
@@ -102,7 +105,7 @@ async function shardsOf(streams: Streams, client: DynamoDBStreamsClient, arn: st
 /** Reads a shard from its start. An open shard has no end, so reading stops after `emptyPages`. */
 async function* read(
   { GetShardIteratorCommand, GetRecordsCommand }: Streams,
-  client: DynamoDBStreamsClient,
+  client: AnyClient,
   shard: { StreamArn: string; ShardId: string },
   { emptyPages, signal }: ReadOptions,
 ): AsyncGenerator<_Record> {
