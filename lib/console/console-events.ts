@@ -27,7 +27,9 @@ interface EventHead {
 
 export type ConsoleEvent = EventHead &
   (
-    | { is: 'election' }
+    | { is: 'election'; isInternal?: boolean }
+    /** The events from before the console started to watch, or a `message` about why there are none. */
+    | { is: 'history'; events: readonly ConsoleEvent[]; message?: string }
     /** A term has started. */
     | {
         is: 'term';
@@ -72,6 +74,7 @@ export function replacementKey(event: ConsoleEvent): string | undefined {
     case 'roster':
     case 'trouble':
     case 'election':
+    case 'history':
       return `${event.election} ${event.is}`;
     case 'candidate':
       return `${event.election} candidate ${event.id}`;

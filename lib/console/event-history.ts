@@ -7,7 +7,7 @@ import { type ConsoleEvent, replacementKey } from './console-events.js';
 const MAX_EVENTS = 6_000;
 /** Bounds memory, because candidates control the size of the values in events. */
 const MAX_CHARACTERS = 16_000_000;
-const MAX_KEPT = { events: 4_000, characters: 4_000 };
+const MAX_KEPT = { events: 4_000, characters: 4_000, historyCharacters: 100_000 };
 
 export interface NumberedEvent {
   readonly n: number;
@@ -61,7 +61,8 @@ export class EventHistory {
   #drop(old: NumberedEvent): void {
     this.#characters -= old.json.length;
     const key = replacementKey(old.event);
-    if (key === undefined || old.json.length > MAX_KEPT.characters) return;
+    const maxCharacters = old.event.is === 'history' ? MAX_KEPT.historyCharacters : MAX_KEPT.characters;
+    if (key === undefined || old.json.length > maxCharacters) return;
     this.#kept.delete(key);
     this.#kept.set(key, old);
     if (this.#kept.size > MAX_KEPT.events) this.#kept.delete(this.#kept.keys().next().value!);

@@ -6,14 +6,18 @@ import { registrarOf } from '../cluster/context.js';
 import type { AnyDynamoDBClient } from '../dynamo/client.js';
 import { Election } from '../election/election.js';
 import { OBSERVER_TIMINGS } from '../election/options.js';
+import { ownElectionsFirst } from '../names/elections.js';
 import type { EmitEvent } from './console-events.js';
 import { type Action, type ActionName, type ConsoleSource, ImpossibleAction } from './console-source.js';
+import type { ReadHistory } from './earlier-terms.js';
 import type { ElectionTracker } from './election-tracker.js';
 import { WatchedCluster } from './watched-cluster.js';
 import { describeFailure, WatchedElection } from './watched-election.js';
 
 const DISCOVER_MS = 30_000;
 const MAX_ELECTIONS = 200;
+/** Does not quote AWS, whose messages name roles and accounts. */
+const UNREADABLE_HISTORY = "The table's stream cannot be read: `tenure history` shows why.";
 
 export interface TableSourceOptions {
   readonly tableName: string;
@@ -21,6 +25,8 @@ export interface TableSourceOptions {
   readonly client?: AnyDynamoDBClient;
   /** The names, or a function that lists them, which is called every 30 seconds. */
   readonly elections: readonly string[] | (() => Promise<readonly string[]>);
+  /** Loads the terms from before the console started. Default: they are not shown. */
+  readonly history?: ReadHistory;
   /** Shown in the page header. Default: the table's name. */
   readonly title?: string;
   /**
@@ -57,6 +63,8 @@ export class TableSource implements ConsoleSource {
   readonly #stop = new AbortController();
   readonly #clock: Clock = realClock;
   #emit: EmitEvent = () => {};
+  /** The history is read by one reader at a time, because DynamoDB throttles a stream with more than two. */
+  #loading: Promise<void> = Promise.resolve();
 
   constructor(private readonly options: TableSourceOptions) {
     const { elections, tableName } = options;
@@ -74,6 +82,7 @@ export class TableSource implements ConsoleSource {
   start(emit: EmitEvent): void {
     this.#emit = emit;
     for (const watch of this.#watches.values()) watch.start(emit);
+    this.#loadHistory([...this.#watches.keys()]);
     if (typeof this.options.elections === 'function') void this.#discover(this.options.elections);
   }
 
@@ -111,18 +120,36 @@ export class TableSource implements ConsoleSource {
     return new Election({ name, ...this.#table, id: `console-${process.pid}`, ...OBSERVER_TIMINGS });
   }
 
+  /** Reads the history once for all these elections, in the background. */
+  #loadHistory(names: readonly string[]): void {
+    const { history } = this.options;
+    const { signal } = this.#stop;
+    if (history === undefined || names.length === 0) return;
+    for (const name of names) void this.#watches.get(name)!.showHistory('Loading earlier terms…');
+    this.#loading = this.#loading.then(async () => {
+      if (signal.aborted) return;
+      const found = await history(names, signal).catch(() => UNREADABLE_HISTORY);
+      for (const name of names) {
+        const own = typeof found === 'string' ? `Earlier terms are not shown. ${found}` : (found.get(name) ?? []);
+        void this.#watches.get(name)!.showHistory(own);
+      }
+    });
+  }
+
   async #discover(find: () => Promise<readonly string[]>): Promise<void> {
     let isFailing = false;
     const report = (message?: string) =>
       this.#emit({ is: 'trouble', election: '', at: this.#clock.now().wall, message });
     while (!this.#stop.signal.aborted) {
       try {
-        const names = (await find()).filter((name) => !this.#watches.has(name));
-        for (const name of names.slice(0, MAX_ELECTIONS - this.#watches.size)) {
+        const unwatched = (await find()).filter((name) => !this.#watches.has(name));
+        const names = ownElectionsFirst(unwatched, (name) => name).slice(0, MAX_ELECTIONS - this.#watches.size);
+        for (const name of names) {
           const watch = new WatchedElection(this.#election(name), this.options);
           this.#watches.set(name, watch);
           if (!this.#stop.signal.aborted) watch.start(this.#emit);
         }
+        this.#loadHistory(names);
         if (isFailing) report();
         isFailing = false;
       } catch (error) {

@@ -6,12 +6,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Clock, realClock, sleep } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
 import { isTenureError } from '../base/errors.js';
+import { anySet, Latch } from '../base/latch.js';
 import { classifyError } from '../dynamo/failure.js';
 import type { Election } from '../election/election.js';
 import type { LeaderStatus } from '../election/leader-status.js';
 import { describeTableError, TABLE_UNRESPONSIVE } from '../http/api/table-errors.js';
+import { isInternalElection } from '../names/elections.js';
 import type { EmitEvent, RosterEntry } from './console-events.js';
 import { ImpossibleAction } from './console-source.js';
+import { earlierEvents } from './earlier-terms.js';
 import { ElectionTracker } from './election-tracker.js';
 
 const LEADERLESS_POLL_MS = 500;
@@ -28,6 +31,8 @@ export class WatchedElection {
   readonly #stop = new AbortController();
   readonly #clock: Clock = realClock;
   #emit: EmitEvent = () => {};
+  #first: LeaderStatus | undefined;
+  readonly #firstRead = new Latch();
   #latest: LeaderStatus | undefined;
   #rosterEntries: readonly RosterEntry[] = [];
   /** The time of the last successful read. */
@@ -44,11 +49,20 @@ export class WatchedElection {
   start(emit: EmitEvent): void {
     this.#emit = emit;
     this.tracker = new ElectionTracker(this.election.name, emit);
-    emit({ is: 'election', election: this.election.name, at: this.#now });
+    const { name } = this.election;
+    emit({ is: 'election', election: name, at: this.#now, isInternal: isInternalElection(name) });
     this.election.on('error', (error) => this.#report(error));
     void this.#observe();
     void this.#heartbeats();
     void this.#roster();
+  }
+
+  /** @param history earlier versions of the record, or a sentence to show instead */
+  async showHistory(history: readonly LeaderStatus[] | string): Promise<void> {
+    const head = { is: 'history', election: this.election.name, at: this.#now } as const;
+    if (typeof history === 'string') return this.#emit({ ...head, events: [], message: history });
+    await anySet(this.#firstRead, this.#stop.signal);
+    if (this.#first !== undefined) this.#emit({ ...head, events: earlierEvents(history, this.#first, this.#now) });
   }
 
   /** @param to the candidate to hand over to. Default: the first to acquire the lease */
@@ -162,17 +176,19 @@ export class WatchedElection {
     const last = this.#latest;
     if (last !== undefined && (term < last.term || (term === last.term && beat < last.beat))) return;
     this.#latest = { ...status, value: undefined }; // The value may be large, and is not needed again.
+    this.#first ??= this.#latest;
+    this.#firstRead.set();
     if (term === 0) return;
     const now = this.#now;
     const at = (written: number | undefined) => (this.options.oneClock ? (written ?? now) : now);
+    // For a change from before the console started, only the writer's timestamp is available.
+    const changedAt = (written: number | undefined) => (isFirst ? Math.min(now, written ?? now) : at(written));
     if (holder === undefined) {
       const { dead, successor, vacatedAt } = status;
-      this.tracker.vacated({ term, previous, reason, dead, successor, at: at(vacatedAt) });
+      this.tracker.vacated({ term, previous, reason, dead, successor, at: changedAt(vacatedAt) });
       return;
     }
-    // For a term that started before the console, only the leader's timestamp is available.
-    const since = isFirst ? Math.min(now, status.acquiredAt ?? now) : at(status.acquiredAt);
-    this.tracker.termStarted({ term, holder, previous, reason, leaseMs, at: since });
+    this.tracker.termStarted({ term, holder, previous, reason, leaseMs, at: changedAt(status.acquiredAt) });
     if (beat > 0) this.tracker.heartbeat({ term, beat, at: at(status.renewedAt) });
     this.tracker.proclaimed(term, value, now);
     this.tracker.challenged(status, now);

@@ -1,5 +1,5 @@
 /** The histogram and statistics of the time without a leader, from an expiry or a release to the next acquisition. */
-import { element, ms } from './format.js';
+import { element, ms, span } from './format.js';
 import { hatch, plot, svg, widthOf } from './plot.js';
 
 const HEIGHT = 200;
@@ -8,6 +8,9 @@ const KINDS = [
   { how: 'failover', name: 'expired or revoked', fill: 'var(--accent)' },
   { how: 'hand-over', name: 'released', fill: 'url(#released)' },
 ];
+
+/** An election can be without a leader for hours. */
+const duration = (time) => (time < 60_000 ? ms(time) : span(time));
 
 export class Histogram {
   #host;
@@ -22,7 +25,7 @@ export class Histogram {
   draw(known) {
     const { transitions, terms } = known;
     const width = this.#width();
-    const drawn = { known, last: transitions.at(-1), width };
+    const drawn = { known, first: transitions[0], last: transitions.at(-1), width };
     if (Object.keys(drawn).every((key) => drawn[key] === this.#drawn[key])) return;
     this.#drawn = drawn;
     if (transitions.length === 0) {
@@ -75,7 +78,7 @@ function draw(transitions, leaseMs, width) {
       Plot.axisX({
         ticks: width < 420 ? 3 : 5,
         tickSize: 4,
-        tickFormat: ms,
+        tickFormat: duration,
         fill: 'var(--soft)',
         stroke: 'var(--soft)',
         label: null,
@@ -98,7 +101,7 @@ function figures(transitions) {
   );
   const rows = KINDS.map(({ how, name }) => {
     const own = transitions.filter((one) => one.how === how).map(({ leaderlessMs }) => leaderlessMs);
-    const at = (part) => (own.length === 0 ? '–' : ms(window.d3.quantile(own, part)));
+    const at = (part) => (own.length === 0 ? '–' : duration(window.d3.quantile(own, part)));
     const cells = [`${own.length}`, at(0.5), at(0.9), at(1)];
     const title = element('th', { scope: 'row' }, element('i'), name);
     return element('tr', { className: how }, title, ...cells.map((textContent) => element('td', { textContent })));

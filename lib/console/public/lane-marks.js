@@ -40,13 +40,15 @@ export function laneMarks(known, now, spanMs, msPerPixel) {
 
 /** The candidates in the visible time range. The current or last leader is always included. */
 export function lanesOf({ candidates, terms }, from) {
-  const seen = [...candidates.values()].filter(({ id, intervals }) => {
+  const seen = [...candidates.values()].filter(({ id, intervals, isFormer }) => {
     const last = intervals.at(-1);
-    const gone = last !== undefined && isEnd(last.status) && last.at < from;
+    const gone = isFormer || (last !== undefined && isEnd(last.status) && last.at < from);
     const leads = terms.some((term) => term.holder === id && (term.endedAt ?? runsOutAt(term)) >= from);
     return leads || !gone;
   });
-  return seen.slice(-MAX_LANES);
+  // Former leaders give way first.
+  const excess = new Set(seen.filter(({ isFormer }) => isFormer).slice(0, Math.max(0, seen.length - MAX_LANES)));
+  return seen.filter((one) => !excess.has(one)).slice(-MAX_LANES);
 }
 
 const isEnd = (status) => status === 'dead' || status === 'left';
@@ -86,9 +88,10 @@ function gapsOf({ terms }, now, msPerPixel) {
 
 /**
  * The intervals in which a candidate was running or paused. One that is known only from the record counts as always
- * running.
+ * running, unless it is known only from the history.
  */
-function intervalsOf({ id, intervals }, now) {
+function intervalsOf({ id, intervals, isFormer }, now) {
+  if (isFormer) return [];
   if (intervals.length === 0) return [{ id, from: Number.NEGATIVE_INFINITY, to: 0, paused: false }];
   return intervals
     .map(({ status, at }, n) => ({ id, status, from: at - now, to: (intervals[n + 1]?.at ?? now) - now }))

@@ -8,7 +8,7 @@ import { leadershipOf, State } from './state.js';
 import { follow } from './stream.js';
 import { initTheme } from './theme.js';
 import { Timeline } from './timeline.js';
-import { describe, showElections, showLeadership, showLog, showNoElection, showTime } from './view.js';
+import { describe, showElections, showHints, showLeadership, showLog, showNoElection, showTime } from './view.js';
 
 /** Times are shown in tenths of a second, so drawing more often would only waste CPU. */
 const STEP_MS = 100;
@@ -37,11 +37,19 @@ let isComplete = false;
 let stale = true;
 let lastDraw = 0;
 let lastShown = '';
+/** Whether the user has chosen the time range. */
 let isSpanChosen = false;
+/** The inputs from which the range was last derived. */
+let fitted = '';
 
 const consoleNow = () => (link === 'live' ? Date.now() - skew : heardAt);
-const election = () => (chosen === undefined ? [...state.elections.values()][0] : state.elections.get(chosen));
+const election = () => (chosen === undefined ? firstElection() : state.elections.get(chosen));
 const spanMs = () => Number(byId('span').value);
+
+function firstElection() {
+  const all = [...state.elections.values()];
+  return all.find(({ isInternal }) => !isInternal) ?? all[0];
+}
 
 /** Returns why the data is stale and since when, or undefined if it is current. */
 function outageOf(known) {
@@ -107,6 +115,7 @@ function render(lanes) {
   const now = outage?.heardAt ?? consoleNow();
   showLeadership(known, now, outage, hello.toBegin);
   showCandidates(known, lanes, actions, canAct, act);
+  showHints(known, outage);
   showLog(known);
   byId('lanes').setAttribute('aria-label', describe(known, now, outage));
 }
@@ -134,7 +143,7 @@ function frame(at) {
   stale = false;
   lastShown = shown;
   if (known === undefined) return;
-  fitSpan(known);
+  fitSpan(known, now);
   showTime(known, now, outage);
   timeline.draw(known, now, spanMs());
   histogram.draw(known);
@@ -143,12 +152,18 @@ function frame(at) {
 /** The default time range, in leases. */
 const VISIBLE_LEASES = 6;
 
-function fitSpan({ terms }) {
+/** The range grows to show this many earlier terms, if they ended recently enough. */
+const EARLIER = { terms: 5, withinMs: 1_800_000 };
+
+function fitSpan({ name, terms, earlierTerms }, now) {
   const leaseMs = terms.at(-1)?.leaseMs;
-  if (isSpanChosen || leaseMs === undefined) return;
-  isSpanChosen = true;
+  const inputs = `${name} ${earlierTerms.length}`;
+  if (isSpanChosen || leaseMs === undefined || inputs === fitted) return;
+  fitted = inputs;
+  const ages = earlierTerms.slice(-EARLIER.terms).map(({ endedAt }) => now - endedAt);
+  const wantedMs = Math.max(VISIBLE_LEASES * leaseMs, ...ages.filter((ageMs) => ageMs < EARLIER.withinMs));
   const spans = [...byId('span').options].map(({ value }) => value);
-  byId('span').value = spans.find((value) => Number(value) >= VISIBLE_LEASES * leaseMs) ?? spans.at(-1);
+  byId('span').value = spans.find((value) => Number(value) >= wantedMs) ?? spans.at(-1);
 }
 
 /** Ignores presses of a focused button that is only marked as disabled. */

@@ -20,13 +20,15 @@ export class State {
     }
     const known = this.elections.get(fact.election) ?? newElection(fact.election);
     this.elections.set(fact.election, known);
-    known.changed += 1;
-    REDUCERS[fact.is]?.(known, fact);
-    if (fact.text !== undefined) {
-      known.log.unshift(fact);
-      known.log.length = Math.min(known.log.length, MAX_LOG);
-    }
+    applyTo(known, fact);
   }
+}
+
+function applyTo(known, fact) {
+  known.changed += 1;
+  REDUCERS[fact.is]?.(known, fact);
+  if (fact.text !== undefined) known.log.unshift(fact);
+  known.log.length = Math.min(known.log.length, MAX_LOG);
 }
 
 function newElection(name) {
@@ -34,7 +36,13 @@ function newElection(name) {
     name,
     /** Incremented by each event, so that charts can skip redrawing. */
     changed: 0,
+    /** Whether Tenure created it for a cluster, a pool or a lock. */
+    isInternal: false,
     terms: [],
+    /** The terms from before the console started. They are also in `terms`. */
+    earlierTerms: [],
+    /** Why earlier terms are not shown. */
+    historyMessage: undefined,
     candidates: new Map(),
     roster: [],
     log: [],
@@ -48,6 +56,22 @@ function newElection(name) {
 }
 
 const REDUCERS = {
+  election(known, { isInternal = false }) {
+    known.isInternal = isInternal;
+  },
+  /** Puts the earlier events before the live ones, whichever have arrived first. */
+  history(known, { events, message }) {
+    const earlier = newElection(known.name);
+    for (const event of events) applyTo(earlier, event);
+    known.historyMessage = message;
+    // A term that had not ended is known from the live events.
+    known.earlierTerms = earlier.terms.filter(({ endedAt }) => endedAt !== undefined);
+    known.terms.unshift(...known.earlierTerms);
+    known.transitions.unshift(...earlier.transitions);
+    known.log.push(...earlier.log);
+    const formerLeaders = [...earlier.candidates].map(([id, one]) => [id, { ...one, isFormer: true }]);
+    known.candidates = new Map([...formerLeaders, ...known.candidates]);
+  },
   term(known, { term, holder, at, leaseMs, previous, reason, passed, why }) {
     const last = known.terms.at(-1);
     if (last !== undefined && last.endedAt === undefined) last.endedAt = Math.min(at, runsOutAt(last));
@@ -123,6 +147,7 @@ function appendBounded(list, one, max) {
 
 function lane(known, id) {
   const own = known.candidates.get(id) ?? { id, status: undefined, isCutOff: false, pid: undefined, intervals: [] };
+  own.isFormer = false;
   known.candidates.set(id, own);
   return own;
 }
@@ -160,12 +185,17 @@ export function nextInLine(known) {
   return { line: standbys, ordered: false };
 }
 
+/** Whether the standbys are known, from a roster or from the candidates themselves. */
+export const knowsStandbys = ({ roster, candidates }) =>
+  roster.length > 0 || [...candidates.values()].some(({ status }) => status !== undefined);
+
 /** A candidate's reported status, or else the status derived from the roster and the record. */
 export function statusOf(known, { id, status }) {
   if (status !== undefined) return status;
   const leader = known.vacancy === undefined ? known.terms.at(-1)?.holder : undefined;
   if (id === leader) return 'leading';
   const member = known.roster.find((one) => one.id === id);
-  if (member === undefined) return known.roster.length > 0 ? 'gone' : 'unknown';
-  return member.present ? 'standby' : 'gone';
+  if (member !== undefined) return member.present ? 'standby' : 'gone';
+  if (known.roster.length > 0) return 'gone';
+  return known.terms.some(({ holder }) => holder === id) ? 'former leader' : 'unknown';
 }

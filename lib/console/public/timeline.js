@@ -3,7 +3,7 @@
  * after each event, and whenever time has moved it by a pixel.
  */
 
-import { laneMarks } from './lane-marks.js';
+import { laneMarks, lanesOf } from './lane-marks.js';
 import { hatch, plot, svg, widthOf } from './plot.js';
 
 const LANE = 44;
@@ -12,7 +12,12 @@ const BAR = 26;
 const GAP = 1 - BAR / LANE;
 const HEAD = 8;
 const AXIS = 26;
-const STEPS_MS = [1_000, 2_000, 5_000, 10_000, 15_000, 30_000, 60_000, 120_000, 300_000, 600_000];
+const HOUR_MS = 3_600_000;
+const STEPS_MS = [
+  ...[1, 2, 5, 10, 15, 30].map((seconds) => seconds * 1_000),
+  ...[1, 2, 5, 10, 30].map((minutes) => minutes * 60_000),
+  ...[1, 2, 4, 8].map((hours) => hours * HOUR_MS),
+];
 const NARROW = 520;
 
 export class Timeline {
@@ -32,7 +37,9 @@ export class Timeline {
     const was = this.#drawn;
     const isSame = was.known === known && was.changed === known.changed && was.width === width && was.spanMs === spanMs;
     if (isSame && Math.abs(now - was.now) < was.msPerPixel) return;
-    const left = Math.round(Math.min(width < NARROW ? 62 : 104, width * 0.25));
+    // Default ids are long, and differ only at the end.
+    const nameChars = Math.max(0, ...lanesOf(known, now - spanMs).map(({ id }) => id.length));
+    const left = Math.round(Math.min(width < NARROW ? 62 : Math.max(104, 34 + 8 * nameChars), width * 0.25));
     const leaseMs = known.terms.at(-1)?.leaseMs ?? 0;
     // Leave room on the right for a whole lease, up to a quarter of the chart.
     const aheadMs = Math.min(leaseMs * 1.08, spanMs / 3);
@@ -77,6 +84,7 @@ function background({ gaps }, width, spanMs, msPerPixel, aheadMs) {
 
 function ago(at) {
   if (at === 0) return 'now';
+  if (at <= -HOUR_MS) return `${at / HOUR_MS} h`;
   return at <= -60_000 ? `${at / 60_000} min` : `${at / 1_000} s`;
 }
 
@@ -190,7 +198,7 @@ function names({ lanes, leader }, left) {
     dx: -left,
     textAnchor: 'start',
     lineWidth: (left - 10) / 12,
-    textOverflow: 'ellipsis',
+    textOverflow: 'ellipsis-middle',
   };
   return [
     Plot.text(

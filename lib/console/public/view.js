@@ -1,6 +1,6 @@
 /** The text of the election page: the headline, the log and the election selector. */
-import { byId, clock, element, setText, span } from './format.js';
-import { exitStatusOf, leadershipOf, nextInLine, runsOutAt } from './state.js';
+import { byId, clock, element, moment, setText, span } from './format.js';
+import { exitStatusOf, knowsStandbys, leadershipOf, nextInLine, runsOutAt } from './state.js';
 
 const REASONS = {
   expired: 'its lease expired',
@@ -84,7 +84,7 @@ function why(known, leadership) {
     return `Term ${vacancy.term} of ${leader} has ended: ${how ?? vacancy.reason ?? 'no reason given'}.`;
   }
   if (state === 'expired') {
-    return `The lease of ${last.holder}, leader of term ${last.term}, has expired, so any standby may apply over.`;
+    return `The lease of ${last.holder}, leader of term ${last.term}, has expired, so any standby may take over.`;
   }
   const { status, isCutOff } = known.candidates.get(last.holder) ?? {};
   if (exitStatusOf(known, leadership) !== undefined)
@@ -101,14 +101,37 @@ const MAX_NEXT = 3;
 
 function next(known) {
   const { line, ordered } = nextInLine(known);
-  if (line.length === 0) {
-    const isKnown =
-      known.roster.length > 0 || [...known.candidates.values()].some(({ status }) => status !== undefined);
-    return isKnown ? 'no standbys' : 'unknown: there is no roster';
-  }
+  if (line.length === 0) return knowsStandbys(known) ? 'no standbys' : 'unknown: there is no roster';
   const more = line.length > MAX_NEXT ? ` and ${line.length - MAX_NEXT} more` : '';
   const named = `${line.slice(0, MAX_NEXT).join(ordered ? ', then ' : ', ')}${more}`;
   return ordered || line.length === 1 ? named : `${named}: whichever is first`;
+}
+
+/** Says what the timeline lacks, and how to get it. */
+export function showHints(known, outage) {
+  const hints = {
+    'no-roster': knowsStandbys(known) || outage !== undefined ? undefined : rosterHint(known),
+    history: known.historyMessage,
+  };
+  for (const [id, text] of Object.entries(hints)) {
+    byId(id).hidden = text === undefined;
+    // Backticks mark code.
+    const parts = (text ?? '').split('`');
+    if (byId(id).textContent === parts.join('')) continue;
+    byId(id).replaceChildren(...parts.map((part, n) => (n % 2 === 0 ? part : element('code', { textContent: part }))));
+  }
+}
+
+function rosterHint({ name, isInternal }) {
+  if (!isInternal) {
+    return (
+      'Standbys are shown only if they are on the roster. To list them, give every candidate the option ' +
+      "`succession: 'seniority'`, or `--succession seniority` with `tenure run`."
+    );
+  }
+  if (name.startsWith('cluster.')) return "The standbys are the cluster's members, unless they opt out: see Clusters.";
+  if (name.startsWith('work.')) return "The standbys are the pool's workers: see Clusters.";
+  return 'This election is a lock. Processes that wait for it are not recorded.';
 }
 
 /** Renders the parts that change with time. */
@@ -116,7 +139,7 @@ export function showTime(known, now, outage) {
   const leadership = leadershipOf(known, now);
   const { state, last, leftMs, vacancy } = leadership;
   const isLed = state === 'led';
-  const ago = (at) => `${clock(at)}, ${span(now - at)} ${outage === undefined ? 'ago' : 'before'}`;
+  const ago = (at) => `${moment(at)}, ${span(now - at)} ${outage === undefined ? 'ago' : 'before'}`;
   const since = state === 'vacant' ? vacancy.at : state === 'expired' ? runsOutAt(last) : last?.from;
   setText(byId('since'), since === undefined ? '–' : ago(since));
   setText(byId('beat'), last === undefined ? '–' : ago(last.beatAt));
@@ -133,7 +156,9 @@ const shown = new WeakMap();
 export function showLog(known) {
   const host = byId('log');
   const isSame = shown.get(host) === known;
-  const first = isSame ? known.log.indexOf(host.firstFact) : -1;
+  const newest = isSame ? known.log.indexOf(host.firstFact) : -1;
+  // Earlier terms are added at the other end.
+  const first = newest + host.children.length < known.log.length ? -1 : newest;
   const added = first < 0 ? known.log : known.log.slice(0, first);
   if (first < 0) host.replaceChildren();
   host.prepend(...added.map(entry));
@@ -145,7 +170,7 @@ export function showLog(known) {
 function entry({ is, at, text, why: because }) {
   const words = element('p', {}, element('b', { textContent: text }));
   if (because) words.append(element('span', { textContent: `: ${because}` }));
-  const when = element('time', { className: 'when', textContent: clock(at), dateTime: new Date(at).toISOString() });
+  const when = element('time', { className: 'when', textContent: moment(at), dateTime: new Date(at).toISOString() });
   const row = element('li', {}, when, words);
   row.dataset.is = is;
   return row;
@@ -153,8 +178,20 @@ function entry({ is, at, text, why: because }) {
 
 /** @param outage if set, the buttons do not name the leaders */
 export function showElections(elections, chosen, outage, choose) {
-  const host = byId('elections');
-  host.hidden = elections.length < (chosen === undefined ? 1 : 2);
+  byId('elections').hidden = elections.length < (chosen === undefined ? 1 : 2);
+  const own = elections.filter(({ isInternal }) => !isInternal);
+  const internal = elections.filter(({ isInternal }) => isInternal);
+  const group = byId('internal');
+  group.hidden = internal.length === 0;
+  setText(group.firstChild, `Internal elections of clusters, pools and locks (${internal.length})`);
+  // Opened once for each choice, so that the user can close it again.
+  if (group.dataset.chosen !== chosen && internal.some(({ name }) => name === chosen)) group.open = true;
+  group.dataset.chosen = chosen;
+  showChoices(byId('own'), own, chosen, outage, choose);
+  showChoices(group.lastChild, internal, chosen, outage, choose);
+}
+
+function showChoices(host, elections, chosen, outage, choose) {
   const kept = new Map([...host.children].map((button) => [button.dataset.election, button]));
   const buttons = elections.map((known) => {
     const button = kept.get(known.name) ?? newChoice(known.name, choose);
@@ -163,7 +200,8 @@ export function showElections(elections, chosen, outage, choose) {
     setText(button.lastChild, isKnown ? headline(known, leadershipOf(known, 0)) : 'unknown');
     return button;
   });
-  if (buttons.length !== host.children.length) host.replaceChildren(...buttons);
+  const isSame = buttons.length === host.children.length && buttons.every((button, n) => button === host.children[n]);
+  if (!isSame) host.replaceChildren(...buttons);
 }
 
 function newChoice(name, choose) {

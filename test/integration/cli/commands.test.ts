@@ -59,7 +59,7 @@ describe.concurrent('commands', () => {
       return shown.out.includes('ada resigned') ? shown : undefined;
     });
     expect(vacant.code).toBe(3);
-    expect(vacant.out).toMatch(/nobody: vacant after term 1/);
+    expect(vacant.out).toMatch(/leader +no leader after term 1/);
     expect(vacant.out).toContain('reserved for ben');
     expect(vacant.out).toContain('ada: resigned');
     expect(vacant.out).toMatch(
@@ -77,9 +77,29 @@ describe.concurrent('commands', () => {
     await scene.dead({ acquiredAt: long, renewedAt: long });
     const { out, code } = await cli.runInProcess(['status', scene.name]);
     expect(code).toBe(3);
-    expect(out).toMatch(/leader +nobody: the lease of ghost, term 1, has expired\n/);
+    expect(out).toMatch(/leader +no leader: the lease of ghost, term 1, has expired\n/);
     expect(out).toContain('no standby has taken over yet');
     expect(json((await cli.runInProcess(['status', scene.name, '--json'])).out).state).toBe('silent');
+  });
+
+  test('ls and status keep internal elections apart, except in JSON', async ({ cli, scene }) => {
+    const table = await freshTable();
+    const { holder, ...held } = await template(scene);
+    const item = { ...held, previous: holder!, reason: { S: 'resigned' }, vacatedAt: held.renewedAt! };
+    const internal = ['cluster.shop', 'lock.prices', 'mutex.stock', 'semaphore.api.0', 'work.shop.sums'];
+    for (const name of [...internal, 'billing', 'workers']) await table.put(name, item);
+    const { out } = await cli.runInProcess(['ls'], table.tableName);
+    const rows = out.split('\n').map((line) => line.split(/ {2,}/));
+    const names = ['ELECTION', 'billing', 'workers', '', 'INTERNAL ELECTION', ...internal, ''];
+    expect(rows.map(([name]) => name)).toEqual(names);
+    expect(rows[1]![1]).toBe('no leader');
+    const titles = (await cli.runInProcess(['status'], table.tableName)).out.match(/^\S.*/gm);
+    expect(titles).toEqual(['billing', 'workers', ...internal.map((name) => `${name} (internal)`)]);
+    const all: { election: string; state: string }[] = json(
+      (await cli.runInProcess(['ls', '--json'], table.tableName)).out,
+    );
+    expect(all.map(({ election }) => election)).toEqual(['billing', ...internal, 'workers']);
+    expect(all[0]!.state).toBe('vacant');
   });
 
   test('ls, status and watch without a name show every election, and no other item', async ({ cli, scene }) => {

@@ -1,5 +1,10 @@
-/** Leadership changes from the table's stream, for `history` and `status`. */
+/** Leadership changes from the table's stream, for `history`, `status` and the console. */
 import { formatDuration, formatTime } from '../../../base/durations.js';
+import { isTenureError } from '../../../base/errors.js';
+import type { Item } from '../../../dynamo/item.js';
+import { type LeaderStatus, leaderStatusOf } from '../../../election/leader-status.js';
+import { parseRecord } from '../../../lease/attributes.js';
+import { electionKeys, partitionKey } from '../../../lease/key.js';
 import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { Connection } from '../../connection.js';
 import { type ReadOptions, recordsOf } from './stream-reader.js';
@@ -18,7 +23,8 @@ export interface Changes {
 /** All changes of the last 24 hours. */
 export async function allChanges(connection: Connection, election: string): Promise<Changes> {
   const collected = await collector();
-  for await (const records of recordsOf(connection, election, FULL_READ)) for (const one of records) collected.add(one);
+  for await (const records of recordsOf(connection, [election], FULL_READ))
+    for (const one of records) collected.add(one);
   return collected.changes();
 }
 
@@ -31,7 +37,7 @@ export async function lastChanges(
   const collected = await collector();
   const signal = AbortSignal.timeout(LAST_LIMIT_MS);
   try {
-    for await (const records of recordsOf(connection, election, { newestFirst: true, emptyPages: 2, signal })) {
+    for await (const records of recordsOf(connection, [election], { newestFirst: true, emptyPages: 2, signal })) {
       for (const one of records) collected.add(one);
       if (collected.size >= max) break;
     }
@@ -39,6 +45,29 @@ export async function lastChanges(
     if (collected.size === 0) return undefined;
   }
   return collected.changes().events.slice(-max);
+}
+
+/** For each election, its record just before and after each change of the last 24 hours. Skips malformed records. */
+export async function versionsAtChanges(
+  connection: Connection,
+  elections: readonly string[],
+  signal: AbortSignal,
+): Promise<Map<string, LeaderStatus[]>> {
+  const versions = new Map(elections.map((election): [string, LeaderStatus[]] => [election, []]));
+  const keep: ReadOptions['keep'] = ({ dynamodb }) => dynamodb?.NewImage?.transition !== undefined;
+  for await (const records of recordsOf(connection, elections, { ...FULL_READ, keep, signal })) {
+    for (const image of records.flatMap(({ dynamodb }) => [dynamodb?.OldImage, dynamodb?.NewImage])) {
+      const election = image?.pk?.S?.slice(partitionKey('').length);
+      if (election === undefined) continue;
+      try {
+        const record = parseRecord(electionKeys(election), image as Item);
+        versions.get(election)?.push(leaderStatusOf(election, record, Date.now()));
+      } catch (error) {
+        if (!isTenureError(error)) throw error;
+      }
+    }
+  }
+  return versions;
 }
 
 type Collector = { add(record: unknown): void; readonly size: number; changes(): Changes };

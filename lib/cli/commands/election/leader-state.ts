@@ -47,7 +47,7 @@ export function changeLine(status: LeaderStatus): string {
   const how = reason === 'revoked' && dead ? 'revoked, dead' : reason;
   if (holder === undefined) {
     const reservation = successor === undefined ? '' : `; reserved for ${successor}`;
-    return `no leader after term ${term} of ${previous ?? 'nobody'} (${how ?? 'no reason given'}${reservation})`;
+    return `no leader after term ${term}${previous === undefined ? '' : ` of ${previous}`} (${how ?? 'no reason given'}${reservation})`;
   }
   const before = previous === undefined ? 'first leader' : `after ${previous}: ${how ?? 'no reason given'}`;
   const proclaims = value === undefined ? '' : `, proclaims ${show(value)}`;

@@ -4,10 +4,11 @@ import type { Command } from 'commander';
 import { formatDuration } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
+import { isInternalElection } from '../../../names/elections.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
-import { asTable, MAX_COLUMN_CHARS, shortened } from '../../output/style.js';
-import { leaseLeftMs, stateOf, statusJson } from './leader-state.js';
+import { inColumns, MAX_COLUMN_CHARS, type Style, shortened } from '../../output/style.js';
+import { type LeadershipState, leaseLeftMs, stateOf, statusJson } from './leader-state.js';
 import { allElections } from './table-scan.js';
 
 export function registerList(program: Command, toAction: ToAction): void {
@@ -17,8 +18,9 @@ export function registerList(program: Command, toAction: ToAction): void {
     .summary('list all elections')
     .description(
       'Lists all elections with an eventually consistent scan, which costs half a read unit per 4 KB in the ' +
-        'table. The state is `led`, `silent` (the lease appears to have expired), `vacant`, or `new` (no leader ' +
-        'yet).',
+        'table. The internal elections of clusters, pools and locks are listed separately.\n\n' +
+        'The state is `led`, `expired` (the lease appears to have expired), `no leader`, or `new` (no leader ' +
+        'yet). In JSON, `expired` is `silent`, and `no leader` is `vacant`.',
     )
     .addHelpText(
       'after',
@@ -27,17 +29,33 @@ export function registerList(program: Command, toAction: ToAction): void {
     .action(toAction(list));
 }
 
-const HEAD = ['ELECTION', 'STATE', 'TERM', 'LEADER', 'FOR', 'LEASE LEFT', 'PREVIOUS'];
+const COLUMNS = ['STATE', 'TERM', 'LEADER', 'FOR', 'LEASE LEFT', 'PREVIOUS'];
+
+const STATE_TEXT: Readonly<Record<LeadershipState, string>> = {
+  led: 'led',
+  silent: 'expired',
+  vacant: 'no leader',
+  new: 'new',
+};
 
 async function list({ connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
   const { statuses, malformed } = await allElections(connection.client, connection.tableName);
   if (options.json) json(statuses.map(statusJson));
   else if (statuses.length === 0) note(`There are no elections in table ${connection.tableName} ${connection.place}.`);
-  else {
-    for (const line of asTable(HEAD, statuses.map(row), style)) print(line);
-  }
+  else for (const line of tables(statuses, style)) print(line);
   for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);
   return malformed.length > 0 ? EXIT.failed : EXIT.done;
+}
+
+/** The user's elections, then the internal ones, in the same columns. */
+function tables(statuses: readonly LeaderStatus[], { dim }: Style): string[] {
+  const table = (title: string, isInternal: boolean): string[][] => {
+    const rows = statuses.filter(({ election }) => isInternalElection(election) === isInternal).map(row);
+    return rows.length === 0 ? [] : [[], [title, ...COLUMNS], ...rows];
+  };
+  const rows = [...table('ELECTION', false), ...table('INTERNAL ELECTION', true)].slice(1);
+  const isHead = (n: number) => n === 0 || rows[n - 1]!.length === 0;
+  return inColumns(rows, (cell, n) => (isHead(n) ? dim(cell) : cell));
 }
 
 function row(status: LeaderStatus): string[] {
@@ -48,7 +66,7 @@ function row(status: LeaderStatus): string[] {
   const forMs = left !== undefined && left <= 0 ? -left : from === undefined ? undefined : Date.now() - from;
   return [
     election,
-    stateOf(status),
+    STATE_TEXT[stateOf(status)],
     String(term),
     plainText(holder ?? '-', MAX_COLUMN_CHARS),
     forMs === undefined ? '-' : formatDuration(Math.max(0, forMs)),

@@ -6,6 +6,7 @@ import { show } from '../../../base/errors.js';
 import { OPERATOR_RANK, RELAY_RANK } from '../../../election/campaign/challenge-rules.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { RosterMember } from '../../../election/roster/succession.js';
+import { isInternalElection, ownElectionsFirst } from '../../../names/elections.js';
 import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
@@ -70,7 +71,8 @@ async function statusOfAll({ connection, options, print, note, json, style }: Co
   if (options.json) json(statuses.map(statusJson));
   else if (statuses.length === 0) note(`There are no elections in table ${connection.tableName} ${connection.place}.`);
   else {
-    const blocks = statuses.map((leader, at) => [...(at === 0 ? [] : ['']), ...describe(leader, style)]);
+    const sorted = ownElectionsFirst(statuses, ({ election }) => election);
+    const blocks = sorted.map((leader, at) => [...(at === 0 ? [] : ['']), ...describe(leader, style)]);
     for (const line of blocks.flat()) print(line);
   }
   for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);
@@ -83,12 +85,13 @@ function describe(leader: LeaderStatus, style: Style): string[] {
     text === undefined ? [] : [`  ${style.dim(name.padEnd(10))} ${text}`];
   const { term, previous, reason, dead, value, priority } = leader;
   const state = stateOf(leader);
-  if (state === 'new') return [style.bold(leader.election), ...fact('new', 'no leader has been elected yet')];
+  const title = style.bold(leader.election) + (isInternalElection(leader.election) ? style.dim(' (internal)') : '');
+  if (state === 'new') return [title, ...fact('new', 'no leader has been elected yet')];
   const held = state === 'vacant' ? undefined : leader.holder;
   return [
-    style.bold(leader.election),
+    title,
     ...(held === undefined
-      ? fact('leader', `${style.yellow('nobody')}: vacant after term ${term}${ago(leader.vacatedAt)}`)
+      ? fact('leader', `${style.yellow('no leader')} after term ${term}${ago(leader.vacatedAt)}`)
       : fact('leader', state === 'led' ? `${style.green(held)}, term ${term}` : expiredLine(held, leader, style))),
     ...(held === undefined ? fact('lease', availabilityOf(leader)) : fact('since', since(leader.acquiredAt))),
     ...fact('lease', leaseLine(leader, style)),
@@ -134,7 +137,7 @@ const describeReason = (reason = 'no reason given'): string =>
 
 /** There is no leader once the lease has expired, whatever the record says. */
 const expiredLine = (holder: string, { term }: LeaderStatus, style: Style): string =>
-  `${style.yellow('nobody')}: the lease of ${holder}, term ${term}, has expired`;
+  `${style.yellow('no leader')}: the lease of ${holder}, term ${term}, has expired`;
 
 function challengerLine({ challenger }: LeaderStatus): string | undefined {
   if (challenger === undefined) return undefined;

@@ -1,5 +1,5 @@
 /**
- * Reads one election's writes of the last 24 hours from the table's stream. The Streams client is loaded lazily, to
+ * Reads elections' writes of the last 24 hours from the table's stream. The Streams client is loaded lazily, to
  * keep the start-up of other commands short.
  */
 
@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { _Record } from '@aws-sdk/client-dynamodb-streams';
-import { keyOf } from '../../../dynamo/item.js';
+import { type Item, keyOf } from '../../../dynamo/item.js';
 import { type AnyClient, sendCommand, withPolicy } from '../../../dynamo/send.js';
 import { describeTable } from '../../../dynamo/table.js';
 import { electionKeys } from '../../../lease/key.js';
@@ -27,16 +27,18 @@ export interface ReadOptions {
    * An open shard counts as fully read after this many consecutive pages without a record from before the read began.
    */
   readonly emptyPages: number;
+  /** Selects the records to yield. Default: all. */
+  readonly keep?: (record: _Record) => boolean;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Yields the stream records of an election's item, one complete list per shard. Reading stops at the item's current
- * state, so it ends even while a leader keeps writing.
+ * Yields the stream records of the elections' items, one complete list per shard. Reading stops at the items' current
+ * state, so it ends even while leaders keep writing.
  */
 export async function* recordsOf(
   connection: Connection,
-  election: string,
+  elections: readonly string[],
   options: ReadOptions,
 ): AsyncGenerator<readonly _Record[]> {
   const arn = await streamArn(connection);
@@ -45,23 +47,37 @@ export async function* recordsOf(
     connection.track(new streams.DynamoDBStreamsClient({ ...connection.streamsConfig })),
     COMMAND_POLICY,
   );
-  const place = electionKeys(election);
-  const key = keyOf(place, place.sk);
-  const command = new GetItemCommand({ TableName: connection.tableName, Key: key, ConsistentRead: true });
-  const { Item: current } = await sendCommand(connection.client, command);
+  const current = new Map(await Promise.all(elections.map((election) => currentItem(connection, election))));
   const shards = await shardsOf(streams, client, arn);
-  let isComplete = false;
+  const complete = new Set<string>();
   for (const shard of options.newestFirst ? shards.reverse() : shards) {
     const found: _Record[] = [];
     for await (const record of read(streams, client, { StreamArn: arn, ShardId: shard }, options)) {
-      if (!isDeepStrictEqual(record.dynamodb?.Keys, key)) continue;
-      found.push(record);
-      isComplete = current !== undefined && isDeepStrictEqual(record.dynamodb?.NewImage, current);
-      if (isComplete) break;
+      const { Keys, NewImage } = record.dynamodb ?? {};
+      const pk = Keys?.pk?.S ?? '';
+      const wanted = current.get(pk);
+      if (wanted === undefined || !isDeepStrictEqual(Keys, wanted.key)) continue;
+      if (options.keep?.(record) ?? true) found.push(record);
+      if (wanted.item === undefined || !isDeepStrictEqual(NewImage, wanted.item)) continue;
+      if (complete.add(pk).size === current.size) break;
     }
     yield found;
-    if (isComplete && !options.newestFirst) return;
+    if (complete.size === current.size && !options.newestFirst) return;
   }
+}
+
+/** An election's key and item, under its partition key. */
+async function currentItem(
+  { client, tableName }: Connection,
+  election: string,
+): Promise<[pk: string, { key: Item; item: Item | undefined }]> {
+  const place = electionKeys(election);
+  const key = keyOf(place, place.sk);
+  const { Item: item } = await sendCommand(
+    client,
+    new GetItemCommand({ TableName: tableName, Key: key, ConsistentRead: true }),
+  );
+  return [place.pk, { key, item }];
 }
 
 /** @throws Failure that explains how to enable the stream */

@@ -1,11 +1,13 @@
 /** `tenure console [election...]`: serves the live web console. */
 import type { Command } from 'commander';
+import type { ReadHistory } from '../../../console/earlier-terms.js';
 import type { CommandCall, ToAction } from '../../command.js';
-import { EXIT, usage } from '../../failure.js';
+import { EXIT, Failure, usage } from '../../failure.js';
 import { parsePort } from '../../option-values.js';
 import { untilTerminated } from '../../process/termination.js';
 import { checkCellTable } from '../cell/misplaced-cell.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOption } from '../cell/protocols.js';
+import { versionsAtChanges } from '../election/leader-changes.js';
 import { electionNames } from '../election/table-scan.js';
 
 interface ConsoleFlags extends ProtocolFlags {
@@ -19,7 +21,7 @@ export function registerConsole(program: Command, toAction: ToAction): void {
     .summary('serve a live view of elections for the browser')
     .description(
       'Serves the web console on 127.0.0.1 until Ctrl-C. The URL with the token allows challenging and revoking; ' +
-        'without the token the page is read-only.',
+        "without the token the page is read-only. Earlier terms come from the table's stream, as for `tenure history`.",
     )
     .argument('[election...]', 'election names (default: all, by a table scan every 30 s)')
     .option('--port <number>', 'the port to listen on; 0 for a free port', parsePort, 7655)
@@ -37,7 +39,13 @@ async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
   // Loaded lazily, to keep the start-up of other commands short.
   const { startConsole, tableSource } = await import('../../../console/console.js');
   const elections = args.length > 0 ? args : () => electionNames(client, tableName);
-  const page = await startConsole({ source: tableSource({ tableName, client, elections }), port: options.port });
+  const history: ReadHistory = (names, signal) =>
+    versionsAtChanges(connection, names, signal).catch((error: unknown) => {
+      if (error instanceof Failure) return error.message;
+      throw error;
+    });
+  const source = tableSource({ tableName, client, elections, history });
+  const page = await startConsole({ source, port: options.port });
   if (options.json) json({ url: page.url, viewUrl: page.viewUrl, elections: args.length > 0 ? args : found });
   else {
     print(page.url);
