@@ -1,5 +1,5 @@
 /** The explanations in the console's event log. */
-import { formatExactMs } from '../base/durations.js';
+import { formatDuration, formatExactMs } from '../base/durations.js';
 
 export interface TermStart {
   readonly previous?: string;
@@ -7,9 +7,11 @@ export interface TermStart {
   readonly leaderlessMs?: number;
 }
 
+const formatGap = (ms: number): string => (ms < 60_000 ? formatExactMs(ms) : formatDuration(ms));
+
 export function whyTermStarted({ previous, reason, leaderlessMs }: TermStart): string {
   if (previous === undefined) return 'the first leader of this election';
-  const later = leaderlessMs === undefined ? '' : `, ${formatExactMs(leaderlessMs)} earlier`;
+  const later = leaderlessMs === undefined ? '' : `, ${formatGap(leaderlessMs)} earlier`;
   switch (reason) {
     case 'expired':
       return `the lease of ${previous} expired${later}`;

@@ -73,8 +73,8 @@ function draw(transitions, leaseMs, width) {
     color: { domain: KINDS.map(({ how }) => how), range: KINDS.map(({ fill }) => fill) },
     marks: [
       () => svg('defs', {}, hatch('released', 'var(--accent)', 'var(--card)', 5)),
-      Plot.gridY({ stroke: 'var(--line)', strokeOpacity: 1, ticks: 3, interval: 1 }),
-      Plot.axisY({ ticks: 3, interval: 1, tickSize: 0, fill: 'var(--soft)', label: null }),
+      Plot.gridY({ stroke: 'var(--line)', strokeOpacity: 1, ticks: 3, filter: Number.isInteger }),
+      Plot.axisY({ ticks: 3, filter: Number.isInteger, tickFormat: 'd', tickSize: 0, fill: 'var(--soft)', label: null }),
       Plot.axisX({
         ticks: width < 420 ? 3 : 5,
         tickSize: 4,

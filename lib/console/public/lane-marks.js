@@ -2,8 +2,8 @@
 import { leadershipOf, runsOutAt } from './state.js';
 
 const MAX_LANES = 14;
-/** Keeps even the shortest gap visible. */
-const MIN_GAP_PX = 2;
+/** Keeps even the shortest gap or term visible. */
+const MIN_PX = 2;
 /** Denser heartbeats are not drawn, because they would merge. */
 const MIN_BEAT_GAP_PX = 3;
 /** Keeps simultaneous rejections apart. */
@@ -16,7 +16,7 @@ export function laneMarks(known, now, spanMs, msPerPixel) {
   const isVisible = ({ to }) => to >= from;
   const { state, last } = leadershipOf(known, now);
   const leader = state === 'led' ? last.holder : undefined;
-  const terms = known.terms.map((term, n) => barOf(term, known.terms[n + 1], now)).filter(isVisible);
+  const terms = known.terms.map((term, n) => barOf(term, known.terms[n + 1], now, msPerPixel)).filter(isVisible);
   const shown = new Set(lanes.map(({ id }) => id));
   return {
     lanes: [...shown],
@@ -42,7 +42,8 @@ export function laneMarks(known, now, spanMs, msPerPixel) {
 export function lanesOf({ candidates, terms }, from) {
   const seen = [...candidates.values()].filter(({ id, intervals, isFormer }) => {
     const last = intervals.at(-1);
-    const gone = isFormer || (last !== undefined && isEnd(last.status) && last.at < from);
+    const isPast = isFormer && id !== terms.at(-1)?.holder;
+    const gone = isPast || (last !== undefined && isEnd(last.status) && last.at < from);
     const leads = terms.some((term) => term.holder === id && (term.endedAt ?? runsOutAt(term)) >= from);
     return leads || !gone;
   });
@@ -54,15 +55,16 @@ export function lanesOf({ candidates, terms }, from) {
 const isEnd = (status) => status === 'dead' || status === 'left';
 
 /** The bar of a term. Leadership is certain until the last heartbeat, after which the lease runs down. */
-function barOf(term, next, now) {
+function barOf(term, next, now, msPerPixel) {
   const runsOut = runsOutAt(term);
   const to = term.endedAt ?? Math.min(runsOut, next?.from ?? Number.POSITIVE_INFINITY);
+  const sureTo = Math.min(term.beatAt, to);
   return {
     id: term.holder,
     term: term.term,
     beats: term.beats,
-    from: term.from - now,
-    sureTo: Math.min(term.beatAt, to) - now,
+    from: (term.endedAt === undefined ? term.from : Math.min(term.from, sureTo - MIN_PX * msPerPixel)) - now,
+    sureTo: sureTo - now,
     to: to - now,
     runsOut: runsOut - now,
   };
@@ -82,7 +84,7 @@ function gapsOf({ terms }, now, msPerPixel) {
     const to = next?.from ?? now;
     const from = Math.min(term.endedAt ?? runsOutAt(term), to);
     if (to - from < 1) return [];
-    return [{ from: Math.min(from, to - MIN_GAP_PX * msPerPixel) - now, to: to - now }];
+    return [{ from: Math.min(from, to - MIN_PX * msPerPixel) - now, to: to - now }];
   });
 }
 
