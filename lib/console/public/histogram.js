@@ -74,7 +74,14 @@ function draw(transitions, leaseMs, width) {
     marks: [
       () => svg('defs', {}, hatch('released', 'var(--accent)', 'var(--card)', 5)),
       Plot.gridY({ stroke: 'var(--line)', strokeOpacity: 1, ticks: 3, filter: Number.isInteger }),
-      Plot.axisY({ ticks: 3, filter: Number.isInteger, tickFormat: 'd', tickSize: 0, fill: 'var(--soft)', label: null }),
+      Plot.axisY({
+        ticks: 3,
+        filter: Number.isInteger,
+        tickFormat: 'd',
+        tickSize: 0,
+        fill: 'var(--soft)',
+        label: null,
+      }),
       Plot.axisX({
         ticks: width < 420 ? 3 : 5,
         tickSize: 4,
