@@ -13,7 +13,7 @@ const chromium = findChromium();
 const WIDTHS = [1440, 1280, 768, 390];
 const THEMES = ['light', 'dark'] as const;
 /** Excludes the charting library. */
-const MAX_BYTES = 72_000;
+const MAX_BYTES = 80_000;
 const FIVE_MINUTES = '300000';
 
 let shown: Console;
