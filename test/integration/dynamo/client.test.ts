@@ -254,7 +254,7 @@ describe('the hidden state of the SDK', () => {
 
     test('a credential provider that never returns fails the request', async () => {
       const sender = senderOf({ credentials: () => new Promise(() => {}) });
-      await expect(sendCommand(sender, get())).rejects.toMatchObject({ name: 'TimeoutError' });
+      await expect(sendCommand(sender, get(), { timeoutMs: 50 })).rejects.toMatchObject({ name: 'TimeoutError' });
     });
   });
 

@@ -329,4 +329,18 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     patches: [assigner('!heartbeats.isUnchangedForLease(entry, now) && ', '')],
     by: { scenario: 'the lanes of workers that crashed together move while the brake keeps them as members' },
   },
+  {
+    number: 400,
+    name: 'a request has no deadline of its own',
+    breaks: 'all tasks have ended',
+    patches: [at('lib/dynamo/send.ts')('if (timeoutMs !== undefined) {', 'if (false) {')],
+    by: { scenario: 'a read of the plan never ends: the worker gives it up and runs its tasks' },
+  },
+  {
+    number: 401,
+    name: 'polling the plan ends in a TypeError, which is caught and reported',
+    breaks: 'failed unexpectedly with TypeError',
+    patches: [holder('lastAck = ack;', 'lastAck = ack; ack.no.such;')],
+    by: { scenario: 'a read of the plan never ends: the worker gives it up and runs its tasks' },
+  },
 ];

@@ -27,6 +27,17 @@ export const KNOWN_BUGS = [
     await owned(sim);
   }),
 
+  // A response that stalls after its headers, which the SDK's own timeouts do not cover.
+  scenario('a read of the plan never ends: the worker gives it up and runs its tasks', async () => {
+    const [sim, a] = await workforceOf(1);
+    let reads = 0;
+    a!.script = (what) => (what === 'GetItemCommand plan' && ++reads === 1 ? 'hangs' : undefined);
+    await sim.pass(2 * LEASE_MS);
+    must('a read has hung', reads > 0);
+    void sim.submit(a!, 'later');
+    await done(sim);
+  }),
+
   // A race at shutdown.
   scenario('workers close while tasks arrive: none is lost or started twice', async () => {
     const [sim, a] = await workforceOf(1);
