@@ -55,8 +55,25 @@ export function oneOf(path: string, values: readonly (string | undefined)[]): Co
   return defined.length === 0 ? absent(path) : either(absent(path), isListed);
 }
 
-/** Conditions that an item, or a nested map, matches the schema that it is parsed with. */
-export function shapeOf(attributes: Attributes, path = ''): Comparison[] {
+/** Conditions that an item matches the schema that it is parsed with. */
+export function shapeOf(attributes: Attributes): Comparison[] {
+  const conditions = attributeConditions(attributes, '');
+  return conditions.length === 0 ? [] : [renderedOnce(conditions)];
+}
+
+/** Most of a heartbeat's condition is its shape. Its placeholders are all constants, so they cannot clash with others. */
+function renderedOnce(comparisons: readonly Comparison[]): Comparison {
+  const own = new Placeholders();
+  let text: string | undefined;
+  return (n) => {
+    text ??= comparisons.map((comparison) => comparison(own)).join(' AND ');
+    Object.assign(n.names, own.names);
+    Object.assign(n.values, own.values);
+    return text;
+  };
+}
+
+function attributeConditions(attributes: Attributes, path: string): Comparison[] {
   return Object.entries(attributes).flatMap(([name, { bounds, optional }]) => {
     const fits = boundsCondition(path + name, bounds);
     if (fits === undefined) return [];
@@ -77,7 +94,7 @@ function boundsCondition(path: string, bounds: Bounds): Comparison | undefined {
     case 'SS':
       return (n) => `attribute_type(${n.name(path)}, ${n.type(bounds.type)})`;
     case 'M':
-      return all(...shapeOf(bounds.of, `${path}.`));
+      return all(...attributeConditions(bounds.of, `${path}.`));
     case 'any':
       return undefined;
   }
