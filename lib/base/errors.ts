@@ -70,6 +70,8 @@ export type TenureErrorCode =
   | 'WakeFailed'
   /** A member receives no datagrams from its peers. Its membership is unaffected. */
   | 'PeersFailed'
+  /** A worker has been unable to start tasks for two leases. The message has the reason. */
+  | 'WorkerBlocked'
   /** The health check returned `false`, threw, or timed out. */
   | 'HealthCheckFailed'
   /** An event listener threw. Nothing else is affected. */

@@ -45,7 +45,7 @@ export function updateInput(tableName: string, key: Item, update: Update) {
   return {
     TableName: tableName,
     Key: key,
-    ConditionExpression: condition,
+    ConditionExpression: condition || undefined,
     UpdateExpression: expression,
     ExpressionAttributeNames: names,
     ExpressionAttributeValues: toItem(values),

@@ -2,8 +2,10 @@
 import type { Limiter } from '../base/limiter.js';
 import type { ClusterContext } from '../cluster/context.js';
 import type { PlanStore } from './lanes/plan.js';
+import type { Doorbell } from './tasks/doorbell.js';
 import type { Groups } from './tasks/groups.js';
 import type { TaskStore } from './tasks/store.js';
+import type { TaskWaker } from './tasks/wake.js';
 
 export interface PoolContext {
   readonly cluster: ClusterContext;
@@ -15,6 +17,8 @@ export interface PoolContext {
   readonly lanes: () => Promise<number>;
   readonly tasks: TaskStore;
   readonly groups: Groups;
+  readonly doorbell: Doorbell;
+  readonly waker: TaskWaker;
   /** The last `submit()` in flight for each ordered group. */
   readonly appending: Map<string, Promise<unknown>>;
   /** The work table. */

@@ -1,6 +1,7 @@
 /** A worker of a pool: it holds lanes, and campaigns to be the pool's assigner. */
 
-import { Latch, type ReadonlyLatch } from '../base/latch.js';
+import { sleep } from '../base/clock.js';
+import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';
 import { checkMs } from '../base/option-checks.js';
 import type { Membership } from '../cluster/membership.js';
 import { Election } from '../election/election.js';
@@ -13,8 +14,14 @@ import type { LaneHolder } from './lanes/holder.js';
 /** The upper bound of the assigner's lease. No lane moves while there is no assigner. */
 const ASSIGNER_LEASE_MS = 10_000;
 
+/** Tells this release's assigners from those of eca13c7, which have priority 0. */
+const PRIORITY = 1;
+
 /** The name of the election whose leader assigns a pool's lanes. Every worker is a candidate. */
 export const assignerElectionOf = (cluster: string, pool: string): string => `work.${cluster}.${pool}`;
+
+/** Runs tasks alongside the lane holder, until `stop` is set. */
+export type RunTasks = (stop: ReadonlyLatch) => Promise<void>;
 
 /** This process's worker in a pool, returned by `Workforce.work` and `Workforce.own`. */
 export class Worker implements AsyncDisposable {
@@ -25,19 +32,20 @@ export class Worker implements AsyncDisposable {
 
   /**
    * @internal Created by `Workforce`.
-   * @param run runs alongside the lane holder until it is stopped
+   * @param runTasks undefined for an owner of shards
    */
   constructor(
     private readonly context: PoolContext,
     member: Membership,
     private readonly holder: LaneHolder,
-    run: (stop: ReadonlyLatch) => Promise<void>,
+    runTasks: RunTasks | undefined,
     ended: () => void,
   ) {
     this.#election = campaignForAssigner(context, member);
     const holding = holder.run(this.#stop);
     void holding.then(() => this.close()).then(ended); // also when the membership ends
-    this.#working = Promise.all([holding, run(this.#stop)]);
+    this.#working = Promise.all([holding, runTasks?.(this.#stop)]);
+    if (runTasks !== undefined) void replaceOlderAssigners(context, this.#election, this.#stop);
   }
 
   /** The lanes that this worker currently owns, judged by its own clock. */
@@ -79,10 +87,37 @@ function campaignForAssigner(context: PoolContext, { id }: Membership): Election
   const healthCheck = () => assigner.isHealthy();
   // No drain: an assigner that is stuck must be replaced soon, and its writes are conditional.
   const election = new Election(
-    { name, tableName, client, id, leaseMs, drift: timings.drift, healthCheck, drainMs: 0 },
+    { name, tableName, client, id, leaseMs, drift: timings.drift, healthCheck, drainMs: 0, priority: PRIORITY },
     lent === undefined ? { clock, chance, store: leaseAt(electionKeys(name)) } : {}, // simulated if the cluster is
   );
   election.on('error', (error) => emitter.emit('error', error));
   void election.run((leadership) => assigner.run(leadership));
   return election;
 }
+
+/** Asks an assigner of release eca13c7 to hand over, because it does not list the workers that may claim tasks. */
+async function replaceOlderAssigners({ cluster }: PoolContext, election: Election, stop: ReadonlyLatch): Promise<void> {
+  const { clock, pollMs } = cluster;
+  let changed = new Latch();
+  let mayBeOlder = false;
+  election.on('office', ({ holder, priority }) => {
+    mayBeOlder = holder !== undefined && priority !== PRIORITY;
+    changed.set();
+  });
+  while (!stop.isSet) {
+    changed = new Latch();
+    try {
+      if (mayBeOlder) {
+        const { holder, priority, beat, challenger } = await election.leader();
+        mayBeOlder = holder !== undefined && priority !== PRIORITY;
+        // Until its first heartbeat, a term that was handed over shows the previous leader's priority.
+        if (mayBeOlder && beat > 0 && challenger?.why !== WHY) await election.challenge({ why: WHY });
+      }
+    } catch {
+      // The election reports persistent failures.
+    }
+    await (mayBeOlder ? sleep(clock, pollMs, stop) : anySet(changed, stop));
+  }
+}
+
+const WHY = 'a newer release';

@@ -1,7 +1,7 @@
 /** The public `Workforce` class, which validates input and wires the components together. */
 
 import { show, TenureError } from '../base/errors.js';
-import { firstOf, Latch, type ReadonlyLatch } from '../base/latch.js';
+import { firstOf, Latch } from '../base/latch.js';
 import { Limiter } from '../base/limiter.js';
 import { badOption, checkInteger, checkKeys, checkMs, isPoolName } from '../base/option-checks.js';
 import type { Cluster } from '../cluster/cluster.js';
@@ -10,6 +10,7 @@ import { acquireClient, type ClientHandle } from '../dynamo/client.js';
 import { type Sender, withPolicy } from '../dynamo/send.js';
 import { isTableName } from '../dynamo/table-name.js';
 import { checkSignal } from '../election/election-calls.js';
+import { resolveWake, type WakeOptions } from '../election/options.js';
 import { MAX_LEASE_MS } from '../lease/timing.js';
 import type { PoolContext } from './context.js';
 import { DynamoPlanStore, poolsOf } from './lanes/dynamodb.js';
@@ -18,12 +19,14 @@ import { type LaneWork, workOn } from './lanes/owned-lane.js';
 import { lanesOf } from './lanes/plan.js';
 import { describeLanes, type LaneView } from './overview.js';
 import { expiresAt, type Handler, withTimeLimit } from './tasks/claim.js';
+import { Doorbell } from './tasks/doorbell.js';
 import { DynamoTaskStore } from './tasks/dynamodb.js';
 import { Groups } from './tasks/groups.js';
 import { resultsOf, type TaskResult } from './tasks/results.js';
 import { TaskRunner } from './tasks/runner.js';
 import { checkTaskKey, type SubmitOptions, type Submitted, submit, submitAll } from './tasks/submission.js';
-import { Worker } from './worker.js';
+import { TaskWaker } from './tasks/wake.js';
+import { type RunTasks, Worker } from './worker.js';
 
 /** Options of a {@link Workforce}. Only `cluster`, `name` and `tableName` are required. */
 export interface WorkforceOptions {
@@ -36,14 +39,14 @@ export interface WorkforceOptions {
    */
   readonly tableName: string;
   /**
-   * The number of lanes, 1 to 1,024, which is also the maximum number of active workers. It is fixed on the pool's
+   * The number of lanes, 1 to 1,024: the shards of {@link Workforce.own}, or the partitions of the tasks' index. It is fixed on the pool's
    * first use, and a different value is rejected later. Default: the pool's value, or 64 for a new pool.
    */
   readonly lanes?: number | undefined;
   /**
-   * For how long a running task may continue after its lane is revoked for rebalancing, in ms: from half the cluster's
-   * `leaseMs` to 900,000. The task then restarts on another worker. No new task starts on the lane meanwhile. Fixed on
-   * first use, like `lanes`. Default: the cluster's `leaseMs` (30,000).
+   * For how long the work of {@link Workforce.own} may continue after its lane is revoked for rebalancing, in ms: from
+   * half the cluster's `leaseMs` to 900,000. It applies to tasks only while the pool has workers of release eca13c7.
+   * Fixed on first use, like `lanes`. Default: the cluster's `leaseMs` (30,000).
    */
   readonly drainMs?: number | undefined;
 }
@@ -57,6 +60,11 @@ export interface WorkOptions {
    * for the handler. Default: no limit.
    */
   readonly timeoutMs?: number | undefined;
+  /**
+   * Listen for UDP datagrams from submitters, so that a task starts at once instead of at the next poll. Use `{}` on one
+   * machine; across machines, set a reachable `port`. A lost datagram falls back to polling. Default: off.
+   */
+  readonly wake?: WakeOptions | undefined;
 }
 
 /** Options of {@link Workforce.result} and {@link Workforce.gather}. */
@@ -82,7 +90,7 @@ const REQUEST_TIMEOUT_MS = 3_000;
 const MAX_IN_FLIGHT = { tasks: 64, lanes: 32 };
 
 /**
- * A pool of work shared by the members of a cluster. An elected worker assigns each lane to one member at a time. Tasks
+ * A pool of work shared by the members of a cluster. Any worker with a free slot takes the next due task. Tasks
  * run at least once, and each result is recorded exactly once. The constructor sends no request.
  *
  * @example
@@ -129,13 +137,16 @@ export class Workforce implements AsyncDisposable {
     const plans = new DynamoPlanStore(planSender, { tableName: cluster.tableName, ...place });
     const sender = withPolicy(client ?? this.#lent!.client, { clock, limiter: new Limiter(MAX_IN_FLIGHT.tasks) });
     const tasks = new DynamoTaskStore(sender, { tableName, ...place });
+    const doorbell = new Doorbell(sender, { tableName, ...place }, cluster);
     this.#context = {
+      doorbell,
+      waker: new TaskWaker(cluster, plans, `${cluster.name}/${name}`),
       cluster,
       pool: name,
       tableName,
       plans,
       laneTurns: new Limiter(MAX_IN_FLIGHT.lanes),
-      lanes: lanesOf(plans, { tableName, lanes, drainMs }, cluster.timings.leaseMs),
+      lanes: lanesOf(plans, { tableName, lanes, drainMs }, cluster.timings.leaseMs, () => doorbell.install()),
       tasks,
       groups: new Groups(sender, { tableName, ...place }, tasks),
       appending: new Map(),
@@ -210,19 +221,21 @@ export class Workforce implements AsyncDisposable {
   }
 
   /**
-   * Cancels a task. A running handler is not interrupted, but its result is rejected.
+   * Cancels a task. The `signal` of a running handler aborts within two polls, and its result is rejected.
    * @returns false if the task ended in another way or does not exist
    * @throws TenureError `RequestFailed` if the outcome is unknown, in which case it is safe to retry
    */
   async cancel(key: string): Promise<boolean> {
     const now = this.#context.cluster.clock.now().wall;
     const { task } = await this.#open().tasks.cancel(checkTaskKey('key', key), { expiresAt: expiresAt(now) });
-    return task?.state === 'cancelled';
+    const isCancelled = task?.state === 'cancelled';
+    if (isCancelled) for (const worker of this.#context.waker.local) worker.cancelled(key);
+    return isCancelled;
   }
 
   /**
    * Runs tasks in this process until the worker is closed or the membership ends. A task may start more than once, if a
-   * worker crashes or loses its lane, but has exactly one result. Use `task.fence` to protect your own writes.
+   * worker crashes or loses its membership, but has exactly one result. Use `task.fence` to protect your own writes.
    *
    * @param member the membership returned by `cluster.join()`
    * @param handler runs one task; see {@link Handler}
@@ -231,12 +244,22 @@ export class Workforce implements AsyncDisposable {
    * await using worker = pool.work(me, async ({ payload, signal }) => print(payload, { signal }), { concurrency: 4 });
    */
   work(member: Membership, handler: Handler, options: WorkOptions = {}): Worker {
-    checkKeys('work()', options, ['concurrency', 'timeoutMs']);
+    checkKeys('work()', options, ['concurrency', 'timeoutMs', 'wake']);
     const concurrency = checkInteger('concurrency', options.concurrency ?? 10, 1, 1000);
     this.#checkWork(member, handler);
     const limited = withTimeLimit(handler, this.#context.cluster.clock, options.timeoutMs);
-    const runner = new TaskRunner(this.#context, member, limited, concurrency);
-    return this.#startWorker(member, runner.holder, (stop) => runner.run(stop));
+    const runner = new TaskRunner(this.#context, member, limited, {
+      concurrency,
+      wake: resolveWake('wake', options.wake),
+    });
+    const { local } = this.#context.waker;
+    local.add(runner);
+    return this.#startWorker(
+      member,
+      runner.holder,
+      (stop) => runner.run(stop),
+      () => local.delete(runner),
+    );
   }
 
   /**
@@ -254,10 +277,10 @@ export class Workforce implements AsyncDisposable {
   own(member: Membership, work: LaneWork): Worker {
     this.#checkWork(member, work);
     const context = this.#context;
-    const holder: LaneHolder = new LaneHolder(context, member, (lane) => {
-      void lane.work(() => workOn(context, lane, holder.name, work));
+    const holder = new LaneHolder(context, member, {
+      onAssigned: (lane, worker) => void lane.work(() => workOn(context, lane, worker, work)),
     });
-    return this.#startWorker(member, holder, async () => {});
+    return this.#startWorker(member, holder, undefined);
   }
 
   /**
@@ -299,8 +322,11 @@ export class Workforce implements AsyncDisposable {
     return this.#context;
   }
 
-  #startWorker(member: Membership, holder: LaneHolder, run: (stop: ReadonlyLatch) => Promise<void>): Worker {
-    const worker: Worker = new Worker(this.#context, member, holder, run, () => this.#workers.delete(worker));
+  #startWorker(member: Membership, holder: LaneHolder, runTasks: RunTasks | undefined, onEnd = () => {}): Worker {
+    const worker: Worker = new Worker(this.#context, member, holder, runTasks, () => {
+      this.#workers.delete(worker);
+      onEnd();
+    });
     this.#workers.add(worker);
     return worker;
   }

@@ -108,10 +108,10 @@ export class AgentClaims {
     const claimed = this.#of(key, claim);
     jsonText('The result', value); // an invalid result is a client error, not a failed try
     claimed.end({ value });
-    const { token } = claimed.task.fence;
+    const { attempt } = claimed.task.fence;
     for (const startedAt = clock.now().mono; clock.now().mono - startedAt < MAX_REQUEST_WAIT_MS; ) {
       const task = await this.pool.context.tasks.read(key);
-      const isOurs = task?.token === token && 'value' in claimed.outcome!;
+      const isOurs = task?.attempt === attempt && 'value' in claimed.outcome!;
       if (!isOurs || task?.state !== 'open') return { key, accepted: isOurs && task?.state === 'done' };
       if (claimed.task.signal.aborted) return { key, accepted: false };
       await sleep(clock, POLL_EVERY_MS);

@@ -51,6 +51,7 @@ const TENURE_STATUS: Record<TenureErrorCode, number> = {
   MembershipLost: 409,
   IdTaken: 409,
   ClusterFull: 409,
+  WorkerBlocked: 500,
   WakeFailed: 500,
   PeersFailed: 500,
   HealthCheckFailed: 500,

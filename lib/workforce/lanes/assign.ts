@@ -30,12 +30,16 @@ export function isFree(
 ): boolean {
   const { owner, drain } = lane;
   const hasStopped = ack !== undefined && ack.ackedRevision >= (drain ?? STOPPED) && !ack.busyLanes.includes(number);
-  if (owner === undefined || lease === 'gone' || hasStopped) return true;
-  if (lease !== 'unknown' && lease.holder === undefined) {
-    // An owner that left without acknowledging, or was superseded, may not know it yet.
-    return lease.dead || lease.reason === 'expired' || waited(`the end of ${owner}`, lease.leaseMs);
-  }
+  if (owner === undefined || hasStopped || hasMembershipEnded(owner, lease, waited)) return true;
   return drain !== undefined && waited(`${owner} was revoked at ${drain}`, leaseMs);
+}
+
+/** Whether a worker's registration has ended, and the worker must know it. */
+export function hasMembershipEnded(worker: string, lease: OwnerState['lease'], waited: HasExpired): boolean {
+  if (lease === 'gone') return true;
+  if (lease === 'unknown' || lease.holder !== undefined) return false;
+  // A worker that left without acknowledging, or was superseded, may not know it yet.
+  return lease.dead || lease.reason === 'expired' || waited(`the end of ${worker}`, lease.leaseMs);
 }
 
 /**
@@ -44,7 +48,7 @@ export function isFree(
  * @param rev the revision of the next plan, which becomes the token of each newly assigned lane
  * @param workers the eligible workers, in any order
  * @param isLaneFree whether no worker can still be working on a lane
- * @param isSuspected whether a worker's peers suspect it; see {@link assignAvoidingSuspects}
+ * @param isSuspected whether a worker may be about to fail; see {@link assignAvoidingSuspects}
  * @param isLeaving whether a worker is releasing its lanes itself, as its work on each ends
  * @returns undefined if nothing changes
  */

@@ -1,25 +1,31 @@
 /**
- * The assigner is a pool's elected leader, and the only writer of its plan. Its only local state is how long it has
+ * The assigner is a pool's elected leader, and the only writer of its plan, with its lanes and its claimants. Its only local state is how long it has
  * observed revocations and heartbeats. Without an assigner, workers continue and no lane moves.
  */
 
 import { sleep } from '../../base/clock.js';
 import { isTenureError, type TenureError } from '../../base/errors.js';
+import { isMissing } from '../../cluster/brake.js';
 import { superseded } from '../../cluster/changes.js';
 import { isSuspectedByPeers } from '../../cluster/context.js';
 import { HeartbeatTracker } from '../../cluster/heartbeat-tracker.js';
-import { isLive } from '../../cluster/member.js';
+import { isLive, type MemberEntry } from '../../cluster/member.js';
 import { asTenureError } from '../../election/request.js';
 import type { Leadership } from '../../election/term/leadership.js';
 import { AgeTracker } from '../../lease/observed-age.js';
 import type { PoolContext } from '../context.js';
-import { isFree, rebalance } from './assign.js';
+import { hasMembershipEnded, isFree, rebalance } from './assign.js';
+import { isUnchanged, nextClaimants } from './claimants.js';
 import { incarnationOf, type Lane, STOPPED } from './plan.js';
 
 /**
  * All workers read the same plan item. More than this many, polling five times as fast, would saturate its partition.
  */
 const MAX_FAST_POLLERS = 50;
+
+/** Whether a member's heartbeats span less than one lease, by its own clock. */
+const isNew = (entry: MemberEntry | undefined): boolean =>
+  entry !== undefined && entry.record.renewedAt - entry.record.acquiredAt < entry.record.leaseMs;
 
 export class Assigner {
   /** The monotonic time at which the last round completed. */
@@ -60,6 +66,7 @@ export class Assigner {
     const { plans, cluster } = this.context;
     // Read the members last: any worker that owns or has asked for a lane registered before that.
     const { plan, acks, malformed } = await plans.look();
+    const listedAt = cluster.clock.now();
     const { entries, malformed: unreadable } = await cluster.store.list();
     const now = cluster.clock.now();
     const waited = waits.beginRead(now);
@@ -70,9 +77,17 @@ export class Assigner {
     const members = new Map(entries.map((entry) => [entry.incarnation, entry]));
     const leaseOf = (worker: string) =>
       members.get(incarnationOf(worker))?.record ?? (unreadable.length > 0 ? 'unknown' : 'gone');
+    const hasEnded = (worker: string) => {
+      const entry = members.get(incarnationOf(worker));
+      // Even if the brake keeps it registered: a lease that the holder could not renew in time is never resumed.
+      const isSilent = entry !== undefined && heartbeats.isUnchangedForLease(entry, listedAt);
+      return hasMembershipEnded(worker, leaseOf(worker), waited) || isSilent;
+    };
     const isLaneFree = (lane: Lane, number: number) => {
       const owner = lane.owner!;
-      return isFree(lane, number, { ack: acks.get(owner), lease: leaseOf(owner) }, plan.leaseMs, waited);
+      const ack = acks.get(owner);
+      if (ack?.hasTasks && hasEnded(owner)) return true;
+      return isFree(lane, number, { ack, lease: leaseOf(owner) }, plan.leaseMs, waited);
     };
     const isLeaving = (worker: string) => acks.get(worker)?.ackedRevision === STOPPED;
     const isReady = (worker: string) => {
@@ -82,15 +97,27 @@ export class Assigner {
       return !heartbeats.isUnchangedForLease(entry, now) && !replaced.has(entry);
     };
     const ready = [...acks.keys()].filter(isReady);
-    const isSuspected = (worker: string) => isSuspectedByPeers(cluster, incarnationOf(worker));
+    const entryOf = (worker: string) => members.get(incarnationOf(worker));
+    const hasCrashed = (worker: string) => {
+      const entry = entryOf(worker);
+      if (entry === undefined || isLeaving(worker)) return false;
+      return entry.record.holder === undefined || isMissing(heartbeats.unchangedMs(entry, now), entry.record.leaseMs);
+    };
+    // After a new worker has crashed, the next may be the same process in a crash loop, so it must first last a lease.
+    const isCrashLoop = [...acks.keys()].some((worker) => hasCrashed(worker) && isNew(entryOf(worker)));
+    const isSuspected = (worker: string) =>
+      isSuspectedByPeers(cluster, incarnationOf(worker)) || (isCrashLoop && isNew(entryOf(worker)));
     const lanes = rebalance(plan.lanes, plan.rev + 1, ready, isLaneFree, isSuspected, isLeaving);
     // Look two polls ahead: one may pass before the plan is written, and another before a worker reads it.
     const isExpiring = ({ owner }: Lane) =>
       owner !== undefined && heartbeats.isExpiring(incarnationOf(owner), now, 2 * cluster.pollMs);
     const next = { term: leadership.term, lanes: lanes ?? plan.lanes };
     const expiring = acks.size <= MAX_FAST_POLLERS && next.lanes.some(isExpiring);
+    const claimants = nextClaimants(plan, next.lanes, { acks, isReady, hasEnded });
     leadership.assertHeld();
-    if (lanes !== undefined || expiring !== plan.expiring) await plans.replace(plan, { ...next, expiring });
+    if (lanes !== undefined || expiring !== plan.expiring || !isUnchanged(plan, claimants)) {
+      await plans.replace(plan, { ...next, expiring, claimants });
+    }
     const gone = [...acks.keys()].filter((worker) => leaseOf(worker) === 'gone');
     await Promise.all(gone.map((worker) => plans.forget(worker)));
   }

@@ -14,7 +14,7 @@ import { itemsWithPrefix } from '../../dynamo/paging.js';
 import { type Attributes, flag, integer, malformed, optional, parse, required, text } from '../../dynamo/schema.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { clusterKey } from '../../lease/key.js';
-import type { Lane, LanePlan, PlanStore, PlanWithAcks, WorkerAck } from './plan.js';
+import type { Claimants, Lane, LanePlan, PlanStore, PlanWithAcks, WorkerAck } from './plan.js';
 
 /** The plan format that this version reads and writes. */
 const FORMAT = 1;
@@ -29,12 +29,15 @@ const PLAN: Attributes = {
   table: required(text(3, 255)),
   lanes: required(text(2, 200_000)),
   expiring: optional(flag),
+  claimants: optional(text(2, 200_000)),
 };
 /** The stored names of `seq`, `ackedRevision` and `busyLanes`. */
 const WORKER: Attributes = {
   nth: required(integer(1)),
   followed: required(integer(0)),
   atWork: required(text(2, 10_000)),
+  hasTasks: optional(flag),
+  wakeAt: optional(text(1, 300)),
 };
 
 const isNumbers = (value: unknown): value is number[] => Array.isArray(value) && value.every(Number.isSafeInteger);
@@ -52,6 +55,16 @@ function isLanes(value: unknown): value is { owners: string[]; lanes: [number, n
     Array.isArray(lanes) &&
     lanes.every(isLane)
   );
+}
+
+/** The stored form of the claimants, each as `[name, isReady, wakeAt]`. */
+type StoredClaimants = Omit<Claimants, 'workers'> & { workers: [string, boolean, string?][] };
+
+function isClaimants(value: unknown): value is StoredClaimants {
+  const { rev, token, isMixed, workers } = Object(value) as Record<string, unknown>;
+  const isWorker = (worker: unknown) =>
+    Array.isArray(worker) && /^string,boolean(,string)?$/.test(worker.map((field) => typeof field).join());
+  return isNumbers([rev, token]) && typeof isMixed === 'boolean' && Array.isArray(workers) && workers.every(isWorker);
 }
 
 /** Identifies a pool within the cluster's table. */
@@ -107,13 +120,16 @@ export class DynamoPlanStore implements PlanStore {
     return planOf(this.#title, item!);
   }
 
-  async replace(seen: LanePlan, { term, lanes, expiring }: Parameters<PlanStore['replace']>[1]): Promise<void> {
+  async replace(seen: LanePlan, next: Parameters<PlanStore['replace']>[1]): Promise<void> {
+    const { term, expiring } = next;
     const when = [is('rev', seen.rev), atMost('term', term), ...shapeOf(PLAN)];
-    await this.#update('plan', { when, set: { rev: seen.rev + 1, term, lanes: textOf(lanes), expiring }, remove: [] });
+    const claimants = next.claimants && claimantsText(next.claimants);
+    const set = { rev: seen.rev + 1, term, lanes: textOf(next.lanes), expiring, claimants };
+    await this.#update('plan', { when, set, remove: [] });
   }
 
-  async say(worker: string, { ackedRevision, busyLanes }: WorkerAck, seq: number): Promise<void> {
-    const set = { nth: seq, followed: ackedRevision, atWork: JSON.stringify(busyLanes) };
+  async say(worker: string, { ackedRevision, busyLanes, hasTasks, wakeAt }: WorkerAck, seq: number): Promise<void> {
+    const set = { nth: seq, followed: ackedRevision, atWork: JSON.stringify(busyLanes), hasTasks, wakeAt };
     await this.#update(`worker#${worker}`, { when: [either(absent('pk'), below('nth', seq))], set, remove: [] });
   }
 
@@ -168,9 +184,35 @@ function textOf(lanes: readonly Lane[]): string {
   return JSON.stringify({ owners, lanes: short });
 }
 
+function claimantsText({ workers, ...rest }: Claimants): string {
+  const short = [...workers].map(([name, { isReady, wakeAt }]) => [name, isReady, ...(wakeAt ? [wakeAt] : [])]);
+  return JSON.stringify({ ...rest, workers: short });
+}
+
+function claimantsOf(title: string, item: Item, text: string): Claimants {
+  const data = tryParseJson(text);
+  if (!isClaimants(data)) throw malformed(title, PLAN, item, 'claimants', 'JSON: { rev, token, isMixed, workers }');
+  const { rev, token, isMixed } = data;
+  const workers = new Map(data.workers.map(([name, isReady, wakeAt]) => [name, { isReady, wakeAt }]));
+  return { rev, token, isMixed, workers };
+}
+
+type StoredPlan = Pick<LanePlan, 'rev' | 'term' | 'leaseMs' | 'table'> & {
+  lanes: string;
+  expiring?: boolean;
+  claimants?: string;
+};
+
 function planOf(title: string, item: Item): LanePlan {
-  const read = parse(title, PLAN, item) as Omit<LanePlan, 'lanes' | 'expiring'> & { lanes: string; expiring?: boolean };
-  const { rev, term, leaseMs, table, lanes: text, expiring = false } = read;
+  const {
+    rev,
+    term,
+    leaseMs,
+    table,
+    lanes: text,
+    expiring = false,
+    claimants,
+  } = parse(title, PLAN, item) as StoredPlan;
   const data = tryParseJson(text);
   if (!isLanes(data)) {
     throw malformed(title, PLAN, item, 'lanes', 'JSON: { owners, lanes: [[owner, token, drain]] }');
@@ -179,12 +221,18 @@ function planOf(title: string, item: Item): LanePlan {
     const owner = data.owners[place];
     return { ...(owner !== undefined && { owner }), token, ...(drain !== undefined && { drain }) };
   });
-  return { rev, term, leaseMs, table, lanes, expiring };
+  const plan = { rev, term, leaseMs, table, lanes, expiring };
+  return claimants === undefined ? plan : { ...plan, claimants: claimantsOf(title, item, claimants) };
 }
 
 function ackOf(title: string, item: Item): WorkerAck {
-  const { followed, atWork } = parse(title, WORKER, item) as { followed: number; atWork: string };
+  const {
+    nth: _,
+    followed,
+    atWork,
+    ...ofTasks
+  } = parse(title, WORKER, item) as { nth: number; followed: number; atWork: string };
   const data = tryParseJson(atWork);
   if (!isNumbers(data)) throw malformed(title, WORKER, item, 'atWork', 'a JSON array of lane numbers');
-  return { ackedRevision: followed, busyLanes: data };
+  return { ackedRevision: followed, busyLanes: data, ...ofTasks };
 }

@@ -5,7 +5,7 @@ import { plainTableName } from '../../dynamo/table-name.js';
 
 const DEFAULT_LANES = 64;
 
-/** A partition of a pool's tasks, with one owner at a time. */
+/** A shard, or a partition of a pool's tasks, with one owner at a time. */
 export interface Lane {
   /** Undefined until it is first assigned. */
   readonly owner?: string | undefined;
@@ -31,6 +31,27 @@ export interface LanePlan {
   readonly lanes: readonly Lane[];
   /** Whether an owner's lease is about to expire, which makes workers poll faster. It affects only latency. */
   readonly expiring: boolean;
+  /** Undefined until a pool has had a task worker of this release. */
+  readonly claimants?: Claimants | undefined;
+}
+
+/** The workers whose claims on tasks are valid. A claim of any other worker may be taken over. */
+export interface Claimants {
+  /** The revision that wrote this list. The assigner of release eca13c7 changes the plan without it. */
+  readonly rev: number;
+  /** The fencing token of claims: the last revision that removed a worker which may still be running. */
+  readonly token: number;
+  /** Whether the pool also has workers of release eca13c7, whose claims last only as long as their lanes. */
+  readonly isMixed: boolean;
+  /** By worker name. */
+  readonly workers: ReadonlyMap<string, Claimant>;
+}
+
+export interface Claimant {
+  /** Whether it may start tasks. Otherwise it only finishes those that it has. */
+  readonly isReady: boolean;
+  /** Its address for wake-up datagrams, if it listens. */
+  readonly wakeAt?: string | undefined;
 }
 
 /** A worker's acknowledgement of revocations. */
@@ -39,6 +60,10 @@ export interface WorkerAck {
   readonly ackedRevision: number;
   /** The revoked lanes on which it is still working. */
   readonly busyLanes: readonly number[];
+  /** Whether it takes or still runs tasks. Undefined for an owner of shards, and for a worker of release eca13c7. */
+  readonly hasTasks?: boolean | undefined;
+  /** See {@link Claimant.wakeAt}. */
+  readonly wakeAt?: string | undefined;
 }
 
 export interface PlanWithAcks {
@@ -65,7 +90,7 @@ export interface PlanStore {
    * Replaces the plan if it is unchanged and not from a later term. The next read shows whether it did; the facts that
    * the new plan was derived from stay true until then.
    */
-  replace(seen: LanePlan, next: Pick<LanePlan, 'term' | 'lanes' | 'expiring'>): Promise<void>;
+  replace(seen: LanePlan, next: Pick<LanePlan, 'term' | 'lanes' | 'expiring' | 'claimants'>): Promise<void>;
   /** @param seq increases with each acknowledgement, so that a delayed one never replaces a newer one */
   say(worker: string, ack: WorkerAck, seq: number): Promise<void>;
   /** Deletes the acknowledgement of a worker whose registration is gone. */
@@ -88,17 +113,21 @@ interface PoolSettings {
 /**
  * Returns a memoized getter of the number of lanes. The first process to use a pool fixes its settings, and one that
  * asks for different settings is rejected.
+ * @param onCreated called after this process has found no plan
  */
 export function lanesOf(
   plans: PlanStore,
   { tableName, lanes, drainMs }: PoolSettings,
   leaseMs: number,
+  onCreated: () => Promise<void> = async () => {},
 ): () => Promise<number> {
   let known: Promise<number> | undefined;
   const load = async () => {
     const table = plainTableName(tableName);
     const initial = { lanes: lanes ?? DEFAULT_LANES, leaseMs: drainMs ?? leaseMs, table };
-    const plan = (await plans.read()) ?? (await plans.create(initial));
+    const found = await plans.read();
+    const plan = found ?? (await plans.create(initial));
+    if (found === undefined) await onCreated();
     for (const [option, wanted, is] of [
       ['tableName', table, plan.table],
       ['lanes', lanes, plan.lanes.length],

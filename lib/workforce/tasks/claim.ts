@@ -1,18 +1,17 @@
 /**
- * Claims a task, runs its handler and records the outcome. Every write is conditional on the claim and safe to repeat,
+ * Runs the handler of a claimed task, and records the outcome. Every write is conditional on the claim and safe to repeat,
  * so it is retried until it gets a response, and may land twice or late without harm.
  */
 
 import type { Clock } from '../../base/clock.js';
 import { isTenureError, show } from '../../base/errors.js';
-import { anySignal } from '../../base/latch.js';
+import { anySignal, type ReadonlyLatch } from '../../base/latch.js';
 import { checkMs } from '../../base/option-checks.js';
 import { truncateText } from '../../base/plain-text.js';
 import { retry } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
-import type { HeldLane } from '../lanes/held-lane.js';
 import { jsonText, MAX_ERROR_BYTES } from './dynamodb.js';
-import { dueOf, type Ending, maxBackoffMs, readDue, type TaskRecord } from './store.js';
+import { dueOf, type Ending, maxBackoffMs, nudged, readDue, type TaskRecord } from './store.js';
 import { TaskFence } from './task-fence.js';
 
 const DAY_MS = 86_400_000;
@@ -25,7 +24,7 @@ export interface Task {
   readonly payload: unknown;
   /** The number of earlier failed attempts. */
   readonly tries: number;
-  /** Aborts when this worker has lost the task or is about to. Stop then: another worker restarts it. */
+  /** Aborts when the task is cancelled, or this worker has lost it or is about to. Stop then. */
   readonly signal: AbortSignal;
   /** Protects your writes against a paused worker that does not know that it has lost the task. */
   readonly fence: TaskFence;
@@ -48,81 +47,59 @@ export class ReleaseTask extends Error {
 /** The TTL of an item that ends now, in epoch seconds. */
 export const expiresAt = (now: number): number => Math.floor((now + RETENTION_MS) / 1000);
 
-/**
- * Whether a task with this many claims, including the current one, may be crashing its workers. A suspect runs in
- * isolation, so the tasks that crashed with it have used at most half of their `maxDeaths`. One crash is not enough,
- * because the usual cause is the machine.
- */
-const isSuspect = (claims: number, { maxDeaths }: TaskRecord): boolean => claims > maxDeaths / 2;
+/** How long one claim lasts. */
+export interface ClaimLease {
+  /** The lane that the task is in. */
+  readonly lane: number;
+  /** The fencing token, which can rise while the claim lasts. */
+  readonly token: number;
+  /** Set when the worker starts no more tasks. */
+  readonly revoked: ReadonlyLatch;
+  /** Set when the claim is lost or is about to be, or the task is cancelled. */
+  readonly over: ReadonlyLatch;
+  remainingMs(): number;
+}
 
 export class TaskClaim {
-  private constructor(
+  constructor(
     private readonly context: PoolContext,
-    private readonly lane: HeldLane,
+    private readonly lease: ClaimLease,
     private readonly task: TaskRecord,
   ) {}
 
-  /**
-   * Claims a task. A suspect is not even claimed alongside other tasks, because a crash caused by one of them would
-   * count against it. So the first write requires a task without claims, and a refusal returns the actual count.
-   * @returns undefined if the task has ended, is due later, or belongs to a later owner of the lane
-   */
-  static async take(
-    context: PoolContext,
-    lane: HeldLane,
-    { worker, due, isAlone }: { readonly worker: string; readonly due: string; readonly isAlone: boolean },
-  ): Promise<TaskClaim | 'needs isolation' | undefined> {
-    const { key } = readDue(due);
-    const write = { due, token: lane.token, attempt: context.cluster.chance.attempt(), worker };
-    for (let maxClaims = isAlone ? Number.MAX_SAFE_INTEGER : 0; ; ) {
-      const reply = await retryWhileOwned(context, lane, () => context.tasks.claim(key, { ...write, maxClaims }));
-      const task = reply?.task;
-      // A refusal that shows our token means that an earlier request of this worker succeeded, unacknowledged or late.
-      const isMine = task?.state === 'open' && task.token === lane.token && task.attempt !== undefined;
-      if (isMine) {
-        const claim = new TaskClaim(context, lane, task);
-        return isAlone || !isSuspect(task.claims, task) ? claim : claim.release().then(() => 'needs isolation');
-      }
-      if (task?.state !== 'open' || task.due !== due || task.token > lane.token || task.claims <= maxClaims)
-        return undefined;
-      if (isSuspect(task.claims + 1, task)) return 'needs isolation';
-      maxClaims = task.claims;
-    }
-  }
-
   /** Runs the handler, then ends, retries or releases the task. */
   async run(handler: Handler): Promise<void> {
-    const { task, lane } = this;
+    const { task, lease } = this;
     if (task.claims > task.maxDeaths) {
       const error = `${task.claims - 1} workers crashed or lost the task before it ended.`;
       const due = dueOf(1, this.context.cluster.clock.now().wall, task.key);
       return this.#end({ state: 'dead', error, due });
     }
-    if (lane.revoked.isSet) return this.release();
+    if (lease.revoked.isSet) return this.release();
     const fence = this.#fence();
     let result: string | undefined;
     try {
       result = jsonText('The result', await this.#callHandler(handler, fence));
     } catch (cause) {
-      return lane.over.isSet || cause instanceof ReleaseTask ? this.release() : this.#recordFailure(cause);
+      return lease.over.isSet || cause instanceof ReleaseTask ? this.release() : this.#recordFailure(cause);
     }
     if (!fence.completes) return this.#end({ state: 'done', result });
     const { key, attempt } = task;
-    const found = await retryWhileOwned(this.context, lane, () => this.context.tasks.read(key));
+    const found = await retryWhileOwned(this.context, lease, () => this.context.tasks.read(key));
     if (found?.state !== 'open' || found.attempt !== attempt) return;
     return this.#recordFailure(new Error('The transaction with `task.fence.complete()` has not committed.'));
   }
 
   /** Releases the task as if it had never been claimed. */
   release(): Promise<void> {
-    const { key, attempt, claims } = this.task;
-    return this.#write(() => this.context.tasks.release(key, attempt!, { claims: claims - 1 }));
+    const { key, attempt, claims, due } = this.task;
+    return this.#write(() => this.context.tasks.release(key, attempt!, { claims: claims - 1, due: nudged(due!) }));
   }
 
   async #callHandler(handler: Handler, fence: TaskFence): Promise<unknown> {
     const { key, payload, tries } = this.task;
-    const { signal, release } = anySignal(this.lane.over);
-    const remainingMs = () => this.lane.remainingMs();
+    const { signal, release } = anySignal(this.lease.over);
+    const remainingMs = () => this.lease.remainingMs();
     try {
       return await handler({ key, payload: JSON.parse(payload), tries, signal, fence, remainingMs });
     } finally {
@@ -150,15 +127,14 @@ export class TaskClaim {
 
   /** A refusal needs no handling: either an earlier delivery landed, or another worker has the task. */
   async #write(send: () => Promise<unknown>): Promise<void> {
-    await retryWhileOwned(this.context, this.lane, send);
+    await retryWhileOwned(this.context, this.lease, send);
   }
 
   #fence(): TaskFence {
-    const { context, lane, task } = this;
+    const { context, lease, task } = this;
     const { tableName, pool, cluster } = context;
     const scope = { tableName, pool, cluster: cluster.name };
-    const { number, token } = lane;
-    const of = { key: task.key, attempt: task.attempt!, lane: number, token };
+    const of = { key: task.key, attempt: task.attempt!, lease };
     return new TaskFence({ scope, ...of, expiresAt: () => this.#expiresAt() });
   }
 
@@ -168,12 +144,12 @@ export class TaskClaim {
 }
 
 /**
- * Retries until there is a response. Returns undefined if the lane is lost first, which leaves the task to the next
- * owner.
+ * Retries until there is a response. Returns undefined if the lease is lost first, which leaves the task to another
+ * worker.
  */
 export function retryWhileOwned<T>(
   { cluster }: PoolContext,
-  { over }: HeldLane,
+  { over }: Pick<ClaimLease, 'over'>,
   send: () => Promise<T>,
 ): Promise<T | undefined> {
   return retry(cluster, send, {

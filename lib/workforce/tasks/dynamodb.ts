@@ -3,7 +3,7 @@
  *
  *     write                 condition
  *     submit                no such item
- *     claim                 open, same `due`, and a higher token, or the same token without a claim
+ *     claim                 open, same `due`, no higher token, and no claim but the one that it takes over
  *     retry, release, end   open, and still this claim
  *     cancel                open
  *
@@ -21,10 +21,20 @@ import {
 import { isTenureError, show, type TenureError } from '../../base/errors.js';
 import { encodeJson as textOf } from '../../base/json-text.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
-import { absent, all, atMost, below, either, INCREMENT, is, shapeOf, type Update } from '../../dynamo/expression.js';
+import { absent, atMost, INCREMENT, is, shapeOf, type Update } from '../../dynamo/expression.js';
 import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../../dynamo/item.js';
-import { type Attributes, integer, malformed, optional, parse, required, text, time } from '../../dynamo/schema.js';
+import {
+  type Attributes,
+  flag,
+  integer,
+  malformed,
+  optional,
+  parse,
+  required,
+  text,
+  time,
+} from '../../dynamo/schema.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { TABLES } from '../../names/tables.js';
 import { settleAll } from './batches.js';
@@ -76,6 +86,7 @@ const TASK: Attributes = {
   maxDeaths: required(integer(1)),
   submittedAt: required(time),
   due: optional(text(18, 1024)),
+  rings: optional(flag),
 };
 
 /** Conditions that keep a malformed task from being overwritten. */
@@ -112,19 +123,21 @@ export const submit = (scope: TaskScope, { lane, at, ...fields }: Submission): U
     claims: 0,
     tries: 0,
     submittedAt: at,
+    rings: true,
     ...fields,
     lane: laneOf(scope, lane),
   },
   remove: [],
 });
 
-const claim = ({ due, token, attempt, worker, maxClaims }: ClaimWrite): Update => ({
-  // The same token can claim again only after a retry or a release.
+const claim = (scope: TaskScope, { due, token, attempt, worker, maxClaims, replaces, inLane }: ClaimWrite): Update => ({
   when: [
     isOpen,
     is('due', due),
     atMost('claims', maxClaims),
-    either(below('token', token), all(is('token', token), absent('attempt'))),
+    atMost('token', token),
+    replaces === undefined ? absent('attempt') : is('attempt', replaces),
+    ...(inLane === undefined ? [] : [is('lane', laneOf(scope, inLane))]),
     ...READABLE,
   ],
   set: { token, attempt, worker, claims: INCREMENT },
@@ -216,7 +229,7 @@ export class DynamoTaskStore implements TaskStore {
   }
 
   claim(key: string, write: ClaimWrite) {
-    return this.#update(key, claim(write));
+    return this.#update(key, claim(this.scope, write));
   }
 
   end(key: string, attempt: string, ending: Ending) {
@@ -227,7 +240,7 @@ export class DynamoTaskStore implements TaskStore {
     return this.#update(key, unclaim(attempt, next));
   }
 
-  release(key: string, attempt: string, next: Pick<TaskRecord, 'claims'>) {
+  release(key: string, attempt: string, next: Pick<TaskRecord, 'claims' | 'due'>) {
     return this.#update(key, unclaim(attempt, next));
   }
 
@@ -236,15 +249,23 @@ export class DynamoTaskStore implements TaskStore {
   }
 
   async due(lane: number, now: number, min: number) {
+    return (await this.peek(lane, now, min)).due;
+  }
+
+  async peek(lane: number, now: number, min: number) {
     const found: IndexEntry[] = [];
+    let nextAt = Number.POSITIVE_INFINITY;
     for (let priority = 1; priority <= 3; ) {
       const { page, isCut } = await this.#page(lane, `${priority}#`, min);
-      found.push(...page.filter(({ due }) => isDue(due, now)));
+      for (const entry of page) {
+        if (isDue(entry.due, now)) found.push(entry);
+        else nextAt = Math.min(nextAt, readDue(entry.due).at);
+      }
       if (!isCut || found.length >= min) break;
       // The page is full of tasks that are not due yet, but the next priority may have some that are.
       priority = readDue(page.at(-1)!.due).priority + 1;
     }
-    return found;
+    return { due: found, nextAt };
   }
 
   async backlog(lane: number, max: number): Promise<Backlog> {

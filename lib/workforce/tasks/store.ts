@@ -17,13 +17,13 @@ export interface TaskRecord {
   readonly state: TaskState;
   /** A random submission id, by which a submitter recognizes its own task after a lost response. */
   readonly by: string;
-  /** The lane's token at the last claim, or 0. It never decreases. */
+  /** The pool's token at the last claim, or 0. It never decreases. */
   readonly token: number;
   /** The owner token of the current claim, or of the claim that ended the task. */
   readonly attempt?: string | undefined;
   /** The name of the claiming worker. */
   readonly worker?: string | undefined;
-  /** The number of unreleased claims. All but the last belong to workers that crashed or lost their lane. */
+  /** The number of unreleased claims. All but the last belong to workers that crashed or lost their membership. */
   readonly claims: number;
   /** The number of failed attempts. */
   readonly tries: number;
@@ -35,6 +35,8 @@ export interface TaskRecord {
   readonly error?: string | undefined;
   readonly maxTries: number;
   readonly maxDeaths: number;
+  /** Whether its submitter rings the doorbell. Release eca13c7 does not. */
+  readonly rings?: boolean | undefined;
   /** Its sort key in the index; see {@link dueOf}. Undefined once it has ended, unless it is dead. */
   readonly due?: string | undefined;
 }
@@ -52,6 +54,10 @@ export interface ClaimWrite {
   readonly attempt: string;
   readonly worker: string;
   readonly maxClaims: number;
+  /** The owner token of the claim to take over. Default: the task must be unclaimed. */
+  readonly replaces?: string | undefined;
+  /** The lane whose index must have the task, so that a forged hint cannot start an ordered task out of turn. */
+  readonly inLane?: number | undefined;
 }
 
 /** The final write of a claim. */
@@ -116,8 +122,8 @@ export interface TaskStore {
    */
   submitAll(all: Map<string, Submission>): Promise<void>;
   /**
-   * Claims an open task, taking it over from any earlier owner of its lane. Refused if the task has more than
-   * `maxClaims` claims, or if `due` has changed, so that a delayed claim cannot take a rescheduled task.
+   * Claims an open task. Refused if the task has a higher token or more than `maxClaims` claims, or if `due` has
+   * changed, so that a delayed claim cannot take a task that was rescheduled or released.
    */
   claim(key: string, claim: ClaimWrite): Promise<TaskReply>;
   /** Ends the task if the claim is still current. */
@@ -129,7 +135,7 @@ export interface TaskStore {
     next: Pick<TaskRecord, 'claims' | 'tries' | 'error'> & { readonly due: string },
   ): Promise<TaskReply>;
   /** Undoes the claim if it is still current. */
-  release(key: string, attempt: string, next: Pick<TaskRecord, 'claims'>): Promise<TaskReply>;
+  release(key: string, attempt: string, next: Pick<TaskRecord, 'claims' | 'due'>): Promise<TaskReply>;
   /** Ends an open task, regardless of any claim. */
   cancel(key: string, ending: Pick<Ending, 'expiresAt'>): Promise<TaskReply>;
   /**
@@ -137,6 +143,8 @@ export interface TaskStore {
    * ended.
    */
   due(lane: number, now: number, min: number): Promise<readonly IndexEntry[]>;
+  /** Like {@link due}, and also returns when the next of the other tasks is due, in epoch ms. */
+  peek(lane: number, now: number, min: number): Promise<{ due: readonly IndexEntry[]; nextAt: number }>;
   /** The index keys of about `max` tasks that died since this time, newest first. Eventually consistent. */
   dead(since: number, max: number): Promise<readonly string[]>;
   /** Counts a lane's open tasks, up to about `max`. Eventually consistent. */
@@ -161,6 +169,12 @@ export const dueOf = (priority: Priority, at: number, key: string, delay: DelayK
 
 /** Enough until the year 5138. */
 const AT_DIGITS = 14;
+
+/** The same position in the index under a different key, which no delayed claim can match. */
+export function nudged(due: string): string {
+  const { at } = readDue(due);
+  return `${due.slice(0, 2)}${String(at + 1).padStart(AT_DIGITS, '0')}${due.slice(2 + AT_DIGITS)}`;
+}
 
 /** The inverse of {@link dueOf}. */
 export function readDue(due: string): { priority: Priority; at: number; key: string; waits: string } {

@@ -9,7 +9,7 @@ import { backoffMs } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import { batchesOf, checkList, settleAll } from './batches.js';
 import { jsonText, MAX_KEY_BYTES } from './dynamodb.js';
-import { dueOf, MAX_SUBMIT_BATCH, type Priority, type Submission } from './store.js';
+import { dueOf, MAX_SUBMIT_BATCH, type Priority, readDue, type Submission } from './store.js';
 
 /** Options of `Workforce.submit`. All are optional. */
 export interface SubmitOptions {
@@ -18,7 +18,10 @@ export interface SubmitOptions {
    * a random key.
    */
   readonly key?: string | undefined;
-  /** Tasks of one group run on one worker at a time, concurrently unless they are `ordered`. Default: no group. */
+  /**
+   * Tasks of one group share a lane. They run concurrently, on any worker with a free slot, unless they are `ordered`.
+   * Default: no group.
+   */
   readonly group?: string | undefined;
   /**
    * Starts the task only after all earlier ordered tasks of its group have ended. Requires `group`, and cannot be
@@ -85,8 +88,16 @@ export async function submit(context: PoolContext, payload: unknown, options: Su
     return { key, created: await appended.finally(() => appending.get(group) === appended && appending.delete(group)) };
   }
   const submission = await inLane(context, resolved);
-  const { applied, task } = await withRetries(context, () => context.tasks.submit(key, submission));
-  return { key, created: applied || task?.by === submission.by };
+  const { lane, due } = submission;
+  const isImmediate = readDue(due).waits === '#';
+  if (isImmediate) context.waker.prepare();
+  const send = async () => {
+    const { applied, task } = await context.tasks.submit(key, submission);
+    const created = applied || task?.by === submission.by;
+    if (created && isImmediate) await context.waker.announce({ lane, due });
+    return created;
+  };
+  return { key, created: await withRetries(context, () => ringing(context, [lane], send)) };
 }
 
 /** Submits in concurrent batches and returns the keys. On failure, it rejects only after all requests have settled. */
@@ -140,7 +151,8 @@ async function submitUnordered(
   for (const one of batch) if (!one.ordered && !left.has(one.key)) left.set(one.key, await inLane(context, one));
   const send = () => {
     const before = left.size;
-    return context.tasks.submitAll(left).finally(() => {
+    const lanes = [...left.values()].map(({ lane }) => lane);
+    return ringing(context, lanes, () => context.tasks.submitAll(left)).finally(() => {
       progress.taken += before - left.size;
     });
   };
@@ -161,7 +173,7 @@ function append(context: PoolContext, progress: SubmitProgress, task: ResolvedTa
       const submission = await inLane(context, task);
       const created = await withRetries(
         context,
-        () => context.groups.append(group, key, submission, backOff),
+        () => ringing(context, [submission.lane], () => context.groups.append(group, key, submission, backOff)),
         progress,
       );
       progress.taken += 1;
@@ -174,6 +186,16 @@ function append(context: PoolContext, progress: SubmitProgress, task: ResolvedTa
   });
   appending.set(group, appended);
   return appended;
+}
+
+/** Rings the doorbell beside a write, and waits for both, because Lambda freezes a process once its handler returns. */
+async function ringing<T>({ doorbell }: PoolContext, lanes: readonly number[], write: () => Promise<T>): Promise<T> {
+  const rung = doorbell.ring(lanes);
+  try {
+    return await write();
+  } finally {
+    await rung;
+  }
 }
 
 async function inLane(context: PoolContext, { group, submission }: ResolvedTask): Promise<Submission> {

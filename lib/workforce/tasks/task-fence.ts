@@ -12,8 +12,7 @@ export interface FencedClaim {
   readonly scope: TaskScope;
   readonly key: string;
   readonly attempt: string;
-  readonly lane: number;
-  readonly token: number;
+  readonly lease: { readonly lane: number; readonly token: number };
   /** The task's TTL if it ends now, in epoch seconds. */
   readonly expiresAt: () => number;
 }
@@ -28,17 +27,24 @@ interface Condition {
 
 /** The fence of one worker's claim on a task. */
 export class TaskFence {
-  /**
-   * The fencing token, which increases whenever the task's lane changes owner. External systems should reject tokens
-   * lower than the highest they have seen.
-   */
-  readonly token: number;
   /** Whether the user's transaction is responsible for ending the task. */
   #completes = false;
 
   /** @internal Created by the worker. */
-  constructor(private readonly claim: FencedClaim) {
-    this.token = claim.token;
+  constructor(private readonly claim: FencedClaim) {}
+
+  /**
+   * The fencing token. A worker that takes over a task has a higher one than the worker that lost it. External systems
+   * should reject tokens lower than the highest they have seen. Read it for each write: it rises for all running tasks
+   * of the pool when a worker dies.
+   */
+  get token(): number {
+    return this.claim.lease.token;
+  }
+
+  /** @internal The owner token of the claim. */
+  get attempt(): string {
+    return this.claim.attempt;
   }
 
   /** @internal */
@@ -75,8 +81,8 @@ export class TaskFence {
   }
 
   /**
-   * Stamps a single write with the token, like `leadership.fence.stamp()`. The write is refused if a later owner of
-   * this lane has stamped the item.
+   * Stamps a single write with the token, like `leadership.fence.stamp()`. The write is refused if a task of this
+   * lane has stamped the item with a higher token.
    *
    * @param input the input of a PutCommand, UpdateCommand or DeleteCommand, which is not modified
    * @param options see {@link StampOptions}. Default attribute: `fence:<pool>.<lane>`
@@ -84,7 +90,8 @@ export class TaskFence {
    * @example await documents.send(new PutCommand(task.fence.stamp({ TableName: 'invoices', Item: invoice })));
    */
   stamp<I extends StampableInput>(input: I, options?: StampOptions): Stamped<I> {
-    const { scope, lane, token, attempt } = this.claim;
+    const { scope, lease, attempt } = this.claim;
+    const { lane, token } = lease;
     const election = `${scope.pool}.${lane}`;
     const fence = new Fence({ tableName: scope.tableName, election, term: token, attempt, multiRegion: false });
     return fence.stamp(input, options);

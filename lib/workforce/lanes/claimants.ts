@@ -1,0 +1,70 @@
+/**
+ * The rules for the plan's list of claimants. A worker is listed before its first claim, and removed only when it can no
+ * longer be running a task. So a claim lasts as long as its worker, wherever the lanes move.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { Claimant, Claimants, Lane, LanePlan, WorkerAck } from './plan.js';
+
+/** The assigner's knowledge of the workers. */
+export interface WorkerStates {
+  readonly acks: ReadonlyMap<string, WorkerAck>;
+  /** Whether a worker may be given work. */
+  isReady(worker: string): boolean;
+  /** Whether a worker's membership has certainly ended, also by its own clock. */
+  hasEnded(worker: string): boolean;
+}
+
+/**
+ * The list for the next revision of the plan. Undefined for a pool of shards.
+ * @param lanes the lanes of that revision
+ */
+export function nextClaimants(plan: LanePlan, lanes: readonly Lane[], states: WorkerStates): Claimants | undefined {
+  const { acks, isReady, hasEnded } = states;
+  const before = plan.claimants;
+  const workers = new Map<string, Claimant>();
+  // A listed worker whose acknowledgement is malformed may still be running tasks.
+  for (const name of [...new Set([...(before?.workers.keys() ?? []), ...acks.keys()])].sort()) {
+    const ack = acks.get(name);
+    const hasTasks = ack === undefined || ack.hasTasks === true;
+    if (hasTasks && !hasEnded(name))
+      workers.set(name, { isReady: ack !== undefined && isReady(name), wakeAt: ack?.wakeAt });
+  }
+  if (before === undefined && workers.size === 0) return undefined;
+  const isOlder = (worker: string | undefined) =>
+    worker !== undefined && !before?.workers.has(worker) && acks.get(worker)?.hasTasks === undefined;
+  // The token rises whenever claims may be taken from a worker that has not confirmed its end, which fences it off.
+  const hasLostWorker = [...(before?.workers.keys() ?? [])].some(
+    (name) => !workers.has(name) && acks.get(name)?.hasTasks !== false,
+  );
+  const hasLostLane = plan.lanes.some(({ owner }, n) => isOlder(owner) && lanes[n]!.owner !== owner);
+  const rev = plan.rev + 1;
+  const token = before?.rev !== plan.rev || hasLostWorker || hasLostLane ? rev : before.token;
+  const isMixed = [...acks.keys()].some((name) => isOlder(name) && isReady(name));
+  return { rev, token, isMixed, workers };
+}
+
+/** Whether the next list says the same as the plan's, so that it need not be written. */
+export const isUnchanged = (plan: LanePlan, next: Claimants | undefined): boolean =>
+  next === undefined || isDeepStrictEqual(plan.claimants, { ...next, rev: plan.rev });
+
+/** The plan's list, unless the assigner of an older release has changed the plan since it was written. */
+export const currentClaimants = (plan: LanePlan | undefined): Claimants | undefined =>
+  plan?.claimants?.rev === plan?.rev ? plan?.claimants : undefined;
+
+/** Whether a lane belongs to a worker of an older release, which takes over every claim in it. */
+export function hasOlderOwner(plan: LanePlan, lane: number): boolean {
+  const { owner } = plan.lanes[lane]!;
+  if (owner === undefined || plan.claimants?.workers.has(owner)) return false;
+  return currentClaimants(plan)?.isMixed ?? true;
+}
+
+/**
+ * Whether a worker may claim tasks of a lane. Any lane of a listed worker will do, except in a mixed pool: there a lane
+ * may move to an older worker, which waits only for its owner's tasks.
+ */
+export function mayClaim(plan: LanePlan | undefined, me: string, lane: number): boolean {
+  const claimants = currentClaimants(plan);
+  if (!claimants?.workers.get(me)?.isReady) return false;
+  const { owner, drain } = plan!.lanes[lane]!;
+  return claimants.isMixed ? owner === me && drain === undefined : claimants.workers.has(owner!);
+}

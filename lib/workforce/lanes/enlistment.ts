@@ -1,0 +1,216 @@
+/**
+ * The worker's side of the lane protocol, under one name. It announces the worker, polls the plan, starts work on
+ * assigned lanes, and acknowledges revocations once the work has stopped.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { type Instant, sleep } from '../../base/clock.js';
+import { Latch, type ReadonlyLatch } from '../../base/latch.js';
+import type { Membership } from '../../cluster/membership.js';
+import { asTenureError } from '../../election/request.js';
+import type { PoolContext } from '../context.js';
+import { HeldLane, laneRemainingMs, laneStatus } from './held-lane.js';
+import { type Lane, type LanePlan, STOPPED, type WorkerAck, workerName } from './plan.js';
+import { type LeaseHost, WorkLease } from './work-lease.js';
+
+/** What a worker does with the plan: it owns shards, or it runs tasks. */
+export interface WorkerRole {
+  /** Called for each lane assigned to this worker. */
+  onAssigned?(lane: HeldLane, worker: string): void;
+  /** Must succeed before the worker announces itself. */
+  prepare?(): Promise<unknown>;
+  /** Called after each read of the plan. Returns true if nothing depends on the next read, which can then wait. */
+  onPlan?(enlistment: Enlistment): boolean;
+  /** Given for a worker that runs tasks. */
+  readonly tasks?: { readonly wakeAt: string | undefined };
+}
+
+/** An idle worker of tasks reads the plan only this often, in polls. */
+const IDLE_POLLS = 3;
+
+export class Enlistment {
+  /** The worker's name in the plan and in its claims. */
+  readonly name: string;
+  /** The lease of its claims, which is that of the member's registration. It is revoked when the enlistment is ending. */
+  readonly lease: WorkLease;
+  readonly #incarnation: string;
+  /** By lane number. A lane that has ended stays until its work has stopped. */
+  readonly #lanes = new Map<number, HeldLane>();
+  #plan: LanePlan | undefined;
+  /** Set when work stops on a revoked lease, so that the acknowledgement is sent promptly. */
+  #stopped = new Latch();
+
+  /** @param isBusy whether any enlistment of this worker still has work on a lane */
+  constructor(
+    private readonly context: PoolContext,
+    private readonly member: Membership,
+    private readonly role: WorkerRole,
+    private readonly isBusy: (lane: number) => boolean,
+  ) {
+    const { chance, timings } = context.cluster;
+    this.#incarnation = member.incarnation;
+    this.name = workerName(member.incarnation, chance.attempt());
+    this.lease = new WorkLease(this.#host(timings.stepDownMs), () => this.#memberMs());
+  }
+
+  /** The newest plan that it has read. */
+  get plan(): LanePlan | undefined {
+    return this.#plan;
+  }
+
+  /** The lanes currently owned. */
+  get lanes(): HeldLane[] {
+    return [...this.#lanes.values()].filter((lane) => lane.remainingMs() > 0);
+  }
+
+  lane(number: number): HeldLane | undefined {
+    return this.#lanes.get(number);
+  }
+
+  isBusyOn(lane: number): boolean {
+    return this.#lanes.get(lane)?.isBusy === true;
+  }
+
+  /** Reads the plan now. Lanes change hands only at the next poll. */
+  async readPlan(): Promise<LanePlan | undefined> {
+    const plan = await this.context.plans.read();
+    if (plan !== undefined && plan.rev >= (this.#plan?.rev ?? 0)) this.#plan = plan;
+    return plan;
+  }
+
+  abandon(): void {
+    this.lease.end();
+    for (const lane of this.#lanes.values()) lane.end();
+  }
+
+  /** Follows the plan until `stop` is set or the registration ends, then waits for the work to stop. */
+  async run(stop: ReadonlyLatch): Promise<void> {
+    const { lease, member, role } = this;
+    const { plans, lanes, cluster } = this.context;
+    const { clock, emitter, timings } = cluster;
+    let seq = 0;
+    let lastAck: WorkerAck | undefined;
+    let readAt = clock.now();
+    let isStale = false;
+    for (;;) {
+      const leaseMs = this.#plan?.leaseMs ?? timings.leaseMs;
+      // Give up the lanes even if only the plan is unreadable, so that they can move to other workers.
+      isStale ||= clock.now().mono - readAt.mono > leaseMs;
+      const hasLeft = member.signal.aborted;
+      if (lease.hasLapsed() || hasLeft) this.abandon();
+      if (isStale || stop.isSet) lease.revoked.set();
+      const isEnding = lease.revoked.isSet; // stays true: no new work starts under this name
+      for (const lane of this.#lanes.values()) {
+        if (isStale) lane.end();
+        else if (isEnding) lane.revoked.set();
+      }
+      this.#forgetEnded();
+      if (isEnding && this.#lanes.size === 0 && !lease.isBusy) break;
+      this.#stopped = new Latch();
+      // The pool's lease was fixed by its first user, and may be shorter than this member's.
+      const pollMs = Math.min(cluster.pollMs, leaseMs / 5);
+      let pauseMs = pollMs;
+      try {
+        if (lastAck === undefined) {
+          await lanes(); // creates the plan of a new pool
+          await role.prepare?.();
+        }
+        const sentAt = clock.now();
+        const plan = await this.readPlan();
+        readAt = sentAt;
+        if (plan !== undefined) this.#applyPlan(plan, readAt, isEnding);
+        const isIdle = role.onPlan?.(this) === true && !plan?.lanes.some(({ drain }) => drain !== undefined);
+        if (plan?.expiring) pauseMs = pollMs / 5;
+        else if (isIdle) pauseMs = Math.min(IDLE_POLLS * pollMs, leaseMs / 5);
+        const ack = this.#ack(plan?.lanes ?? [], lastAck?.ackedRevision ?? 0, isEnding);
+        if (!isDeepStrictEqual(ack, lastAck)) {
+          seq += 1;
+          await plans.say(this.name, ack, seq);
+          lastAck = ack;
+        }
+        if (isEnding && lease.over.isSet) pauseMs = leaseMs; // only work that hangs is left
+      } catch (cause) {
+        emitter.emit('error', asTenureError(cause, 'Polling the plan'));
+      }
+      const wakeUps = [...(isEnding ? [] : [stop, lease.revoked]), ...(hasLeft ? [] : [member.signal])];
+      await sleep(clock, pauseMs, this.#stopped, ...wakeUps);
+    }
+    lease.end();
+    if (seq > 0) await this.#acknowledgeStop(); // otherwise no assigner knows this worker
+  }
+
+  /** A later registration has none of this one's rights. */
+  #memberMs(): number {
+    return this.member.incarnation === this.#incarnation ? this.member.remainingMs() : 0;
+  }
+
+  #host(stepDownMs: number): LeaseHost {
+    return { clock: this.context.cluster.clock, stepDownMs, stopped: () => this.#stopped.set() };
+  }
+
+  #applyPlan(plan: LanePlan, readAt: Instant, isEnding: boolean): void {
+    for (const [number, lane] of plan.lanes.entries()) {
+      const held = this.#lanes.get(number);
+      const verdict = laneStatus(this.name, lane);
+      if (held !== undefined && (verdict === 'not mine' || held.token !== lane.token)) held.end();
+      else if (verdict === 'revoked') held?.revoked.set();
+      else if (verdict === 'mine') held?.extend(readAt);
+    }
+    this.#forgetEnded();
+    if (isEnding) return;
+    for (const [number, lane] of plan.lanes.entries()) {
+      if (laneStatus(this.name, lane) === 'mine' && !this.#lanes.has(number) && !this.isBusy(number))
+        this.#startLane(number, lane.token, readAt, plan.leaseMs);
+    }
+  }
+
+  #startLane(number: number, token: number, readAt: Instant, leaseMs: number): void {
+    const { clock, timings } = this.context.cluster;
+    const host = this.#host(Math.min(timings.stepDownMs, leaseMs / 5));
+    const leftMs = (at: Instant) =>
+      laneRemainingMs(at, clock.now(), { leaseMs, drift: timings.drift }, this.#memberMs());
+    const lane = new HeldLane(number, token, readAt, host, leftMs);
+    if (lane.over.isSet) return;
+    this.#lanes.set(number, lane);
+    this.role.onAssigned?.(lane, this.name);
+  }
+
+  /** Drops revoked lanes whose work has ended. Only those may be acknowledged as released. */
+  #forgetEnded(): void {
+    for (const [number, lane] of this.#lanes) {
+      if (lane.isBusy || !lane.revoked.isSet) continue;
+      lane.end();
+      this.#lanes.delete(number);
+    }
+  }
+
+  /** The current acknowledgement. It lists the busy lanes, so that they do not hold back the others. */
+  #ack(lanes: readonly Lane[], ackedRevision: number, isEnding: boolean): WorkerAck {
+    this.#forgetEnded();
+    const ofTasks = this.role.tasks && { hasTasks: true, wakeAt: this.role.tasks.wakeAt };
+    if (isEnding) return { ackedRevision: STOPPED, busyLanes: [...this.#lanes.keys()], ...ofTasks };
+    const revocations = lanes.flatMap(({ owner, drain }, number) =>
+      owner === this.name && drain !== undefined ? [{ drain, number }] : [],
+    );
+    return {
+      ackedRevision: Math.max(ackedRevision, ...revocations.map(({ drain }) => drain)),
+      busyLanes: revocations.map(({ number }) => number).filter((number) => this.#lanes.has(number)),
+      ...ofTasks,
+    };
+  }
+
+  /** Sends the final acknowledgement, so that the next owners need not wait. If it fails, they wait for a lease. */
+  async #acknowledgeStop(): Promise<void> {
+    const { plans, cluster } = this.context;
+    const { clock, timings, emitter } = cluster;
+    const ack = { ackedRevision: STOPPED, busyLanes: [], ...(this.role.tasks && { hasTasks: false }) };
+    const until = clock.now().mono + timings.leaseMs;
+    while (clock.now().mono < until) {
+      try {
+        return await plans.say(this.name, ack, STOPPED); // the highest sequence number
+      } catch (cause) {
+        emitter.emit('error', asTenureError(cause, 'Releasing the lanes'));
+        await sleep(clock, timings.renewMs);
+      }
+    }
+  }
+}
