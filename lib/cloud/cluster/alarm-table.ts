@@ -2,6 +2,7 @@
 
 import type { Metric } from 'aws-cdk-lib/aws-cloudwatch';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
+import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Duration } from 'aws-cdk-lib/core';
 import type { ClusterMetricName, PoolMetricName } from '../../names/cluster-metrics.js';
 import { type AlarmSpec, above, belowOrMissing, minutes } from '../monitoring/alarms.js';
@@ -13,6 +14,7 @@ export interface MonitoredCluster {
   readonly leaseMs: number;
   readonly table: ILeaseTable;
   readonly registrar: IFunction;
+  readonly deadLetterQueue: IQueue;
   readonly metrics: {
     metric(name: ClusterMetricName): Metric;
     metricOfPool(pool: string, name: PoolMetricName): Metric;
@@ -44,6 +46,30 @@ export const CLUSTER_ALARMS = {
       `No member is expired for two leases (${2 * monitored.leaseMs} ms); after that, at most a fifth per lease. ` +
       `FIRST check throttles and errors of table ${monitored.table.tableName}, and the network path to it. ` +
       'THEN, if the members really are down, call `cluster.releaseBrake()` to expire them within one lease.',
+  }),
+
+  registrarErrors: (monitored: MonitoredCluster): AlarmSpec => ({
+    metric: monitored.registrar.metricErrors(),
+    ...above(0),
+    // The next tick makes up for one failure. An invocation that acts as the registrar lasts minutes, hence ten.
+    ...minutes(2, 10),
+    describe: (_, when) =>
+      `The registrar function failed or timed out ${when}. While it fails, members and tasks are not counted, so the other ` +
+      'alarms may be silent, and dead members stay listed unless a member is the registrar. ' +
+      `FIRST ${invokeRegistrar(monitored)}, and read its log (access denied, throttling, missing table). ` +
+      'THEN, if it times out or runs out of memory, raise `registrarTimeout` or let some members campaign for registrar.',
+  }),
+
+  deadLetters: ({ deadLetterQueue }: MonitoredCluster): AlarmSpec => ({
+    metric: deadLetterQueue.metricApproximateNumberOfMessagesVisible(),
+    // SQS stops reporting on a queue that has been idle for hours.
+    ...above(0),
+    ...minutes(1),
+    describe: () =>
+      'A tick or an event could not be delivered or published, so a membership event may be missing. These are not ' +
+      'dead tasks. The alarm fires until the queue is empty. ' +
+      `FIRST read the message: aws sqs receive-message --queue-url ${deadLetterQueue.queueUrl} --message-attribute-names All. ` +
+      'THEN fix the cause that its attributes name, and delete the messages. SQS keeps them for two weeks.',
   }),
 } as const satisfies Record<string, (monitored: MonitoredCluster) => AlarmSpec>;
 

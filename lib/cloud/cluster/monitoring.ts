@@ -2,6 +2,7 @@
 
 import { type Alarm, type Metric, type MetricOptions, type Row, Stats } from 'aws-cdk-lib/aws-cloudwatch';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
+import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Duration } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import {
@@ -29,6 +30,7 @@ interface ClusterMonitoringProps extends ClusterMonitoringOptions {
   readonly table: ILeaseTable;
   /** The function that emits the metrics. */
   readonly registrar: IFunction;
+  readonly deadLetterQueue: IQueue;
 }
 
 /** Metrics, alarms and a dashboard for a cluster and its pools. Created by `TenureCluster`. */
@@ -43,11 +45,13 @@ export class ClusterMonitoring extends Monitor<ClusterAlarmName> {
   /** @internal */
   constructor(scope: Construct, id: string, props: ClusterMonitoringProps) {
     super(scope, id, props, { ...CLUSTER_ALARMS, ...POOL_ALARMS });
-    const { cluster, leaseMs, table, registrar } = props;
+    const { cluster, leaseMs, table, registrar, deadLetterQueue } = props;
     this.cluster = cluster;
-    this.#monitored = { cluster, leaseMs, table, registrar, metrics: this };
+    this.#monitored = { cluster, leaseMs, table, registrar, deadLetterQueue, metrics: this };
     this.addFunction('Registrar', registrar);
     this.#clusterAlarm('brakeOn');
+    this.#clusterAlarm('registrarErrors');
+    this.#clusterAlarm('deadLetters');
   }
 
   // These three getters are unused here, but a release's declarations contain them.
@@ -105,7 +109,7 @@ export class ClusterMonitoring extends Monitor<ClusterAlarmName> {
   }
 
   protected dashboardContent(): DashboardContent {
-    const { cluster, leaseMs, table } = this.#monitored;
+    const { cluster, leaseMs, table, deadLetterQueue } = this.#monitored;
     const period = Duration.minutes(1);
     const errors = [...this.#functionLabels].map(([fn, label]) => fn.metricErrors({ period, label }));
     return {
@@ -115,6 +119,7 @@ export class ClusterMonitoring extends Monitor<ClusterAlarmName> {
           graph('Members', { left: [this.metric('Members'), this.metric('Suspects')] }),
           graph('Brake (1: member expiry is held back)', { left: [this.metric('BrakeOn')] }),
           graph('Functions: errors', { left: errors }),
+          graph('Dead letters', { left: [deadLetterQueue.metricApproximateNumberOfMessagesVisible({ period })] }),
         ]),
         ...(this.#pools.size > 0 ? [this.#poolRow()] : []),
       ],

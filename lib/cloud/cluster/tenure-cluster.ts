@@ -116,7 +116,7 @@ export class TenureCluster extends Construct {
     this.registrar = new Registrar(this, 'Registrar', { ...settings, ...common, timeout: props.registrarTimeout });
     this.grantMember(this.registrar.function);
     if (props.monitoring !== false) {
-      const monitored = { cluster, leaseMs, table: this.table, registrar: this.registrar.function };
+      const monitored = { cluster, leaseMs, table: this.table, registrar: this.registrar.function, deadLetterQueue };
       this.monitoring = new ClusterMonitoring(this, 'Monitoring', { ...props.monitoring, ...monitored });
     }
   }

@@ -182,7 +182,8 @@ test('the example with services and a function passes cdk-nag and the rules', ()
   shopCluster(stack, web, workers, api);
   const template = new Synthesised(withNag(stack));
   const alarms = Object.keys(template.of('AWS::CloudWatch::Alarm'));
-  const names = ['BrakeOn', 'NoMembers', 'Pool-sums/DeadTasks', 'Pool-sums/LanesUnowned', 'Pool-sums/OldestTask'];
+  const ofPool = ['DeadTasks', 'LanesUnowned', 'OldestTask'].map((name) => `Pool-sums/${name}`);
+  const names = ['BrakeOn', 'DeadLetters', 'NoMembers', ...ofPool, 'RegistrarErrors'];
   expect(alarms.sort()).toEqual(names.map((name) => `Shop/Monitoring/${name}`));
   const variablesOf = (task: string) => {
     const { ContainerDefinitions } = template.resources[task]!.Properties;
@@ -194,6 +195,29 @@ test('the example with services and a function passes cdk-nag and the rules', ()
   expect(variablesOf('WorkersTask')).toMatchObject({ ...members, TENURE_WORK_TABLE: 'Shop/Work' });
   const worker = template.environment('Shop/Pool-sums/Worker1/Worker/Function');
   expect(worker).toMatchObject({ ...members, TENURE_WORK_TABLE: 'Shop/Work', TENURE_POOL: 'sums' });
+});
+
+test("a cluster's alarms watch its dead letters and its registrar, and a later election keeps its own alarm", () => {
+  const stack = makeStack({ region: 'eu-west-1' });
+  const { table, deadLetterQueue, registrar } = new TenureCluster(stack, 'Shop', { cluster: 'shop' });
+  new ServerlessElection(stack, 'Billing', { election: 'billing', candidates: 0, table });
+  const alarms = new Synthesised(stack).of('AWS::CloudWatch::Alarm');
+  const onQueue = {
+    MetricName: 'ApproximateNumberOfMessagesVisible',
+    Statistic: 'Maximum',
+    Threshold: 0,
+    Dimensions: [{ Name: 'QueueName', Value: stack.resolve(deadLetterQueue.queueName) }],
+  };
+  expect(alarms['Shop/Monitoring/DeadLetters']?.Properties).toMatchObject(onQueue);
+  expect(alarms['Billing/Monitoring/DeadLetters']?.Properties).toMatchObject(onQueue);
+  expect(alarms['Shop/Monitoring/RegistrarErrors']?.Properties).toMatchObject({
+    Namespace: 'AWS/Lambda',
+    MetricName: 'Errors',
+    Statistic: 'Sum',
+    Period: 60,
+    Threshold: 0,
+    Dimensions: [{ Name: 'FunctionName', Value: stack.resolve(registrar.function.functionName) }],
+  });
 });
 
 test('a cluster with a key shares the table and the publisher of an election', () => {
