@@ -41,7 +41,8 @@ export class TaskRunner implements WorkerRole {
   #queue: TaskQueue | undefined;
   /** Whether polling has paused because all slots stayed busy. The queue is then too old to choose from. */
   #isPaused = true;
-  #hasFreedSlot = false;
+  /** Whether a task has ended since the last poll. */
+  #hasEndedTask = false;
   #hints = 0;
   /** Since when the plan has not allowed this worker to start tasks, in monotonic ms. */
   #blockedSince: number | undefined;
@@ -91,8 +92,9 @@ export class TaskRunner implements WorkerRole {
     const { clock, pollMs } = this.context.cluster;
     const listening = this.#listen();
     for (let pollAt = 0; !stop.isSet; await sleep(clock, pollAt - clock.now().mono, stop, this.#wake)) {
+      const isPollDue = !this.#wake.isSet || clock.now().mono >= pollAt;
       this.#wake = new Latch();
-      if (this.#isPaused || clock.now().mono >= pollAt) {
+      if (isPollDue || this.#isPaused) {
         await this.#poll();
         pollAt = clock.now().mono + pollMs;
       } else if (this.#current !== undefined) {
@@ -105,8 +107,8 @@ export class TaskRunner implements WorkerRole {
 
   async #poll(): Promise<void> {
     const { doorbell, cluster } = this.context;
-    const isFull = this.#freeSlots === 0 && !this.#hasFreedSlot;
-    this.#hasFreedSlot = false;
+    const isFull = this.#freeSlots === 0 && !this.#hasEndedTask;
+    this.#hasEndedTask = false;
     this.#hints = 0;
     this.#isPaused ||= isFull;
     if (isFull || this.#current === undefined) return;
@@ -156,7 +158,7 @@ export class TaskRunner implements WorkerRole {
       this.#freeSlots -= 1;
       void this.#process(me, task).finally(() => {
         this.#freeSlots += 1;
-        this.#hasFreedSlot = true;
+        this.#hasEndedTask = true;
         if (this.#isPaused) this.#wake.set();
         else this.#startTasks();
       });
@@ -178,8 +180,9 @@ export class TaskRunner implements WorkerRole {
         const next = await this.#advance(me, task.group);
         if (next === undefined || next === task.due || !isDue(next, clock.now().wall)) return;
         // A group continues without the lagging index, but yields to waiting work after each task.
-        if (taken.is === 'claimed' && this.#freeSlots === 0 && queue.hasWaiting)
-          return queue.offer({ ...task, due: next });
+        this.#hasEndedTask = true;
+        const isWanted = this.#freeSlots === 0 && (queue.hasWaiting || this.#isPaused);
+        if (taken.is === 'claimed' && isWanted) return queue.offer({ ...task, due: next }, true);
         task = { ...task, due: next };
       }
     };
@@ -283,7 +286,10 @@ export class TaskRunner implements WorkerRole {
 
 /** Always answers from the newest plan. */
 const accessOf = (me: Enlistment): LaneAccess => ({
-  isOwn: (lane) => me.plan!.lanes[lane]!.owner === me.name,
+  isOwn(lane) {
+    const { owner } = me.plan!.lanes[lane]!;
+    return owner === me.name || me.plan!.claimants?.workers.get(owner!)?.isReady === false;
+  },
   mayClaim: (lane) => mayClaim(me.plan, me.name, lane),
   isListed: (worker) => me.plan!.claimants?.workers.has(worker) === true,
   workers: Math.max(1, me.plan!.claimants?.workers.size ?? 1),

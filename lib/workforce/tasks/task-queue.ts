@@ -2,8 +2,8 @@
  * One worker's view of the tasks that are waiting in all lanes: when to query each lane, and which task to try next. It
  * sends no requests.
  *
- * A worker prefers its own lanes, so that workers seldom race for a task. It takes a task of another lane if that is more
- * urgent, if its owner has left it waiting, or if there is nothing else to do.
+ * A worker prefers its own lanes, so that workers seldom race for a task. It takes a task of another lane if that lane's
+ * owner has left tasks waiting for a poll, or if it is more urgent than the task that the worker would start otherwise.
  */
 import type { Random } from '../../base/random.js';
 import type { DoorbellState } from './doorbell.js';
@@ -33,6 +33,11 @@ export interface WaitingTask extends IndexEntry {
 export const titleOf = ({ due, group }: IndexEntry): string =>
   group === undefined ? `Task "${readDue(due).key}"` : `Group "${group}"`;
 
+/** A waiting task, and its place in the order: by priority, then by age. */
+interface QueuedTask extends Omit<WaitingTask, 'lane'> {
+  readonly rank: string;
+}
+
 /** An entry of the index that is not worth trying. */
 interface Skipped {
   readonly due: string;
@@ -44,12 +49,12 @@ interface Skipped {
 
 class LaneQueue {
   /** From the last query, in order. */
-  waiting: Omit<WaitingTask, 'lane'>[] = [];
+  waiting: QueuedTask[] = [];
   /** The titles of its tasks that this worker is running. */
   readonly running = new Set<string>();
   readonly skipped = new Map<string, Skipped>();
-  /** Waiting tasks that the query before the last one showed too. */
-  neglected = new Set<string>();
+  /** Whether two queries in a row have shown the same task waiting. */
+  isNeglected = false;
   /** The priority at which the last query was cut off; undefined if it returned all due tasks. */
   cutAt: number | undefined;
   mark: string | undefined;
@@ -69,6 +74,7 @@ class LaneQueue {
 
 /** The worker's current rights, from the plan. */
 export interface LaneAccess {
+  /** Whether it owns the lane, or the owner takes no tasks. */
   isOwn(lane: number): boolean;
   mayClaim(lane: number): boolean;
   isListed(worker: string): boolean;
@@ -79,6 +85,7 @@ export interface LaneAccess {
 export class TaskQueue {
   readonly #lanes: LaneQueue[];
   #hasSilentSubmitters = false;
+  #offers = 0;
 
   constructor(
     lanes: number,
@@ -125,13 +132,17 @@ export class TaskQueue {
     }
   }
 
-  /** Adds a task that the index may not show yet. */
-  offer({ lane: number, ...entry }: WaitingTask): void {
-    const lane = this.#lanes[number];
-    if (lane === undefined || lane.waiting.some(({ due }) => due === entry.due)) return;
-    const position = lane.waiting.findIndex(({ due }) => due > entry.due);
-    lane.waiting.splice(position < 0 ? lane.waiting.length : position, 0, { ...entry, isLikelyFree: true });
-    lane.neglected.add(entry.due);
+  /**
+   * Adds a task that the index may not show yet.
+   * @param goesLast puts it behind the other tasks of its priority, for a group that has just had its turn
+   */
+  offer({ lane: number, due, group }: WaitingTask, goesLast = false): void {
+    const { waiting } = this.#lanes[number]!;
+    if (waiting.some((task) => task.due === due)) return;
+    this.#offers += 1;
+    const rank = goesLast ? `${due[0]}~${String(this.#offers).padStart(16, '0')}` : due;
+    const position = waiting.findIndex((task) => task.rank > rank);
+    waiting.splice(position < 0 ? waiting.length : position, 0, { due, group, rank, isLikelyFree: true });
   }
 
   /** The lanes to query at this poll: those of its own that are due, and a bounded number of others. */
@@ -170,8 +181,9 @@ export class TaskQueue {
       if (isOver) lane.skipped.delete(title);
     }
     const before = new Set(lane.waiting.map(({ due }) => due));
-    lane.waiting = found.due.filter((entry) => this.#isWorthTrying(lane, entry));
-    lane.neglected = new Set(lane.waiting.map(({ due }) => due).filter((due) => before.has(due)));
+    const waiting = found.due.filter((entry) => this.#isWorthTrying(lane, entry));
+    if (!lane.needsRefill) lane.isNeglected = waiting.some(({ due }) => before.has(due));
+    lane.waiting = waiting.map((entry) => ({ ...entry, rank: entry.due }));
     lane.cutAt = found.isCut ? readDue(found.due.at(-1)!.due).priority : undefined;
     lane.hasTasks = found.due.length > 0;
     lane.nextDueAt = found.nextDueAt;
@@ -187,28 +199,30 @@ export class TaskQueue {
 
   /** Removes the task to try next, and counts it as running until {@link finished}. */
   next(access: LaneAccess): WaitingTask | undefined {
-    let best: { readonly number: number; readonly rank: string } | undefined;
+    let [first, foreign]: (number | undefined)[] = [];
     let lastPriority = 3;
-    const start = Math.floor(this.chance.unit() * this.#lanes.length);
-    for (let step = 0; step < this.#lanes.length; step += 1) {
-      const number = (start + step) % this.#lanes.length;
-      const lane = this.#lanes[number]!;
+    const rankOf = (number: number) => this.#lanes[number]!.waiting[0]!.rank;
+    const earlier = (one: number | undefined, other: number) =>
+      one !== undefined && rankOf(one) < rankOf(other) ? one : other;
+    for (const [number, lane] of this.#lanes.entries()) {
       if ((lane.waiting.length === 0 && lane.cutAt === undefined) || !access.mayClaim(number)) continue;
       // The index may show a task twice, at its old and its new position.
       while (lane.waiting.length > 0 && !this.#isWorthTrying(lane, lane.waiting[0]!)) lane.waiting.shift();
       // It may have more tasks of that priority, so less urgent ones wait for its next query.
       if (lane.needsRefill) lastPriority = Math.min(lastPriority, lane.cutAt!);
-      const due = lane.waiting[0]?.due;
-      if (due === undefined) continue;
-      // By priority, then by age. Tasks that their owner may be about to take come last, in random order.
-      const rank = access.isOwn(number) || lane.neglected.has(due) ? due : `${due[0]}~`;
-      if (best === undefined || rank < best.rank) best = { number, rank };
+      const head = lane.waiting[0];
+      if (head === undefined) continue;
+      if (head.isLikelyFree || lane.isNeglected || access.isOwn(number)) first = earlier(first, number);
+      else foreign = earlier(foreign, number);
     }
-    if (best === undefined || Number(best.rank[0]) > lastPriority) return undefined;
-    const lane = this.#lanes[best.number]!;
-    const entry = lane.waiting.shift()!;
-    lane.running.add(titleOf(entry));
-    return { isLikelyFree: access.isOwn(best.number), ...entry, lane: best.number };
+    if (first === undefined) return undefined;
+    const priorityOf = (number: number) => Number(rankOf(number)[0]);
+    const number = foreign !== undefined && priorityOf(foreign) < priorityOf(first) ? foreign : first;
+    if (priorityOf(number) > lastPriority) return undefined;
+    const lane = this.#lanes[number]!;
+    const { due, group, isLikelyFree = access.isOwn(number) } = lane.waiting.shift()!;
+    lane.running.add(titleOf({ due, group }));
+    return { lane: number, due, group, isLikelyFree };
   }
 
   /** Ends the processing of a task. Its entry is skipped for some polls, or while it is running on `worker`. */

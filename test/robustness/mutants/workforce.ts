@@ -5,7 +5,11 @@ const assign = at('lib/workforce/lanes/assign.ts');
 const waits = at('lib/lease/observed-age.ts');
 const heldLane = at('lib/workforce/lanes/held-lane.ts');
 const assigner = at('lib/workforce/lanes/assigner.ts');
-const holder = at('lib/workforce/lanes/holder.ts');
+const enlistment = at('lib/workforce/lanes/enlistment.ts');
+const claimants = at('lib/workforce/lanes/claimants.ts');
+const take = at('lib/workforce/tasks/take.ts');
+const queue = at('lib/workforce/tasks/task-queue.ts');
+const running = at('lib/workforce/tasks/running-claim.ts');
 const plans = at('lib/workforce/lanes/dynamodb.ts');
 const tasks = at('lib/workforce/tasks/dynamodb.ts');
 const runner = at('lib/workforce/tasks/runner.ts');
@@ -35,7 +39,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 171,
     name: 'a worker acknowledges a revocation before its work has stopped',
     breaks: 'S14',
-    patches: [holder('if (lane.isBusy || !lane.revoked.isSet) continue;', 'if (!lane.revoked.isSet) continue;')],
+    patches: [enlistment('if (lane.isBusy || !lane.revoked.isSet) continue;', 'if (!lane.revoked.isSet) continue;')],
     by: MOVES,
   },
   {
@@ -54,7 +58,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
         'Math.min(memberMs, remainingLeaseMs(readAt, now, timings))',
         'Math.max(memberMs, 0 * readAt.mono * now.mono * timings.drift)',
       ),
-      holder('isLost ||= isStale || ', 'isLost ||= '),
+      enlistment('isStale ||= clock.now().mono - readAt.mono > leaseMs;', ''),
     ],
     by: BLIND,
   },
@@ -77,7 +81,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: 'reading a revocation extends the lease on the lane',
     breaks: 'S14',
     patches: [
-      holder(
+      enlistment(
         "else if (verdict === 'revoked') held?.revoked.set();",
         "else if (verdict === 'revoked') { held?.revoked.set(); held?.extend(readAt); }",
       ),
@@ -113,7 +117,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     breaks: 'S16',
     patches: [
       tasks("[isOpen, is('attempt', attempt), ...READABLE]", "[isOpen, present('attempt'), ...READABLE]"),
-      tasks('either, INCREMENT, is,', 'either, INCREMENT, is, present,'),
+      tasks('INCREMENT, is,', 'INCREMENT, is, present,'),
     ],
     by: LATE_END,
   },
@@ -129,10 +133,8 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: 'an old token can claim a task from the current owner',
     breaks: 'S17',
     patches: [
-      tasks(
-        "either(below('token', token), all(is('token', token), absent('attempt'))),",
-        "either(below('token', token), absent('nothing')),",
-      ),
+      tasks("    atMost('token', token),\n    replaces === undefined ? absent('attempt') : is('attempt', replaces),\n", ''),
+      tasks("    atMost('claims', maxClaims),\n", ''),
     ],
     by: { scenario: "a crashed worker's claim lands after another has claimed the task" },
   },
@@ -140,18 +142,14 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 183,
     name: 'a claim cannot be taken over',
     breaks: 'all tasks have ended',
-    patches: [
-      tasks("either(below('token', token), all(is('token', token), absent('attempt'))),", "absent('attempt'),"),
-    ],
+    patches: [take('replaces: task?.attempt', 'replaces: undefined')],
     by: DEATHS,
   },
   {
     number: 184,
     name: 'a worker ignores its own claim in a refusal',
     breaks: 'all tasks have ended',
-    patches: [
-      claim("const isMine = task?.state === 'open' && ", "const isMine = reply?.applied && task?.state === 'open' && "),
-    ],
+    patches: [take('    task = reply.task;', "    if (!reply.applied && reply.task?.worker === me.name) return { is: 'elsewhere', worker: me.name };\n    task = reply.task;"), take("let isKnown = request.readsFirst;", 'let isKnown = false;')],
     by: ANSWERS,
   },
   {
@@ -177,9 +175,9 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 188,
-    name: 'a suspect task runs alongside others',
+    name: 'a task on its last try runs alongside other suspects',
     breaks: 'the others are done',
-    patches: [claim('=> claims > maxDeaths / 2', '=> claims > 1e9 * maxDeaths')],
+    patches: [at('lib/workforce/tasks/suspects.ts')('other || isLastTry', 'other && false')],
     by: KILLER,
   },
   {
@@ -191,9 +189,9 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 190,
-    name: 'a worker keeps its name across registrations',
+    name: 'a worker does not enlist again after its registration has ended',
     breaks: 'it has lanes',
-    patches: [holder('|| this.member.incarnation !== incarnation ||', '||')],
+    patches: [at('lib/workforce/lanes/holder.ts')('await anySet(enlistment.lease.revoked);', 'await anySet(stop);')],
     by: { scenario: 'a worker that loses only its membership gets lanes again' },
   },
   {
@@ -221,42 +219,42 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 194,
     name: 'the lease on a lane counts from the response',
     breaks: 'S14',
-    patches: [holder('readAt = sentAt;', 'readAt = sentAt.mono < 0 ? sentAt : clock.now();')],
+    patches: [enlistment('readAt = sentAt;', 'readAt = sentAt.mono < 0 ? sentAt : clock.now();')],
     by: SLOW,
   },
   {
     number: 196,
     name: 'a closing worker releases no lane until all its work has ended',
-    breaks: 'the other owns all lanes but one',
-    patches: [holder('if (isEnding) return {', 'if (isEnding && this.#lanes.size === 0) return {')],
-    by: { scenario: 'a closing worker finishes its running task, and its other lanes move without waiting' },
+    breaks: 'a owns all lanes but one',
+    patches: [enlistment('if (isEnding) return {', 'if (isEnding && this.#lanes.size === 0) return {')],
+    by: { scenario: 'a closing owner of shards releases each lane as its work ends' },
   },
   {
     number: 197,
     name: 'the assigner revokes the lanes that a closing worker is draining',
-    breaks: 'it started once',
+    breaks: 'S14',
     patches: [assign('|| isLeaving(lane.owner!)', '|| (false && isLeaving(lane.owner!))')],
-    by: { scenario: 'a closing worker finishes its running task, and its other lanes move without waiting' },
+    by: { scenario: 'a closing owner of shards releases each lane as its work ends' },
   },
   {
     number: 198,
     name: 'a worker gets lanes although it cannot read their tasks',
     breaks: 'a has all',
-    patches: [runner('() => context.tasks.due(0, 0, 1)', 'async () => {}')],
+    patches: [runner('this.context.tasks.due(0, 0, 1)', 'Promise.resolve()')],
     by: { scenario: 'a worker that cannot read the tasks gets no lanes' },
   },
   {
     number: 199,
     name: 'a worker starts all fetched tasks before it polls again',
     breaks: 'it is done',
-    patches: [runner('polledAt > pollMs', 'polledAt > 1e9')],
+    patches: [runner('if (isFull || this.#current === undefined) return;', 'if (this.#queue?.hasWaiting) this.#isPaused = false;\n    if (isFull || this.#current === undefined || this.#queue!.hasWaiting) return;')],
     by: { scenario: 'an urgent task overtakes tasks that were fetched before it' },
   },
   {
     number: 200,
     name: 'a task that the index shows twice runs twice concurrently',
     breaks: 'it started once',
-    patches: [runner('if (!this.#busy.has(titleOf(one))) void', 'void')],
+    patches: [queue('!running.has(title) && skipped', 'skipped')],
     by: { scenario: 'the index shows a task at both its old and its new position' },
   },
   {
@@ -305,14 +303,14 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 207,
     name: 'a group is not advanced past a task that another worker ended',
     breaks: 'all tasks have ended',
-    patches: [runner('group && (await', 'outcome && group && (await')],
+    patches: [runner("taken.is === 'later' || task.group", "taken.is !== 'claimed' || task.group")],
     by: { scenario: 'a worker crashes between ending a task and advancing its group' },
   },
   {
     number: 208,
     name: 'a group does not yield to waiting tasks',
     breaks: 'the other task was not the last',
-    patches: [runner(' && this.#slots.isWanted', ' && false')],
+    patches: [runner("taken.is === 'claimed' && isWanted", 'false')],
     by: { scenario: 'a long group yields to other work, and does not wait for the index' },
   },
   {
@@ -340,7 +338,91 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 401,
     name: 'polling the plan ends in a TypeError, which is caught and reported',
     breaks: 'failed unexpectedly with TypeError',
-    patches: [holder('lastAck = ack;', 'lastAck = ack; ack.no.such;')],
+    patches: [enlistment('lastAck = ack;', 'lastAck = ack; ack.no.such;')],
     by: { scenario: 'a read of the plan never ends: the worker gives it up and runs its tasks' },
+  },
+  {
+    number: 470,
+    name: 'a worker polls only its own lanes',
+    breaks: 'no short task waits',
+    patches: [claimants('claimants.isMixed ? owner === me', 'true ? owner === me')],
+    by: { scenario: 'the last worker with a free slot takes the tasks of every lane' },
+  },
+  {
+    number: 471,
+    name: 'the claim of a listed worker is taken over',
+    breaks: 'S17',
+    patches: [take("if (isListed(worker)) return { is: 'elsewhere', worker };", '')],
+    by: { scenario: 'workers join and close beside long tasks' },
+  },
+  {
+    number: 472,
+    name: 'a claim is taken over on a plan that was read before the claim',
+    breaks: 'S17',
+    patches: [take('(await send(() => me.readPlan())) === undefined', 'false')],
+    by: { scenario: "a new worker's claim is seen before the plan that lists it" },
+  },
+  {
+    number: 473,
+    name: 'the token does not rise when a worker is lost',
+    breaks: 'S17',
+    patches: [claimants('|| hasLostWorker ||', '||')],
+    by: { scenario: 'workers crash while running tasks: each task has one result' },
+  },
+  {
+    number: 474,
+    name: 'a closing worker is removed while its tasks still run',
+    breaks: 'S17',
+    patches: [claimants('ack.hasTasks === true;', '(ack.hasTasks === true && ack.ackedRevision < 1e9);'), claimants('|| hasLostWorker ||', '||')],
+    by: { scenario: 'workers join and close beside long tasks' },
+  },
+  {
+    number: 475,
+    name: 'a worker that left the cluster is removed before it knows',
+    breaks: 'S25',
+    patches: [assigner('hasMembershipEnded(worker, leaseOf(worker), waited) || isSilent', "hasMembershipEnded(worker, leaseOf(worker), () => true) || isSilent")],
+    by: { scenario: 'a superseded worker keeps its tasks for as long as it may be unaware' },
+  },
+  {
+    number: 476,
+    name: 'a running task keeps its first token',
+    breaks: "the running task has the pool's token",
+    patches: [running('else this.token = Math.max(this.token, token);', '')],
+    by: { scenario: "another worker's death does not fence off a running task" },
+  },
+  {
+    number: 477,
+    name: 'a task that is handed back keeps its index key',
+    breaks: 'the claim is refused',
+    patches: [claim('due: nudged(due!)', 'due')],
+    by: { scenario: 'a duplicated claim lands after its task was handed back' },
+  },
+  {
+    number: 478,
+    name: 'a hung task keeps its worker from enlisting again',
+    breaks: 'the other slot works',
+    patches: [at('lib/workforce/lanes/holder.ts')('await anySet(enlistment.lease.revoked);', 'await ended;')],
+    by: { scenario: 'a hung task costs one slot, also after an outage' },
+  },
+  {
+    number: 479,
+    name: 'a process in a crash loop gets lanes',
+    breaks: 'the healthy workers keep all lanes',
+    patches: [assigner('isCrashLoop && isNew', 'false && isNew')],
+    by: { scenario: 'a process in a crash loop takes no lanes after its first crash' },
+  },
+  {
+    number: 480,
+    name: 'quiet lanes are queried only when the doorbell rings',
+    breaks: 'it starts',
+    patches: [queue('quiet: { own: 30, other: 300 }', 'quiet: { own: 1e9, other: 1e9 }')],
+    by: { scenario: 'a task is found although the doorbell did not ring' },
+  },
+  {
+    number: 481,
+    name: 'a group advances while the handler of its cancelled task runs elsewhere',
+    breaks: 'z waits',
+    patches: [take(" || state === 'cancelled';", ';')],
+    by: { scenario: "a group waits for a cancelled task's handler, and skips cancelled tasks that have not started" },
   },
 ];

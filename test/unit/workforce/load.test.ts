@@ -36,9 +36,9 @@ test('a worker whose query takes longer than a poll still fills its concurrency'
   const sim = new WorkforceSimulation(1);
   const node = sim.addWorker('a', { concurrency: 3 });
   const { tasks, cluster } = node.pool.context;
-  const due = tasks.due.bind(tasks);
-  tasks.due = (...asked) =>
-    new Promise<void>((go) => cluster.clock.after(2 * cluster.pollMs, go)).then(() => due(...asked));
+  const peek = tasks.peek.bind(tasks);
+  tasks.peek = (...asked) =>
+    new Promise<void>((go) => cluster.clock.after(2 * cluster.pollMs, go)).then(() => peek(...asked));
   await sim.answer(node.pool.scatter([1, 2, 3].map(() => ({ payload: {} }))));
   await sim.until('one has started', () => sim.runs.size > 0);
   await sim.pass(cluster.pollMs);
@@ -196,16 +196,24 @@ test('urgent tasks that share a lane all start before the others', async () => {
   expect([...sim.runs.keys()].findLastIndex((key) => key.startsWith('urgent'))).toBeLessThan(43);
 });
 
-test('a suspect task is not claimed alongside others, whose crashes would count against it', async () => {
+test('a task on its last try waits for other suspects, but not for other tasks', async () => {
   const sim = new WorkforceSimulation(1);
-  const node = sim.addWorker('a');
-  await sim.answer(sim.submit(node, 'long', { takesMs: 20_000 }));
-  await sim.until('one runs', () => sim.runs.has('long'));
-  await sim.answer(node.pool.submit({}, { key: 'suspect', delayMs: 1_000 }));
-  Object.assign(sim.work.items.get('task#shop#work#suspect task')!, { claims: { N: '2' } });
-  await sim.pass(10_000);
-  expect(sim.task('suspect')).toMatchObject({ token: '0', claims: '2' });
-  await sim.until('it is done', () => sim.task('suspect').state === 'done');
+  const node = sim.addWorker('a', { concurrency: 5 });
+  const submitAfterDeaths = async (key: string, deaths: number, takesMs: number) => {
+    await sim.answer(node.pool.submit({ takesMs }, { key, delayMs: 1_000 }));
+    Object.assign(sim.work.items.get(`task#shop#work#${key} task`)!, { claims: { N: `${deaths}` } });
+    await sim.pass(5_000);
+  };
+  await submitAfterDeaths('healthy', 0, 120_000);
+  await submitAfterDeaths('suspect', 2, 30_000);
+  await submitAfterDeaths('another', 3, 20_000);
+  await submitAfterDeaths('last try', 4, 20_000);
+  expect([...sim.runs.keys()]).toEqual(['healthy', 'suspect', 'another']);
+  await sim.until('it starts', () => sim.runs.has('last try'));
+  expect(['healthy', 'suspect', 'another'].map((key) => sim.task(key).state)).toEqual(['open', 'done', 'done']);
+  await submitAfterDeaths('late suspect', 1, 10);
+  await submitAfterDeaths('short', 0, 10);
+  expect([sim.runs.has('late suspect'), sim.runs.has('short')]).toEqual([false, true]);
 });
 
 test("a crashed worker's task restarts within lease + 1.5 s", async () => {
@@ -218,8 +226,7 @@ test("a crashed worker's task restarts within lease + 1.5 s", async () => {
       await outOfStep();
     }
     await sim.until('all have lanes', () => sim.isOwned() && sim.workers.every((one) => one.worker?.lanes.length));
-    const tasks = Array.from({ length: 20 }, (_, n) => ({ key: `t${n}`, payload: { takesMs: 60_000 } })); // some in each lane
-    await sim.answer(sim.workers[0]!.pool.scatter(tasks));
+    for (let n = 0; n < 20; n += 1) void sim.submit(sim.workers[2]!, `t${n}`, { takesMs: 60_000 }); // it runs its own
     await sim.until('all run', () => sim.runs.size === 20);
     await outOfStep();
     const killedAt = sim.world.now;

@@ -42,13 +42,10 @@ test('a key has one task, and an unknown key is an error', async () => {
 test('tasks start by priority and then by time, and delayed tasks wait', async () => {
   const { world, hand, in: within } = await scene();
   const submit = (key: string, options: SubmitOptions) => hand.pool.submit({ takesMs: 500 }, { key, ...options });
-  await within(
-    Promise.all([
-      submit('first', {}),
-      submit('low', { priority: 3 }),
-      submit('later', { delayMs: 30_000, priority: 1 }),
-    ]),
-  );
+  await within(hand.pool.submit({ takesMs: 5_000 }, { key: 'first' }));
+  await world.until('the only slot is taken', () => world.runs.has('first'));
+  await within(Promise.all([submit('low', { priority: 3 }), submit('later', { delayMs: 30_000, priority: 1 })]));
+  await world.pass(2_000);
   await within(submit('urgent', { priority: 1 }));
   await within(hand.pool.result('low'));
   expect([...world.runs.keys()].at(-1)).toBe('low');

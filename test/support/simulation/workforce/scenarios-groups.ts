@@ -38,7 +38,9 @@ export const GROUPS = [
     void sim.submit(a!, 'x', { group: 'g', pays: true }).then(() => sim.scatter(b!, tasksOf(numbered(60))));
     await done(sim);
     must('in order', startOrder(sim) === `zyx${numbered(60).join('')}`);
-    const items = [...sim.work.items.values()].filter(({ pk }) => pk!.S!.startsWith('task#'));
+    const items = [...sim.work.items.values()].filter(
+      ({ pk, sk }) => pk!.S!.startsWith('task#') && sk!.S !== 'doorbell',
+    );
     must(
       'every item has a TTL and has left the index',
       items.every(({ expiresAt, lane }) => expiresAt && !lane),
@@ -75,8 +77,8 @@ export const GROUPS = [
   scenario(
     "a group waits for a cancelled task's handler, and skips cancelled tasks that have not started",
     async () => {
-      const [sim, a] = await workforceOf(1);
-      void sim.scatter(a!, tasksOf('wxyz', { takesMs: LEASE_MS }));
+      const [sim, a] = await workforceOf(3);
+      void sim.scatter(a!, tasksOf('wxyz', { takesMs: LEASE_MS, isStubborn: true }));
       await sim.until('x runs', () => sim.runs.has('x'), 2 * LEASE_MS);
       for (const key of 'xy') void a!.pool.cancel(key);
       await sim.pass(LEASE_MS / 2);

@@ -58,7 +58,7 @@ export const KNOWN_BUGS = [
   ...(['worker', 'leader'] as const).map((role) =>
     scenario(`a closing ${role} hands over its lanes without waiting for a lease`, async () => {
       for (let phaseMs = 0; phaseMs < 3_000; phaseMs += 400) {
-        const [sim, a, b] = await workforceOf(2);
+        const [sim, a, b] = await workforceOf(2, { ...OWNS, stopsAfterMs: 0 });
         const [goes, stays] = role === 'leader' ? [a!, b!] : [b!, a!];
         await sim.pass(phaseMs);
         const began = sim.world.now;
@@ -114,19 +114,18 @@ export const KNOWN_BUGS = [
     await owned(sim);
   }),
 
-  scenario('a closing worker finishes its running task, and its other lanes move without waiting', async () => {
-    const [sim, a, b] = await workforceOf(2, { concurrency: 10 });
-    const lanes = b!.worker!.lanes.length;
-    void sim.submit(a!, 'long', { takesMs: 3 * LEASE_MS });
-    await sim.until('it has started', () => sim.runs.size > 0);
-    const busy = [a!, b!].find(({ membership }) => sim.task('long').worker!.startsWith(membership!.incarnation))!;
-    const other = busy === a ? b! : a!;
-    void busy.worker!.close();
-    await sim.until('the other owns all lanes but one', () => other.worker!.lanes.length === LANES - 1, 3_500);
-    must('more than one lane had to move', lanes < LANES - 1);
-    await done(sim);
-    must('it started once', sim.runs.get('long') === 1);
-    await owned(sim);
+  scenario('a closing owner of shards releases each lane as its work ends', async () => {
+    const [sim, a] = await workforceOf(1, OWNS);
+    const b = sim.addWorker('b', {
+      ...OWNS,
+      stopsAfterMs: (lane) => (lane === Math.min(...b.owned) ? 3 * LEASE_MS : 200),
+    });
+    await sim.until('b has its share', () => b.owned.size === 2);
+    void b.worker!.close();
+    await sim.until('a owns all lanes but one', () => a!.owned.size === LANES - 1, 3_500);
+    await sim.pass(2 * LEASE_MS);
+    must('b has kept its last lane', b.worker!.lanes.length === 1);
+    await sim.until('a owns all lanes', () => a!.owned.size === LANES);
   }),
 
   scenario('a worker that cannot read the tasks gets no lanes', async () => {

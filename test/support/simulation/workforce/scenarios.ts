@@ -9,8 +9,9 @@ import type { Scenario } from '../election/directed.js';
 import { chaos } from './chaos.js';
 import { GROUPS } from './scenarios-groups.js';
 import { KNOWN_BUGS } from './scenarios-known-bugs.js';
+import { SCHEDULING } from './scenarios-scheduling.js';
 import { done, OWNS, owned, workforceOf } from './setup.js';
-import { LANES, WorkforceSimulation } from './simulation.js';
+import { LANES } from './simulation.js';
 
 const SCENARIOS = [
   scenario('workforces under random faults', () => runFirstSeeds('workforce', 12, chaos)),
@@ -32,22 +33,6 @@ const SCENARIOS = [
     sim.lagMs = 0;
     a!.script = (what) => (what === 'GetItemCommand plan' ? { answers: false } : undefined); // a does not see the reassignment either
     await sim.until('b has some', () => b.owned.size === 2, LEASE_MS);
-  }),
-
-  scenario('a running task keeps its lane for drainMs', async () => {
-    const sim = new WorkforceSimulation(1);
-    sim.drainMs = 6 * LEASE_MS;
-    const a = sim.addWorker('a', { concurrency: 20 });
-    await owned(sim);
-    for (let n = 0; n < 20; n += 1) void sim.submit(a, `t${n}`, { takesMs: 4 * LEASE_MS });
-    await sim.until('all have started', () => sim.runs.size === 20);
-    const b = sim.addWorker('b');
-    await done(sim);
-    must(
-      'none was restarted',
-      [...sim.runs.values()].every((runs) => runs === 1),
-    );
-    must('b has its share', b.worker!.lanes.length === 2);
   }),
 
   scenario('a worker that leaves the cluster stops before its lanes move', async () => {
@@ -188,8 +173,8 @@ const SCENARIOS = [
   }),
 
   scenario("a crashed worker's result lands after another has claimed the task", async () => {
-    const [sim, a, b] = await workforceOf(2, { concurrency: 6 });
-    for (let n = 0; n < 6; n += 1) void sim.submit(a!, `t${n}`, { takesMs: 2 * LEASE_MS, isPlain: true });
+    const [sim, , b] = await workforceOf(2, { concurrency: 6 });
+    for (let n = 0; n < 6; n += 1) void sim.submit(b!, `t${n}`, { takesMs: 2 * LEASE_MS, isPlain: true });
     await sim.until('all have started', () => sim.runs.size === 6);
     await sim.pass(LEASE_MS);
     b!.script = (what) =>
@@ -263,4 +248,5 @@ export const WORKFORCE_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fr
   ...SCENARIOS,
   ...KNOWN_BUGS,
   ...GROUPS,
+  ...SCHEDULING,
 ]);

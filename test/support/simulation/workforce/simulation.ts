@@ -1,6 +1,6 @@
 /**
  * Runs the production workforce, including its DynamoDB expressions, in virtual time on the elections' simulated
- * network. It checks the task guarantees (S14 to S18, S20, S22, S23) on every write, and lane ownership after every
+ * network. It checks the task guarantees (S14 to S18, S20, S22, S23, S25) on every write, and lane ownership after every
  * event.
  */
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
@@ -44,9 +44,9 @@ export interface WorkerProcess extends Process {
 export interface WorkerOptions {
   readonly rate?: number;
   /** `lanes` owns lanes directly, without tasks. Default `tasks`. */
-  readonly does?: 'tasks' | 'lanes';
+  readonly does?: 'tasks' | 'lanes' | 'nothing';
   /** For how long its work continues after a lane is revoked. Default 200. */
-  readonly stopsAfterMs?: number;
+  readonly stopsAfterMs?: number | ((lane: number) => number);
   readonly concurrency?: number;
   readonly script?: Process['script'];
 }
@@ -56,6 +56,10 @@ export class WorkforceSimulation extends ClusterSimulation {
   readonly submitted = new Set<string>();
   /** How often each task has started. */
   readonly runs = new Map<string, number>();
+  /** The tasks whose signal has aborted during a run. */
+  readonly aborted = new Set<string>();
+  /** The latest run of each task, until it returns. */
+  readonly #handlers = new Map<string, { readonly node: WorkerProcess; remainingMs(): number }>();
   /** The client's request timeout. */
   requestTimeoutMs = 1_000;
   /** The maximum lag of eventually consistent reads. */
@@ -70,6 +74,8 @@ export class WorkforceSimulation extends ClusterSimulation {
   ownsLanes = false;
   /** The token of each run of each task. */
   readonly #tokens = new Map<string, number>();
+  /** The workers that have confirmed that they run no more tasks. */
+  readonly #confirmed = new Set<string | undefined>();
   /** The owner of each token of each lane. */
   readonly #owners = new Map<string, string>();
   /** The tasks of each ordered group, in the order in which the table accepted them. */
@@ -90,7 +96,7 @@ export class WorkforceSimulation extends ClusterSimulation {
     const pool = new Workforce(options, this.client(process));
     const node: WorkerProcess = Object.assign(process, { pool, worker: undefined, owned: new Set<number>() });
     this.workers.push(node);
-    void this.startWorker(node, how);
+    if (how.does !== 'nothing') void this.startWorker(node, how);
     return node;
   }
 
@@ -107,7 +113,7 @@ export class WorkforceSimulation extends ClusterSimulation {
         : pool.own(node.membership, async ({ number, signal }) => {
             owned.add(number);
             await sleep(machine.clock, 1e9, signal);
-            await sleep(machine.clock, stopsAfterMs);
+            await sleep(machine.clock, typeof stopsAfterMs === 'number' ? stopsAfterMs : stopsAfterMs(number));
             owned.delete(number);
           });
   }
@@ -155,12 +161,23 @@ export class WorkforceSimulation extends ClusterSimulation {
     }
   }
 
-  async #run(node: WorkerProcess, { key, payload, tries, signal, fence }: Task): Promise<string> {
+  async #run(node: WorkerProcess, task: Task): Promise<string> {
+    this.#checkStart(node, task.key);
+    const handler = { node, remainingMs: task.remainingMs };
+    this.#handlers.set(task.key, handler);
+    try {
+      return await this.#handle(node, task);
+    } finally {
+      if (task.signal.aborted) this.aborted.add(task.key);
+      if (this.#handlers.get(task.key) === handler) this.#handlers.delete(task.key);
+    }
+  }
+
+  async #handle(node: WorkerProcess, { key, payload, tries, signal, fence }: Task): Promise<string> {
     const { machine } = node;
     const payloadScript = payload as TaskScript;
     const run = (this.runs.get(key) ?? 0) + 1;
     this.runs.set(key, run);
-    this.#tokens.set(`${key} ${run}`, fence.token);
     if (payloadScript.group !== undefined) this.#checkOrder(key, this.#groups.get(payloadScript.group)!);
     if (payloadScript.kills) {
       machine.alive = false;
@@ -179,6 +196,7 @@ export class WorkforceSimulation extends ClusterSimulation {
       const ending = raw(fence.complete(`paid by ${node.id}`).Update);
       await send('transact', () => this.work.transact([ending, raw({ ...effect, ...names })]));
     } else {
+      this.#tokens.set(`${key} ${run}`, fence.token);
       const stamped = new UpdateItemCommand(raw(fence.stamp({ ...effect, ...names }, { attribute: 'token' })));
       await send('effect', () => this.work.serve(stamped));
     }
@@ -193,7 +211,7 @@ export class WorkforceSimulation extends ClusterSimulation {
       const item =
         Key === undefined
           ? (IndexName ?? 'pool')
-          : (Key.sk!.S!.split('#')[2] ?? (Key.sk!.S === 'group' ? 'group' : 'task'));
+          : (Key.sk!.S!.split('#')[2] ?? (['group', 'doorbell'].includes(Key.sk!.S!) ? Key.sk!.S : 'task'));
       return send(`${command.constructor.name} ${item}`, () => this.work.serve(command));
     };
     return { send: named } as unknown as Sender;
@@ -207,7 +225,15 @@ export class WorkforceSimulation extends ClusterSimulation {
     const { pk, sk } = is;
     if (sk!.S === 'task') this.#checkTask(was, is);
     else if (sk!.S!.endsWith('#plan')) this.#checkPlan(was, is);
+    else if (is.hasTasks?.BOOL === false) this.#confirmed.add(sk!.S!.split('#')[3]);
     else if (pk!.S!.startsWith('effect#')) this.#checkEffect(pk!.S!.slice(7), number(was, 'run'), number(is, 'run'));
+  }
+
+  /** Checks "one runner per task" (S25): an earlier run has been aborted, unless its process cannot know yet. */
+  #checkStart(node: WorkerProcess, key: string): void {
+    const earlier = this.#handlers.get(key);
+    const isRunning = earlier?.node.machine.alive && !earlier.node.machine.frozen && earlier.remainingMs() > 0;
+    if (isRunning) this.#broken('S25', `${node.id} started ${key} while ${earlier.node.id} was running it`);
   }
 
   #checkOrder(key: string, group: readonly string[]): void {
@@ -238,6 +264,11 @@ export class WorkforceSimulation extends ClusterSimulation {
       this.#broken('S16', `${key} was claimed by ${claimant.id}, and is ${is.result.S}`);
     }
     if (number(is, 'token') < number(was, 'token')) this.#broken('S17', `the token of ${key} decreased`);
+    // Stamps fence off the earlier claim only by a higher token. A worker that has confirmed its end needs no fence.
+    const isTakeover = was?.attempt !== undefined && is.attempt !== undefined && was.attempt.S !== is.attempt.S;
+    const hasConfirmed = this.#confirmed.has(was?.worker?.S);
+    if (isTakeover && !hasConfirmed && number(is, 'token') <= number(was, 'token'))
+      this.#broken('S17', `${key} was taken over without a higher token`);
     if (is.state!.S === 'dead' && number(is, 'claims') <= number(is, 'maxDeaths')) {
       this.#broken('S20', `${key} is dead after ${number(is, 'claims')} claims`);
     }
