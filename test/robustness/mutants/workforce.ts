@@ -133,7 +133,10 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: 'an old token can claim a task from the current owner',
     breaks: 'S17',
     patches: [
-      tasks("    atMost('token', token),\n    replaces === undefined ? absent('attempt') : is('attempt', replaces),\n", ''),
+      tasks(
+        "    atMost('token', token),\n    replaces === undefined ? absent('attempt') : is('attempt', replaces),\n",
+        '',
+      ),
       tasks("    atMost('claims', maxClaims),\n", ''),
     ],
     by: { scenario: "a crashed worker's claim lands after another has claimed the task" },
@@ -149,7 +152,13 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 184,
     name: 'a worker ignores its own claim in a refusal',
     breaks: 'all tasks have ended',
-    patches: [take('    task = reply.task;', "    if (!reply.applied && reply.task?.worker === me.name) return { is: 'elsewhere', worker: me.name };\n    task = reply.task;"), take("let isKnown = request.readsFirst;", 'let isKnown = false;')],
+    patches: [
+      take(
+        '    task = reply.task;',
+        "    if (!reply.applied && reply.task?.worker === me.name) return { is: 'elsewhere', worker: me.name };\n    task = reply.task;",
+      ),
+      take('let isKnown = request.readsFirst;', 'let isKnown = false;'),
+    ],
     by: ANSWERS,
   },
   {
@@ -247,7 +256,12 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 199,
     name: 'a worker starts all fetched tasks before it polls again',
     breaks: 'it is done',
-    patches: [runner('if (isFull || this.#current === undefined) return;', 'if (this.#queue?.hasWaiting) this.#isPaused = false;\n    if (isFull || this.#current === undefined || this.#queue!.hasWaiting) return;')],
+    patches: [
+      runner(
+        'if (isFull || this.#current === undefined) return;',
+        'if (this.#queue?.hasWaiting) this.#isPaused = false;\n    if (isFull || this.#current === undefined || this.#queue!.hasWaiting) return;',
+      ),
+    ],
     by: { scenario: 'an urgent task overtakes tasks that were fetched before it' },
   },
   {
@@ -373,14 +387,22 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 474,
     name: 'a closing worker is removed while its tasks still run',
     breaks: 'S17',
-    patches: [claimants('ack.hasTasks === true;', '(ack.hasTasks === true && ack.ackedRevision < 1e9);'), claimants('|| hasLostWorker ||', '||')],
+    patches: [
+      claimants('ack.hasTasks === true;', '(ack.hasTasks === true && ack.ackedRevision < 1e9);'),
+      claimants('|| hasLostWorker ||', '||'),
+    ],
     by: { scenario: 'workers join and close beside long tasks' },
   },
   {
     number: 475,
     name: 'a worker that left the cluster is removed before it knows',
     breaks: 'S25',
-    patches: [assigner('hasMembershipEnded(worker, leaseOf(worker), waited) || isSilent', "hasMembershipEnded(worker, leaseOf(worker), () => true) || isSilent")],
+    patches: [
+      assigner(
+        'hasMembershipEnded(worker, leaseOf(worker), waited) || isSilent',
+        'hasMembershipEnded(worker, leaseOf(worker), () => true) || isSilent',
+      ),
+    ],
     by: { scenario: 'a superseded worker keeps its tasks for as long as it may be unaware' },
   },
   {

@@ -29,15 +29,7 @@ function mutantOf(number: number): Omit<Plant, 'breaks'> {
 export const WORK_PLANT: Plant = {
   name: '191 and 200 a task is run twice at once, and both runs count',
   breaks: 'S16', // one result and one effect
-  patches: [
-    ...mutantOf(191).patches,
-    ...mutantOf(200).patches,
-    {
-      file: 'lib/workforce/tasks/runner.ts',
-      find: 'due.filter((one) => !this.#busy.has(titleOf(one))).map(',
-      replace: 'due.map(',
-    },
-  ],
+  patches: [...mutantOf(191).patches, ...mutantOf(200).patches],
 };
 
 /** For gateways: a write is acknowledged although its outcome is unknown. */
